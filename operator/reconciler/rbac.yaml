@@ -49,8 +49,17 @@ watched:
   resources: [poddisruptionbudgets]               # delete: the controllers' PDB, when the main one covers all pods
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [networking.k8s.io]
-  resources: [networkpolicies]
-  verbs: [get, list, watch, create, patch]
+  resources: [networkpolicies]                    # delete: when the policy is switched off
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [networking.k8s.io]
+  resources: [ingresses]                          # listeners of type ingress
+  verbs: [get, list, create, patch, delete]
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [tlsroutes, tcproutes]               # listeners of type gateway
+  verbs: [get, list, create, patch, delete]
+- apiGroups: [discovery.k8s.io]
+  resources: [endpointslices]                     # the ports of a shared load balancer
+  verbs: [get, list, create, patch, delete]
 - apiGroups: [cert-manager.io]
   resources: [certificates]                       # listeners with an issuerRef; delete: once it is removed
   verbs: [get, create, patch, delete]
@@ -64,7 +73,7 @@ nodes:
   resources: [customresourcedefinitions]          # whether topics go because their definition does
   verbs: [get]
 - apiGroups: [""]
-  resources: [nodes]                              # the label that names the rack of a broker
+  resources: [nodes]                              # the label that names the rack of a broker; nodeAddressType
   verbs: [get]
 
 # In the operator's own namespace: the lease by which one of several operators leads.

@@ -21,7 +21,7 @@ pub use jwks::JwksSettings;
 pub use login::{client_login, jaas_entry};
 pub use password::{PASSWORD_BYTES_MAX, password_in};
 pub use serials::RefusedSerials;
-pub use tls::{KEY_LOCATION, ReloadingTls, TlsSettings};
+pub use tls::{KEY_LOCATION, ReloadingTls, SharedTls, TlsSettings};
 
 /// Finds the value of a key such as `ssl.keystore.location`. A broker also looks under its listener's prefix.
 pub type Lookup<'a> = &'a dyn Fn(&str) -> Option<String>;

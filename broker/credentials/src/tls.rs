@@ -212,6 +212,11 @@ impl ReloadingTls {
         file::follow("TLS certificates", || self.reload()).await;
     }
 
+    /// Lets several tasks reload the stores.
+    pub fn into_shared(self) -> SharedTls {
+        SharedTls(Arc::new(std::sync::Mutex::new(self)))
+    }
+
     pub(crate) fn reload(&mut self) -> Result<(), String> {
         let contents = self.settings.contents()?;
         if contents != self.seen.0 {
@@ -223,5 +228,25 @@ impl ReloadingTls {
             self.seen = (contents, outcome);
         }
         self.seen.1.clone()
+    }
+}
+
+/// A [`ReloadingTls`] that can also be reloaded on demand.
+#[derive(Clone)]
+pub struct SharedTls(Arc<std::sync::Mutex<ReloadingTls>>);
+
+impl SharedTls {
+    /// Reloads the stores whenever they change. It never ends.
+    pub async fn follow(self) {
+        file::follow("TLS certificates", || self.try_reload()).await;
+    }
+
+    /// Reloads the stores now if they have changed. [`Self::follow`] logs a failure.
+    pub fn reload(&self) {
+        let _ = self.try_reload();
+    }
+
+    fn try_reload(&self) -> Result<(), String> {
+        self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner).reload()
     }
 }

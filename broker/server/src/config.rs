@@ -44,6 +44,8 @@ pub struct Settings {
     pub security: SecuritySources,
     /// `ottla.http.listener`.
     pub http_listener: Option<HttpListener>,
+    /// `ottla.advertised.listeners.reload`.
+    pub reloads_advertised_listeners: bool,
     /// Warnings and notices to log at startup.
     pub remarks: Vec<Remark>,
 }
@@ -95,7 +97,8 @@ impl Settings {
         let listeners = listeners::read(&entries, only_role, listeners::local_host_name)?;
         let (config, security) = security::read(&entries, &listeners, &mut remarks)?;
         let node = node_config(&entries, node_id, only_role, listeners, config)?;
-        Ok(Self { node, security, http_listener, remarks })
+        let reloads_advertised_listeners = entries.own_boolean(keys::RELOAD_ADVERTISED)?;
+        Ok(Self { node, security, http_listener, reloads_advertised_listeners, remarks })
     }
 }
 

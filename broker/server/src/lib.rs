@@ -2,6 +2,7 @@
 //!
 //! Invariant: there are no Kafka rules here but those of `server.properties`.
 
+mod advertised;
 pub mod config;
 pub mod exit;
 pub mod http;

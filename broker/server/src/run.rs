@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use credentials::ReloadingTls;
+use credentials::{ReloadingTls, SharedTls};
 use env::Env;
 use env::machine::{self, Machine};
 use node::Node;
@@ -53,7 +53,7 @@ pub fn run(options: Options) -> Result<(), Failure> {
         .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot start threads: {error}")))?
 }
 
-fn read_settings(options: &Options) -> Result<Settings, Failure> {
+pub(crate) fn read_settings(options: &Options) -> Result<Settings, Failure> {
     let path = options.properties.display();
     let config_failure = |reason: &dyn std::fmt::Display| {
         Failure::new(ExitCode::Configuration, format_args!("{path}: {reason}"))
@@ -78,8 +78,8 @@ fn raise_open_file_limit() -> usize {
 }
 
 async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(), Failure> {
-    let Settings { node: config, security, http_listener, remarks } = settings;
-    let env = load_security(env, security).await?;
+    let Settings { node: config, security, http_listener, reloads_advertised_listeners, remarks } = settings;
+    let (env, certificates) = load_security(env, security).await?;
     let mut triggers = ShutdownTriggers::new(options.stop_on_stdin_eof)
         .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot handle signals: {error}")))?;
     let observer = Arc::new(Observer::new(&config));
@@ -123,6 +123,7 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
             tracing::error!(reason, "the node failed; shutting down");
             Some(reason)
         }
+        () = crate::advertised::follow(&node, &options, &certificates), if reloads_advertised_listeners => None,
     };
     observer.stopping(failure.clone());
     let first = env.now();
@@ -139,14 +140,17 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
 }
 
 /// Loads certificates and keys, keeps them current, and returns the machine whose listeners use them.
-async fn load_security(env: Machine, sources: SecuritySources) -> Result<Machine, Failure> {
+async fn load_security(env: Machine, sources: SecuritySources) -> Result<(Machine, Vec<SharedTls>), Failure> {
     let config_failure = |message: String| Failure::new(ExitCode::Configuration, message);
     let mut listeners = std::collections::BTreeMap::new();
+    let mut certificates = Vec::new();
     for (name, settings) in sources.tls {
         let tls = ReloadingTls::open(settings)
             .map_err(|error| config_failure(format!("TLS of listener {name}: {error}")))?;
         listeners.insert(name, tls.tls());
-        tokio::spawn(tls.follow());
+        let tls = tls.into_shared();
+        tokio::spawn(tls.clone().follow());
+        certificates.push(tls);
     }
     for serials in sources.refused_serials {
         if let Err(error) = serials.load() {
@@ -162,7 +166,7 @@ async fn load_security(env: Machine, sources: SecuritySources) -> Result<Machine
         jwks.load(&listener.signing_keys).await;
         tokio::spawn(async move { jwks.follow(&listener.signing_keys, &listener.unknown_signing_key).await });
     }
-    Ok(env.with_tls_listeners(listeners))
+    Ok((env.with_tls_listeners(listeners), certificates))
 }
 
 fn start_http(socket: TcpListener, observer: &Arc<Observer<Machine>>) {

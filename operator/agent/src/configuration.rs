@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use render::{LocalFacts, NodeSpec, Placement, Pod, server_properties};
+use render::{Address, LocalFacts, NodeSpec, Placement, Pod, server_properties};
 
 use crate::exit::{ExitCode, Failure};
 
@@ -38,10 +38,7 @@ impl Configuration {
         };
         let spec_text = read_annotation(node_spec)?;
         let spec = NodeSpec::from_json(&spec_text).map_err(|error| invalid(node_spec, &error))?;
-        let placement_text = read_annotation(placement)?;
-        let placement_path = placement;
-        let placement =
-            Placement::from_json(&placement_text).map_err(|error| invalid(placement_path, &error))?;
+        let (placement_path, placement) = (placement, read_placement(placement)?);
         let facts = placement.local_facts(pod).map_err(|error| invalid(placement_path, &error))?;
         let properties = server_properties(&spec, &facts).map_err(|error| invalid(placement_path, &error))?;
         Ok(Self { spec, placement, facts, properties })
@@ -50,10 +47,28 @@ impl Configuration {
     /// Sets `broker.rack`, and renders the properties again.
     pub fn set_rack(&mut self, rack: String) -> Result<(), Failure> {
         self.facts.rack = Some(rack);
+        self.render()
+    }
+
+    /// Sets the advertised address of a listener, and renders the properties again.
+    pub fn set_advertised(&mut self, listener: &str, address: Address) -> Result<(), Failure> {
+        if let Some(listener) = self.facts.listeners.get_mut(listener) {
+            listener.advertised = address;
+        }
+        self.render()
+    }
+
+    fn render(&mut self) -> Result<(), Failure> {
         self.properties = server_properties(&self.spec, &self.facts)
             .map_err(|error| Failure::new(ExitCode::Configuration, error))?;
         Ok(())
     }
+}
+
+/// Reads the projected placement annotation.
+pub fn read_placement(path: &Path) -> Result<Placement, Failure> {
+    Placement::from_json(&read_annotation(path)?)
+        .map_err(|error| Failure::new(ExitCode::Configuration, format_args!("{}: {error}", path.display())))
 }
 
 fn read_annotation(path: &Path) -> Result<String, Failure> {

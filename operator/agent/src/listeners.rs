@@ -1,26 +1,34 @@
-//! The wait for listener certificates that name the pod's Kubernetes node.
+//! The wait for listener certificates that name the advertised hosts.
 //!
-//! A `nodeport` listener advertises the node's address, which the operator adds to the certificate once the pod is
-//! scheduled. The wait is bounded, so that a broker starts, and serves its other listeners, while the operator is down.
+//! The operator adds a host to the certificate when it learns of it, for example once the pod is scheduled. The wait is
+//! bounded, so that a broker starts, and serves its other listeners, while the operator is down.
 
-use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-use render::{ListenerFile, LocalFacts, NodeSpec};
+use render::{ListenerFile, LocalFacts, NodeSpec, REPLICATION_LISTENER};
 
 /// How long a new pod waits.
 pub const TIMEOUT: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The first listener whose certificate is about to get the address that it advertises, and that address.
-pub fn uncovered<'a>(spec: &'a NodeSpec, facts: &LocalFacts) -> Option<(&'a str, IpAddr)> {
+/// The first listener whose certificate is about to get the host that it advertises, and that host.
+pub fn uncovered<'a>(spec: &'a NodeSpec, facts: &'a LocalFacts) -> Option<(&'a str, &'a str)> {
     spec.security.listeners.keys().find_map(|name| {
-        let address: IpAddr = facts.listeners.get(name)?.advertised.host.parse().ok()?;
-        // A certificate from the user's own Secret has no such file, and does not change by itself.
-        let listed =
-            std::fs::read_to_string(facts.listener_paths.file(name, ListenerFile::Addresses)).ok()?;
-        listed.lines().all(|line| line.parse() != Ok(address)).then_some((name.as_str(), address))
+        let host = &facts.listeners.get(name)?.advertised.host;
+        lacks(spec, facts, name, host).then_some((name.as_str(), host.as_str()))
     })
+}
+
+/// Whether a listener's certificate lacks a host that the operator is going to add.
+pub fn lacks(spec: &NodeSpec, facts: &LocalFacts, listener: &str, host: &str) -> bool {
+    // A wildcard covers the pod's own name, which the replication listener advertises.
+    let is_own = facts.listeners.get(REPLICATION_LISTENER).is_some_and(|own| own.advertised.host == host);
+    if is_own || !spec.security.listeners.get(listener).is_some_and(|security| security.tls) {
+        return false;
+    }
+    // A certificate from the user's own Secret has no such file, and does not change by itself.
+    let listed = std::fs::read_to_string(facts.listener_paths.file(listener, ListenerFile::Addresses));
+    listed.is_ok_and(|listed| listed.lines().all(|line| line != host))
 }
 
 /// Waits until no listener is [`uncovered`], or until `timeout` has passed.
@@ -31,7 +39,7 @@ pub async fn wait(spec: &NodeSpec, facts: &LocalFacts, timeout: Duration) {
             tracing::warn!(
                 listener,
                 %address,
-                "the listener's certificate lacks the address of this Kubernetes node; starting anyway, but clients \
+                "the listener's certificate lacks the advertised host; starting anyway, but clients \
                  will reject it until the operator has renewed it"
             );
             return;
@@ -65,7 +73,7 @@ mod tests {
         write("in.addresses", "");
         assert_eq!(uncovered(&spec, &facts), None);
         write("out.addresses", "# In the certificate:\n10.0.0.11\n");
-        assert_eq!(uncovered(&spec, &facts), Some(("out", host_ip)));
+        assert_eq!(uncovered(&spec, &facts), Some(("out", "10.0.0.1")));
         write("out.addresses", "10.0.0.11\n10.0.0.1\n");
         assert_eq!(uncovered(&spec, &facts), None);
     }

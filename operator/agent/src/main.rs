@@ -5,6 +5,7 @@
 //! first. The broker needs the agent only to start, and keeps running while the agent is down. The agent never calls the
 //! Kubernetes API; `docs/decisions/0005-what-a-pod-knows.md` defines its inputs.
 
+mod addresses;
 mod broker;
 mod configuration;
 mod endpoint;

@@ -17,6 +17,7 @@ use tokio::net::TcpListener;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::sleep;
 
+use crate::addresses::{self, AddressSource};
 use crate::broker::Broker;
 use crate::configuration::{self, Configuration, Written};
 use crate::endpoint::Endpoint;
@@ -153,6 +154,12 @@ impl Run {
             certificates: CertificateFiles::of_dir(utf8(&self.certificates)?),
         };
         let mut configuration = Configuration::read(&self.node_spec, &self.placement, &pod)?;
+        let addresses = AddressSource { placement: self.placement.clone(), pod_name: self.pod_name.clone(), host_ip: self.host_ip };
+        // A restarted agent must not delay the probes of a running broker.
+        if let Some(name) = addresses::awaited(&configuration).filter(|_| !self.properties.exists()) {
+            let reason = format!("waiting for the operator to supply the address of this Kubernetes node for listener {name}");
+            self.block_startup(reason, addresses.wait(&mut configuration, listeners::TIMEOUT)).await??;
+        }
         let Configuration { placement, facts, .. } = &configuration;
         let volumes = (0..=u8::MAX).zip(&self.data_dir).map(|(number, dir)| Volume::new(number, dir));
         let volumes = volumes.collect::<Result<Vec<_>, _>>()?;
@@ -233,6 +240,9 @@ impl Run {
             start_ms = started.elapsed().as_millis() as u64,
             "the volumes and the configuration are ready; the broker may start"
         );
+        if is_broker {
+            tokio::spawn(addresses.follow(configuration, self.properties.clone()));
+        }
         Ok((Endpoint::new(Broker::new(http_port), checks, volumes), listener))
     }
 

@@ -332,6 +332,7 @@ fn facts(
         log_dirs: vec![log_dir.to_owned()],
         listeners: ports.listeners.keys().map(at).collect(),
         controllers: controllers.to_vec(),
+        reloads_addresses: false,
         // All nodes are on one machine, and fail together.
         rack: None,
         http: Some(Address::new(HOST, ports.http)),

@@ -250,6 +250,17 @@ impl Resources {
             if listener.certificate.as_ref().is_some_and(|certificate| certificate.issuer_ref.is_some()) {
                 fields.push(format!("spec.listeners[{index}].certificate.issuerRef"));
             }
+            let of_listener = [
+                ("advertised", listener.advertised.is_some()),
+                ("bootstrap", listener.bootstrap.is_some()),
+                ("brokers", !listener.brokers.is_empty()),
+                ("service", listener.service.is_some()),
+                ("gateway", listener.gateway.is_some()),
+                ("ingress", listener.ingress.is_some()),
+                ("networkPolicyPeers", listener.network_policy_peers.is_some()),
+            ];
+            let set = of_listener.iter().filter(|(_, is_set)| *is_set);
+            fields.extend(set.map(|(field, _)| format!("spec.listeners[{index}].{field}")));
         }
         if self.cluster.spec.rack.is_some() {
             fields.push("spec.rack".to_owned());
@@ -260,6 +271,7 @@ impl Resources {
         let spec = &self.cluster.spec;
         let of_cluster = [
             ("image", spec.image.is_some()),
+            ("networkPolicy", spec.network_policy.is_some()),
             ("features", !spec.features.is_empty()),
             ("fencedBroker", spec.fenced_broker.is_some()),
             ("topicNamespaces", !spec.topic_namespaces.is_empty()),

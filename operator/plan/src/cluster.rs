@@ -12,6 +12,7 @@ mod certificates;
 mod claims;
 mod configuration;
 mod conflicts;
+mod exposure;
 mod features;
 mod fence;
 mod identity;
@@ -48,6 +49,7 @@ pub use approval::summarize_partitions;
 pub use batches::{PartitionState, batch_bytes, no_disk_space, reassignment_batch, relocation_batch};
 pub use certificates::{Certificates, Issued, Step};
 pub use configuration::{BrokerConfigs, ConfigChange};
+pub use exposure::{Exposure, ROUTE_VERSIONS, SLICE_MANAGER, is_disposable, may_have_routes, nodes_with_addresses, route_ids};
 pub use features::FeatureChange;
 pub use identity::{Identity, nodes_with_new_volumes};
 pub use listeners::{CertificateStep, certificate_ids, certificate_step, clients_ca, needs_polling};
@@ -94,6 +96,8 @@ pub struct Facts {
     pub objects: Objects,
     /// The labels of the Kubernetes nodes in [`nodes_of_rackless_pods`], if they could be read.
     pub node_labels: BTreeMap<String, BTreeMap<String, String>>,
+    /// What else was observed for the listeners.
+    pub exposure: Exposure,
     /// A random cluster ID, used if the cluster is new.
     pub new_cluster_id: String,
     /// The node certificates. No pods are created without them.
@@ -148,6 +152,7 @@ impl Facts {
             leaving: BTreeSet::new(),
             starting_empty: BTreeSet::new(),
             node_labels: BTreeMap::new(),
+            exposure: Exposure::default(),
             certificates: None,
             configs: None,
             features: None,
@@ -281,6 +286,8 @@ pub struct Held {
     pub volumes: Vec<ObjectChange>,
     /// Descriptions of changed listener certificate sources.
     pub certificates: Vec<String>,
+    /// Descriptions of changed advertised addresses.
+    pub addresses: Vec<String>,
     /// Whether the cluster would be stopped.
     pub stops: bool,
     /// Nodes that would be removed.
@@ -326,6 +333,7 @@ pub fn plan(facts: &Facts) -> Plan {
         }
     }
     plan.changes.extend(security::refreshes(facts));
+    exposure::follow(facts, &mut plan);
     plan.changes.extend(image::changes(facts));
     stale::replace(facts, &mut plan);
     // Certificates are renewed even if the spec is invalid: nodes with expired ones cannot connect to each other.
@@ -423,9 +431,10 @@ fn plan_all(facts: &Facts) -> Plan {
         }
     }
     if !is_held {
-        plan.deletions = ownership::obsolete_services(facts, &wanted);
+        plan.deletions = ownership::obsolete_objects(facts, &wanted);
         plan.deletions.extend(scale::empty_sets(facts));
     }
+    plan.problems.extend(exposure::problems(facts));
     // This does not wait for approval: the pods that both PDBs select cannot be evicted.
     plan.deletions.extend(budgets::obsolete(facts));
     plan
@@ -443,10 +452,9 @@ fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) ->
         identity.map(|identity| identity::to_secret(facts, identity).into()).into_iter().collect();
     objects.extend(certificates::secret(facts).map(Object::from));
     objects.push(services::service_account(cluster).into());
-    objects.extend([services::pods(cluster), services::bootstrap(cluster)].map(Object::from));
-    objects.extend(services::node_ports(cluster).into_iter().map(Object::from));
+    objects.extend(exposure::objects(facts));
     objects.extend(budgets::budgets(facts).into_iter().map(Object::from));
-    objects.push(services::network_policy(cluster).into());
+    objects.extend(exposure::policy::network_policy(cluster).map(Object::from));
     let is_known =
         |identity: &&Identity| identity::is_stored(facts, identity) && certificates::are_stored(facts);
     if let Some(identity) = identity.filter(is_known) {

@@ -18,6 +18,7 @@ use api::mirror_worker::{Endpoint, WorkerConfig};
 
 use crate::Reason;
 use crate::managed::{Managed, ManagedSpec, ManagedStatus, Verdict};
+pub(crate) use access::link_preference;
 pub use access::Access;
 pub use connection::{CREDENTIALS_LABEL, Connection, Files};
 pub use restore::HOME_NAMESPACE;

@@ -3,13 +3,15 @@
 mod accessors;
 pub(crate) mod certificate;
 mod patch;
+pub(crate) mod route;
 
 use std::collections::BTreeMap;
 
 use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret, Service, ServiceAccount};
-use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::api::discovery::v1::EndpointSlice;
+use k8s_openapi::api::networking::v1::{Ingress, NetworkPolicy};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta, OwnerReference};
 use serde_json::{Value, json};
@@ -18,6 +20,7 @@ pub use accessors::ObjectExt;
 pub(crate) use accessors::{PodExt, StatefulSetExt, requested_storage, secret_bytes, termination_messages};
 pub use certificate::Certificate;
 pub use patch::Patch;
+use route::{AlphaTcpRoute, AlphaTlsRoute, TcpRoute, TlsRoute};
 
 /// The kinds that clusters and the workers of links are made of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -34,6 +37,16 @@ pub enum Kind {
     Pod,
     /// cert-manager's.
     Certificate,
+    Ingress,
+    EndpointSlice,
+    /// The Gateway API's, in version `v1`.
+    TlsRoute,
+    /// The same objects in version `v1alpha2`.
+    AlphaTlsRoute,
+    /// The Gateway API's, in version `v1`.
+    TcpRoute,
+    /// The same objects in version `v1alpha2`.
+    AlphaTcpRoute,
 }
 
 impl Kind {
@@ -44,9 +57,12 @@ impl Kind {
                 "v1"
             }
             Kind::PodDisruptionBudget => "policy/v1",
-            Kind::NetworkPolicy => "networking.k8s.io/v1",
+            Kind::NetworkPolicy | Kind::Ingress => "networking.k8s.io/v1",
             Kind::StatefulSet | Kind::Deployment => "apps/v1",
             Kind::Certificate => "cert-manager.io/v1",
+            Kind::EndpointSlice => "discovery.k8s.io/v1",
+            Kind::TlsRoute | Kind::TcpRoute => "gateway.networking.k8s.io/v1",
+            Kind::AlphaTlsRoute | Kind::AlphaTcpRoute => "gateway.networking.k8s.io/v1alpha2",
         }
     }
 
@@ -63,6 +79,10 @@ impl Kind {
             Kind::Deployment => "Deployment",
             Kind::Pod => "Pod",
             Kind::Certificate => "Certificate",
+            Kind::Ingress => "Ingress",
+            Kind::EndpointSlice => "EndpointSlice",
+            Kind::TlsRoute | Kind::AlphaTlsRoute => "TLSRoute",
+            Kind::TcpRoute | Kind::AlphaTcpRoute => "TCPRoute",
         }
     }
 
@@ -79,6 +99,10 @@ impl Kind {
             Kind::Deployment => "deployments",
             Kind::Pod => "pods",
             Kind::Certificate => "certificates",
+            Kind::Ingress => "ingresses",
+            Kind::EndpointSlice => "endpointslices",
+            Kind::TlsRoute | Kind::AlphaTlsRoute => "tlsroutes",
+            Kind::TcpRoute | Kind::AlphaTcpRoute => "tcproutes",
         }
     }
 }
@@ -186,7 +210,7 @@ macro_rules! objects {
 
 objects! {
     Secret, ServiceAccount, Service, PodDisruptionBudget, NetworkPolicy, PersistentVolumeClaim, StatefulSet,
-    Deployment, Pod, Certificate
+    Deployment, Pod, Certificate, Ingress, EndpointSlice, TlsRoute, AlphaTlsRoute, TcpRoute, AlphaTcpRoute
 }
 
 impl Object {

@@ -52,6 +52,7 @@ reasons! {
     // KafkaCluster: pods
 
     // KafkaCluster: listeners
+    GatewayApiMissing, InvalidAddress, RouteNotAccepted, WaitingForGateway, WaitingForLoadBalancer,
 
     // KafkaCluster: availability and volumes
 

@@ -7,6 +7,7 @@
 mod act;
 mod brokers;
 mod certificates;
+mod exposure;
 mod features;
 mod interrupted;
 mod listeners;

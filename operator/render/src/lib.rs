@@ -24,5 +24,5 @@ pub use security::{
     Authorization, ListenerFile, ListenerPaths, ListenerSecurity, NodeSecurity, OAuth,
     admin_client_properties,
 };
-pub use server_properties::{RenderError, server_properties};
+pub use server_properties::{RELOAD_ADDRESSES_KEY, RenderError, server_properties};
 pub use volume_report::{UNKNOWN_CLUSTER_ID, VolumeContents, VolumeReport};

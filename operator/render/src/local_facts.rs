@@ -95,6 +95,8 @@ pub struct LocalFacts {
     pub certificates: Option<CertificateFiles>,
     /// Where the files of secured listeners are.
     pub listener_paths: ListenerPaths,
+    /// Whether the advertised addresses in the file may change while the broker runs.
+    pub reloads_addresses: bool,
     /// The broker's rack, where it has one.
     pub rack: Option<String>,
     /// The address for metrics and health checks; `None` disables them.

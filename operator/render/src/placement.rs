@@ -12,9 +12,11 @@ use crate::{
     Address, CONTROLLER_LISTENER, CertificateFiles, ListenerFacts, LocalFacts, REPLICATION_LISTENER,
 };
 
-/// The version that this crate writes, and the newest that it reads. It changes by the rule of
-/// [`crate::NODE_SPEC_VERSION`].
-pub const PLACEMENT_VERSION: u32 = 3;
+/// The newest version that this crate writes and reads. It changes by the rule of [`crate::NODE_SPEC_VERSION`].
+pub const PLACEMENT_VERSION: u32 = 4;
+
+/// The version of a placement without assigned addresses, which readers of this version would ignore.
+const DERIVED_ADDRESSES_VERSION: u32 = 3;
 
 /// The addresses and cluster identity of a pool's nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,8 +49,8 @@ pub struct Placement {
     pub initial_controllers: Vec<String>,
 }
 
-/// The ports of a listener.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The ports and addresses of a listener.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ListenerPlacement {
     /// The port that the node binds.
@@ -56,6 +58,28 @@ pub struct ListenerPlacement {
     /// The advertised NodePort of each node, by node id. If empty, the listener advertises the pod's host name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node_ports: BTreeMap<i32, u16>,
+    /// The advertised `host:port` of nodes, by node id. It takes precedence over the pod's name and the node port.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub addresses: BTreeMap<i32, String>,
+    /// The type of the Kubernetes node's address that the operator adds to `addresses` once the pod is scheduled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_address_type: Option<String>,
+    /// A checksum of the settings from which the operator assigns the addresses, if it does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
+}
+
+impl ListenerPlacement {
+    /// The address that is assigned to a node; `None` if it has none, or a malformed one.
+    pub fn address(&self, node_id: i32) -> Option<Address> {
+        let Address { host, port } = Address::parse(self.addresses.get(&node_id)?)?;
+        Some(Address::new(api::canonical_host(&host)?, port))
+    }
+
+    /// Whether the operator has yet to supply the address of this node's Kubernetes node.
+    pub fn awaits_node_address(&self, node_id: i32) -> bool {
+        self.node_address_type.is_some() && !self.addresses.contains_key(&node_id)
+    }
 }
 
 /// The pod in which a node runs.
@@ -77,7 +101,7 @@ pub enum PlacementError {
     /// Not JSON, or a field is missing or has the wrong type.
     #[error("not a placement: {0}")]
     Malformed(#[from] serde_json::Error),
-    /// The placement needs a newer reader.
+    /// The placement needs a newer reader. The operator recognizes this message in the termination message of an agent.
     #[error(
         "placement version {found} is newer than {PLACEMENT_VERSION}, the newest that this version understands"
     )]
@@ -91,6 +115,14 @@ pub enum PlacementError {
     /// A controller's address cannot be parsed.
     #[error("controllers: '{0}' is not of the form host:port")]
     Controller(String),
+    /// The address that is assigned to this node cannot be parsed.
+    #[error("listeners.{listener}.addresses: the address of node {node_id} is not of the form host:port")]
+    Address {
+        /// The listener.
+        listener: String,
+        /// The node.
+        node_id: NodeId,
+    },
     /// The listener is exposed through NodePorts, but this node has none.
     #[error(
         "listeners.{listener}.nodePorts has no port for node {node_id}, so the broker has no address to advertise"
@@ -120,6 +152,27 @@ impl Placement {
         serde_json::to_string(self).expect("a placement serializes to JSON")
     }
 
+    /// Whether the operator assigns the addresses of a listener.
+    pub fn has_assigned_addresses(&self) -> bool {
+        self.listeners.values().any(|listener| listener.source.is_some())
+    }
+
+    /// Sets the oldest version that understands the listeners.
+    pub fn update_version(&mut self) {
+        self.version = if self.has_assigned_addresses() { PLACEMENT_VERSION } else { DERIVED_ADDRESSES_VERSION };
+    }
+
+    /// The address that a node advertises on one of the listeners; `None` if it is malformed or has no node port.
+    pub fn advertised(&self, listener: &ListenerPlacement, node_id: NodeId, pod_name: &str, host_ip: IpAddr) -> Option<Address> {
+        if listener.addresses.contains_key(&node_id.0) {
+            listener.address(node_id.0)
+        } else if listener.node_ports.is_empty() {
+            Some(Address::new(format!("{pod_name}.{}", self.domain), listener.port))
+        } else {
+            listener.node_ports.get(&node_id.0).map(|port| Address::new(host_ip.to_string(), *port))
+        }
+    }
+
     /// The facts of the node in `pod`. The node binds all addresses of the pod. The rack is not set, because it arrives
     /// later.
     ///
@@ -131,14 +184,12 @@ impl Placement {
         let at = |port, advertised| ListenerFacts { bind: Address::new("", port), advertised };
         let mut listeners = BTreeMap::new();
         for (name, listener) in &self.listeners {
-            let advertised = if listener.node_ports.is_empty() {
-                Address::new(&host_name, listener.port)
-            } else {
-                let Some(port) = listener.node_ports.get(&node_id.0) else {
-                    return Err(PlacementError::NoNodePort { listener: name.clone(), node_id });
-                };
-                Address::new(pod.host_ip.to_string(), *port)
-            };
+            let advertised = self.advertised(listener, node_id, pod.name, pod.host_ip).ok_or_else(|| {
+                match listener.addresses.contains_key(&node_id.0) {
+                    true => PlacementError::Address { listener: name.clone(), node_id },
+                    false => PlacementError::NoNodePort { listener: name.clone(), node_id },
+                }
+            })?;
             listeners.insert(name.clone(), at(listener.port, advertised));
         }
         for (name, port) in
@@ -158,6 +209,7 @@ impl Placement {
             peer_domain: Some(self.domain.clone()),
             certificates: Some(pod.certificates.clone()),
             listener_paths: crate::ListenerPaths::of_pod(),
+            reloads_addresses: true,
             rack: None,
             http: Some(Address::new("", self.http_port)),
         })

@@ -66,7 +66,7 @@ pub enum ListenerFile {
     Keystore,
     /// The CAs that clients need to verify the listener. The broker does not read it.
     ServerCas,
-    /// The IP addresses in the certificate, one on each line, if the operator adds those of new Kubernetes nodes.
+    /// The IP addresses and advertised names in the certificate, one on each line, if the operator adds new ones.
     Addresses,
     /// The CAs of client certificates.
     ClientCas,

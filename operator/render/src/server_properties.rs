@@ -11,6 +11,9 @@ use crate::{
     REPLICATION_LISTENER,
 };
 
+/// The key with which a broker follows `advertised.listeners` in its file. Brokers that cannot do so do not report it.
+pub const RELOAD_ADDRESSES_KEY: &str = "ottla.advertised.listeners.reload";
+
 /// Why the spec and the facts cannot be rendered together.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RenderError {
@@ -118,6 +121,7 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
     if is_broker {
         entries
             .push(("inter.broker.listener.name", upper(replication.unwrap_or(&spec.inter_broker_listener))));
+        entries.extend(facts.reloads_addresses.then(|| (RELOAD_ADDRESSES_KEY, "true".to_owned())));
         entries.extend(facts.rack.clone().map(|rack| ("broker.rack", rack)));
     }
     entries.extend([

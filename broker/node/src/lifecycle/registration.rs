@@ -13,8 +13,8 @@ use wire::broker_registration_request::Listener;
 use wire::{BrokerHeartbeatRequest, BrokerRegistrationRequest, ControllerRegistrationRequest};
 use wire::{broker_registration_request, controller_registration_request};
 
-use super::StartError;
-use crate::config::ListenerRole;
+use super::{Node, StartError};
+use crate::config::{ListenerConfig, ListenerRole};
 use crate::context::NodeContext;
 use crate::network::BoundListener;
 use crate::raft::{ControllerChannel, MetadataCache, MetadataLog, RecordError};
@@ -35,6 +35,19 @@ pub(super) struct Membership<E: Env> {
     pub(super) listeners: Vec<BoundListener>,
     /// Whether a controlled shutdown has begun.
     pub(super) is_leaving: AtomicBool,
+}
+
+impl<E: Env> Node<E> {
+    /// Registers the advertised addresses of these listeners, if the metadata has others for this broker. The broker keeps
+    /// its epoch and its leaderships. Listeners that it has not registered, and those of controllers, are ignored.
+    ///
+    /// # Errors
+    /// If the controller refuses or does not respond in time. Call again.
+    pub async fn advertise(&self, listeners: &[ListenerConfig]) -> Result<(), StartError> {
+        let amending = self.membership.amend_registration(listeners);
+        let outcome = env::timeout(&self.context.env, self.context.config.request_timeout, amending).await;
+        outcome.unwrap_or_else(|| Err(StartError::Failed("no active controller responded in time".to_owned())))
+    }
 }
 
 impl<E: Env> Membership<E> {
@@ -83,31 +96,11 @@ impl<E: Env> Membership<E> {
             image.cluster.brokers.get(&self.node.config.node_id).into_iter().flat_map(|own| &own.log_dirs);
         let previous_epoch = previous_epoch.filter(|_| before.all(|dir| log_dirs.contains(dir)));
         let request = BrokerRegistrationRequest {
-            broker_id: self.node.config.node_id.0,
-            cluster_id: self.node.cluster_id().to_owned(),
-            incarnation_id: self.node.incarnation_id,
-            listeners: self.endpoints(ListenerRole::Broker, |listener| listener),
-            features: features(|name, min, max| broker_registration_request::Feature {
-                name,
-                min_supported_version: min,
-                max_supported_version: max,
-            }),
-            rack: self.node.config.rack.clone(),
-            log_dirs,
             previous_broker_epoch: previous_epoch.map_or(-1, |epoch| epoch.0),
-            ..BrokerRegistrationRequest::default()
-        };
-        let decide = |context: &controller::Context<'_>| {
-            decide_register_broker(
-                context,
-                &mut self.controller.local.heartbeats.lock(),
-                self.node.cluster_id(),
-                &request,
-            )
+            ..self.broker_registration(self.endpoints(ListenerRole::Broker, |listener| listener), log_dirs)
         };
         let response = loop {
-            let response =
-                self.request_with_retries(&request, decide, |response| response.error_code).await?;
+            let response = self.send_registration(&request).await?;
             // The session of this broker's previous incarnation has not expired yet.
             if ErrorCode::from_code(response.error_code) != ErrorCode::DuplicateBrokerRegistration {
                 break response;
@@ -137,6 +130,63 @@ impl<E: Env> Membership<E> {
             }
             self.node.env.sleep(RETRY_BACKOFF).await;
         }
+    }
+
+    /// Registers this incarnation again with other addresses, and with everything else as the metadata has it.
+    async fn amend_registration(&self, wanted: &[ListenerConfig]) -> Result<(), StartError> {
+        let own = self.metadata.image().cluster.brokers.get(&self.node.config.node_id).cloned();
+        // Otherwise this would be a new registration, which fences the broker that has the ID now.
+        let own = own.filter(|own| own.incarnation_id == self.node.incarnation_id);
+        let Some(own) = own.filter(|_| !self.is_leaving.load(Ordering::Acquire)) else { return Ok(()) };
+        let mut endpoints = own.listeners.clone();
+        for endpoint in &mut endpoints {
+            let bound = self.listeners.iter().find(|bound| bound.name == endpoint.listener);
+            if let Some((config, bound)) = wanted.iter().find(|config| config.name == endpoint.listener).zip(bound) {
+                let listener = BoundListener::new(config, bound.port);
+                (endpoint.host, endpoint.port) = (listener.advertised_host, listener.advertised_port);
+            }
+        }
+        if endpoints == own.listeners {
+            return Ok(());
+        }
+        let listeners = endpoints.into_iter().map(|endpoint| Listener {
+            name: endpoint.listener,
+            host: endpoint.host,
+            port: endpoint.port,
+            security_protocol: endpoint.security_protocol,
+        });
+        let request = self.broker_registration(listeners.collect(), own.log_dirs.clone());
+        let response = self.send_registration(&request).await?;
+        self.check_registered(response.error_code)?;
+        self.node.set_epoch(BrokerEpoch(response.broker_epoch));
+        let addresses: Vec<String> = request.listeners.iter().map(|it| format!("{}://{}:{}", it.name, it.host, it.port)).collect();
+        tracing::info!(listeners = addresses.join(","), "registered new advertised listeners");
+        Ok(())
+    }
+
+    fn broker_registration(&self, listeners: Vec<Listener>, log_dirs: Vec<Uuid>) -> BrokerRegistrationRequest {
+        BrokerRegistrationRequest {
+            broker_id: self.node.config.node_id.0,
+            cluster_id: self.node.cluster_id().to_owned(),
+            incarnation_id: self.node.incarnation_id,
+            listeners,
+            features: features(|name, min, max| broker_registration_request::Feature {
+                name,
+                min_supported_version: min,
+                max_supported_version: max,
+            }),
+            rack: self.node.config.rack.clone(),
+            log_dirs,
+            previous_broker_epoch: -1,
+            ..BrokerRegistrationRequest::default()
+        }
+    }
+
+    async fn send_registration(&self, request: &BrokerRegistrationRequest) -> Result<wire::BrokerRegistrationResponse, StartError> {
+        let decide = |context: &controller::Context<'_>| {
+            decide_register_broker(context, &mut self.controller.local.heartbeats.lock(), self.node.cluster_id(), request)
+        };
+        self.request_with_retries(request, decide, |response| response.error_code).await
     }
 
     /// Retries a request until an active controller responds without a retriable error.

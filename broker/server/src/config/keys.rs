@@ -8,6 +8,7 @@ use super::{ConfigError, Remark, unknown_keys};
 use crate::properties::{Place, Properties, Property};
 
 pub(super) const HTTP_LISTENER: &str = "ottla.http.listener";
+pub(super) const RELOAD_ADVERTISED: &str = "ottla.advertised.listeners.reload";
 pub(super) const REPLICATION_ONLY: &str = "ottla.replication.by.inter.broker.listener.only";
 pub(super) const PEER_DOMAIN: &str = "ottla.peer.domain";
 pub(super) const LOG_CHECK_BYTES: &str = "ottla.log.check.max.bytes.per.second";
@@ -46,6 +47,13 @@ pub const OWN_KEYS: &[OwnKey] = &[
         default: "",
         doc: "Address of the HTTP server for `/metrics`, `/healthz` and `/readyz`, as `host:port`. If empty, \
               the server is disabled.",
+    },
+    OwnKey {
+        name: RELOAD_ADVERTISED,
+        is_per_listener: false,
+        default: "false",
+        doc: "If `true`, the broker reads `advertised.listeners` from its configuration file again whenever the \
+              file changes, and registers new addresses of its broker listeners without a restart.",
     },
     OwnKey {
         name: PRODUCE_VALIDATION,

@@ -25,8 +25,9 @@ pub(super) fn defer_if_held(facts: &Facts, planned: &[Object], plan: &mut Plan) 
     let (volumes, marks) = std::mem::take(&mut plan.changes).into_iter().partition(claims::is_growth);
     let stops = !super::stopped_sets(facts).is_empty();
     let certificates = super::listeners::pending_sources(facts);
+    let addresses = super::exposure::placement::pending(facts);
     let held =
-        Held { configs: plan.configs.clone(), volumes, certificates, stops, leaving: facts.leaving.clone() };
+        Held { configs: plan.configs.clone(), volumes, certificates, addresses, stops, leaving: facts.leaving.clone() };
     let replicas = |object: &Object| StatefulSet::of(object)?.replicas();
     let is_missing = |object: &Object| match facts.objects.get(&object.id()) {
         Some(live) => replicas(live) < replicas(object),
@@ -46,7 +47,7 @@ pub(super) fn defer_if_held(facts: &Facts, planned: &[Object], plan: &mut Plan) 
         |restart: &Restart| !restart.is_failing && restart.reasons.contains(&RestartReason::Listeners);
     let may_repair =
         plan.restarts.iter().any(|restart| restart.is_failing) && !plan.restarts.iter().any(is_disturbing);
-    if is_closed && may_repair {
+    if is_closed && may_repair && held.addresses.is_empty() {
         plan.restarts.retain(|restart| restart.is_failing);
         plan.configs.clear();
         return false;
@@ -123,6 +124,7 @@ fn client_impact(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String>
             progress.moves.as_ref().is_some_and(|moves| moves.partitions > 0),
             "share disk and network bandwidth with the reassignment, and follow partitions to other brokers",
         ),
+        (plan.held.as_ref().is_some_and(|held| !held.addresses.is_empty()), "reconnect to the new addresses, and may need another bootstrap address: see status.listeners"),
         (plan.held.as_ref().is_some_and(|held| held.stops), "can neither read nor write"),
     ];
     all.into_iter().filter(|(applies, _)| *applies).map(|(_, effect)| effect.to_owned()).collect()
@@ -138,7 +140,7 @@ fn without_restart(held: &Held) -> impl Iterator<Item = String> {
         .iter()
         .map(ToString::to_string)
         .chain(held.volumes.iter().filter_map(volume))
-        .chain(held.certificates.iter().cloned())
+        .chain(held.certificates.iter().chain(&held.addresses).cloned())
         .chain(leaving)
         .chain(stops)
 }

@@ -15,7 +15,7 @@ use api::{CaStatus, Listener, ListenerStatus};
 use jiff::Timestamp;
 use render::ListenerFile;
 
-use super::{Concern, Facts, Problem, owned};
+use super::{Concern, Facts, Problem, exposure, owned};
 use crate::ca::{Ca, CaRole};
 use crate::object::{Object, secret_bytes};
 use crate::pki::{self, CertificateInfo, CertifiedKey, PkiError};
@@ -141,6 +141,7 @@ pub fn needs_polling(facts: &Facts) -> bool {
         listener.certificate.is_some() || listener.authentication.as_ref().is_some_and(|it| it.ca.is_some())
     };
     facts.cluster.spec.listeners.iter().any(has_source)
+        || exposure::needs_polling(facts)
         || ca_statuses(facts).iter().any(|ca| ca.next_step.is_some())
 }
 
@@ -149,8 +150,23 @@ pub(super) fn ca_statuses(facts: &Facts) -> Vec<CaStatus> {
     stored.map(|ca| ca.status(&facts.cluster)).collect()
 }
 
-/// The status of a listener with this bootstrap address.
-pub(super) fn status(facts: &Facts, listener: &Listener, bootstrap: String) -> ListenerStatus {
+/// The wait of a listener whose new addresses are not advertised until its issuer has added them to the certificate.
+pub(super) fn missing_names(facts: &Facts, listener: &Listener) -> Option<Problem> {
+    let is_issued = listener.certificate.as_ref().is_none_or(|it| it.secret_name.is_none());
+    if !is_issued || exposure::addresses::source(listener).is_none() || facts.cluster.spec.paused {
+        return None;
+    }
+    let missing = with_bootstrap(facts, listener, String::new()).missing_names;
+    let message = format!("listener {} is waiting for a certificate with {}; until then it keeps its previous addresses", listener.name, missing.first()?);
+    Some(Problem::transient(Reason::WaitingForCertificate, message).of(Concern::Certificates))
+}
+
+/// The status of a listener; `None` until its bootstrap address is known.
+pub(super) fn status(facts: &Facts, listener: &Listener) -> Option<ListenerStatus> {
+    Some(with_bootstrap(facts, listener, exposure::addresses::bootstrap(facts, listener)?))
+}
+
+fn with_bootstrap(facts: &Facts, listener: &Listener, bootstrap: String) -> ListenerStatus {
     let files = Files::stored(facts);
     let file = |file| files.get(&listener.name, file).filter(|_| listener.tls);
     let certificate = file(ListenerFile::Keystore).and_then(|keystore| CertificateInfo::parse(keystore).ok());

@@ -113,6 +113,10 @@ impl Names<'_> {
         &self.0.metadata.name
     }
 
+    pub(crate) fn namespace(&self) -> &str {
+        self.0.metadata.namespace.as_deref().unwrap_or("default")
+    }
+
     pub(crate) fn identity(&self) -> String {
         format!("{}-identity", self.cluster())
     }
@@ -138,6 +142,12 @@ impl Names<'_> {
     /// The bootstrap Service for external clients.
     pub(crate) fn external_bootstrap(&self, listener: &Listener) -> String {
         format!("{}-{}-bootstrap", self.cluster(), listener.name)
+    }
+
+    /// The Service of a shared load balancer. It does not reuse the name of a Service with a selector, whose endpoints
+    /// Kubernetes would leave behind.
+    pub(crate) fn shared(&self, listener: &Listener) -> String {
+        format!("{}-{}-shared", self.cluster(), listener.name)
     }
 
     /// The Service of one broker for external clients.
@@ -186,8 +196,7 @@ impl Names<'_> {
 
     /// The DNS suffix that makes a pod's name a host name.
     pub(crate) fn domain(&self) -> String {
-        let namespace = self.0.metadata.namespace.as_deref().unwrap_or("default");
-        format!("{}.{namespace}.svc", self.pods())
+        format!("{}.{}.svc", self.pods(), self.namespace())
     }
 }
 
@@ -219,17 +228,12 @@ pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
     if cluster.spec.is_secured() {
         ids.push(ObjectId::new(Kind::Secret, crate::security_names::listener_files(name)));
     }
-    for listener in listeners(cluster, ListenerType::NodePort) {
-        ids.push(ObjectId::new(Kind::Service, names.external_bootstrap(listener)));
-    }
+    ids.extend(cluster.spec.listeners.iter().flat_map(|listener| super::exposure::service_ids(cluster, listener)));
     for pool in &cluster.spec.pools {
         ids.push(ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
         for node_id in node_ids(pool) {
             ids.extend(names.claims(pool, node_id));
             ids.push(ObjectId::new(Kind::Pod, names.pod(pool, node_id)));
-            for listener in listeners(cluster, ListenerType::NodePort) {
-                ids.push(ObjectId::new(Kind::Service, names.external(listener, node_id)));
-            }
         }
     }
     ids

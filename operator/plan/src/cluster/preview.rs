@@ -7,7 +7,7 @@ use model::{NodeId, TopicPartition};
 use serde_json::json;
 
 use super::names::PREVIEW;
-use super::{Facts, Plan, Progress, owned, services};
+use super::{Facts, Plan, Progress, exposure, owned};
 use crate::Reason;
 use crate::balance::{LogDirs, PlacedPartition};
 
@@ -36,7 +36,10 @@ pub fn preview_request(facts: &Facts) -> Option<(String, Result<Facts, String>)>
         proposed.cluster.spec.paused = true;
         proposed.retain_running_nodes();
         // StatefulSets are planned only once their Services have node ports, so use placeholders.
-        for mut service in services::node_ports(&proposed.cluster) {
+        for mut service in exposure::services::all(&proposed) {
+            if service.spec.as_ref().and_then(|spec| spec.type_.as_deref()) != Some("NodePort") {
+                continue;
+            }
             let ports = service.spec.iter_mut().flat_map(|spec| &mut spec.ports).flatten();
             ports.for_each(|port| port.node_port = Some(30_000));
             let service = owned(&proposed, service);

@@ -232,17 +232,10 @@ fn reasons(
         placed(pod.annotation(PLACEMENT)),
         placed(template.annotation(PLACEMENT)),
     ) {
-        // A node does not use the other nodes' ports.
-        let own = |placement: &Placement| -> Vec<(String, u16, Option<u16>)> {
-            let listeners = placement.listeners.iter();
-            listeners
-                .map(|(name, at)| (name.clone(), at.port, at.node_ports.get(&node_id).copied()))
-                .collect()
-        };
         if was.formed_nodes.contains(&node_id) && !is.formed_nodes.contains(&node_id) {
             reasons.push(RestartReason::Volume);
         }
-        if running.listeners != wanted.listeners || own(&was) != own(&is) {
+        if running.listeners != wanted.listeners || super::exposure::placement::needs_restart(facts, pod, node_id, &was, &is) {
             reasons.push(RestartReason::Listeners);
         }
         let mut common = running.listeners.iter().filter(|name| wanted.listeners.contains(name));

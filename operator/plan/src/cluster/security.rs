@@ -1,19 +1,42 @@
-//! What secured pods need before they are rolled out: their files, and an image that knows the settings.
+//! What pods need before they are rolled out: their files, and an image that knows the settings.
 
+use api::KafkaClusterSpec;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
-use render::{NodeSecurity, NodeSpec};
+use render::{NodeSecurity, NodeSpec, RELOAD_ADDRESSES_KEY};
 
+use super::exposure::addresses;
 use super::listeners::Files;
 use super::names::{NODE_SPEC, Names, broker_pools, node_ids};
 use super::{Concern, Facts, ObjectChange, Problem, image, pods};
 use crate::Reason;
-
 use crate::object::{ObjectExt, Patch, PodExt, termination_messages};
 
-/// A configuration key that exactly the brokers with security features know.
-const SECURITY_KEY: &str = "ottla.internal.listeners";
-/// What the agent of every release reports about a node spec that is too new for it.
-const AGENT_REFUSAL: [&str; 2] = ["node spec version", "is newer than"];
+/// Settings that the images of older releases do not support.
+struct Feature {
+    /// The settings, for messages.
+    name: &'static str,
+    is_used: fn(&KafkaClusterSpec) -> bool,
+    /// A configuration key that exactly the brokers with the feature report.
+    key: &'static str,
+    /// What the agent of every release without the feature reports.
+    refusal: [&'static str; 2],
+}
+
+const FEATURES: [Feature; 2] = [
+    Feature {
+        name: "tls, authentication and authorization",
+        is_used: KafkaClusterSpec::is_secured,
+        key: "ottla.internal.listeners",
+        refusal: ["node spec version", "is newer than"],
+    },
+    Feature {
+        name: "listeners of other types than internal and nodeport, and for their advertised addresses and fixed node ports",
+        is_used: |spec| spec.listeners.iter().any(|listener| addresses::source(listener).is_some()),
+        key: RELOAD_ADDRESSES_KEY,
+        refusal: ["placement version", "is newer than"],
+    },
+];
+
 /// On a pod: the version of the Secret with the listeners' files.
 const FILES_VERSION: &str = "ottla.dev/listener-files";
 
@@ -26,35 +49,40 @@ pub(super) fn missing_files(facts: &Facts) -> Option<Problem> {
     (!facts.cluster.spec.paused).then_some(problem)
 }
 
-/// The stall of a secured cluster whose brokers run the requested image and report no security features.
+fn used_features(facts: &Facts) -> impl Iterator<Item = &'static Feature> {
+    FEATURES.iter().filter(|feature| (feature.is_used)(&facts.cluster.spec))
+}
+
+/// The stall of a cluster whose brokers run the requested image and do not report a feature that the spec uses.
 pub(super) fn running_image_too_old(facts: &Facts) -> Option<Problem> {
-    let configs = facts.configs.as_ref().filter(|_| facts.cluster.spec.is_secured())?;
+    let configs = facts.configs.as_ref()?;
+    let feature = used_features(facts).find(|feature| !configs.known_keys.contains_key(feature.key))?;
     // The first ready broker is the one that reports its configuration.
     let names = Names(&facts.cluster);
     let brokers =
         broker_pools(&facts.cluster).flat_map(|pool| node_ids(pool).map(move |id| names.pod(pool, id)));
     let first_ready = brokers.filter_map(|name| pods::find(facts, &name)).find(|pod| pods::is_ready(pod))?;
-    let is_too_old =
-        !configs.known_keys.contains_key(SECURITY_KEY) && image::requested(first_ready)? == facts.image();
-    is_too_old.then(|| too_old(facts, "the pods keep their previous settings"))
+    let is_too_old = image::requested(first_ready)? == facts.image();
+    is_too_old.then(|| too_old(facts, feature, "the pods keep their previous settings"))
 }
 
-/// The stall of a cluster with a pod whose agent refuses the security settings. The pod's broker never starts, which
-/// stops a rolling restart.
+/// The stall of a cluster with a pod whose agent refuses the settings. The pod's broker never starts, which stops a
+/// rolling restart.
 pub(super) fn requested_image_too_old(facts: &Facts) -> Option<Problem> {
-    let refuses = |container: &ContainerStatus| {
-        termination_messages(container).any(|message| AGENT_REFUSAL.iter().all(|part| message.contains(part)))
-    };
-    let (id, _) = pods::all(facts).find(|(_, pod)| {
-        pod.init_container_statuses().iter().any(refuses) && image::requested(*pod) == Some(facts.image())
-    })?;
-    facts.cluster.spec.is_secured().then(|| too_old(facts, &format!("pod {} does not start", id.name)))
+    used_features(facts).find_map(|feature| {
+        let refuses = |container: &ContainerStatus| {
+            termination_messages(container).any(|message| feature.refusal.iter().all(|part| message.contains(part)))
+        };
+        let (id, _) = pods::all(facts).find(|(_, pod)| {
+            pod.init_container_statuses().iter().any(refuses) && image::requested(*pod) == Some(facts.image())
+        })?;
+        Some(too_old(facts, feature, &format!("pod {} does not start", id.name)))
+    })
 }
 
-fn too_old(facts: &Facts, effect: &str) -> Problem {
+fn too_old(facts: &Facts, Feature { name, .. }: &Feature, effect: &str) -> Problem {
     let message = format!(
-        "spec.image: {} is too old for tls, authentication and authorization, so {effect}: set spec.image to a newer \
-         image, or remove these settings",
+        "spec.image: {} is too old for {name}, so {effect}: set spec.image to a newer image, or remove these settings",
         facts.image()
     );
     Problem::stalled(Reason::ImageTooOld, message)

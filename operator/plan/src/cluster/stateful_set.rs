@@ -1,21 +1,20 @@
 //! A pool's StatefulSet. See [`super::pod_template`] for its pods.
 
-use std::collections::BTreeMap;
-
-use api::{ClusterState, KafkaCluster, ListenerType, Pool, Role};
+use api::{ClusterState, KafkaCluster, Pool, Role};
 use k8s_openapi::api::apps::v1::{
     StatefulSet, StatefulSetOrdinals, StatefulSetPersistentVolumeClaimRetentionPolicy as RetentionPolicy,
     StatefulSetSpec, StatefulSetUpdateStrategy,
 };
 use k8s_openapi::api::core::v1::{
-    PersistentVolumeClaim, PersistentVolumeClaimSpec, Service, VolumeResourceRequirements,
+    PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use model::NodeId;
-use render::{Address, ListenerPlacement, PLACEMENT_VERSION, Placement, initial_controllers, volume_name};
+use render::{Address, PLACEMENT_VERSION, Placement, initial_controllers, volume_name};
 
 use super::Facts;
 use super::conflicts::Conflicts;
+use super::exposure;
 use super::identity::Identity;
 use super::names::{
     CLUSTER_ID, CONTROLLER_PORT, DRAINED, HTTP_PORT, Names, PLACEMENT, REPLICATION_PORT, controller_pools,
@@ -102,6 +101,7 @@ pub(super) fn held_update(
     let (was, wanted) = (placed(live)?, placed(planned)?);
     let mut is = was.clone();
     is.formed_nodes.extend(&wanted.formed_nodes);
+    exposure::placement::update_held(&mut is, &wanted);
     let ports = |placement: &Placement| -> Vec<(String, u16)> {
         placement.listeners.iter().map(|(name, at)| (name.clone(), at.port)).collect()
     };
@@ -109,6 +109,7 @@ pub(super) fn held_update(
     let grows = may_grow && live.replicas() < planned.replicas() && ports(&was) == ports(&wanted);
     if grows {
         is.listeners = wanted.listeners;
+        is.update_version();
     } else if is == was {
         return None;
     }
@@ -149,24 +150,14 @@ fn edited(id: &ObjectId, live: &StatefulSet, edit: impl FnOnce(&mut StatefulSetS
 fn placement(facts: &Facts, pool: &Pool, identity: &Identity) -> Option<Placement> {
     let cluster = &facts.cluster;
     let names = Names(cluster);
-    let (is_broker, is_controller) = (has(pool, Role::Broker), has(pool, Role::Controller));
-    let mut placed = BTreeMap::new();
-    for listener in &cluster.spec.listeners {
-        let node_ports = match listener.kind {
-            ListenerType::NodePort if is_broker => node_ids(pool)
-                .map(|id| Some((id, node_port(facts, names.external(listener, id))?)))
-                .collect::<Option<_>>()?,
-            _ => BTreeMap::new(),
-        };
-        placed.insert(listener.name.clone(), ListenerPlacement { port: listener.port, node_ports });
-    }
+    let is_controller = has(pool, Role::Controller);
     let address = |pool: &Pool, id| (NodeId(id), names.controller(pool, id));
     let controllers = controller_pools(cluster);
     let controllers: Vec<(NodeId, Address)> =
         controllers.flat_map(|pool| node_ids(pool).map(move |id| address(pool, id))).collect();
     let is_initial = |(id, _): &&(NodeId, Address)| identity.initial_controllers.contains(&id.0);
     let initial: Vec<(NodeId, Address)> = controllers.iter().filter(is_initial).cloned().collect();
-    Some(Placement {
+    let mut placement = Placement {
         version: PLACEMENT_VERSION,
         cluster_id: identity.cluster_id.clone(),
         formed_nodes: identity.formed_nodes.clone(),
@@ -175,13 +166,15 @@ fn placement(facts: &Facts, pool: &Pool, identity: &Identity) -> Option<Placemen
         controller_port: CONTROLLER_PORT,
         replication_port: REPLICATION_PORT,
         http_port: HTTP_PORT,
-        listeners: placed,
+        listeners: exposure::placement::listeners(facts, pool)?,
         initial_controllers: match is_controller {
             true => initial_controllers(&identity.cluster_id, &initial),
             false => Vec::new(),
         },
         controllers: controllers.into_iter().map(|(_, address)| address.to_string()).collect(),
-    })
+    };
+    placement.update_version();
+    Some(placement)
 }
 
 fn fenced_node(cluster: &KafkaCluster, pool: &Pool) -> Option<i32> {
@@ -190,13 +183,6 @@ fn fenced_node(cluster: &KafkaCluster, pool: &Pool) -> Option<i32> {
 
 fn has(pool: &Pool, role: Role) -> bool {
     pool.roles.contains(&role)
-}
-
-/// The node port that the API server allocated to a Service.
-pub(super) fn node_port(facts: &Facts, service: String) -> Option<u16> {
-    let service = facts.own_as::<Service>(&ObjectId::new(Kind::Service, service))?;
-    let port = service.spec.as_ref()?.ports.as_ref()?.first()?.node_port?;
-    u16::try_from(port).ok().filter(|port| *port != 0)
 }
 
 /// The PVC template of one volume of a new StatefulSet.

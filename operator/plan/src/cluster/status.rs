@@ -82,7 +82,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         observed_generation: facts.generation,
         conditions,
         cluster_id: plan.cluster_id.clone().or_else(|| facts.status.cluster_id.clone()),
-        listeners: spec.listeners.iter().filter_map(|listener| bootstrap(facts, listener)).collect(),
+        listeners: spec.listeners.iter().filter_map(|listener| super::listeners::status(facts, listener)).collect(),
         certificate_authorities: super::listeners::ca_statuses(facts),
         nodes: Some(format!("{ready}/{all}")),
         pools,
@@ -211,30 +211,4 @@ fn verdict(
 
 fn pod_state(facts: &Facts, name: &str) -> Option<PodState> {
     find(facts, name).map(state)
-}
-
-/// A listener's status with its bootstrap address; `None` until the address is known.
-fn bootstrap(facts: &Facts, listener: &Listener) -> Option<ListenerStatus> {
-    /// Enough for a client to find a reachable one.
-    const ADDRESS_COUNT_MAX: usize = 3;
-    let names = Names(&facts.cluster);
-    let bootstrap = match listener.kind {
-        ListenerType::NodePort => {
-            let port = node_port(facts, names.external_bootstrap(listener))?;
-            let pods = facts.objects_of::<Pod>().filter(|(_, pod)| other_cluster(facts, *pod).is_none());
-            let hosts: BTreeSet<&str> = pods.filter_map(|(_, pod)| pod.host_ip()).collect();
-            let addresses = hosts.into_iter().map(|host| Address::new(host, port).to_string());
-            addresses.take(ADDRESS_COUNT_MAX).collect::<Vec<_>>().join(",")
-        }
-        _ => {
-            // Another owner's Service would send clients to the wrong cluster.
-            let service = facts.objects.get(&ObjectId::new(Kind::Service, names.bootstrap()));
-            if service.is_some_and(|service| owner(facts, service) == Owner::Other) {
-                return None;
-            }
-            let namespace = facts.cluster.metadata.namespace.as_deref().unwrap_or("default");
-            format!("{}.{namespace}.svc:{}", names.bootstrap(), listener.port)
-        }
-    };
-    (!bootstrap.is_empty()).then(|| super::listeners::status(facts, listener, bootstrap))
 }

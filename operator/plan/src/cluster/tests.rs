@@ -6,6 +6,7 @@ mod configs;
 mod conflicts;
 mod interleavings;
 mod json;
+mod listeners;
 mod restores;
 mod retention;
 mod rolls;
@@ -69,6 +70,7 @@ impl World {
             features: None,
             image_pull_secrets: Vec::new(),
             node_labels: BTreeMap::new(),
+            exposure: Exposure::default(),
             objects: Objects::new(),
             new_cluster_id: "AAAAAAAAAAAAAAAAAAAAAA".to_owned(),
             certificates: Some(Certificates::first(
@@ -131,8 +133,12 @@ impl World {
         }
         for (id, object) in &plan.objects {
             let mut object = object.to_json();
-            if id.kind == Kind::Service && object["spec"]["type"] == "NodePort" {
+            if id.kind == Kind::Service && object["spec"]["type"] == "NodePort" && object["spec"]["ports"][0]["nodePort"].is_null() {
                 object["spec"]["ports"][0]["nodePort"] = json!(30_000 + id.name.len());
+            }
+            // An apply leaves the status alone.
+            if let Some(live) = self.facts.objects.get(id).filter(|_| is_disposable(id.kind)) {
+                object["status"] = live.to_json()["status"].take();
             }
             object["metadata"]["uid"] = json!(format!("{id} of {}", self.facts.uid));
             object["metadata"]["managedFields"] = json!([{"manager": "ottla-operator"}]);

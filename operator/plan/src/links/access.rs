@@ -2,7 +2,7 @@
 
 use api::kafka_mirror_link::{OffsetSyncs, Side};
 use api::{
-    KafkaUserSpec, ListenerAuthenticationType, ListenerType, MirrorAccess, MirrorNamespace,
+    KafkaUserSpec, ListenerAuthenticationType, MirrorAccess, MirrorNamespace,
     UserAuthentication, UserAuthenticationType, UserAuthorization, UserAuthorizationType,
 };
 
@@ -130,17 +130,9 @@ impl KafkaMirrorLink {
         }
     }
 
-    /// Prefers internal listeners, then those whose credentials can be revoked, then TLS.
     fn listener<'a>(&self, side: Side, cluster: &'a ClusterFacts) -> Result<&'a UserListener, Verdict> {
-        let is_usable = |listener: &&UserListener| match listener.spec.authentication_type() {
-            Some(kind) => kind != ListenerAuthenticationType::OAuth,
-            None => !cluster.enforces_acls,
-        };
-        let best = cluster.listeners.iter().filter(is_usable).min_by_key(|UserListener { spec, .. }| {
-            let kind = spec.authentication_type();
-            let is_plain = kind == Some(ListenerAuthenticationType::Plain);
-            (spec.kind != ListenerType::Internal, kind.is_none(), !spec.tls, is_plain)
-        });
+        let ranked = cluster.listeners.iter().filter_map(|it| Some((link_preference(&it.spec, cluster.enforces_acls)?, it)));
+        let best = ranked.min_by_key(|(rank, _)| *rank).map(|(_, listener)| listener);
         match best {
             Some(UserListener { spec, bootstrap: None, .. }) => {
                 Err(self.waiting_for(&format!("the address and CA of listener '{}'", spec.name), side))
@@ -156,4 +148,12 @@ impl KafkaMirrorLink {
             }
         }
     }
+}
+
+/// The rank of a listener for links, lowest first; `None` if they cannot use it. Listeners inside the Kubernetes cluster come
+/// first, then those whose credentials can be revoked, then TLS.
+pub(crate) fn link_preference(listener: &api::Listener, enforces_acls: bool) -> Option<(u8, bool, bool, bool)> {
+    let kind = listener.authentication_type();
+    let is_usable = kind.map_or(!enforces_acls, |kind| kind != ListenerAuthenticationType::OAuth);
+    is_usable.then_some((listener.distance(), kind.is_none(), !listener.tls, kind == Some(ListenerAuthenticationType::Plain)))
 }

@@ -1,7 +1,7 @@
 //! What users need to know of their cluster.
 
 use api::{
-    KafkaClusterSpec, ListenerAuthenticationType, ListenerStatus, ListenerType, UserAuthenticationType,
+    KafkaClusterSpec, ListenerAuthenticationType, ListenerStatus, UserAuthenticationType,
 };
 
 use super::{KafkaUser, SealKey};
@@ -99,7 +99,7 @@ impl ClusterFacts {
         let cluster = &user.spec.cluster;
         let found = match &user.spec.listener {
             None => accepting.min_by_key(|UserListener { spec, .. }| {
-                (spec.kind != ListenerType::Internal, !spec.tls, spec.authentication_type() == Some(Listener::Plain))
+                (spec.distance(), !spec.tls, spec.authentication_type() == Some(Listener::Plain))
             }),
             Some(name) => Some(accepting.find(|listener| listener.spec.name == *name).ok_or_else(|| {
                 let message = format!(

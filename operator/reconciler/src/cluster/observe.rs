@@ -69,6 +69,7 @@ pub(super) struct Observed<E: Env> {
 /// The problems that were found while observing.
 pub(super) struct ObservedProblems {
     node_labels: Option<Problem>,
+    exposure: Vec<Problem>,
     lost_volume: Option<Problem>,
     cert_manager: Option<Problem>,
     node_certificates: Option<Problem>,
@@ -78,7 +79,7 @@ impl ObservedProblems {
     /// These and the problems of the listeners' certificates, in the order in which the status lists them.
     pub(super) fn with_listeners(self, listeners: Vec<Problem>) -> impl Iterator<Item = Problem> {
         let first = self.node_labels.into_iter().chain(self.lost_volume);
-        first.chain(listeners).chain(self.cert_manager).chain(self.node_certificates)
+        first.chain(listeners).chain(self.cert_manager).chain(self.node_certificates).chain(self.exposure)
     }
 }
 
@@ -90,7 +91,8 @@ pub(super) async fn observe<E: Env>(
     spec: &KafkaClusterSpec,
 ) -> kube::Result<Option<Observed<E>>> {
     let context = &worker.context;
-    let base = kubernetes_facts(context, key, resource, spec).await?;
+    let mut base = kubernetes_facts(context, key, resource, spec).await?;
+    let exposure = super::exposure::observe(context, key, &mut base).await;
     let (node_labels, unread_node) = node_labels(context, &base).await;
     let (certificates, env, renewal) = match certificates::wanted(worker, key, &base).await {
         Ok(wanted) => wanted,
@@ -133,6 +135,7 @@ pub(super) async fn observe<E: Env>(
         removable,
         problems: ObservedProblems {
             node_labels: unread_node,
+            exposure,
             lost_volume,
             cert_manager,
             node_certificates: renewal,

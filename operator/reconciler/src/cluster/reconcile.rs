@@ -70,7 +70,13 @@ impl Next {
         if outcome.plan.problems.iter().any(|problem| problem.reason == Reason::WaitingForDeletion) {
             return Next::AtOnce;
         }
-        let latest = if plan::cluster::needs_polling(&outcome.facts) { Next::Polled } else { Next::Late };
+        // Nor are routes and their CRDs.
+        let is_of_gateway = |reason| matches!(reason, Reason::GatewayApiMissing | Reason::RouteNotAccepted | Reason::WaitingForGateway);
+        let latest = match plan::cluster::needs_polling(&outcome.facts) {
+            true if outcome.plan.problems.iter().any(|problem| is_of_gateway(problem.reason)) => Next::Soon,
+            true => Next::Polled,
+            false => Next::Late,
+        };
         let is_settled = status::is(status, "Ready") && outcome.next_for_scaling != Next::AtOnce;
         if is_settled { latest } else { outcome.next_for_restarts.min(outcome.next_for_scaling).min(latest) }
     }

@@ -46,7 +46,8 @@ pub(super) async fn remove<E: Env>(
     let live = facts.objects.get(id);
     let has_nodes = match live {
         Some(Object::StatefulSet(set)) => set.spec.as_ref().and_then(|spec| spec.replicas) != Some(0),
-        _ => !matches!(id.kind, Kind::Service | Kind::PodDisruptionBudget | Kind::Certificate),
+        _ if plan::cluster::is_disposable(id.kind) => false,
+        _ => !matches!(id.kind, Kind::EndpointSlice | Kind::PodDisruptionBudget | Kind::Certificate),
     };
     if has_nodes && !plan::cluster::is_stale(facts, id) {
         let message = "the operator refused its own plan to delete it without a safety check; this is a bug, please report it";

@@ -25,8 +25,8 @@ fn the_json_is_stable_and_round_trips() {
 fn a_newer_writer_may_add_fields_but_not_change_the_rest() {
     let more = JSON.replacen('{', r#"{"later":{"a":[1]},"#, 1);
     assert_eq!(Placement::from_json(&more).unwrap(), placement());
-    let newer = Placement::from_json(r#"{"version":4,"everything":"else"}"#);
-    assert!(matches!(newer, Err(PlacementError::TooNew { found: 4 })));
+    let newer = Placement::from_json(r#"{"version":5,"everything":"else"}"#);
+    assert!(matches!(newer, Err(PlacementError::TooNew { found: 5 })));
     for bad in ["", "{}", r#"{"version":1}"#, &JSON.replace("9090,", "90900,")] {
         assert!(matches!(Placement::from_json(bad), Err(PlacementError::Malformed(_))), "{bad}");
     }
@@ -46,6 +46,7 @@ listeners=INTERNAL://:9092,EXTERNAL://:9094,REPLICATION://:9091,CONTROLLER://:90
 advertised.listeners=INTERNAL://demo-nodes-0.demo-pods.ns.svc:9092,EXTERNAL://10.0.0.7:31094,REPLICATION://demo-nodes-0.demo-pods.ns.svc:9091,CONTROLLER://demo-nodes-0.demo-pods.ns.svc:9090
 listener.security.protocol.map=INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT,REPLICATION:SSL,CONTROLLER:SSL
 inter.broker.listener.name=REPLICATION
+ottla.advertised.listeners.reload=true
 controller.listener.names=CONTROLLER
 controller.quorum.bootstrap.servers=demo-nodes-0.demo-pods.ns.svc:9090
 log.dirs=/var/lib/ottla/data
@@ -104,4 +105,25 @@ fn errors_name_the_invalid_pod_name_or_controller() {
         let error = placement.local_facts(&pod("demo-nodes-0")).unwrap_err();
         assert!(matches!(&error, PlacementError::Controller(found) if found == controller), "{error}");
     }
+}
+
+#[test]
+fn an_assigned_address_takes_precedence_and_needs_a_newer_reader() {
+    let assigned = |address: &str| {
+        let mut placement = placement();
+        let external = placement.listeners.get_mut("external").unwrap();
+        (external.addresses, external.source) = ([(0, address.to_owned())].into(), Some("1".to_owned()));
+        placement.update_version();
+        assert_eq!(placement.version, 4);
+        placement.local_facts(&pod("demo-nodes-0")).map(|facts| facts.listeners["external"].advertised.to_string())
+    };
+    for address in ["kafka-0.example.com:443", "[2001:db8::1]:9094"] {
+        assert_eq!(assigned(address).unwrap(), address);
+    }
+    for address in ["kafka", "a,B://b:1", "a\nb=c:1", "0.0.0.0:1"] {
+        assert!(matches!(assigned(address), Err(PlacementError::Address { .. })), "{address}");
+    }
+    let mut unchanged = placement();
+    unchanged.update_version();
+    assert_eq!(unchanged.to_json(), JSON);
 }

@@ -40,6 +40,7 @@ fn facts() -> LocalFacts {
     let listeners = [("internal", at(9092)), ("external", at(9094)), ("controller", at(9093))];
     LocalFacts {
         peer_domain: None,
+        reloads_addresses: false,
         certificates: None,
         listener_paths: crate::ListenerPaths::of_pod(),
         node_id: NodeId(0),

@@ -154,10 +154,11 @@ impl Files {
             vec![(ListenerFile::Keystore, format!("{}{}", certified.key, certified.certificate))];
         written.extend(cas.map(|cas| (ListenerFile::ServerCas, cas)));
         if certificate.is_none_or(|it| it.secret_name.is_none()) {
-            let names =
-                CertificateInfo::parse(&certified.certificate).map(|info| info.names).unwrap_or_default();
-            let addresses =
-                names.iter().filter(|name| hosts::is_address(name)).map(|name| format!("{name}\n"));
+            let info = CertificateInfo::parse(&certified.certificate).ok();
+            let names = info.iter().flat_map(|info| &info.names).filter(|name| hosts::is_address(name));
+            let mut assigned = hosts::assigned(facts, listener);
+            assigned.retain(|host| !hosts::is_address(host) && info.as_ref().is_some_and(|info| info.covers(host)));
+            let addresses = names.chain(&assigned).map(|name| format!("{name}\n"));
             written.push((
                 ListenerFile::Addresses,
                 format!("# In the certificate:\n{}", addresses.collect::<String>()),

@@ -1,0 +1,102 @@
+//! A cluster's NetworkPolicy.
+
+use api::{KafkaCluster, Listener, MirrorNamespace};
+use k8s_openapi::api::networking::v1::{
+    IPBlock, NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicySpec,
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
+
+use crate::cluster::names::{AGENT_PORT, CONTROLLER_PORT, HTTP_PORT, Names, REPLICATION_PORT, cluster_selector, labels};
+use crate::links::link_preference;
+use crate::object::{match_labels, metadata, string_map, strings};
+use crate::pod_spec::policy_port;
+
+/// Opens the internal ports to the nodes and operators, listeners with `networkPolicyPeers` to those, and all other ports
+/// to all. `None` if the policy is switched off.
+pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<NetworkPolicy> {
+    let spec = &cluster.spec;
+    if spec.network_policy.as_ref().is_some_and(|settings| settings.enabled == Some(false)) {
+        return None;
+    }
+    let own = match_labels(cluster_selector(cluster));
+    let nodes = NetworkPolicyPeer { pod_selector: Some(own.clone()), ..Default::default() };
+    let operators = NetworkPolicyPeer {
+        // An empty selector matches all namespaces; an absent one would match only the cluster's.
+        namespace_selector: Some(LabelSelector::default()),
+        pod_selector: Some(named("ottla-operator")),
+        ip_block: None,
+    };
+    let open = spec.listeners.iter().filter(|listener| listener.network_policy_peers.is_none());
+    let open = open.map(|listener| listener.port).chain([HTTP_PORT, AGENT_PORT]);
+    let mut ingress = vec![
+        NetworkPolicyIngressRule { from: None, ports: Some(open.map(policy_port).collect()) },
+        NetworkPolicyIngressRule {
+            from: Some(vec![nodes.clone(), operators]),
+            ports: Some([CONTROLLER_PORT, REPLICATION_PORT].map(policy_port).into()),
+        },
+    ];
+    let enforces_acls = spec.authorization.as_ref().is_some_and(|authorization| authorization.enforce);
+    let ranked = spec.listeners.iter().filter_map(|listener| Some((link_preference(listener, enforces_acls)?, listener)));
+    let of_links: Option<&Listener> = ranked.min_by_key(|(rank, _)| *rank).map(|(_, listener)| listener);
+    for listener in &spec.listeners {
+        let Some(peers) = &listener.network_policy_peers else { continue };
+        let mut from: Vec<NetworkPolicyPeer> = peers.iter().map(peer).collect();
+        // The agents watch the other brokers on a client port.
+        from.push(nodes.clone());
+        if of_links.is_some_and(|of_links| of_links.name == listener.name) {
+            from.push(mirror_workers(cluster));
+        }
+        ingress.push(NetworkPolicyIngressRule { from: Some(from), ports: Some(vec![policy_port(listener.port)]) });
+    }
+    let spec = NetworkPolicySpec {
+        pod_selector: Some(own),
+        policy_types: Some(strings(["Ingress"])),
+        ingress: Some(ingress),
+        egress: None,
+    };
+    Some(NetworkPolicy { metadata: metadata(&cluster.metadata.name, labels(cluster)), spec: Some(spec) })
+}
+
+/// The workers of links in the namespaces whose links may use the cluster.
+fn mirror_workers(cluster: &KafkaCluster) -> NetworkPolicyPeer {
+    let granted = cluster.spec.mirror_namespaces.iter().map(|MirrorNamespace { namespace, .. }| namespace.clone());
+    let namespaces = LabelSelectorRequirement {
+        key: "kubernetes.io/metadata.name".into(),
+        operator: "In".into(),
+        values: Some([Names(cluster).namespace().to_owned()].into_iter().chain(granted).collect()),
+    };
+    NetworkPolicyPeer {
+        namespace_selector: Some(LabelSelector { match_expressions: Some(vec![namespaces]), match_labels: None }),
+        pod_selector: Some(named("ottla-mirror")),
+        ip_block: None,
+    }
+}
+
+fn named(name: &str) -> LabelSelector {
+    match_labels(string_map([("app.kubernetes.io/name", name)]))
+}
+
+fn peer(peer: &api::NetworkPolicyPeer) -> NetworkPolicyPeer {
+    let block = |block: &api::IpBlock| IPBlock { cidr: block.cidr.clone(), except: listed(block.except.clone()) };
+    NetworkPolicyPeer {
+        pod_selector: peer.pod_selector.as_ref().map(selector),
+        namespace_selector: peer.namespace_selector.as_ref().map(selector),
+        ip_block: peer.ip_block.as_ref().map(block),
+    }
+}
+
+fn selector(selector: &api::LabelSelector) -> LabelSelector {
+    let requirement = |it: &api::LabelRequirement| LabelSelectorRequirement {
+        key: it.key.clone(),
+        operator: super::spelling(it.operator),
+        values: listed(it.values.clone()),
+    };
+    LabelSelector {
+        match_labels: Some(selector.match_labels.clone()).filter(|labels| !labels.is_empty()),
+        match_expressions: listed(selector.match_expressions.iter().map(requirement).collect()),
+    }
+}
+
+fn listed<T>(items: Vec<T>) -> Option<Vec<T>> {
+    Some(items).filter(|items| !items.is_empty())
+}

@@ -1,0 +1,144 @@
+//! The TLSRoutes, TCPRoutes and Ingresses of the listeners. Each has the name of the Service that it leads to.
+
+use api::{Listener, ListenerEndpoint, ListenerType, ParentRef, RouteKind};
+use k8s_openapi::api::networking::v1::{
+    HTTPIngressPath, HTTPIngressRuleValue, Ingress, IngressBackend, IngressRule, IngressServiceBackend, IngressSpec,
+    IngressTLS, ServiceBackendPort,
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use render::Address;
+
+use super::{addresses, brokers, first_of, spelling};
+use crate::cluster::names::{Names, labels};
+use crate::cluster::{Facts, Problem};
+use crate::object::route::{BackendRef, RouteRule, RouteSpec};
+use crate::object::{Object, ObjectExt, StringMap, metadata, string_map, strings};
+use crate::{Kind, ObjectId, Reason};
+
+/// The API versions of TLSRoutes and of TCPRoutes. The first one that the API server serves is used.
+pub const ROUTE_VERSIONS: [[Kind; 2]; 2] = [[Kind::TlsRoute, Kind::AlphaTlsRoute], [Kind::TcpRoute, Kind::AlphaTcpRoute]];
+
+/// Ingress has no field for TLS passthrough. These request it from ingress-nginx and the two HAProxy controllers.
+const PASSTHROUGH: [(&str, &str); 4] = [
+    ("nginx.ingress.kubernetes.io/ssl-passthrough", "true"),
+    ("nginx.ingress.kubernetes.io/backend-protocol", "HTTPS"),
+    ("haproxy.org/ssl-passthrough", "true"),
+    ("haproxy-ingress.github.io/ssl-passthrough", "true"),
+];
+
+pub(super) fn is_route(kind: Kind) -> bool {
+    kind == Kind::Ingress || ROUTE_VERSIONS.as_flattened().contains(&kind)
+}
+
+/// The routes and Ingresses that the spec needs.
+pub fn route_ids(facts: &Facts) -> Vec<ObjectId> {
+    all(facts).map(|route| route.id()).collect()
+}
+
+pub(super) fn all(facts: &Facts) -> impl Iterator<Item = Object> {
+    facts.cluster.spec.listeners.iter().flat_map(|listener| of_listener(facts, listener))
+}
+
+/// The kind of a listener's routes; `None` if it has none, or the API server does not serve it.
+fn kind(facts: &Facts, listener: &Listener) -> Option<Kind> {
+    let [tls, tcp] = ROUTE_VERSIONS;
+    let versions = match listener.route_kind() {
+        Some(RouteKind::Tls) => tls,
+        Some(RouteKind::Tcp) => tcp,
+        None => return (listener.kind == ListenerType::Ingress).then_some(Kind::Ingress),
+    };
+    versions.into_iter().find(|kind| !facts.exposure.missing_kinds.contains(kind))
+}
+
+fn of_listener(facts: &Facts, listener: &Listener) -> Vec<Object> {
+    let Some(kind) = kind(facts, listener) else { return Vec::new() };
+    let names = Names(&facts.cluster);
+    let bootstrap = addresses::of_bootstrap(facts, listener).into_iter();
+    let bootstrap = bootstrap.map(|at| (names.external_bootstrap(listener), at, listener.bootstrap.as_ref()));
+    let of_brokers = brokers(&facts.cluster).filter_map(|(pool, id)| {
+        Some((names.external(listener, id), addresses::of_broker(facts, listener, pool, id)?, listener.broker(id)))
+    });
+    let routes = bootstrap.chain(of_brokers).filter_map(|(name, at, endpoint)| {
+        let metadata = route_metadata(facts, listener, &name, endpoint);
+        match kind {
+            Kind::Ingress => Some(ingress(listener, metadata, name, &at.host).into()),
+            _ => Object::route(kind, metadata, route_spec(listener, name, at)),
+        }
+    });
+    routes.collect()
+}
+
+fn route_metadata(facts: &Facts, listener: &Listener, name: &str, endpoint: Option<&ListenerEndpoint>) -> ObjectMeta {
+    let mut all_labels = StringMap::new();
+    let mut annotations = string_map(PASSTHROUGH.into_iter().filter(|_| listener.kind == ListenerType::Ingress));
+    let of_gateway = listener.gateway.as_ref().map(|it| (&it.labels, &it.annotations));
+    let of_ingress = listener.ingress.as_ref().map(|it| (&it.labels, &it.annotations));
+    let of_endpoint = endpoint.map(|it| (&it.labels, &it.annotations));
+    for (more_labels, more_annotations) in [of_gateway, of_ingress, of_endpoint].into_iter().flatten() {
+        all_labels.extend(more_labels.clone());
+        annotations.extend(more_annotations.clone());
+    }
+    all_labels.extend(labels(&facts.cluster));
+    ObjectMeta { annotations: Some(annotations).filter(|it| !it.is_empty()), ..metadata(name, all_labels) }
+}
+
+fn route_spec(listener: &Listener, service: String, at: Address) -> RouteSpec {
+    let parents = listener.gateway.iter().flat_map(|gateway| &gateway.parent_refs).cloned();
+    let rules = vec![RouteRule { backend_refs: vec![BackendRef { name: service, port: listener.port }] }];
+    match listener.is_routed_by_name() {
+        true => RouteSpec { parent_refs: parents.collect(), hostnames: vec![at.host], rules },
+        false => {
+            let parent_refs = parents.map(|parent| ParentRef { port: Some(at.port), ..parent }).collect();
+            RouteSpec { parent_refs, hostnames: Vec::new(), rules }
+        }
+    }
+}
+
+fn ingress(listener: &Listener, metadata: ObjectMeta, service: String, host: &str) -> Ingress {
+    let port = ServiceBackendPort { number: Some(listener.port.into()), name: None };
+    let backend = IngressBackend { service: Some(IngressServiceBackend { name: service, port: Some(port) }), resource: None };
+    let paths = vec![HTTPIngressPath { path: Some("/".into()), path_type: "Prefix".into(), backend }];
+    let spec = IngressSpec {
+        ingress_class_name: listener.ingress.as_ref().and_then(|ingress| ingress.class_name.clone()),
+        rules: Some(vec![IngressRule { host: Some(host.into()), http: Some(HTTPIngressRuleValue { paths }) }]),
+        tls: Some(vec![IngressTLS { hosts: Some(strings([host])), secret_name: None }]),
+        default_backend: None,
+    };
+    Ingress { metadata, spec: Some(spec), status: None }
+}
+
+/// Why the routes of a `gateway` listener carry no connections. An Ingress has no status that would tell.
+pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
+    let (name, route_kind) = (&listener.name, spelling(listener.route_kind()?));
+    if kind(facts, listener).is_none() {
+        let message = format!(
+            "listener {name} needs {route_kind}s, which the API server does not serve: install the Gateway API's CRD \
+             for them, or change the listener's type"
+        );
+        return Some(Problem::stalled(Reason::GatewayApiMissing, message));
+    }
+    let mut waiting = Vec::new();
+    for id in of_listener(facts, listener).iter().map(Object::id) {
+        // The failure to create one is reported separately.
+        let Some(live) = facts.own(&id) else { continue };
+        let generation = live.meta().generation;
+        let current = || live.route_conditions().filter(|it| it.observed_generation.is_none() || it.observed_generation >= generation);
+        if let Some(refusal) = current().find(|it| it.kind == "Accepted" && it.status == "False") {
+            let message = format!(
+                "listener {name}: a Gateway does not accept {id} ({}): correct gateway.parentRefs, or the Gateway's \
+                 listeners and their allowedRoutes",
+                [refusal.reason.as_str(), &refusal.message].join(" ").trim()
+            );
+            return Some(Problem::stalled(Reason::RouteNotAccepted, message));
+        }
+        if !current().any(|it| it.kind == "Accepted" && it.status == "True") {
+            waiting.push(id);
+        }
+    }
+    let message = format!(
+        "listener {name} is waiting for a Gateway to accept {}: check that the Gateway in gateway.parentRefs exists, and \
+         that its controller supports {route_kind}s",
+        first_of(&waiting)?
+    );
+    Some(Problem::transient(Reason::WaitingForGateway, message))
+}
