@@ -48,9 +48,10 @@ timeouts:
 # Log filter: a level, or comma-separated target=level pairs.
 log: info
 
+# Both limits are set, because a ResourceQuota may require them.
 resources:
-  requests: {cpu: 10m, memory: 32Mi}
-  limits: {memory: 128Mi}
+  requests: {cpu: 10m, memory: 64Mi}
+  limits: {cpu: "1", memory: 128Mi}
 
 serviceAccount:
   annotations: {}

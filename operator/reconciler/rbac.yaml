@@ -1,5 +1,7 @@
 # Everything that the operator may do, and all of it is used. The chart's Roles are made of this; a test compares them.
 # Kubernetes asks for `create` beside `patch` when server-side apply makes an object.
+# OpenShift (OwnerReferencesPermissionEnforcement) asks for `delete` when an existing object gets another owner, as after
+# a restore. The operator itself deletes no Secret, ServiceAccount or NetworkPolicy.
 
 # In each namespace whose resources count: a Role there, or one ClusterRole for all.
 watched:
@@ -20,7 +22,7 @@ watched:
   verbs: [get]
 - apiGroups: [""]
   resources: [secrets]                            # of clusters, users and links; by name, never listed
-  verbs: [get, create, patch]
+  verbs: [get, create, patch, delete]
 - apiGroups: [""]
   resources: [configmaps]                         # the serial numbers of refused certificates
   verbs: [get, create, patch]
@@ -29,7 +31,10 @@ watched:
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
   resources: [serviceaccounts]
-  verbs: [get, list, watch, create, patch]
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [""]
+  resources: [resourcequotas, limitranges]        # the default resources of pods must fit them
+  verbs: [list]
 - apiGroups: [""]
   resources: [persistentvolumeclaims]             # patch: size, marks and owner; delete: of brokers that left for good
   verbs: [get, list, watch, patch, delete]
@@ -42,6 +47,9 @@ watched:
 - apiGroups: [apps]
   resources: [statefulsets]                       # delete: of a pool that is removed, without pods and volumes
   verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [apps]
+  resources: [statefulsets/status]                # currentRevision, which Kubernetes does not advance under OnDelete
+  verbs: [patch]
 - apiGroups: [apps]
   resources: [deployments]                        # the workers of links
   verbs: [get, create, patch, delete]

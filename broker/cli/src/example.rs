@@ -32,6 +32,8 @@ pub enum Manifest {
     Mirror,
     /// Two secured clusters and a link for disaster recovery
     Standby,
+    /// Three brokers on Kubernetes nodes of their own
+    DedicatedNodes,
 }
 
 impl Manifest {
@@ -44,6 +46,7 @@ impl Manifest {
             Manifest::Secure => include_str!("../../../examples/secure.yaml"),
             Manifest::Mirror => include_str!("../../../examples/mirror.yaml"),
             Manifest::Standby => include_str!("../../../examples/standby.yaml"),
+            Manifest::DedicatedNodes => include_str!("../../../examples/dedicated-nodes.yaml"),
         }
     }
 }

@@ -189,6 +189,7 @@ impl Pod {
     fn pre_stop(&self, context: &Context) -> Result<process::Output> {
         let mut command = Command::new(context.agent()?);
         command.arg("pre-stop").env("OTTLA_AGENT_PORT", self.agent.number().to_string());
+        command.env("OTTLA_PROPERTIES", self.properties());
         process::run("pre-stop", &mut command, LIMIT)?.success("pre-stop")
     }
 
@@ -225,6 +226,14 @@ fn lifecycle(context: &Context, checks: &mut Checks) -> Result<()> {
     checks.check("/metrics", metrics(&pod));
     let refused = pod.request("GET /stopping")?.0;
     checks.that("/stopping requires POST", refused == 403, refused);
+    // The sidecar of a service mesh forwards requests from a loopback address.
+    let statuses =
+        [pod.request("POST /stopping")?.0, pod.request("GET /stoppable")?.0, pod.request("GET /readyz")?.0];
+    checks.that(
+        "a loopback request without the token stops nothing",
+        statuses == [403, 403, 200],
+        format_args!("{statuses:?}"),
+    );
 
     broker.kill()?;
     checks.check("a broker that was killed: not ready", pod.wait_ready(false));

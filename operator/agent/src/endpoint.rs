@@ -1,5 +1,6 @@
 //! The HTTP endpoint: `/startupz` and `/readyz` for probes, `/metrics` for Prometheus. The broker container's preStop
 //! hook announces a shutdown with `POST /stopping`, and polls `GET /stoppable` while other replicas have to catch up.
+//! Both need the pod's [`stop_token`].
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -13,6 +14,7 @@ use tokio::time::sleep;
 use crate::broker::Broker;
 use crate::metrics;
 use crate::safety::SafetyChecks;
+use crate::stop_token;
 use crate::volume::Volume;
 
 /// How often a broker that is about to stop is polled to see whether its shutdown has begun.
@@ -23,6 +25,7 @@ pub struct Endpoint {
     broker: Broker,
     checks: SafetyChecks,
     volumes: Vec<Volume>,
+    stop_token: String,
     /// The preStop hook has run, but the broker has not received SIGTERM yet.
     is_stopping: AtomicBool,
     /// The readiness that was last logged.
@@ -31,11 +34,12 @@ pub struct Endpoint {
 
 impl Endpoint {
     /// An endpoint for a pod with this broker and these volumes.
-    pub fn new(broker: Broker, checks: SafetyChecks, volumes: Vec<Volume>) -> Self {
+    pub fn new(broker: Broker, checks: SafetyChecks, volumes: Vec<Volume>, stop_token: String) -> Self {
         Self {
             broker,
             checks,
             volumes,
+            stop_token,
             is_stopping: AtomicBool::new(false),
             was_ready: AtomicBool::new(false),
         }
@@ -43,14 +47,17 @@ impl Endpoint {
 
     /// Serves until the process ends.
     pub async fn serve(self: Arc<Self>, listener: TcpListener) {
-        let respond = move |request: process::http::Request, peer| {
+        let respond = move |request: process::http::Request, peer: SocketAddr| {
             let endpoint = Arc::clone(&self);
-            async move { endpoint.respond(request.method(), request.uri().path(), peer).await }
+            let token = request.headers().get(stop_token::HEADER);
+            let is_own_pod = peer.ip().to_canonical().is_loopback()
+                && token.is_some_and(|token| stop_token::matches(&self.stop_token, token.as_bytes()));
+            async move { endpoint.respond(request.method(), request.uri().path(), is_own_pod).await }
         };
         process::http::serve(listener, respond).await;
     }
 
-    async fn respond(self: Arc<Self>, method: &Method, path: &str, peer: SocketAddr) -> Response {
+    async fn respond(self: Arc<Self>, method: &Method, path: &str, is_own_pod: bool) -> Response {
         match (method, path) {
             // The endpoint starts only after the configuration is written.
             (&Method::GET, "/startupz") => probe(None),
@@ -62,18 +69,18 @@ impl Endpoint {
                 let page = metrics::page(is_ready, &spaces.collect::<Vec<_>>());
                 process::http::metrics(process::metrics::CONTENT_TYPE, page)
             }
-            (&Method::POST, "/stopping") if peer.ip().to_canonical().is_loopback() => {
+            (&Method::POST, "/stopping") if is_own_pod => {
                 self.begin_stop();
                 text(StatusCode::OK, "ok\n")
             }
-            (&Method::GET, "/stoppable") if peer.ip().to_canonical().is_loopback() => {
+            (&Method::GET, "/stoppable") if is_own_pod => {
                 probe(match self.broker.unready_reason().await {
                     // A broker that is not ready serves no clients, so it may stop.
                     Some(_) => None,
                     None => self.checks.stop_blocker().await,
                 })
             }
-            (_, "/stopping") => text(StatusCode::FORBIDDEN, "only a POST from within the pod is allowed\n"),
+            (_, "/stopping" | "/stoppable") => text(StatusCode::FORBIDDEN, "only this pod's preStop hook is allowed\n"),
             (_, "/startupz" | "/readyz" | "/metrics") => {
                 text(StatusCode::METHOD_NOT_ALLOWED, "only GET is allowed\n")
             }

@@ -17,6 +17,7 @@ mod rack;
 mod restore;
 mod run;
 mod safety;
+mod stop_token;
 mod volume;
 
 use std::process::ExitCode;

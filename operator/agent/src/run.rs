@@ -243,7 +243,8 @@ impl Run {
         if is_broker {
             tokio::spawn(addresses.follow(configuration, self.properties.clone()));
         }
-        Ok((Endpoint::new(Broker::new(http_port), checks, volumes), listener))
+        let stop_token = crate::stop_token::create(&self.properties)?;
+        Ok((Endpoint::new(Broker::new(http_port), checks, volumes, stop_token), listener))
     }
 
     /// Adds the node's certificate to `machine`, so that the other nodes accept its connections.

@@ -18,7 +18,7 @@ mod storage;
 pub use listener::*;
 pub use storage::*;
 
-pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, violations};
+pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, is_label_key, violations};
 pub use security::{
     CaSource, CertificateAuthorities, ClusterAuthorization, ClusterAuthorizationType, IssuerRef,
     ListenerAuthentication, ListenerAuthenticationType, ListenerCertificate, MirrorAccess, MirrorNamespace,
@@ -142,6 +142,7 @@ pub enum DeletionPolicy {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::POOL, rules::POOL_CHANGES)))]
+#[schemars(transform = crate::template::misplaced::pod_fields)]
 pub struct Pool {
     /// Name of the pool, unique within the cluster: lowercase letters, digits and '-'. Immutable.
     #[schemars(length(min = 1, max = 40))]

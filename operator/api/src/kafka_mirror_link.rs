@@ -161,6 +161,7 @@ pub enum LinkAuthenticationType {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::WORKERS, &[])))]
+#[schemars(transform = crate::template::misplaced::pod_fields)]
 pub struct Workers {
     /// Number of workers, which share the partitions.
     #[serde(default = "one")]

@@ -32,7 +32,7 @@ pub use kafka_user::{
     SecretTemplate, UserAuthentication, UserAuthenticationType, UserAuthorization, UserAuthorizationType,
     UserPart, UserQuotas, UserTemplate,
 };
-pub use quantity::{InvalidQuantity, Quantity};
+pub use quantity::{InvalidQuantity, Quantity, thousandths};
 pub use resource::{
     API_VERSION, AnyResource, KafkaCluster, KafkaMirrorLink, KafkaTopic, KafkaUser, ObjectMeta, Resource,
 };

@@ -62,7 +62,7 @@ impl FromStr for Quantity {
 }
 
 /// Parses a quantity into thousandths of its unit, rounded up; `None` if it is malformed.
-pub(crate) fn thousandths(text: &str) -> Option<u128> {
+pub fn thousandths(text: &str) -> Option<u128> {
     let (number, unit) =
         SUFFIXES.iter().find_map(|(suffix, unit)| Some((text.strip_suffix(suffix)?, *unit)))?;
     let (whole, fraction) =

@@ -1,5 +1,8 @@
 //! What users add to the Kubernetes objects that the operator creates.
 
+pub(crate) mod misplaced;
+mod rules;
+
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
@@ -22,6 +25,7 @@ pub struct ExtraMetadata {
 
 /// Additions to the pods that the operator creates.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(transform = misplaced::strimzi_pod)]
 pub struct PodTemplate {
     /// Labels and annotations of the pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -13,6 +13,7 @@ mod claims;
 mod configuration;
 mod conflicts;
 mod exposure;
+mod extra_metadata;
 mod features;
 mod fence;
 mod identity;
@@ -20,12 +21,14 @@ mod image;
 mod listeners;
 mod names;
 mod ownership;
+mod pod_settings;
 mod pod_template;
 mod pods;
 mod preview;
 mod racks;
 mod restarts;
 mod retention;
+mod revisions;
 mod roll;
 mod scale;
 mod security;
@@ -41,7 +44,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::{AnyResource, FeatureStatus, KafkaCluster, KafkaClusterStatus, MovesStatus};
 
 use crate::object::{Object, Patch, TypedObject};
-use crate::{Kind, ObjectId, Objects, Reason};
+use crate::{Kind, NamespacePolicy, ObjectId, Objects, Reason};
 use conflicts::Conflicts;
 use k8s_openapi::api::apps::v1::StatefulSet;
 
@@ -60,6 +63,7 @@ pub(crate) use pods::{PodState, state as pod_state};
 pub use preview::{preview, preview_annotation, preview_request};
 pub use racks::nodes_of_rackless_pods;
 pub use restarts::{Restart, RestartReason, may_restart};
+pub use revisions::{revised_pods, rolled_out_sets};
 pub use roll::{restart_candidates, restart_group};
 pub use scale::{
     Retired, Shrink, balanced_brokers, controllers, has_enough_brokers, is_reassigning, lost_rack,
@@ -98,6 +102,8 @@ pub struct Facts {
     pub node_labels: BTreeMap<String, BTreeMap<String, String>>,
     /// What else was observed for the listeners.
     pub exposure: Exposure,
+    /// What the cluster's namespace requires of new pods.
+    pub namespace_policy: NamespacePolicy,
     /// A random cluster ID, used if the cluster is new.
     pub new_cluster_id: String,
     /// The node certificates. No pods are created without them.
@@ -153,6 +159,7 @@ impl Facts {
             starting_empty: BTreeSet::new(),
             node_labels: BTreeMap::new(),
             exposure: Exposure::default(),
+            namespace_policy: NamespacePolicy::default(),
             certificates: None,
             configs: None,
             features: None,
@@ -349,7 +356,8 @@ pub fn plan(facts: &Facts) -> Plan {
 
 fn plan_all(facts: &Facts) -> Plan {
     let mut plan = Plan::default();
-    let violations = AnyResource::KafkaCluster(facts.desired_cluster()).violations();
+    let mut violations = AnyResource::KafkaCluster(facts.desired_cluster()).violations();
+    violations.extend(pod_settings::violations(facts));
     if !violations.is_empty() {
         let message = violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
         plan.problems.push(Problem::stalled(Reason::InvalidSpec, message));
@@ -374,6 +382,7 @@ fn plan_all(facts: &Facts) -> Plan {
     plan.cluster_id.take_if(|id| *id == render::UNKNOWN_CLUSTER_ID);
     plan.changes = claims::changes(facts, identity.as_ref());
     plan.changes.extend(adoption::changes(facts, &mut plan.problems));
+    plan.changes.extend(extra_metadata::claim_changes(facts));
     plan.changes.extend(racks::changes(facts, &mut plan.problems));
     plan.configs = configuration::changes(facts);
     let refused = configuration::refused(facts);
@@ -408,6 +417,7 @@ fn plan_all(facts: &Facts) -> Plan {
     if is_blocked {
         plan.restarts.clear();
     }
+    pod_settings::keep_irreplaceable_pods(facts, &planned, &mut plan);
     for object in planned {
         let id = object.id();
         let live = facts.objects.get(&id);
@@ -462,6 +472,7 @@ fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) ->
         let sets = pools.filter_map(|pool| stateful_set::stateful_set(facts, pool, identity, conflicts));
         objects.extend(sets.map(Object::from));
     }
+    extra_metadata::apply(cluster, &mut objects);
     service_account::avoid_conflict(facts, &mut objects);
     objects
 }

@@ -22,4 +22,5 @@ pub mod users;
 
 pub use conditions::{Health, condition, conditions};
 pub use object::{Certificate, Kind, Object, ObjectExt, ObjectId, Objects, Patch, TypedObject};
+pub use pod_spec::policy::NamespacePolicy;
 pub use reason::Reason;

@@ -10,6 +10,7 @@ mod rights;
 mod scope;
 mod status;
 mod user;
+mod worker_pod;
 mod workers;
 
 use api::Condition;

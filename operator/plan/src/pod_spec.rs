@@ -1,5 +1,10 @@
 //! The parts of a pod spec that Kafka nodes and mirror workers share.
 
+pub(crate) mod policy;
+mod reserved;
+mod shape;
+pub(crate) mod template;
+
 use std::collections::BTreeMap;
 
 use api::Resources;
@@ -15,7 +20,7 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use crate::object::strings;
 
-/// The user and group of all processes; the image has no other.
+/// The user and group of all processes, unless the namespace or a template has others. It is the image's.
 const USER: i64 = 10001;
 
 pub(crate) fn pod_security() -> PodSecurityContext {

@@ -17,6 +17,7 @@ mod lease;
 mod links;
 mod managed;
 mod metrics;
+mod namespace_policy;
 mod options;
 mod resources;
 mod secret_access;

@@ -80,7 +80,7 @@ impl ControlPlane<'_> {
                 ("service-account-key-file", &self.pki("tokens.pub")),
                 ("service-account-signing-key-file", &self.pki("tokens.key")),
                 ("authorization-mode", "Node,RBAC"),
-                ("enable-admission-plugins", "NodeRestriction"),
+                ("enable-admission-plugins", "NodeRestriction,OwnerReferencesPermissionEnforcement"),
                 ("allow-privileged", "true"),
                 ("audit-policy-file", &policy.display().to_string()),
                 ("audit-log-path", &self.instance.log_of("audit").display().to_string()),

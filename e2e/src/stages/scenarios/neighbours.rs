@@ -53,7 +53,7 @@ pub fn permissions(lab: &Lab) -> Result<()> {
     for (account, act, expected) in [
         ("ottla", "create pods --subresource=eviction", "yes"),
         ("ottla", "list secrets", "no"),
-        ("ottla", "delete secrets", "no"),
+        ("ottla", "deletecollection secrets", "no"),
         ("ottla", "create pods", "no"),
         ("ottla", "create pods --subresource=exec", "no"),
         ("ottla", "create serviceaccounts --subresource=token", "no"),

@@ -45,7 +45,9 @@ const SPEC: &[Rule<KafkaClusterSpec>] = &[
     },
     Rule {
         field: "pools",
-        message: "the KRaft quorum needs 1, 3 or 5 nodes with the controller role: change the replicas or roles of a pool",
+        message: "the KRaft quorum needs 1, 3 or 5 nodes with the controller role: change the replicas or roles of a pool; \
+                  for more brokers, add a pool to spec.pools, such as {name: brokers, roles: [broker], replicas: 1, \
+                  firstNodeId: 100, storage: {size: 10Gi}}",
         cel: "self.pools.filter(pool, 'controller' in pool.roles).map(pool, pool.replicas).sum() in [1, 3, 5]",
         holds: |spec| {
             let controllers = spec.pools.iter().filter(|pool| pool.roles.contains(&Role::Controller));
@@ -282,10 +284,21 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
         let path = format!("spec.pools[{index}]");
         check(POOL, &path, pool, violations);
         storage::check_storage(&format!("{path}.storage"), &pool.storage, violations);
+        if let Some(metadata) = &pool.storage.metadata {
+            violations.extend(metadata.claim_violations(&format!("{path}.storage.metadata")));
+        }
+        if let Some(template) = &pool.template {
+            violations.extend(template.metadata_violations(&format!("{path}.template")));
+        }
         if let Some(resources) = &pool.resources {
             let path = format!("{path}.resources");
             check_resources(&path, resources, violations);
         }
+    }
+    for (path, metadata) in
+        [("spec.services", &spec.services), ("spec.serviceAccount", &spec.service_account)]
+    {
+        violations.extend(metadata.iter().flat_map(|metadata| metadata.violations(path)));
     }
     listener_rules::check_listeners(cluster, violations);
     security_rules::check_spec(spec, violations);
@@ -303,7 +316,7 @@ pub(super) fn is_label(name: &str) -> bool {
 }
 
 /// Whether `key` is a Kubernetes label key: an optional DNS prefix, and a name of at most 63 characters.
-fn is_label_key(key: &str) -> bool {
+pub(crate) fn is_label_key(key: &str) -> bool {
     let (domain, name) = key.split_once('/').map_or((None, key), |(domain, name)| (Some(domain), name));
     let is_end = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphanumeric);
     let name = name.as_bytes();

@@ -236,6 +236,9 @@ pub(crate) fn violations(link: &KafkaMirrorLink) -> Vec<Violation> {
         check(MIRROR_MAKER2, "spec.mirrorMaker2", settings, &mut violations);
     }
     check(WORKERS, "spec.workers", &spec.workers, &mut violations);
+    if let Some(template) = &spec.workers.template {
+        violations.extend(template.metadata_violations("spec.workers.template"));
+    }
     if let Some(resources) = &spec.workers.resources {
         kafka_cluster::check_resources("spec.workers.resources", resources, &mut violations);
     }

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::quantity::NOT_A_QUANTITY;
+use crate::template::misplaced::refusal;
 use crate::{ConfigValue, Quantity, Violation};
 
 /// The check of a value stops after this many violations.
@@ -36,6 +37,9 @@ impl Check {
         // Null counts as an absent field.
         if value.is_null() {
             return;
+        }
+        if let Some(message) = refusal(schema) {
+            return self.reject(path, message);
         }
         if let Some(message) = wrong_type(schema, value) {
             return self.reject(path, message);
@@ -180,7 +184,8 @@ fn key<'a>(schema: &Value, item: &'a Value) -> Option<&'a Value> {
 }
 
 fn unknown(schema: &Value, name: &str) -> String {
-    let known = || schema["properties"].as_object().into_iter().flat_map(Map::keys).map(String::as_str);
+    let fields = || schema["properties"].as_object().into_iter().flatten();
+    let known = || fields().filter(|(_, field)| refusal(field).is_none()).map(|(name, _)| name.as_str());
     let similar = known().filter(|known| known.len().abs_diff(name.len()) <= 2);
     let nearest = similar.min_by_key(|known| strsim::damerau_levenshtein(known, name));
     match nearest.filter(|nearest| strsim::damerau_levenshtein(nearest, name) <= 2) {

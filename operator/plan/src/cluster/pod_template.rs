@@ -1,5 +1,7 @@
 //! The pod template of a pool: the agent sidecar, the broker, and their volumes.
 
+use std::collections::BTreeMap;
+
 use api::{KafkaCluster, Pool, Role};
 use k8s_openapi::api::core::v1::{
     ConfigMapVolumeSource, Container, DownwardAPIVolumeFile, DownwardAPIVolumeSource, EmptyDirVolumeSource,
@@ -13,13 +15,14 @@ use render::{ListenerFile, ListenerPaths, NodeSecurity, NodeSpec, Placement, vol
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::Facts;
+use super::{Facts, pod_settings};
 use super::certificates::{KEYSTORE, TRUSTSTORE};
 use super::names::{
     AGENT_PORT, BROKER, CONTROLLER_PORT, HTTP_PORT, NODE_SPEC, Names, PLACEMENT, RACK, REPLICATION_PORT,
     RESTART, pod_labels, pool_selector,
 };
 use crate::object::{ObjectExt, match_labels, string_map, strings};
+use crate::pod_spec::template::checksums;
 use crate::pod_spec::{
     container, container_port, http_probe, mount, pod_security, pull_secrets, quantities, resources,
     secret_source, spread, volume,
@@ -27,7 +30,7 @@ use crate::pod_spec::{
 use crate::security_names::{listener_files, refused_certificates};
 
 /// How long the agent may take to prepare the broker.
-const START_SECONDS_MAX: i32 = 120;
+pub(super) const START_SECONDS_MAX: i32 = 120;
 /// The same if it may have to wait for its rack. A shorter limit would put the container into an ever longer backoff.
 const RACK_SECONDS_MAX: i32 = 3600;
 /// The agent of a fenced broker waits indefinitely.
@@ -43,6 +46,9 @@ pub(super) struct BrokerRequest {
     /// The value of the cluster's annotation [`RESTART`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) restart: Option<String>,
+    /// A checksum of each part of the pool's `template`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) template: BTreeMap<String, String>,
 }
 
 impl BrokerRequest {
@@ -60,6 +66,7 @@ pub(super) fn pod_template(facts: &Facts, pool: &Pool, placement: &Placement) ->
         image: Some(image.clone()),
         resources: Some(resources(pool.resources.as_ref())),
         restart: cluster.metadata.annotations.get(RESTART).cloned(),
+        template: checksums(pool.template.as_ref()),
     };
     let annotations = string_map([
         ("kubectl.kubernetes.io/default-container", "broker"),
@@ -73,8 +80,21 @@ pub(super) fn pod_template(facts: &Facts, pool: &Pool, placement: &Placement) ->
         None if has_rack => RACK_SECONDS_MAX,
         None => START_SECONDS_MAX,
     };
+    let metadata = ObjectMeta {
+        labels: Some(pod_labels(cluster, pool)),
+        annotations: Some(annotations),
+        ..Default::default()
+    };
+    let mut pod = PodTemplateSpec { metadata: Some(metadata), spec: Some(pod_spec(facts, pool, start_seconds_max)) };
+    pod_settings::apply(facts, pool, placement, &mut pod);
+    pod
+}
+
+/// The operator's own pod spec, before [`pod_settings`].
+pub(super) fn pod_spec(facts: &Facts, pool: &Pool, start_seconds_max: i32) -> PodSpec {
+    let (cluster, image) = (&facts.cluster, facts.image());
     let (mut agent, mut broker) = (agent(pool, &image, start_seconds_max), broker(cluster, pool, &image));
-    let mut volumes = volumes(cluster, has_rack);
+    let mut volumes = volumes(cluster, NodeSpec::of_pool(cluster, pool).rack.is_some());
     if cluster.spec.is_secured() && pool.roles.contains(&Role::Broker) {
         add_security(cluster, &mut volumes, &mut agent, &mut broker);
     }
@@ -82,7 +102,7 @@ pub(super) fn pod_template(facts: &Facts, pool: &Pool, placement: &Placement) ->
     let zone = cluster.spec.rack.as_ref().map_or("topology.kubernetes.io/zone", |rack| &rack.topology_key);
     let affinity =
         spread(&match_labels(pool_selector(cluster, pool)), &[("kubernetes.io/hostname", 100), (zone, 50)]);
-    let spec = PodSpec {
+    PodSpec {
         service_account_name: Some(cluster.metadata.name.clone()),
         automount_service_account_token: Some(false),
         enable_service_links: Some(false),
@@ -97,13 +117,7 @@ pub(super) fn pod_template(facts: &Facts, pool: &Pool, placement: &Placement) ->
         containers: vec![broker],
         volumes: Some(volumes),
         ..Default::default()
-    };
-    let metadata = ObjectMeta {
-        labels: Some(pod_labels(cluster, pool)),
-        annotations: Some(annotations),
-        ..Default::default()
-    };
-    PodTemplateSpec { metadata: Some(metadata), spec: Some(spec) }
+    }
 }
 
 fn agent(pool: &Pool, image: &str, start_seconds_max: i32) -> Container {

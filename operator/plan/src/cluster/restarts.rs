@@ -4,9 +4,11 @@
 //! changes by admission webhooks cause no restart. Other template changes wait for the next restart, so an operator
 //! upgrade restarts no pod.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use api::{ClusterState, Role};
+use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{LocalObjectReference, Pod, PodSpec, PodTemplateSpec};
 use render::{NodeRole, NodeSpec, Placement};
@@ -55,6 +57,11 @@ pub enum RestartReason {
     Rack,
     /// The broker's resource requests or limits.
     Resources,
+    /// The pool's `template`.
+    Template {
+        /// Its parts that changed, such as `labels` or `tolerations`.
+        parts: Vec<String>,
+    },
     /// The restart annotation requests it.
     Requested,
 }
@@ -74,6 +81,7 @@ impl fmt::Display for RestartReason {
             RestartReason::Pools => f.write_str("pools"),
             RestartReason::Rack => f.write_str("rack"),
             RestartReason::Resources => f.write_str("resources"),
+            RestartReason::Template { parts } => write!(f, "template ({})", parts.join(", ")),
             RestartReason::Requested => f.write_str("requested by the restart annotation"),
         }
     }
@@ -164,6 +172,7 @@ pub(super) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Restart> {
                     is_running: is_broker_running(pod),
                     is_ready: is_ready(pod),
                     is_failing: matches!(state(pod), PodState::Failing { .. })
+                        || is_stuck_on_template(facts, pod, &reasons)
                         || reasons.contains(&RestartReason::Unfence),
                     was_alone: running_spec(facts, &name).is_some_and(|spec| spec.broker_count <= 1),
                     has_template,
@@ -173,6 +182,16 @@ pub(super) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Restart> {
         }
     }
     restarts
+}
+
+/// Whether a pod's template has changed while the pod is not starting. A pod that waits for a missing ConfigMap or for
+/// an init container reports no failure.
+fn is_stuck_on_template(facts: &Facts, pod: &Pod, reasons: &[RestartReason]) -> bool {
+    const START_TIME_MAX: SignedDuration = SignedDuration::from_secs(120);
+    let times = pod.metadata.creation_timestamp.as_ref().zip(facts.now.parse::<Timestamp>().ok());
+    !is_broker_running(pod)
+        && reasons.iter().any(|reason| matches!(reason, RestartReason::Template { .. }))
+        && times.is_some_and(|(created, now)| now.duration_since(created.0) > START_TIME_MAX)
 }
 
 fn template(set: &Object) -> Option<&PodTemplateSpec> {
@@ -189,7 +208,8 @@ fn restart_inputs(template: &PodTemplateSpec) -> ([Option<&str>; 3], &[LocalObje
     (annotations, pull_secrets(template.spec.as_ref()))
 }
 
-fn reasons(
+/// Why a pod needs a restart to match `template`.
+pub(super) fn reasons(
     facts: &Facts,
     node_id: i32,
     name: &str,
@@ -209,6 +229,12 @@ fn reasons(
     }
     if running.resources != wanted.resources {
         reasons.push(RestartReason::Resources);
+    }
+    let parts: BTreeSet<&String> = running.template.keys().chain(wanted.template.keys()).collect();
+    let parts = parts.into_iter().filter(|part| running.template.get(*part) != wanted.template.get(*part));
+    let parts: Vec<String> = parts.cloned().collect();
+    if !parts.is_empty() {
+        reasons.push(RestartReason::Template { parts });
     }
     let is_requested = wanted.restart.is_some() && running.restart != wanted.restart;
     if is_requested || pod.annotation(RESTART).is_some() {

@@ -200,10 +200,11 @@ fn claim_template(
         storage_class_name: pool.storage.class.clone(),
         ..Default::default()
     };
-    let metadata = ObjectMeta {
+    let mut metadata = ObjectMeta {
         annotations: Some(annotations),
         ..metadata(volume_name(volume), pool_labels(cluster, pool))
     };
+    super::extra_metadata::apply_to_claim(pool, &mut metadata);
     PersistentVolumeClaim { metadata, spec: Some(spec), status: None }
 }
 

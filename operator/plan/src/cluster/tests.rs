@@ -8,6 +8,7 @@ mod interleavings;
 mod json;
 mod listeners;
 mod restores;
+mod pod_templates;
 mod retention;
 mod rolls;
 mod scaling;
@@ -71,6 +72,7 @@ impl World {
             image_pull_secrets: Vec::new(),
             node_labels: BTreeMap::new(),
             exposure: Exposure::default(),
+            namespace_policy: NamespacePolicy::default(),
             objects: Objects::new(),
             new_cluster_id: "AAAAAAAAAAAAAAAAAAAAAA".to_owned(),
             certificates: Some(Certificates::first(

@@ -13,6 +13,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta, 
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use serde_json::json;
 
+use super::worker_pod::{CONTAINER, pod_template};
 use super::{Connection, Files, KafkaMirrorLink};
 use crate::cluster::{PodState, pod_state};
 use crate::managed::Verdict;
@@ -26,7 +27,7 @@ use crate::pod_spec::{
     secret_source, spread, volume,
 };
 use crate::users::secret::MANAGED_BY;
-use crate::{Kind, Reason, pki};
+use crate::{Kind, NamespacePolicy, Reason, pki};
 
 /// The label with the link's name.
 pub const LINK: &str = "ottla.dev/mirror-link";
@@ -61,6 +62,8 @@ pub struct WorkerObjects {
     pub deployment: Option<Object>,
     /// The pods that have the link's label.
     pub pods: Vec<Pod>,
+    /// What their namespace requires of new pods. It is read only if they [follow it](Self::follow_policy).
+    pub policy: NamespacePolicy,
 }
 
 impl WorkerObjects {
@@ -144,8 +147,8 @@ impl WorkerObjects {
 
 /// Whether the previous run of a worker's container exceeded its memory limit.
 fn was_oom_killed(pod: &Pod) -> bool {
-    let last =
-        pod.container_statuses().first().and_then(|status| status.last_state.as_ref()?.terminated.as_ref());
+    let worker = pod.container_statuses().iter().find(|status| status.name == CONTAINER);
+    let last = worker.and_then(|status| status.last_state.as_ref()?.terminated.as_ref());
     last.is_some_and(|terminated| terminated.reason.as_deref() == Some("OOMKilled"))
 }
 
@@ -213,11 +216,21 @@ impl KafkaMirrorLink {
         // JSON is YAML.
         files.insert(CONFIG_FILE.to_owned(), format!("{:#}\n", json!(config)).into_bytes());
         files.insert(REVISION_KEY.to_owned(), key.into_bytes());
-        let pod = self.pod(live.image(uid, &config.revision, runtime), runtime.image_pull_secrets);
+        let mut pod = match self.template_problem() {
+            // Changed credentials still reach the running workers.
+            Some(problem) => live.own_deployment(uid).and_then(pod_template).cloned().ok_or(problem)?,
+            None => {
+                let spec = self.pod(live.image(uid, &config.revision, runtime), runtime.image_pull_secrets);
+                let metadata = ObjectMeta { labels: Some(self.labels()), ..Default::default() };
+                self.customized(&PodTemplateSpec { metadata: Some(metadata), spec: Some(spec) }, &live.policy)
+            }
+        };
+        let annotations = pod.metadata.get_or_insert_default().annotations.get_or_insert_default();
+        annotations.insert(REVISION.into(), config.revision);
         Ok([
             self.workers_secret(uid, &files),
             self.network_policy(uid).into(),
-            self.deployment(uid, &config.revision, pod).into(),
+            self.deployment(uid, pod).into(),
         ])
     }
 
@@ -237,16 +250,11 @@ impl KafkaMirrorLink {
         NetworkPolicy { metadata: self.metadata(uid), spec: Some(spec) }
     }
 
-    fn deployment(&self, uid: &str, revision: &str, pod: PodSpec) -> Deployment {
+    fn deployment(&self, uid: &str, template: PodTemplateSpec) -> Deployment {
         // Workers with an old file or old credentials stop whether or not the new ones become ready.
         let rolling_update = RollingUpdateDeployment {
             max_unavailable: Some(IntOrString::String("100%".into())),
             max_surge: Some(IntOrString::Int(0)),
-        };
-        let pod_metadata = ObjectMeta {
-            labels: Some(self.labels()),
-            annotations: Some(string_map([(REVISION, revision)])),
-            ..Default::default()
         };
         let spec = DeploymentSpec {
             replicas: Some(self.spec.workers.replicas.into()),
@@ -256,7 +264,7 @@ impl KafkaMirrorLink {
                 type_: Some("RollingUpdate".into()),
                 rolling_update: Some(rolling_update),
             }),
-            template: PodTemplateSpec { metadata: Some(pod_metadata), spec: Some(pod) },
+            template,
             ..Default::default()
         };
         Deployment { metadata: self.metadata(uid), spec: Some(spec), status: None }
@@ -283,7 +291,7 @@ impl KafkaMirrorLink {
         }
     }
 
-    fn pod(&self, image: &str, image_pull_secrets: &[String]) -> PodSpec {
+    pub(super) fn pod(&self, image: &str, image_pull_secrets: &[String]) -> PodSpec {
         let probe = |path, period, failures| Probe {
             timeout_seconds: Some(5),
             ..http_probe(path, HTTP_PORT, period, failures)
@@ -296,7 +304,7 @@ impl KafkaMirrorLink {
             readiness_probe: Some(probe("/readyz", 5, 2)),
             resources: Some(resources(self.spec.workers.resources.as_ref())),
             volume_mounts: Some(vec![VolumeMount { read_only: Some(true), ..mount("config", DIRECTORY) }]),
-            ..container("mirror", image)
+            ..container(CONTAINER, image)
         };
         PodSpec {
             automount_service_account_token: Some(false),

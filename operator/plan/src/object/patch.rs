@@ -19,6 +19,13 @@ pub enum Patch {
         /// The annotations to set.
         annotations: BTreeMap<String, String>,
     },
+    /// Sets labels and annotations, and removes those without a value.
+    Entries {
+        /// The labels to set or remove.
+        labels: BTreeMap<String, Option<String>>,
+        /// The annotations to set or remove.
+        annotations: BTreeMap<String, Option<String>>,
+    },
     /// Replaces all owner references.
     Owners(Vec<OwnerReference>),
     /// Sets the size that a PVC requests.
@@ -38,6 +45,9 @@ impl Patch {
                 let [labels, annotations] =
                     [labels, annotations].map(|map| Some(map).filter(|map| !map.is_empty()));
                 json!({"metadata": ObjectMeta { uid, labels, annotations, ..ObjectMeta::default() }})
+            }
+            Patch::Entries { labels, annotations } => {
+                json!({"metadata": {"labels": labels, "annotations": annotations}})
             }
             // `null` removes the field.
             Patch::Owners(owners) => {

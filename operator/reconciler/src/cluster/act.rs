@@ -3,6 +3,8 @@
 //! The operator may stop between any two writes, and the next reconciliation continues from what it observes. A restart or
 //! a reassignment begins only if the stored status announces it, so the reconciliation that first plans one does not start it.
 
+mod revisions;
+
 use api::ClusterState;
 use client::{Client, ClientError};
 use env::Env;
@@ -87,6 +89,10 @@ pub(super) async fn act<E: Env>(
         && let Err(error) = gate::elect_preferred_leaders(client).await
     {
         tracing::info!(cluster = key.name, %error, "failed to elect the preferred leaders");
+    }
+
+    if !rolled.has_restarted {
+        revisions::record(worker, key, &facts).await;
     }
 
     Outcome {

@@ -94,6 +94,7 @@ pub(super) async fn observe<E: Env>(
     let mut base = kubernetes_facts(context, key, resource, spec).await?;
     let exposure = super::exposure::observe(context, key, &mut base).await;
     let (node_labels, unread_node) = node_labels(context, &base).await;
+    let namespace_policy = crate::namespace_policy::read(context, &key.namespace).await?;
     let (certificates, env, renewal) = match certificates::wanted(worker, key, &base).await {
         Ok(wanted) => wanted,
         Err(error) => {
@@ -118,6 +119,7 @@ pub(super) async fn observe<E: Env>(
     let facts = Facts {
         objects,
         node_labels,
+        namespace_policy,
         certificates: Some(certificates),
         configs,
         features,

@@ -60,8 +60,11 @@ pub(super) async fn observe<E: Env>(
         get(Kind::Deployment),
         pods.list(&labelled)
     )?;
-
-    Ok(WorkerObjects { secret, network_policy, deployment, pods: pods.items })
+    let mut live = WorkerObjects { secret, network_policy, deployment, pods: pods.items, ..WorkerObjects::default() };
+    if live.follow_policy(&resource.uid) {
+        live.policy = crate::namespace_policy::read(context, namespace).await?;
+    }
+    Ok(live)
 }
 
 /// Writes the workers' objects in order. Returns the Deployment.

@@ -36,7 +36,7 @@ fn objects(
     let wanted =
         link.worker_objects(UID, [external(&link, Some(login(password)))?, target], live, runtime)?;
     let [secret, network_policy, deployment] = wanted.map(Some);
-    Ok(WorkerObjects { secret, network_policy, deployment, pods: Vec::new() })
+    Ok(WorkerObjects { secret, network_policy, deployment, ..WorkerObjects::default() })
 }
 
 fn running() -> WorkerObjects {
@@ -183,4 +183,40 @@ fn a_link_from_another_namespace_waits_if_it_shares_a_side_with_the_original() {
     assert_eq!(shared.copied_from(&shared.namespace), None);
     assert_eq!(shared.copied_from("elsewhere").unwrap().reason.as_str(), "CopiedLink");
     assert_eq!(link("source: {cluster: main}").copied_from("elsewhere"), None);
+}
+
+fn pod_of(objects: &WorkerObjects) -> Value {
+    objects.deployment.as_ref().unwrap().to_json()["spec"]["template"].clone()
+}
+
+#[test]
+fn a_template_reaches_the_workers_and_an_invalid_one_leaves_them_running() {
+    let valid = "workers: {template: {metadata: {labels: {team: data}}, spec: {nodeSelector: {a: b}}}}";
+    let live = objects(valid, "first", &running(), &RUNTIME).unwrap();
+    let pod = pod_of(&live);
+    assert_eq!(pod["metadata"]["labels"]["team"], "data");
+    assert_eq!(pod["spec"]["nodeSelector"], json!({"a": "b"}));
+    for (spec, path) in [
+        ("containers: [{name: mirror, image: other}]", "containers[0].image: the operator controls"),
+        ("volumes: [{name: ca, secret: {secretName: main-certificates}}]", "volumes[0].secret: the right to edit"),
+    ] {
+        let invalid = format!("workers: {{template: {{spec: {{{spec}}}}}}}");
+        let message = link(&invalid).template_problem().unwrap().message;
+        assert!(message.starts_with(&format!("spec.workers.template.spec.{path}")), "{message}");
+        assert_eq!(pod_of(&objects(&invalid, "first", &live, &RUNTIME).unwrap()), pod);
+        let rotated = pod_of(&objects(&invalid, "second", &live, &RUNTIME).unwrap());
+        assert!(rotated["spec"] == pod["spec"] && rotated != pod);
+        assert!(objects(&invalid, "first", &WorkerObjects::default(), &RUNTIME).is_err());
+    }
+}
+
+#[test]
+fn only_new_and_refused_workers_are_fitted_to_a_quota() {
+    let quota = json!({"metadata": {"name": "q"}, "spec": {"hard": {"limits.memory": "8Gi"}}});
+    let policy = crate::NamespacePolicy::new(None, vec![serde_json::from_value(quota).unwrap()], Vec::new());
+    let new = WorkerObjects { policy, ..WorkerObjects::default() };
+    assert!(new.follow_policy(UID) && !running().follow_policy(UID));
+    let fitted = objects("", "first", &new, &RUNTIME).unwrap();
+    assert_eq!(pod_of(&fitted)["spec"]["containers"][0]["resources"]["limits"], json!({"memory": "512Mi"}));
+    assert!(fitted.follow_policy(UID));
 }

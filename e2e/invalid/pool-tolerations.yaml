@@ -1,0 +1,9 @@
+# refused: spec.pools[0].tolerations: move it to template.spec.tolerations
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: demo}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}, tolerations: [{key: a}]}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
