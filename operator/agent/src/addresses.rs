@@ -29,7 +29,9 @@ pub struct AddressSource {
 /// The first listener that lacks the address of the pod's Kubernetes node.
 pub fn awaited(configuration: &Configuration) -> Option<&str> {
     let mut listeners = configuration.placement.listeners.iter();
-    listeners.find(|(_, at)| at.awaits_node_address(configuration.facts.node_id.0)).map(|(name, _)| name.as_str())
+    listeners
+        .find(|(_, at)| at.awaits_node_address(configuration.facts.node_id.0))
+        .map(|(name, _)| name.as_str())
 }
 
 impl AddressSource {
@@ -77,8 +79,13 @@ impl AddressSource {
         let (node_id, mut has_changed) = (configuration.facts.node_id, false);
         for (name, at) in &placement.listeners {
             let facts = &configuration.facts;
-            let Some(current) = facts.listeners.get(name).filter(|current| current.bind.port == at.port) else { continue };
-            let Some(address) = placement.advertised(at, node_id, &self.pod_name, self.host_ip) else { continue };
+            let Some(current) = facts.listeners.get(name).filter(|current| current.bind.port == at.port)
+            else {
+                continue;
+            };
+            let Some(address) = placement.advertised(at, node_id, &self.pod_name, self.host_ip) else {
+                continue;
+            };
             let is_new = address != current.advertised;
             let lacks_certificate = || listeners::lacks(&configuration.spec, facts, name, &address.host);
             if at.awaits_node_address(node_id.0) || (is_new && needs_certificate && lacks_certificate()) {
@@ -113,20 +120,33 @@ mod tests {
         write("spec", spec);
         place(r#""nodeAddressType":"ExternalDNS""#);
         let host_ip = "10.0.0.1".parse().unwrap();
-        let source = AddressSource { placement: dir.path().join("placement"), pod_name: "demo-0".into(), host_ip };
-        let pod = Pod { name: "demo-0", host_ip, log_dirs: &["/data"], certificates: CertificateFiles::of_dir("/c") };
-        let mut configuration = Configuration::read(&dir.path().join("spec"), &source.placement, &pod).unwrap();
+        let source =
+            AddressSource { placement: dir.path().join("placement"), pod_name: "demo-0".into(), host_ip };
+        let pod = Pod {
+            name: "demo-0",
+            host_ip,
+            log_dirs: &["/data"],
+            certificates: CertificateFiles::of_dir("/c"),
+        };
+        let mut configuration =
+            Configuration::read(&dir.path().join("spec"), &source.placement, &pod).unwrap();
         configuration.facts.listener_paths.dir = dir.path().display().to_string();
         assert_eq!(awaited(&configuration), Some("out"));
         assert!(configuration.properties.contains("=OUT://10.0.0.1:30000,"), "{}", configuration.properties);
 
         write("out.addresses", "10.0.0.1\n");
-        for (host, address) in [("node.example.com", "node.example.com:30000"), ("2001:db8::1", "[2001:db8::1]:30000")] {
+        for (host, address) in
+            [("node.example.com", "node.example.com:30000"), ("2001:db8::1", "[2001:db8::1]:30000")]
+        {
             place(&format!(r#""nodeAddressType":"ExternalDNS","addresses":{{"0":"{address}"}}"#));
             assert!(!source.update(&mut configuration, true).unwrap());
             write("out.addresses", &format!("{host}\n"));
             assert!(source.update(&mut configuration, true).unwrap());
-            assert!(configuration.properties.contains(&format!("=OUT://{address},")), "{}", configuration.properties);
+            assert!(
+                configuration.properties.contains(&format!("=OUT://{address},")),
+                "{}",
+                configuration.properties
+            );
             assert_eq!(awaited(&configuration), None);
         }
         place(r#""addresses":{"0":"a,OTHER://b:1"}"#);

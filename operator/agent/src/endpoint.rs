@@ -80,7 +80,9 @@ impl Endpoint {
                     None => self.checks.stop_blocker().await,
                 })
             }
-            (_, "/stopping" | "/stoppable") => text(StatusCode::FORBIDDEN, "only this pod's preStop hook is allowed\n"),
+            (_, "/stopping" | "/stoppable") => {
+                text(StatusCode::FORBIDDEN, "only this pod's preStop hook is allowed\n")
+            }
             (_, "/startupz" | "/readyz" | "/metrics") => {
                 text(StatusCode::METHOD_NOT_ALLOWED, "only GET is allowed\n")
             }

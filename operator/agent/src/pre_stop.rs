@@ -29,7 +29,12 @@ pub struct PreStop {
     #[arg(long, value_name = "PORT", default_value_t = crate::run::PORT_DEFAULT, env = "OTTLA_AGENT_PORT")]
     port: u16,
     /// The broker's configuration. The token that the agent requires is in the same directory.
-    #[arg(long, value_name = "FILE", default_value = "/run/ottla/server.properties", env = "OTTLA_PROPERTIES")]
+    #[arg(
+        long,
+        value_name = "FILE",
+        default_value = "/run/ottla/server.properties",
+        env = "OTTLA_PROPERTIES"
+    )]
     properties: PathBuf,
     /// How long to wait for other nodes at most. The rest of the pod's grace period is left to the broker.
     #[arg(long, value_name = "SECONDS", default_value_t = 20, env = "OTTLA_PRE_STOP_SECONDS")]
@@ -68,7 +73,9 @@ fn call(agent: SocketAddr, token: &str, method_and_path: &str, timeout: Duration
     stream.set_write_timeout(Some(timeout))?;
     stream.set_read_timeout(Some(timeout))?;
     let header = stop_token::HEADER;
-    let request = format!("{method_and_path} HTTP/1.1\r\nHost: {agent}\r\n{header}: {token}\r\nContent-Length: 0\r\n\r\n");
+    let request = format!(
+        "{method_and_path} HTTP/1.1\r\nHost: {agent}\r\n{header}: {token}\r\nContent-Length: 0\r\n\r\n"
+    );
     stream.write_all(request.as_bytes())?;
     let mut status = [0; OK.len()];
     stream.read_exact(&mut status)?;

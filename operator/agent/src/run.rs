@@ -154,10 +154,16 @@ impl Run {
             certificates: CertificateFiles::of_dir(utf8(&self.certificates)?),
         };
         let mut configuration = Configuration::read(&self.node_spec, &self.placement, &pod)?;
-        let addresses = AddressSource { placement: self.placement.clone(), pod_name: self.pod_name.clone(), host_ip: self.host_ip };
+        let addresses = AddressSource {
+            placement: self.placement.clone(),
+            pod_name: self.pod_name.clone(),
+            host_ip: self.host_ip,
+        };
         // A restarted agent must not delay the probes of a running broker.
         if let Some(name) = addresses::awaited(&configuration).filter(|_| !self.properties.exists()) {
-            let reason = format!("waiting for the operator to supply the address of this Kubernetes node for listener {name}");
+            let reason = format!(
+                "waiting for the operator to supply the address of this Kubernetes node for listener {name}"
+            );
             self.block_startup(reason, addresses.wait(&mut configuration, listeners::TIMEOUT)).await??;
         }
         let Configuration { placement, facts, .. } = &configuration;

@@ -31,7 +31,8 @@ pub fn read(properties: &Path) -> io::Result<String> {
 
 /// Whether `presented` is the token. The time taken does not reveal where they differ.
 pub fn matches(token: &str, presented: &[u8]) -> bool {
-    let difference = token.bytes().zip(presented).fold(0, |difference, (one, other)| difference | (one ^ other));
+    let difference =
+        token.bytes().zip(presented).fold(0, |difference, (one, other)| difference | (one ^ other));
     token.len() == presented.len() && difference == 0
 }
 

@@ -10,12 +10,14 @@ use crate::{ConfigValue, ExtraMetadata, PodTemplate, Quantity};
 
 mod listener;
 mod listener_rules;
+mod log_level;
 mod rules;
 mod security;
 mod security_rules;
 mod storage;
 
 pub use listener::*;
+pub use log_level::LogLevel;
 pub use storage::*;
 
 pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, is_label_key, violations};
@@ -64,6 +66,9 @@ pub struct KafkaClusterSpec {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 200))]
     pub config: BTreeMap<String, ConfigValue>,
+    /// Log level of all brokers and controllers. A change restarts no pod. If not set, `INFO`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub log_level: Option<LogLevel>,
     /// Container image of the Kafka nodes. Changing it triggers a rolling restart. If not set, a new cluster
     /// uses the operator's image, and an existing cluster keeps the image with which all its nodes were last
     /// ready (`status.image`).

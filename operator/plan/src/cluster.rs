@@ -19,6 +19,7 @@ mod fence;
 mod identity;
 mod image;
 mod listeners;
+mod log_level;
 mod names;
 mod ownership;
 mod pod_settings;
@@ -52,7 +53,9 @@ pub use approval::summarize_partitions;
 pub use batches::{PartitionState, batch_bytes, no_disk_space, reassignment_batch, relocation_batch};
 pub use certificates::{Certificates, Issued, Step};
 pub use configuration::{BrokerConfigs, ConfigChange};
-pub use exposure::{Exposure, ROUTE_VERSIONS, SLICE_MANAGER, is_disposable, may_have_routes, nodes_with_addresses, route_ids};
+pub use exposure::{
+    Exposure, ROUTE_VERSIONS, SLICE_MANAGER, is_disposable, may_have_routes, nodes_with_addresses, route_ids,
+};
 pub use features::FeatureChange;
 pub use identity::{Identity, nodes_with_new_volumes};
 pub use listeners::{CertificateStep, certificate_ids, certificate_step, clients_ca, needs_polling};
@@ -385,6 +388,7 @@ fn plan_all(facts: &Facts) -> Plan {
     plan.changes.extend(extra_metadata::claim_changes(facts));
     plan.changes.extend(racks::changes(facts, &mut plan.problems));
     plan.configs = configuration::changes(facts);
+    plan.problems.extend(log_level::image_too_old(facts));
     let refused = configuration::refused(facts);
     for (key, error) in &refused {
         let problem = Problem::stalled(Reason::InvalidConfiguration, format!("spec.config.{key}: {error}"));

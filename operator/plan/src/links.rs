@@ -19,8 +19,8 @@ use api::mirror_worker::{Endpoint, WorkerConfig};
 
 use crate::Reason;
 use crate::managed::{Managed, ManagedSpec, ManagedStatus, Verdict};
-pub(crate) use access::link_preference;
 pub use access::Access;
+pub(crate) use access::link_preference;
 pub use connection::{CREDENTIALS_LABEL, Connection, Files};
 pub use restore::HOME_NAMESPACE;
 pub use status::{Observed, Outcome, Stored};

@@ -159,11 +159,18 @@ impl Placement {
 
     /// Sets the oldest version that understands the listeners.
     pub fn update_version(&mut self) {
-        self.version = if self.has_assigned_addresses() { PLACEMENT_VERSION } else { DERIVED_ADDRESSES_VERSION };
+        self.version =
+            if self.has_assigned_addresses() { PLACEMENT_VERSION } else { DERIVED_ADDRESSES_VERSION };
     }
 
     /// The address that a node advertises on one of the listeners; `None` if it is malformed or has no node port.
-    pub fn advertised(&self, listener: &ListenerPlacement, node_id: NodeId, pod_name: &str, host_ip: IpAddr) -> Option<Address> {
+    pub fn advertised(
+        &self,
+        listener: &ListenerPlacement,
+        node_id: NodeId,
+        pod_name: &str,
+        host_ip: IpAddr,
+    ) -> Option<Address> {
         if listener.addresses.contains_key(&node_id.0) {
             listener.address(node_id.0)
         } else if listener.node_ports.is_empty() {

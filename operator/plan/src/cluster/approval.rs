@@ -26,8 +26,14 @@ pub(super) fn defer_if_held(facts: &Facts, planned: &[Object], plan: &mut Plan) 
     let stops = !super::stopped_sets(facts).is_empty();
     let certificates = super::listeners::pending_sources(facts);
     let addresses = super::exposure::placement::pending(facts);
-    let held =
-        Held { configs: plan.configs.clone(), volumes, certificates, addresses, stops, leaving: facts.leaving.clone() };
+    let held = Held {
+        configs: plan.configs.clone(),
+        volumes,
+        certificates,
+        addresses,
+        stops,
+        leaving: facts.leaving.clone(),
+    };
     let replicas = |object: &Object| StatefulSet::of(object)?.replicas();
     let is_missing = |object: &Object| match facts.objects.get(&object.id()) {
         Some(live) => replicas(live) < replicas(object),
@@ -124,7 +130,10 @@ fn client_impact(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String>
             progress.moves.as_ref().is_some_and(|moves| moves.partitions > 0),
             "share disk and network bandwidth with the reassignment, and follow partitions to other brokers",
         ),
-        (plan.held.as_ref().is_some_and(|held| !held.addresses.is_empty()), "reconnect to the new addresses, and may need another bootstrap address: see status.listeners"),
+        (
+            plan.held.as_ref().is_some_and(|held| !held.addresses.is_empty()),
+            "reconnect to the new addresses, and may need another bootstrap address: see status.listeners",
+        ),
         (plan.held.as_ref().is_some_and(|held| held.stops), "can neither read nor write"),
     ];
     all.into_iter().filter(|(applies, _)| *applies).map(|(_, effect)| effect.to_owned()).collect()

@@ -47,17 +47,24 @@ pub fn may_have_routes(facts: &Facts) -> bool {
 /// Whether a listener depends on objects that are not watched: routes, Ingresses, EndpointSlices and nodes.
 pub(super) fn needs_polling(facts: &Facts) -> bool {
     facts.cluster.spec.listeners.iter().any(|listener| {
-        listener.is_routed_by_name() || listener.is_routed_by_port() || addresses::node_address_type(listener).is_some()
+        listener.is_routed_by_name()
+            || listener.is_routed_by_port()
+            || addresses::node_address_type(listener).is_some()
     })
 }
 
 /// The Services of all listeners, and the routes and Ingresses in front of them.
 pub(super) fn objects(facts: &Facts) -> Vec<Object> {
     let mut headless = super::services::pods(&facts.cluster);
-    if facts.objects.keys().any(|id| (routes::is_route(id.kind) || id.kind == Kind::EndpointSlice) && facts.own(id).is_some()) {
+    if facts
+        .objects
+        .keys()
+        .any(|id| (routes::is_route(id.kind) || id.kind == Kind::EndpointSlice) && facts.own(id).is_some())
+    {
         headless.metadata.annotations.get_or_insert_default().insert(HAS_ROUTES.into(), "true".into());
     }
-    let services = [headless, super::services::bootstrap(&facts.cluster)].into_iter().chain(services::all(facts));
+    let services =
+        [headless, super::services::bootstrap(&facts.cluster)].into_iter().chain(services::all(facts));
     services.map(Object::from).chain(routes::all(facts)).collect()
 }
 
@@ -76,8 +83,11 @@ pub(super) fn follow(facts: &Facts, plan: &mut Plan) {
 /// What keeps clients from reaching a listener. None of it blocks anything else.
 pub(super) fn problems(facts: &Facts) -> impl Iterator<Item = Problem> {
     let of_listener = |listener| {
-        let problem = addresses::balancer_problem(facts, listener).or_else(|| routes::problem(facts, listener));
-        problem.map(|problem| problem.of(Concern::Objects)).or_else(|| super::listeners::missing_names(facts, listener))
+        let problem =
+            addresses::balancer_problem(facts, listener).or_else(|| routes::problem(facts, listener));
+        problem
+            .map(|problem| problem.of(Concern::Objects))
+            .or_else(|| super::listeners::missing_names(facts, listener))
     };
     facts.cluster.spec.listeners.iter().filter_map(of_listener)
 }

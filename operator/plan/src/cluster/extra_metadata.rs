@@ -46,19 +46,22 @@ pub(super) fn apply_to_claim(pool: &Pool, metadata: &mut ObjectMeta) {
 pub(super) fn claim_changes(facts: &Facts) -> Vec<ObjectChange> {
     let (cluster, mut changes) = (&facts.cluster, Vec::new());
     // A pool that is being removed has no metadata in the spec any more, and its PVCs keep theirs.
-    for pool in cluster.spec.pools.iter().filter(|pool| !cluster.spec.paused && facts.running(pool).is_some()) {
+    for pool in cluster.spec.pools.iter().filter(|pool| !cluster.spec.paused && facts.running(pool).is_some())
+    {
         let wanted = of_claims(pool);
         let staying = node_ids(pool).filter(|id| !facts.leaving.contains(id));
         for id in staying.flat_map(|node_id| Names(cluster).claims(pool, node_id)) {
             let claim = facts.own_as::<PersistentVolumeClaim>(&id);
-            let Some(claim) = claim.filter(|claim| claim.label(CLUSTER).is_some() && !claim.is_terminating()) else {
+            let Some(claim) = claim.filter(|claim| claim.label(CLUSTER).is_some() && !claim.is_terminating())
+            else {
                 continue;
             };
             let keys = claim.annotation(KEYS).and_then(|keys| serde_json::from_str(keys).ok());
             let mut before: Keys = keys.unwrap_or_default();
             before.annotations.push(KEYS.to_owned());
             let labels = difference(claim.metadata.labels.as_ref(), before.labels, &wanted.labels);
-            let annotations = difference(claim.metadata.annotations.as_ref(), before.annotations, &wanted.annotations);
+            let annotations =
+                difference(claim.metadata.annotations.as_ref(), before.annotations, &wanted.annotations);
             if !labels.is_empty() || !annotations.is_empty() {
                 changes.push(ObjectChange { id, patch: Patch::Entries { labels, annotations } });
             }
@@ -71,21 +74,28 @@ pub(super) fn claim_changes(facts: &Facts) -> Vec<ObjectChange> {
 fn of_claims(pool: &Pool) -> ExtraMetadata {
     let mut extra = pool.storage.metadata.clone().unwrap_or_default();
     if extra != ExtraMetadata::default() {
-        let [labels, annotations] = [&extra.labels, &extra.annotations].map(|map| map.keys().cloned().collect());
+        let [labels, annotations] =
+            [&extra.labels, &extra.annotations].map(|map| map.keys().cloned().collect());
         extra.annotations.insert(KEYS.to_owned(), json!(Keys { labels, annotations }).to_string());
     }
     extra
 }
 
 /// The entries to set, and with `None` those of `before` to remove.
-fn difference(live: Option<&StringMap>, before: Vec<String>, wanted: &StringMap) -> BTreeMap<String, Option<String>> {
+fn difference(
+    live: Option<&StringMap>,
+    before: Vec<String>,
+    wanted: &StringMap,
+) -> BTreeMap<String, Option<String>> {
     let keys = before.into_iter().chain(wanted.keys().cloned());
     let differing = keys.filter(|key| live.and_then(|live| live.get(key)) != wanted.get(key));
     differing.map(|key| (key.clone(), wanted.get(&key).cloned())).collect()
 }
 
 fn add(metadata: &mut ObjectMeta, extra: ExtraMetadata) {
-    for (map, entries) in [(&mut metadata.labels, extra.labels), (&mut metadata.annotations, extra.annotations)] {
+    for (map, entries) in
+        [(&mut metadata.labels, extra.labels), (&mut metadata.annotations, extra.annotations)]
+    {
         for (key, value) in entries {
             map.get_or_insert_default().entry(key).or_insert(value);
         }

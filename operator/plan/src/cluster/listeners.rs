@@ -157,7 +157,11 @@ pub(super) fn missing_names(facts: &Facts, listener: &Listener) -> Option<Proble
         return None;
     }
     let missing = with_bootstrap(facts, listener, String::new()).missing_names;
-    let message = format!("listener {} is waiting for a certificate with {}; until then it keeps its previous addresses", listener.name, missing.first()?);
+    let message = format!(
+        "listener {} is waiting for a certificate with {}; until then it keeps its previous addresses",
+        listener.name,
+        missing.first()?
+    );
     Some(Problem::transient(Reason::WaitingForCertificate, message).of(Concern::Certificates))
 }
 

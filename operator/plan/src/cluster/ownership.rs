@@ -125,7 +125,10 @@ pub(super) fn is_of_set(facts: &Facts, live: &impl ObjectExt) -> bool {
 
 /// The cluster's Services, routes, Ingresses and NetworkPolicy that are not `wanted` any more.
 pub(super) fn obsolete_objects(facts: &Facts, wanted: &BTreeSet<ObjectId>) -> Vec<ObjectId> {
-    let services = facts.objects.iter().filter(|(id, _)| super::exposure::is_disposable(id.kind) && !wanted.contains(id));
+    let services = facts
+        .objects
+        .iter()
+        .filter(|(id, _)| super::exposure::is_disposable(id.kind) && !wanted.contains(id));
     // A user's copy has the cluster's labels too, but the operator is not one of its field managers.
     let is_written = |live: &Object| {
         let mut managed = live.meta().managed_fields.iter().flatten();

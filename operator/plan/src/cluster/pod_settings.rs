@@ -52,7 +52,11 @@ pub(super) fn apply(facts: &Facts, pool: &Pool, placement: &Placement, pod: &mut
     let limits = live.map_or(MAIN_LIMITS, |broker| existing_limits(broker, MAIN_LIMITS));
     let broker = Defaults { container: "broker", limits, resources: pool.resources.as_ref() };
     policy.fit_resources(spec, &broker, template);
-    policy.fit_resources(spec, &Defaults { container: "agent", limits: AGENT_LIMITS, resources: None }, template);
+    policy.fit_resources(
+        spec,
+        &Defaults { container: "agent", limits: AGENT_LIMITS, resources: None },
+        template,
+    );
 }
 
 /// Shortens the wait of the preStop hook for a short grace period. An older agent ignores the variable.
@@ -61,7 +65,11 @@ fn fit_pre_stop(spec: &mut PodSpec) {
     let seconds = spec.termination_grace_period_seconds.unwrap_or(30) / 3;
     if let Some(broker) = spec.containers.first_mut().filter(|_| seconds < PRE_STOP_SECONDS) {
         let name = "OTTLA_PRE_STOP_SECONDS".to_owned();
-        broker.env.get_or_insert_default().push(EnvVar { name, value: Some(seconds.to_string()), value_from: None });
+        broker.env.get_or_insert_default().push(EnvVar {
+            name,
+            value: Some(seconds.to_string()),
+            value_from: None,
+        });
     }
 }
 
@@ -70,7 +78,8 @@ pub(super) fn keep_irreplaceable_pods(facts: &Facts, planned: &[Object], plan: &
     for (index, pool) in facts.cluster.spec.pools.iter().enumerate() {
         let id = set_id(facts, pool);
         let set = planned.iter().find(|object| object.id() == id).and_then(StatefulSet::of);
-        let missing = set.and_then(|set| facts.namespace_policy.missing_limit(set.template()?.spec.as_ref()?));
+        let missing =
+            set.and_then(|set| facts.namespace_policy.missing_limit(set.template()?.spec.as_ref()?));
         let Some(MissingLimit { container, resource, required_by }) = missing else { continue };
         let count = plan.restarts.len();
         plan.restarts.retain(|restart| !restart.is_running || node_ids(pool).all(|id| id != restart.node_id));

@@ -15,12 +15,12 @@ use render::{ListenerFile, ListenerPaths, NodeSecurity, NodeSpec, Placement, vol
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{Facts, pod_settings};
 use super::certificates::{KEYSTORE, TRUSTSTORE};
 use super::names::{
     AGENT_PORT, BROKER, CONTROLLER_PORT, HTTP_PORT, NODE_SPEC, Names, PLACEMENT, RACK, REPLICATION_PORT,
     RESTART, pod_labels, pool_selector,
 };
+use super::{Facts, pod_settings};
 use crate::object::{ObjectExt, match_labels, string_map, strings};
 use crate::pod_spec::template::checksums;
 use crate::pod_spec::{
@@ -85,7 +85,8 @@ pub(super) fn pod_template(facts: &Facts, pool: &Pool, placement: &Placement) ->
         annotations: Some(annotations),
         ..Default::default()
     };
-    let mut pod = PodTemplateSpec { metadata: Some(metadata), spec: Some(pod_spec(facts, pool, start_seconds_max)) };
+    let mut pod =
+        PodTemplateSpec { metadata: Some(metadata), spec: Some(pod_spec(facts, pool, start_seconds_max)) };
     pod_settings::apply(facts, pool, placement, &mut pod);
     pod
 }

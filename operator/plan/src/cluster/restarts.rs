@@ -261,7 +261,9 @@ pub(super) fn reasons(
         if was.formed_nodes.contains(&node_id) && !is.formed_nodes.contains(&node_id) {
             reasons.push(RestartReason::Volume);
         }
-        if running.listeners != wanted.listeners || super::exposure::placement::needs_restart(facts, pod, node_id, &was, &is) {
+        if running.listeners != wanted.listeners
+            || super::exposure::placement::needs_restart(facts, pod, node_id, &was, &is)
+        {
             reasons.push(RestartReason::Listeners);
         }
         let mut common = running.listeners.iter().filter(|name| wanted.listeners.contains(name));

@@ -22,7 +22,8 @@ pub fn revised_pods(facts: &Facts) -> Vec<ObjectChange> {
     for pool in facts.cluster.spec.pools.iter().filter(|_| facts.configs.is_some()) {
         let names = Names(&facts.cluster);
         let set = facts.own_as::<StatefulSet>(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
-        let Some((template, revision)) = set.and_then(|set| set.template().zip(update_revision(facts, set))) else {
+        let Some((template, revision)) = set.and_then(|set| set.template().zip(update_revision(facts, set)))
+        else {
             continue;
         };
         for node_id in node_ids(pool) {
@@ -35,7 +36,8 @@ pub fn revised_pods(facts: &Facts) -> Vec<ObjectChange> {
                 continue;
             }
             // The pods of an earlier release lack this annotation.
-            let evictable = template.annotation(SAFE_TO_EVICT).filter(|_| pod.annotation(SAFE_TO_EVICT).is_none());
+            let evictable =
+                template.annotation(SAFE_TO_EVICT).filter(|_| pod.annotation(SAFE_TO_EVICT).is_none());
             let patch = Patch::Metadata {
                 uid: pod.metadata.uid.clone(),
                 labels: string_map([(REVISION, revision)]),
@@ -59,6 +61,7 @@ pub fn rolled_out_sets(facts: &Facts) -> Vec<(&StatefulSet, &str)> {
 
 /// The revision of the StatefulSet's present template. A paused cluster is not changed.
 fn update_revision<'a>(facts: &Facts, set: &'a StatefulSet) -> Option<&'a str> {
-    let status = set.status.as_ref().filter(|status| status.observed_generation == set.metadata.generation)?;
+    let status =
+        set.status.as_ref().filter(|status| status.observed_generation == set.metadata.generation)?;
     status.update_revision.as_deref().filter(|_| !facts.cluster.spec.paused)
 }

@@ -71,7 +71,8 @@ pub(super) fn running_image_too_old(facts: &Facts) -> Option<Problem> {
 pub(super) fn requested_image_too_old(facts: &Facts) -> Option<Problem> {
     used_features(facts).find_map(|feature| {
         let refuses = |container: &ContainerStatus| {
-            termination_messages(container).any(|message| feature.refusal.iter().all(|part| message.contains(part)))
+            termination_messages(container)
+                .any(|message| feature.refusal.iter().all(|part| message.contains(part)))
         };
         let (id, _) = pods::all(facts).find(|(_, pod)| {
             pod.init_container_statuses().iter().any(refuses) && image::requested(*pod) == Some(facts.image())

@@ -1,18 +1,11 @@
 //! Builds the status of a `KafkaCluster`.
 
-use std::collections::BTreeSet;
-
-use api::{ClusterState, KafkaClusterStatus, Listener, ListenerStatus, ListenerType, PoolStatus};
-use k8s_openapi::api::core::v1::Pod;
-use render::Address;
+use api::{ClusterState, KafkaClusterStatus, PoolStatus};
 
 use super::names::{Names, node_ids};
-use super::ownership::other_cluster;
 use super::pods::{PodFailure, PodState, find, state, stuck_terminating};
-use super::stateful_set::node_port;
-use super::{Concern, Facts, Owner, Plan, Problem, Progress, owner};
-use crate::object::PodExt;
-use crate::{Health, Kind, ObjectId, Reason, condition, conditions};
+use super::{Concern, Facts, Plan, Problem, Progress};
+use crate::{Health, Reason, condition, conditions};
 
 /// The status after a plan has been applied as far as possible.
 pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterStatus {
@@ -82,7 +75,11 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         observed_generation: facts.generation,
         conditions,
         cluster_id: plan.cluster_id.clone().or_else(|| facts.status.cluster_id.clone()),
-        listeners: spec.listeners.iter().filter_map(|listener| super::listeners::status(facts, listener)).collect(),
+        listeners: spec
+            .listeners
+            .iter()
+            .filter_map(|listener| super::listeners::status(facts, listener))
+            .collect(),
         certificate_authorities: super::listeners::ca_statuses(facts),
         nodes: Some(format!("{ready}/{all}")),
         pools,

@@ -7,8 +7,8 @@ mod conflicts;
 mod interleavings;
 mod json;
 mod listeners;
-mod restores;
 mod pod_templates;
+mod restores;
 mod retention;
 mod rolls;
 mod scaling;
@@ -135,7 +135,10 @@ impl World {
         }
         for (id, object) in &plan.objects {
             let mut object = object.to_json();
-            if id.kind == Kind::Service && object["spec"]["type"] == "NodePort" && object["spec"]["ports"][0]["nodePort"].is_null() {
+            if id.kind == Kind::Service
+                && object["spec"]["type"] == "NodePort"
+                && object["spec"]["ports"][0]["nodePort"].is_null()
+            {
                 object["spec"]["ports"][0]["nodePort"] = json!(30_000 + id.name.len());
             }
             // An apply leaves the status alone.

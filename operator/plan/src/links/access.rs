@@ -2,8 +2,8 @@
 
 use api::kafka_mirror_link::{OffsetSyncs, Side};
 use api::{
-    KafkaUserSpec, ListenerAuthenticationType, MirrorAccess, MirrorNamespace,
-    UserAuthentication, UserAuthenticationType, UserAuthorization, UserAuthorizationType,
+    KafkaUserSpec, ListenerAuthenticationType, MirrorAccess, MirrorNamespace, UserAuthentication,
+    UserAuthenticationType, UserAuthorization, UserAuthorizationType,
 };
 
 use super::{KafkaMirrorLink, Stored};
@@ -131,7 +131,10 @@ impl KafkaMirrorLink {
     }
 
     fn listener<'a>(&self, side: Side, cluster: &'a ClusterFacts) -> Result<&'a UserListener, Verdict> {
-        let ranked = cluster.listeners.iter().filter_map(|it| Some((link_preference(&it.spec, cluster.enforces_acls)?, it)));
+        let ranked = cluster
+            .listeners
+            .iter()
+            .filter_map(|it| Some((link_preference(&it.spec, cluster.enforces_acls)?, it)));
         let best = ranked.min_by_key(|(rank, _)| *rank).map(|(_, listener)| listener);
         match best {
             Some(UserListener { spec, bootstrap: None, .. }) => {
@@ -152,8 +155,16 @@ impl KafkaMirrorLink {
 
 /// The rank of a listener for links, lowest first; `None` if they cannot use it. Listeners inside the Kubernetes cluster come
 /// first, then those whose credentials can be revoked, then TLS.
-pub(crate) fn link_preference(listener: &api::Listener, enforces_acls: bool) -> Option<(u8, bool, bool, bool)> {
+pub(crate) fn link_preference(
+    listener: &api::Listener,
+    enforces_acls: bool,
+) -> Option<(u8, bool, bool, bool)> {
     let kind = listener.authentication_type();
     let is_usable = kind.map_or(!enforces_acls, |kind| kind != ListenerAuthenticationType::OAuth);
-    is_usable.then_some((listener.distance(), kind.is_none(), !listener.tls, kind == Some(ListenerAuthenticationType::Plain)))
+    is_usable.then_some((
+        listener.distance(),
+        kind.is_none(),
+        !listener.tls,
+        kind == Some(ListenerAuthenticationType::Plain),
+    ))
 }

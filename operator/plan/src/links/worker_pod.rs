@@ -48,7 +48,8 @@ impl KafkaMirrorLink {
 
     /// The operator's pod template with the link's, which is valid, and fitted to `policy`.
     pub(super) fn customized(&self, own: &PodTemplateSpec, policy: &NamespacePolicy) -> PodTemplateSpec {
-        let (template, resources) = (self.spec.workers.template.as_ref(), self.spec.workers.resources.as_ref());
+        let (template, resources) =
+            (self.spec.workers.template.as_ref(), self.spec.workers.resources.as_ref());
         let under = |policy: &NamespacePolicy| {
             let mut pod = own.clone();
             policy.fit_user(pod.spec.get_or_insert_default());

@@ -60,7 +60,8 @@ impl NamespacePolicy {
         let annotations = namespace.and_then(|namespace| namespace.metadata.annotations);
         let quotas = quotas.into_iter().filter_map(|quota| quota.metadata.name.zip(quota.spec));
         let ranges = ranges.into_iter().filter_map(|range| range.metadata.name.zip(range.spec));
-        let ranges = ranges.flat_map(|(name, spec)| spec.limits.into_iter().map(move |item| (name.clone(), item)));
+        let ranges =
+            ranges.flat_map(|(name, spec)| spec.limits.into_iter().map(move |item| (name.clone(), item)));
         Self {
             assigns_user_ids: annotations.is_some_and(|annotations| annotations.contains_key(UID_RANGE)),
             quotas: quotas.collect(),
@@ -83,7 +84,12 @@ impl NamespacePolicy {
     }
 
     /// Fits the requests and limits of a container that neither `resources` nor `template` sets.
-    pub(crate) fn fit_resources(&self, pod: &mut PodSpec, defaults: &Defaults<'_>, template: Option<&PodTemplate>) {
+    pub(crate) fn fit_resources(
+        &self,
+        pod: &mut PodSpec,
+        defaults: &Defaults<'_>,
+        template: Option<&PodTemplate>,
+    ) {
         let fragment = json!(template.and_then(|template| template.spec.as_ref()));
         let mut patches = CONTAINERS.iter().flat_map(|list| items(&fragment[list]));
         let patch = patches.find(|patch| patch["name"] == defaults.container);
@@ -99,7 +105,13 @@ impl NamespacePolicy {
     }
 
     /// `required` is the default limit, if the pod needs one.
-    fn fit(&self, resources: &mut ResourceRequirements, resource: &str, is_requested: bool, required: Option<u128>) {
+    fn fit(
+        &self,
+        resources: &mut ResourceRequirements,
+        resource: &str,
+        is_requested: bool,
+        required: Option<u128>,
+    ) {
         // A limit is the user's, and so is the request that defaults to it.
         if amount(&resources.limits, resource).is_some() {
             return;
@@ -150,7 +162,8 @@ impl NamespacePolicy {
             return None;
         }
         let key = format!("limits.{resource}");
-        let counts = |quota: &ResourceQuotaSpec| quota.hard.as_ref().is_some_and(|hard| hard.contains_key(&key));
+        let counts =
+            |quota: &ResourceQuotaSpec| quota.hard.as_ref().is_some_and(|hard| hard.contains_key(&key));
         let quota = self.quotas.iter().find(|(_, quota)| counts(quota) && is_in_scope(quota, pod));
         let mut ranges = self.ranges_of("Container").chain(self.ranges_of("Pod"));
         let range = ranges.find(|(_, item)| has(&item.max) || has(&item.max_limit_request_ratio));
@@ -183,9 +196,11 @@ fn is_in_scope(quota: &ResourceQuotaSpec, pod: &PodSpec) -> bool {
         ("PriorityClass", _) => class.is_some() == (operator == "Exists"),
         _ => false,
     };
-    let mut expressions = quota.scope_selector.iter().flat_map(|selector| &selector.match_expressions).flatten();
+    let mut expressions =
+        quota.scope_selector.iter().flat_map(|selector| &selector.match_expressions).flatten();
     quota.scopes.iter().flatten().all(|scope| matches(scope, "Exists", &[]))
-        && expressions.all(|one| matches(&one.scope_name, &one.operator, one.values.as_deref().unwrap_or_default()))
+        && expressions
+            .all(|one| matches(&one.scope_name, &one.operator, one.values.as_deref().unwrap_or_default()))
 }
 
 type Amounts = Option<BTreeMap<String, Quantity>>;

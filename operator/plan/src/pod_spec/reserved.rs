@@ -27,8 +27,16 @@ const POD_FIELDS: [(&str, &str); 11] = [
 ];
 
 /// The fields that can be set on the operator's containers.
-const CONTAINER_FIELDS: [&str; 8] =
-    ["name", "env", "envFrom", "imagePullPolicy", "resizePolicy", "resources", "securityContext", "volumeMounts"];
+const CONTAINER_FIELDS: [&str; 8] = [
+    "name",
+    "env",
+    "envFrom",
+    "imagePullPolicy",
+    "resizePolicy",
+    "resources",
+    "securityContext",
+    "volumeMounts",
+];
 
 /// The variables that the operator's programs take their inputs from, apart from those that begin with `OTTLA_`.
 const VARIABLES: [&str; 4] = ["HOST_IP", "PATH", "POD_NAME", "POD_NAMESPACE"];
@@ -86,7 +94,11 @@ impl Check<'_> {
             self.refuse(path, field, message);
         }
         if spec["hostNetwork"] == true {
-            self.refuse(path, "hostNetwork", "the pods need addresses and ports of their own: remove this field");
+            self.refuse(
+                path,
+                "hostNetwork",
+                "the pods need addresses and ports of their own: remove this field",
+            );
         }
         if spec["dnsPolicy"] == "Default" {
             self.refuse(path, "dnsPolicy", "the pods must resolve the names of Services: use ClusterFirst");
@@ -156,7 +168,11 @@ impl Check<'_> {
                     self.refuse(path, &field, NO_SECRETS);
                 }
             } else if items(&self.spec["volumes"]).iter().all(|volume| volume["name"] != *name) {
-                self.refuse(path, &field, "the pod has no volume with this name: add it to template.spec.volumes");
+                self.refuse(
+                    path,
+                    &field,
+                    "the pod has no volume with this name: add it to template.spec.volumes",
+                );
             }
         }
         let resources = &container["resources"];
@@ -176,7 +192,8 @@ impl Check<'_> {
         let fields = container.as_object().into_iter().flat_map(|fields| fields.keys());
         for field in fields.filter(|field| !CONTAINER_FIELDS.contains(&field.as_str())) {
             let allowed = CONTAINER_FIELDS[1..].join(", ");
-            let message = format!("the operator controls this field: remove it; this container accepts {allowed}");
+            let message =
+                format!("the operator controls this field: remove it; this container accepts {allowed}");
             self.refuse(path, field, message);
         }
         for (index, variable) in items(&container["env"]).iter().enumerate() {
@@ -219,7 +236,11 @@ impl Check<'_> {
         }
         for (index, port) in items(&container["ports"]).iter().enumerate() {
             for field in ["containerPort", "name"].into_iter().filter(|_| port["protocol"] != "UDP") {
-                if self.own_containers().flat_map(|own| items(&own["ports"])).any(|own| own[field] == port[field]) {
+                if self
+                    .own_containers()
+                    .flat_map(|own| items(&own["ports"]))
+                    .any(|own| own[field] == port[field])
+                {
                     let message = "a container of the operator has this port: use another one";
                     self.refuse(path, &format!("ports[{index}].{field}"), message);
                 }

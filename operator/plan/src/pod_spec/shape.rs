@@ -86,9 +86,17 @@ impl<'a> Check<'a> {
     fn expected(&self, value: &Value) -> &'static str {
         let is_scalar = value.is_boolean() || value.is_number();
         let text = if is_scalar { "expected a string: put it in quotes" } else { "expected a string" };
-        let integer = if value.is_number() { "expected an integer in this field's range" } else { "expected an integer" };
-        let kinds =
-            [(json!([]), "expected a list"), (json!({}), "expected an object"), (json!(""), text), (json!(0), integer)];
+        let integer = if value.is_number() {
+            "expected an integer in this field's range"
+        } else {
+            "expected an integer"
+        };
+        let kinds = [
+            (json!([]), "expected a list"),
+            (json!({}), "expected an object"),
+            (json!(""), text),
+            (json!(0), integer),
+        ];
         let kind = kinds.into_iter().find(|(example, _)| self.accepts(example.clone()));
         kind.map_or("expected true or false", |(_, message)| message)
     }

@@ -1,8 +1,6 @@
 //! What users need to know of their cluster.
 
-use api::{
-    KafkaClusterSpec, ListenerAuthenticationType, ListenerStatus, UserAuthenticationType,
-};
+use api::{KafkaClusterSpec, ListenerAuthenticationType, ListenerStatus, UserAuthenticationType};
 
 use super::{KafkaUser, SealKey};
 use crate::Reason;

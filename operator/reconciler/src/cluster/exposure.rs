@@ -20,12 +20,15 @@ pub(super) async fn observe<E: Env>(context: &Context<E>, key: &Key, facts: &mut
         let [tls, tcp] = &ROUTE_VERSIONS;
         for versions in [&[Kind::Ingress][..], &[Kind::EndpointSlice], tls, tcp] {
             let error = list(context, key, facts, versions).await.err();
-            problems.extend(error.map(|error| problem(&format!("failed to list {}", versions[0].plural()), &error)));
+            problems.extend(
+                error.map(|error| problem(&format!("failed to list {}", versions[0].plural()), &error)),
+            );
         }
         // An object without the cluster's label may have the name. If it cannot be read, the write reports that.
         for id in plan::cluster::route_ids(facts) {
             if !facts.objects.contains_key(&id)
-                && let Ok(Some(found)) = objects(context, &key.namespace, &of_kind(id.kind)).get_opt(&id.name).await
+                && let Ok(Some(found)) =
+                    objects(context, &key.namespace, &of_kind(id.kind)).get_opt(&id.name).await
                 && let Ok(found) = to_object(id.kind, &found)
             {
                 facts.objects.insert(id, found);
@@ -37,14 +40,22 @@ pub(super) async fn observe<E: Env>(context: &Context<E>, key: &Key, facts: &mut
 }
 
 /// Lists the cluster's objects in the first of these API versions that is served.
-async fn list<E: Env>(context: &Context<E>, key: &Key, facts: &mut Facts, versions: &[Kind]) -> kube::Result<()> {
+async fn list<E: Env>(
+    context: &Context<E>,
+    key: &Key,
+    facts: &mut Facts,
+    versions: &[Kind],
+) -> kube::Result<()> {
     for &kind in versions {
         let mut selector = format!("{CLUSTER}={}", key.name);
         if kind == Kind::EndpointSlice {
             // Kubernetes copies a Service's labels to the slices that it manages itself.
             selector += &format!(",{}={}", SLICE_MANAGER.0, SLICE_MANAGER.1);
         }
-        match objects(context, &key.namespace, &of_kind(kind)).list(&ListParams::default().labels(&selector)).await {
+        match objects(context, &key.namespace, &of_kind(kind))
+            .list(&ListParams::default().labels(&selector))
+            .await
+        {
             Ok(found) => {
                 for object in found {
                     let object = to_object(kind, &object)?;
@@ -52,7 +63,9 @@ async fn list<E: Env>(context: &Context<E>, key: &Key, facts: &mut Facts, versio
                 }
                 break;
             }
-            Err(kube::Error::Api(status)) if status.code == 404 => drop(facts.exposure.missing_kinds.insert(kind)),
+            Err(kube::Error::Api(status)) if status.code == 404 => {
+                drop(facts.exposure.missing_kinds.insert(kind))
+            }
             // If the cluster needs this kind, the write reports the missing permission.
             Err(kube::Error::Api(status)) if status.code == 403 => break,
             Err(error) => return Err(error),
@@ -67,11 +80,13 @@ async fn node_addresses<E: Env>(context: &Context<E>, facts: &mut Facts) -> Opti
     for name in plan::cluster::nodes_with_addresses(facts) {
         match nodes.get_opt(&name).await {
             Ok(node) => {
-                let addresses = node.map(|node| node.status.and_then(|status| status.addresses).unwrap_or_default());
+                let addresses =
+                    node.map(|node| node.status.and_then(|status| status.addresses).unwrap_or_default());
                 facts.exposure.node_addresses.extend(addresses.map(|addresses| (name, addresses)));
             }
             Err(error) => {
-                let mut problem = problem(&format!("nodeAddressType needs the addresses of node {name}"), &error);
+                let mut problem =
+                    problem(&format!("nodeAddressType needs the addresses of node {name}"), &error);
                 if matches!(&error, kube::Error::Api(status) if status.code == 403) {
                     problem.message += ": set readNodes=true in the values of the operator's chart";
                 }

@@ -71,7 +71,9 @@ impl Next {
             return Next::AtOnce;
         }
         // Nor are routes and their CRDs.
-        let is_of_gateway = |reason| matches!(reason, Reason::GatewayApiMissing | Reason::RouteNotAccepted | Reason::WaitingForGateway);
+        let is_of_gateway = |reason| {
+            matches!(reason, Reason::GatewayApiMissing | Reason::RouteNotAccepted | Reason::WaitingForGateway)
+        };
         let latest = match plan::cluster::needs_polling(&outcome.facts) {
             true if outcome.plan.problems.iter().any(|problem| is_of_gateway(problem.reason)) => Next::Soon,
             true => Next::Polled,

@@ -60,7 +60,8 @@ pub(super) async fn observe<E: Env>(
         get(Kind::Deployment),
         pods.list(&labelled)
     )?;
-    let mut live = WorkerObjects { secret, network_policy, deployment, pods: pods.items, ..WorkerObjects::default() };
+    let mut live =
+        WorkerObjects { secret, network_policy, deployment, pods: pods.items, ..WorkerObjects::default() };
     if live.follow_policy(&resource.uid) {
         live.policy = crate::namespace_policy::read(context, namespace).await?;
     }

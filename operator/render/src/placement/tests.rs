@@ -115,7 +115,9 @@ fn an_assigned_address_takes_precedence_and_needs_a_newer_reader() {
         (external.addresses, external.source) = ([(0, address.to_owned())].into(), Some("1".to_owned()));
         placement.update_version();
         assert_eq!(placement.version, 4);
-        placement.local_facts(&pod("demo-nodes-0")).map(|facts| facts.listeners["external"].advertised.to_string())
+        placement
+            .local_facts(&pod("demo-nodes-0"))
+            .map(|facts| facts.listeners["external"].advertised.to_string())
     };
     for address in ["kafka-0.example.com:443", "[2001:db8::1]:9094"] {
         assert_eq!(assigned(address).unwrap(), address);

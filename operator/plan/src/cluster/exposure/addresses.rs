@@ -24,7 +24,8 @@ pub(in crate::cluster) fn source(listener: &Listener) -> Option<String> {
         let is_set = it.host.is_some() || it.port.or(it.node_port).is_some() || it.load_balancer_ip.is_some();
         is_set.then(|| json!([it.host, it.port, it.node_port, it.load_balancer_ip]))
     };
-    let mut of_brokers: Vec<_> = listener.brokers.iter().filter_map(|it| Some((it.node_id, fields(&it.endpoint)?))).collect();
+    let mut of_brokers: Vec<_> =
+        listener.brokers.iter().filter_map(|it| Some((it.node_id, fields(&it.endpoint)?))).collect();
     of_brokers.sort_by_key(|(id, _)| *id);
     let given = json!([
         listener.advertised.as_ref().filter(|advertised| **advertised != Default::default()),
@@ -63,7 +64,8 @@ pub(super) fn of_broker(facts: &Facts, listener: &Listener, pool: &Pool, id: i32
             .then(|| qualified(listener, format!("{pod}.{}", names.domain()))),
         ListenerType::ClusterIp => Some(service_host(facts, listener, &names.external(listener, id))),
         ListenerType::LoadBalancer => {
-            let service = if listener.is_shared() { names.shared(listener) } else { names.external(listener, id) };
+            let service =
+                if listener.is_shared() { names.shared(listener) } else { names.external(listener, id) };
             // A load balancer that loses its address may get it back.
             let last = || Some(applied().filter(|at| at.source == source(listener))?.address(id)?.host);
             balancer_host(facts, service).or_else(last)
@@ -91,11 +93,15 @@ pub(in crate::cluster) fn broker_hosts(facts: &Facts, listener: &Listener) -> Ve
     let host = |(pool, id): (&Pool, i32)| {
         let name = names.pod(pool, id);
         let assigned = of_broker(facts, listener, pool, id).map(|at| at.host);
-        assigned.or_else(|| listener.given_host(id, &name)).or_else(|| match (listener.kind, node_address_type(listener)) {
-            (ListenerType::Internal, _) => Some(format!("{name}.{}", names.domain())),
-            (ListenerType::NodePort, Some(kind)) => node_host(facts, pods::find(facts, &name)?, &spelling(kind)),
-            (ListenerType::NodePort, None) => canonical_host(pods::find(facts, &name)?.host_ip()?),
-            _ => None,
+        assigned.or_else(|| listener.given_host(id, &name)).or_else(|| {
+            match (listener.kind, node_address_type(listener)) {
+                (ListenerType::Internal, _) => Some(format!("{name}.{}", names.domain())),
+                (ListenerType::NodePort, Some(kind)) => {
+                    node_host(facts, pods::find(facts, &name)?, &spelling(kind))
+                }
+                (ListenerType::NodePort, None) => canonical_host(pods::find(facts, &name)?.host_ip()?),
+                _ => None,
+            }
         })
     };
     brokers(&facts.cluster).filter_map(host).collect()
@@ -115,12 +121,16 @@ pub(in crate::cluster) fn of_bootstrap(facts: &Facts, listener: &Listener) -> Ve
         return Vec::new();
     }
     let port = match listener.kind {
-        ListenerType::NodePort => listener.bootstrap.as_ref().and_then(|it| it.port).or_else(|| node_port(facts, service.clone())),
+        ListenerType::NodePort => {
+            listener.bootstrap.as_ref().and_then(|it| it.port).or_else(|| node_port(facts, service.clone()))
+        }
         _ => Some(listener.bootstrap_port()),
     };
     let hosts: BTreeSet<String> = match (listener.given_bootstrap_host(), listener.kind) {
         (Some(host), _) => [host].into(),
-        (None, ListenerType::Internal | ListenerType::ClusterIp) => [service_host(facts, listener, &service)].into(),
+        (None, ListenerType::Internal | ListenerType::ClusterIp) => {
+            [service_host(facts, listener, &service)].into()
+        }
         (None, ListenerType::LoadBalancer) => balancer_host(facts, service).into_iter().collect(),
         (None, ListenerType::NodePort) if source(listener).is_none() => {
             let pods = facts.objects_of::<Pod>().filter(|(_, pod)| other_cluster(facts, *pod).is_none());
@@ -128,7 +138,9 @@ pub(in crate::cluster) fn of_bootstrap(facts: &Facts, listener: &Listener) -> Ve
         }
         (None, ListenerType::NodePort) => broker_hosts(facts, listener).into_iter().collect(),
         // With TCPRoutes, every broker's host is the Gateway.
-        (None, ListenerType::Gateway | ListenerType::Ingress) => broker_hosts(facts, listener).into_iter().take(1).collect(),
+        (None, ListenerType::Gateway | ListenerType::Ingress) => {
+            broker_hosts(facts, listener).into_iter().take(1).collect()
+        }
     };
     hosts.into_iter().take(BOOTSTRAP_COUNT_MAX).filter_map(|host| Some(Address::new(host, port?))).collect()
 }
@@ -150,7 +162,9 @@ pub(super) fn balancer_problem(facts: &Facts, listener: &Listener) -> Option<Pro
     let mut waiting = Vec::new();
     for id in ids.into_iter().filter(|id| balancer_host(facts, id.name.clone()).is_none()) {
         // The failure to create or change one is reported separately.
-        let Some(service) = facts.own_as::<Service>(&id).filter(|service| is_balancer(service)) else { continue };
+        let Some(service) = facts.own_as::<Service>(&id).filter(|service| is_balancer(service)) else {
+            continue;
+        };
         if let Some(text) = reported_hosts(service).next() {
             let text: String = text.escape_default().take(100).collect();
             let message = format!(
@@ -177,7 +191,9 @@ fn is_balancer(service: &Service) -> bool {
 
 /// What the status of a Service says, host names first: the addresses behind them may change.
 fn reported_hosts(service: &Service) -> impl Iterator<Item = &str> {
-    let all = || service.status.iter().flat_map(|status| &status.load_balancer).flat_map(|it| &it.ingress).flatten();
+    let all = || {
+        service.status.iter().flat_map(|status| &status.load_balancer).flat_map(|it| &it.ingress).flatten()
+    };
     let hosts = all().filter_map(|it| it.hostname.as_deref()).chain(all().filter_map(|it| it.ip.as_deref()));
     hosts.filter(|host| !host.is_empty())
 }

@@ -30,7 +30,10 @@ pub(super) fn applied(facts: &Facts, pool: &Pool) -> Option<Placement> {
 
 /// The listeners of a pool's placement; `None` until all node ports are allocated. A missing load balancer address is not
 /// waited for, so that the other listeners work without it.
-pub(in crate::cluster) fn listeners(facts: &Facts, pool: &Pool) -> Option<BTreeMap<String, ListenerPlacement>> {
+pub(in crate::cluster) fn listeners(
+    facts: &Facts,
+    pool: &Pool,
+) -> Option<BTreeMap<String, ListenerPlacement>> {
     let mut placed = BTreeMap::new();
     for listener in &facts.cluster.spec.listeners {
         let mut at = ListenerPlacement { port: listener.port, ..ListenerPlacement::default() };
@@ -53,7 +56,9 @@ pub(in crate::cluster) fn listeners(facts: &Facts, pool: &Pool) -> Option<BTreeM
 /// Gives a held placement the addresses that Kubernetes has changed, of the listeners whose spec is the same.
 pub(in crate::cluster) fn update_held(held: &mut Placement, wanted: &Placement) {
     for (name, at) in &mut held.listeners {
-        let is_same = |wanted: &&ListenerPlacement| at.source.is_some() && (at.port, &at.source) == (wanted.port, &wanted.source);
+        let is_same = |wanted: &&ListenerPlacement| {
+            at.source.is_some() && (at.port, &at.source) == (wanted.port, &wanted.source)
+        };
         if let Some(wanted) = wanted.listeners.get(name).filter(is_same) {
             at.addresses.extend(wanted.addresses.clone());
             at.node_ports.extend(&wanted.node_ports);
@@ -77,10 +82,14 @@ pub(in crate::cluster) fn pending(facts: &Facts) -> Vec<String> {
 
 /// What a listener has in the pod templates and in the brokers' pods, each with the nodes that it applies to.
 pub(in crate::cluster) fn in_use(facts: &Facts, listener: &Listener) -> Vec<(ListenerPlacement, Vec<i32>)> {
-    let of_templates = broker_pools(&facts.cluster).filter_map(|pool| Some((applied(facts, pool)?, node_ids(pool).collect())));
+    let of_templates = broker_pools(&facts.cluster)
+        .filter_map(|pool| Some((applied(facts, pool)?, node_ids(pool).collect())));
     let of_pods = broker_pods(facts).filter_map(|(_, id, _, pod)| Some((of(pod)?, vec![id])));
     let all = of_templates.chain(of_pods);
-    all.filter_map(|(mut placement, ids): (Placement, Vec<i32>)| Some((placement.listeners.remove(&listener.name)?, ids))).collect()
+    all.filter_map(|(mut placement, ids): (Placement, Vec<i32>)| {
+        Some((placement.listeners.remove(&listener.name)?, ids))
+    })
+    .collect()
 }
 
 /// The pool, node ID, name and pod of each broker that has a pod.
@@ -93,8 +102,10 @@ fn broker_pods(facts: &Facts) -> impl Iterator<Item = (&Pool, i32, String, &Pod)
 
 /// The Kubernetes nodes whose addresses are needed, for [`super::Exposure::node_addresses`].
 pub fn nodes_with_addresses(facts: &Facts) -> BTreeSet<String> {
-    let is_wanted = facts.cluster.spec.listeners.iter().any(|listener| addresses::node_address_type(listener).is_some());
-    let is_applied = |pod: &Pod| of(pod).is_some_and(|it| it.listeners.values().any(|at| at.node_address_type.is_some()));
+    let is_wanted =
+        facts.cluster.spec.listeners.iter().any(|listener| addresses::node_address_type(listener).is_some());
+    let is_applied =
+        |pod: &Pod| of(pod).is_some_and(|it| it.listeners.values().any(|at| at.node_address_type.is_some()));
     let pods = broker_pods(facts).filter(|(.., pod)| is_wanted || is_applied(pod));
     pods.filter_map(|(.., pod)| pod.node_name().map(str::to_owned)).collect()
 }
@@ -107,7 +118,10 @@ fn follows(facts: &Facts, pod: &Pod, placement: &Placement) -> Option<bool> {
     let Some(configs) = &facts.configs else { return (!pods::is_ready(pod)).then_some(false) };
     // The first ready broker is the one that reports its configuration.
     let (.., reporting) = broker_pods(facts).find(|(.., pod)| pods::is_ready(pod))?;
-    Some(configs.known_keys.contains_key(RELOAD_ADDRESSES_KEY) && image::requested(reporting) == image::requested(pod))
+    Some(
+        configs.known_keys.contains_key(RELOAD_ADDRESSES_KEY)
+            && image::requested(reporting) == image::requested(pod),
+    )
 }
 
 /// What one node takes from a listener's placement. It does not use the other nodes' addresses.
@@ -116,12 +130,19 @@ fn own(at: &ListenerPlacement, id: i32) -> (Option<&u16>, Option<&String>, Optio
 }
 
 /// Whether a pod with the placement `was` must restart to get the listeners of `is`.
-pub(in crate::cluster) fn needs_restart(facts: &Facts, pod: &Pod, id: i32, was: &Placement, is: &Placement) -> bool {
+pub(in crate::cluster) fn needs_restart(
+    facts: &Facts,
+    pod: &Pod,
+    id: i32,
+    was: &Placement,
+    is: &Placement,
+) -> bool {
     let ports = |placement: &Placement| -> Vec<(String, u16)> {
         placement.listeners.iter().map(|(name, at)| (name.clone(), at.port)).collect()
     };
     let mut pairs = was.listeners.values().zip(is.listeners.values());
-    ports(was) != ports(is) || (pairs.any(|(was, is)| own(was, id) != own(is, id)) && follows(facts, pod, was) == Some(false))
+    ports(was) != ports(is)
+        || (pairs.any(|(was, is)| own(was, id) != own(is, id)) && follows(facts, pod, was) == Some(false))
 }
 
 /// The patches that give running pods the addresses of their template, and those of their Kubernetes nodes.

@@ -6,7 +6,9 @@ use k8s_openapi::api::networking::v1::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 
-use crate::cluster::names::{AGENT_PORT, CONTROLLER_PORT, HTTP_PORT, Names, REPLICATION_PORT, cluster_selector, labels};
+use crate::cluster::names::{
+    AGENT_PORT, CONTROLLER_PORT, HTTP_PORT, Names, REPLICATION_PORT, cluster_selector, labels,
+};
 use crate::links::link_preference;
 use crate::object::{match_labels, metadata, string_map, strings};
 use crate::pod_spec::policy_port;
@@ -36,7 +38,10 @@ pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<Netwo
         },
     ];
     let enforces_acls = spec.authorization.as_ref().is_some_and(|authorization| authorization.enforce);
-    let ranked = spec.listeners.iter().filter_map(|listener| Some((link_preference(listener, enforces_acls)?, listener)));
+    let ranked = spec
+        .listeners
+        .iter()
+        .filter_map(|listener| Some((link_preference(listener, enforces_acls)?, listener)));
     let of_links: Option<&Listener> = ranked.min_by_key(|(rank, _)| *rank).map(|(_, listener)| listener);
     for listener in &spec.listeners {
         let Some(peers) = &listener.network_policy_peers else { continue };
@@ -46,7 +51,10 @@ pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<Netwo
         if of_links.is_some_and(|of_links| of_links.name == listener.name) {
             from.push(mirror_workers(cluster));
         }
-        ingress.push(NetworkPolicyIngressRule { from: Some(from), ports: Some(vec![policy_port(listener.port)]) });
+        ingress.push(NetworkPolicyIngressRule {
+            from: Some(from),
+            ports: Some(vec![policy_port(listener.port)]),
+        });
     }
     let spec = NetworkPolicySpec {
         pod_selector: Some(own),
@@ -59,14 +67,18 @@ pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<Netwo
 
 /// The workers of links in the namespaces whose links may use the cluster.
 fn mirror_workers(cluster: &KafkaCluster) -> NetworkPolicyPeer {
-    let granted = cluster.spec.mirror_namespaces.iter().map(|MirrorNamespace { namespace, .. }| namespace.clone());
+    let granted =
+        cluster.spec.mirror_namespaces.iter().map(|MirrorNamespace { namespace, .. }| namespace.clone());
     let namespaces = LabelSelectorRequirement {
         key: "kubernetes.io/metadata.name".into(),
         operator: "In".into(),
         values: Some([Names(cluster).namespace().to_owned()].into_iter().chain(granted).collect()),
     };
     NetworkPolicyPeer {
-        namespace_selector: Some(LabelSelector { match_expressions: Some(vec![namespaces]), match_labels: None }),
+        namespace_selector: Some(LabelSelector {
+            match_expressions: Some(vec![namespaces]),
+            match_labels: None,
+        }),
         pod_selector: Some(named("ottla-mirror")),
         ip_block: None,
     }
@@ -77,7 +89,8 @@ fn named(name: &str) -> LabelSelector {
 }
 
 fn peer(peer: &api::NetworkPolicyPeer) -> NetworkPolicyPeer {
-    let block = |block: &api::IpBlock| IPBlock { cidr: block.cidr.clone(), except: listed(block.except.clone()) };
+    let block =
+        |block: &api::IpBlock| IPBlock { cidr: block.cidr.clone(), except: listed(block.except.clone()) };
     NetworkPolicyPeer {
         pod_selector: peer.pod_selector.as_ref().map(selector),
         namespace_selector: peer.namespace_selector.as_ref().map(selector),

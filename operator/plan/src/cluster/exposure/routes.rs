@@ -2,8 +2,8 @@
 
 use api::{Listener, ListenerEndpoint, ListenerType, ParentRef, RouteKind};
 use k8s_openapi::api::networking::v1::{
-    HTTPIngressPath, HTTPIngressRuleValue, Ingress, IngressBackend, IngressRule, IngressServiceBackend, IngressSpec,
-    IngressTLS, ServiceBackendPort,
+    HTTPIngressPath, HTTPIngressRuleValue, Ingress, IngressBackend, IngressRule, IngressServiceBackend,
+    IngressSpec, IngressTLS, ServiceBackendPort,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use render::Address;
@@ -16,7 +16,8 @@ use crate::object::{Object, ObjectExt, StringMap, metadata, string_map, strings}
 use crate::{Kind, ObjectId, Reason};
 
 /// The API versions of TLSRoutes and of TCPRoutes. The first one that the API server serves is used.
-pub const ROUTE_VERSIONS: [[Kind; 2]; 2] = [[Kind::TlsRoute, Kind::AlphaTlsRoute], [Kind::TcpRoute, Kind::AlphaTcpRoute]];
+pub const ROUTE_VERSIONS: [[Kind; 2]; 2] =
+    [[Kind::TlsRoute, Kind::AlphaTlsRoute], [Kind::TcpRoute, Kind::AlphaTcpRoute]];
 
 /// Ingress has no field for TLS passthrough. These request it from ingress-nginx and the two HAProxy controllers.
 const PASSTHROUGH: [(&str, &str); 4] = [
@@ -56,7 +57,11 @@ fn of_listener(facts: &Facts, listener: &Listener) -> Vec<Object> {
     let bootstrap = addresses::of_bootstrap(facts, listener).into_iter();
     let bootstrap = bootstrap.map(|at| (names.external_bootstrap(listener), at, listener.bootstrap.as_ref()));
     let of_brokers = brokers(&facts.cluster).filter_map(|(pool, id)| {
-        Some((names.external(listener, id), addresses::of_broker(facts, listener, pool, id)?, listener.broker(id)))
+        Some((
+            names.external(listener, id),
+            addresses::of_broker(facts, listener, pool, id)?,
+            listener.broker(id),
+        ))
     });
     let routes = bootstrap.chain(of_brokers).filter_map(|(name, at, endpoint)| {
         let metadata = route_metadata(facts, listener, &name, endpoint);
@@ -68,9 +73,15 @@ fn of_listener(facts: &Facts, listener: &Listener) -> Vec<Object> {
     routes.collect()
 }
 
-fn route_metadata(facts: &Facts, listener: &Listener, name: &str, endpoint: Option<&ListenerEndpoint>) -> ObjectMeta {
+fn route_metadata(
+    facts: &Facts,
+    listener: &Listener,
+    name: &str,
+    endpoint: Option<&ListenerEndpoint>,
+) -> ObjectMeta {
     let mut all_labels = StringMap::new();
-    let mut annotations = string_map(PASSTHROUGH.into_iter().filter(|_| listener.kind == ListenerType::Ingress));
+    let mut annotations =
+        string_map(PASSTHROUGH.into_iter().filter(|_| listener.kind == ListenerType::Ingress));
     let of_gateway = listener.gateway.as_ref().map(|it| (&it.labels, &it.annotations));
     let of_ingress = listener.ingress.as_ref().map(|it| (&it.labels, &it.annotations));
     let of_endpoint = endpoint.map(|it| (&it.labels, &it.annotations));
@@ -96,11 +107,17 @@ fn route_spec(listener: &Listener, service: String, at: Address) -> RouteSpec {
 
 fn ingress(listener: &Listener, metadata: ObjectMeta, service: String, host: &str) -> Ingress {
     let port = ServiceBackendPort { number: Some(listener.port.into()), name: None };
-    let backend = IngressBackend { service: Some(IngressServiceBackend { name: service, port: Some(port) }), resource: None };
+    let backend = IngressBackend {
+        service: Some(IngressServiceBackend { name: service, port: Some(port) }),
+        resource: None,
+    };
     let paths = vec![HTTPIngressPath { path: Some("/".into()), path_type: "Prefix".into(), backend }];
     let spec = IngressSpec {
         ingress_class_name: listener.ingress.as_ref().and_then(|ingress| ingress.class_name.clone()),
-        rules: Some(vec![IngressRule { host: Some(host.into()), http: Some(HTTPIngressRuleValue { paths }) }]),
+        rules: Some(vec![IngressRule {
+            host: Some(host.into()),
+            http: Some(HTTPIngressRuleValue { paths }),
+        }]),
         tls: Some(vec![IngressTLS { hosts: Some(strings([host])), secret_name: None }]),
         default_backend: None,
     };
@@ -122,7 +139,10 @@ pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
         // The failure to create one is reported separately.
         let Some(live) = facts.own(&id) else { continue };
         let generation = live.meta().generation;
-        let current = || live.route_conditions().filter(|it| it.observed_generation.is_none() || it.observed_generation >= generation);
+        let current = || {
+            live.route_conditions()
+                .filter(|it| it.observed_generation.is_none() || it.observed_generation >= generation)
+        };
         if let Some(refusal) = current().find(|it| it.kind == "Accepted" && it.status == "False") {
             let message = format!(
                 "listener {name}: a Gateway does not accept {id} ({}): correct gateway.parentRefs, or the Gateway's \

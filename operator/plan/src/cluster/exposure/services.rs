@@ -36,12 +36,20 @@ pub(in crate::cluster) fn all(facts: &Facts) -> Vec<Service> {
         for (pool, id) in brokers(cluster) {
             let pod = names.pod(pool, id);
             let templates = listener.service.iter().flat_map(|service| &service.per_broker_annotations);
-            let annotations = templates.map(|(key, value)| (key.clone(), expand_placeholders(value, id, &pod))).collect();
+            let annotations =
+                templates.map(|(key, value)| (key.clone(), expand_placeholders(value, id, &pod))).collect();
             // A pod of another cluster can have the same name.
             let mut one = cluster_selector(cluster);
             one.insert("statefulset.kubernetes.io/pod-name".into(), pod);
             let (name, spec) = (names.external(listener, id), spec(one, true, listener.given_node_port(id)));
-            services.push(service(listener, listener.broker(id), name, pool_labels(cluster, pool), annotations, spec));
+            services.push(service(
+                listener,
+                listener.broker(id),
+                name,
+                pool_labels(cluster, pool),
+                annotations,
+                spec,
+            ));
         }
     }
     services
@@ -56,12 +64,17 @@ fn shared(facts: &Facts, listener: &Listener) -> Service {
         ..port(listener)
     };
     let bootstrap = listener.bootstrap.as_ref();
-    let mut ports = vec![named(BOOTSTRAP_PORT.into(), listener.bootstrap_port(), bootstrap.and_then(|it| it.node_port))];
+    let mut ports =
+        vec![named(BOOTSTRAP_PORT.into(), listener.bootstrap_port(), bootstrap.and_then(|it| it.node_port))];
     for (pool, id) in brokers(&facts.cluster) {
-        let number = addresses::of_broker(facts, listener, pool, id).map(|at| at.port).or(listener.given_port(id));
-        ports.extend(number.map(|number| named(format!("{BROKER_PORT}{id}"), number, listener.given_node_port(id))));
+        let number =
+            addresses::of_broker(facts, listener, pool, id).map(|at| at.port).or(listener.given_port(id));
+        ports.extend(
+            number.map(|number| named(format!("{BROKER_PORT}{id}"), number, listener.given_node_port(id))),
+        );
     }
-    let (name, spec) = (Names(&facts.cluster).shared(listener), ServiceSpec { ports: Some(ports), ..Default::default() });
+    let (name, spec) =
+        (Names(&facts.cluster).shared(listener), ServiceSpec { ports: Some(ports), ..Default::default() });
     service(listener, bootstrap, name, labels(&facts.cluster), StringMap::new(), spec)
 }
 
@@ -77,7 +90,9 @@ fn service(
     let settings = listener.service.clone().unwrap_or_default();
     let (mut labels, mut annotations) = (settings.labels, settings.annotations);
     annotations.extend(own_annotations);
-    if let Some(endpoint) = endpoint.filter(|_| !matches!(listener.kind, ListenerType::Gateway | ListenerType::Ingress)) {
+    if let Some(endpoint) =
+        endpoint.filter(|_| !matches!(listener.kind, ListenerType::Gateway | ListenerType::Ingress))
+    {
         labels.extend(endpoint.labels.clone());
         annotations.extend(endpoint.annotations.clone());
     }

@@ -27,13 +27,16 @@ pub(super) fn plan(facts: &Facts, plan: &mut Plan) {
     for slice in services.flat_map(|(_, service)| of_service(facts, service)) {
         let id = ObjectId::new(Kind::EndpointSlice, slice.name());
         match facts.objects.get(&id).filter(|live| owner(facts, *live) != Owner::Us) {
-            Some(live) if owner(facts, live) == Owner::Other => plan.problems.push(ownership::name_taken(facts, &id, live)),
+            Some(live) if owner(facts, live) == Owner::Other => {
+                plan.problems.push(ownership::name_taken(facts, &id, live))
+            }
             Some(_) => plan.problems.push(ownership::waiting_for_deletion(facts, &id)),
             None => plan.objects.push((id.clone(), owned(facts, slice))),
         }
         wanted.push(id);
     }
-    let obsolete = facts.objects_of::<EndpointSlice>().filter(|(id, _)| !wanted.contains(id) && facts.own(id).is_some());
+    let obsolete =
+        facts.objects_of::<EndpointSlice>().filter(|(id, _)| !wanted.contains(id) && facts.own(id).is_some());
     plan.deletions.extend(obsolete.map(|(id, _)| id.clone()));
 }
 
@@ -69,7 +72,10 @@ fn of_service(facts: &Facts, service: &Service) -> Vec<EndpointSlice> {
                 app_protocol: None,
             });
             slices.push(EndpointSlice {
-                metadata: metadata(format!("{}-{port_name}-{}", service.name(), family.to_lowercase()), labels),
+                metadata: metadata(
+                    format!("{}-{port_name}-{}", service.name(), family.to_lowercase()),
+                    labels,
+                ),
                 endpoints: endpoints.take(ENDPOINT_COUNT_MAX).collect(),
                 ports: Some(port.into_iter().collect()),
                 address_type: family,
@@ -83,7 +89,8 @@ fn endpoint(facts: &Facts, name: &str, pod: &Pod, family: &str) -> Option<Endpoi
     // The address of a pod that has terminated may be another pod's by now.
     let status = pod.status.as_ref().filter(|_| !matches!(pod.phase(), Some("Succeeded" | "Failed")))?;
     let mut addresses = status.pod_ips.iter().flatten().map(|it| it.ip.as_str()).chain(pod.pod_ip());
-    let address = addresses.find(|ip| ip.parse::<IpAddr>().is_ok_and(|ip| ip.is_ipv6() == (family == "IPv6")))?;
+    let address =
+        addresses.find(|ip| ip.parse::<IpAddr>().is_ok_and(|ip| ip.is_ipv6() == (family == "IPv6")))?;
     let target = ObjectReference {
         kind: Some("Pod".into()),
         namespace: facts.cluster.metadata.namespace.clone(),

@@ -157,7 +157,9 @@ impl Files {
             let info = CertificateInfo::parse(&certified.certificate).ok();
             let names = info.iter().flat_map(|info| &info.names).filter(|name| hosts::is_address(name));
             let mut assigned = hosts::assigned(facts, listener);
-            assigned.retain(|host| !hosts::is_address(host) && info.as_ref().is_some_and(|info| info.covers(host)));
+            assigned.retain(|host| {
+                !hosts::is_address(host) && info.as_ref().is_some_and(|info| info.covers(host))
+            });
             let addresses = names.chain(&assigned).map(|name| format!("{name}\n"));
             written.push((
                 ListenerFile::Addresses,

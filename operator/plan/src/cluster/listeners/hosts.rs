@@ -18,7 +18,10 @@ const FORMER_ADDRESSES_MAX: usize = 64;
 pub(super) fn advertised(facts: &Facts, listener: &Listener) -> Vec<String> {
     let bootstrap = addresses::of_bootstrap(facts, listener).into_iter().map(|address| address.host);
     let mut seen = BTreeSet::new();
-    bootstrap.chain(addresses::broker_hosts(facts, listener)).filter(|host| seen.insert(host.clone())).collect()
+    bootstrap
+        .chain(addresses::broker_hosts(facts, listener))
+        .filter(|host| seen.insert(host.clone()))
+        .collect()
 }
 
 /// The hosts that the operator assigns: those that are to be advertised, and those that still are.

@@ -238,7 +238,10 @@ fn the_log_level_changes_without_a_restart_and_an_old_image_is_named() {
     let key = api::LogLevel::KEY.to_owned();
 
     world.facts.cluster.spec.log_level = Some(api::LogLevel::Debug);
-    assert_eq!(plan(&world.facts).configs, [ConfigChange { key: key.clone(), value: Some("DEBUG".to_owned()) }]);
+    assert_eq!(
+        plan(&world.facts).configs,
+        [ConfigChange { key: key.clone(), value: Some("DEBUG".to_owned()) }]
+    );
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
     assert_eq!(world.health(), "True Ready -");
     assert_eq!(plan(&world.facts).configs, []);

@@ -5,7 +5,8 @@ use k8s_openapi::api::core::v1::NodeAddress;
 use super::*;
 use crate::pki::CertificateInfo;
 
-const NAMES: &str = "tls: true, advertised: {host: 'k{nodeId}.example.com'}, bootstrap: {host: k.example.com}";
+const NAMES: &str =
+    "tls: true, advertised: {host: 'k{nodeId}.example.com'}, bootstrap: {host: k.example.com}";
 
 /// Three brokers with a listener `out` that has these fields.
 fn cluster(listener: &str, more: &str) -> KafkaCluster {
@@ -33,12 +34,16 @@ impl World {
     /// What a broker advertises on the listener `out`.
     fn advertised(&self, id: i32) -> String {
         let name = format!("demo-nodes-{id}");
-        let placement = Placement::from_json(annotation(&self.get(Kind::Pod, &name), names::PLACEMENT).unwrap()).unwrap();
+        let placement =
+            Placement::from_json(annotation(&self.get(Kind::Pod, &name), names::PLACEMENT).unwrap()).unwrap();
         let host_ip = "192.0.2.1".parse().unwrap();
-        placement.advertised(&placement.listeners["out"], model::NodeId(id), &name, host_ip).unwrap().to_string()
+        placement
+            .advertised(&placement.listeners["out"], model::NodeId(id), &name, host_ip)
+            .unwrap()
+            .to_string()
     }
 
-    fn published(&self) -> &str {
+    fn published_addresses(&self) -> &str {
         self.facts.status.listeners.iter().find(|it| it.name == "out").map_or("", |it| &it.bootstrap)
     }
 
@@ -77,7 +82,7 @@ fn each_type_has_its_addresses_and_replaces_another_without_a_restart() {
     ] {
         world.facts.cluster = cluster(&listener, "");
         world.after_minutes(1);
-        assert_eq!((world.advertised(1).as_str(), world.published()), (broker, bootstrap));
+        assert_eq!((world.advertised(1).as_str(), world.published_addresses()), (broker, bootstrap));
         for address in bootstrap.split(',').chain([broker]) {
             assert!(world.certifies(&render::Address::parse(address).unwrap().host), "{address}");
         }
@@ -89,13 +94,16 @@ fn each_type_has_its_addresses_and_replaces_another_without_a_restart() {
 #[test]
 fn a_load_balancer_is_waited_for_validated_and_followed() {
     let mut world = running("type: loadbalancer, tls: true", "");
-    assert_eq!((world.health().as_str(), world.published()), ("False WaitingForLoadBalancer Reconciling", ""));
+    assert_eq!(
+        (world.health().as_str(), world.published_addresses()),
+        ("False WaitingForLoadBalancer Reconciling", "")
+    );
     assert!(world.message().contains("Service demo-out-bootstrap and 3 more"), "{}", world.message());
     for (index, service) in ["0", "1", "2", "bootstrap"].into_iter().enumerate() {
         world.balance(&format!("demo-out-{service}"), json!({"ip": format!("198.51.100.{index}")}));
     }
     world.after_minutes(1);
-    assert_eq!((world.health().as_str(), world.published()), ("True Ready -", "198.51.100.3:9094"));
+    assert_eq!((world.health().as_str(), world.published_addresses()), ("True Ready -", "198.51.100.3:9094"));
     world.balance("demo-out-1", json!({"hostname": "a,OTHER://b"}));
     world.after_minutes(1);
     assert_eq!([world.health(), world.advertised(1)], ["False InvalidAddress Stalled", "198.51.100.1:9094"]);
@@ -117,12 +125,18 @@ fn a_changed_address_waits_for_approval_and_the_old_one_stays_in_the_certificate
     world.after_minutes(1);
     let plan = world.facts.status.plan.clone().unwrap();
     assert_eq!(plan.without_restart, ["listener out advertises other addresses"]);
-    assert_eq!((world.advertised(0).as_str(), world.published()), ("k0.example.com:443", "k.example.com:443"));
+    assert_eq!(
+        (world.advertised(0).as_str(), world.published_addresses()),
+        ("k0.example.com:443", "k.example.com:443")
+    );
     assert!(world.certifies("k0.example.com") && world.certifies("k.example.com"));
     assert_eq!(world.get(Kind::Ingress, "demo-out-0")["spec"]["rules"][0]["host"], "k0.example.com");
     world.annotate(names::APPROVED, &plan.hash);
     world.after_minutes(1);
-    assert_eq!((world.advertised(0).as_str(), world.published()), ("k0.example.org:443", "k.example.org:443"));
+    assert_eq!(
+        (world.advertised(0).as_str(), world.published_addresses()),
+        ("k0.example.org:443", "k.example.org:443")
+    );
     assert_eq!(world.facts.status.plan, None);
 }
 
@@ -131,11 +145,19 @@ fn each_port_of_a_shared_load_balancer_leads_to_its_broker_even_while_paused() {
     let mut world = running("type: loadbalancer, service: {shared: true}, advertised: {basePort: 9100}", "");
     world.balance("demo-out-shared", json!({"ip": "198.51.100.1"}));
     world.after_minutes(1);
-    assert_eq!((world.advertised(2).as_str(), world.published()), ("198.51.100.1:9102", "198.51.100.1:9094"));
+    assert_eq!(
+        (world.advertised(2).as_str(), world.published_addresses()),
+        ("198.51.100.1:9102", "198.51.100.1:9094")
+    );
     let targets = |world: &World, port: &str| -> Vec<String> {
         let slice = world.get(Kind::EndpointSlice, &format!("demo-out-shared-{port}-ipv4"));
         assert_eq!(slice["ports"], json!([{"name": port, "port": 9094, "protocol": "TCP"}]));
-        slice["endpoints"].as_array().unwrap().iter().map(|it| it["addresses"][0].as_str().unwrap().to_owned()).collect()
+        slice["endpoints"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|it| it["addresses"][0].as_str().unwrap().to_owned())
+            .collect()
     };
     assert_eq!(targets(&world, "broker-2"), ["10.0.0.2"]);
     world.facts.cluster.spec.paused = true;
@@ -152,7 +174,8 @@ fn each_port_of_a_shared_load_balancer_leads_to_its_broker_even_while_paused() {
 fn routes_use_the_served_version_and_their_status_is_reported() {
     let mut world = running("type: nodeport, tls: true", "");
     world.facts.exposure.missing_kinds = [Kind::TlsRoute, Kind::AlphaTlsRoute].into();
-    world.facts.cluster = cluster(&format!("type: gateway, gateway: {{parentRefs: [{{name: g}}]}}, {NAMES}"), "");
+    world.facts.cluster =
+        cluster(&format!("type: gateway, gateway: {{parentRefs: [{{name: g}}]}}, {NAMES}"), "");
     world.after_minutes(1);
     assert_eq!(world.health(), "False GatewayApiMissing Stalled");
     world.facts.exposure.missing_kinds = [Kind::TlsRoute].into();
@@ -173,7 +196,10 @@ fn routes_use_the_served_version_and_their_status_is_reported() {
 
 #[test]
 fn the_preferred_node_address_is_advertised_if_the_node_has_one() {
-    let mut world = running("type: nodeport, service: {baseNodePort: 31000}, advertised: {nodeAddressType: ExternalDNS}", "");
+    let mut world = running(
+        "type: nodeport, service: {baseNodePort: 31000}, advertised: {nodeAddressType: ExternalDNS}",
+        "",
+    );
     assert_eq!(nodes_with_addresses(&world.facts), ["node-1".to_owned()].into());
     for (kind, expected) in [("ExternalDNS", "node.example.com:31002"), ("Hostname", "192.0.2.1:31002")] {
         let address = NodeAddress { type_: kind.to_owned(), address: "node.example.com".to_owned() };
@@ -191,7 +217,10 @@ fn an_old_image_keeps_its_pods_and_is_named() {
     assert!(annotation(&before, names::PLACEMENT).unwrap().starts_with(r#"{"version":3,"#));
     world.facts.cluster = cluster("type: cluster-ip", "");
     world.after_minutes(1);
-    assert_eq!((world.health().as_str(), &world.get(Kind::Pod, "demo-nodes-0")), ("False ImageTooOld Stalled", &before));
+    assert_eq!(
+        (world.health().as_str(), &world.get(Kind::Pod, "demo-nodes-0")),
+        ("False ImageTooOld Stalled", &before)
+    );
     world.facts.cluster.spec.image = Some("ottla:2".to_owned());
     assert_eq!(restarts(&world.settle())[0], "demo-nodes-0: image ottla:2, listeners");
     assert_eq!(world.get(Kind::Pod, "demo-nodes-0"), before);
@@ -205,7 +234,8 @@ fn peers_close_a_port_to_others_and_the_switch_deletes_the_policy() {
     let rules = world.get(Kind::NetworkPolicy, "demo")["spec"]["ingress"].take();
     let open: Vec<&Value> = rules[0]["ports"].as_array().unwrap().iter().map(|port| &port["port"]).collect();
     assert_eq!(json!(open), json!([9092, 9404, 9405]));
-    let namespaces = json!([{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["ns", "dr"]}]);
+    let namespaces =
+        json!([{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["ns", "dr"]}]);
     let from = json!([
         {"namespaceSelector": {}, "podSelector": {"matchLabels": {"app": "shop"}}},
         {"podSelector": {"matchLabels": {"ottla.dev/cluster": "demo"}}},

@@ -106,10 +106,19 @@ fn an_invalid_template_is_refused_by_its_path_and_changes_nothing() {
         ("containers: [{image: a}]", ".containers[0].name: this required field"),
         ("containers: [{name: kafka}]", ".containers[0].image: an additional container needs an image"),
         ("containers: [{name: broker, image: a}]", ".containers[0].image: the operator controls"),
-        ("initContainers: [{name: agent, startupProbe: null}]", ".initContainers[0].startupProbe: the operator"),
+        (
+            "initContainers: [{name: agent, startupProbe: null}]",
+            ".initContainers[0].startupProbe: the operator",
+        ),
         ("initContainers: [{name: broker}]", ".initContainers[0].name: this is not an init container"),
-        ("containers: [{name: agent}], initContainers: [{name: agent}]", ".initContainers[0].name: this container"),
-        ("containers: [{name: agent, env: [{name: OTTLA_DATA_DIR}]}]", ".containers[0].env[0].name: the operator"),
+        (
+            "containers: [{name: agent}], initContainers: [{name: agent}]",
+            ".initContainers[0].name: this container",
+        ),
+        (
+            "containers: [{name: agent, env: [{name: OTTLA_DATA_DIR}]}]",
+            ".containers[0].env[0].name: the operator",
+        ),
         (
             "containers: [{name: broker, volumeMounts: [{name: run, mountPath: /var//lib/}]}]",
             ".containers[0].volumeMounts[0].mountPath: this path overlaps",
@@ -118,8 +127,14 @@ fn an_invalid_template_is_refused_by_its_path_and_changes_nothing() {
             "containers: [{name: broker, volumeMounts: [{name: a, mountPath: /a}]}]",
             ".containers[0].volumeMounts[0].name: the pod has no volume",
         ),
-        ("containers: [{name: a, image: a, ports: [{containerPort: 9404}]}]", ".containers[0].ports[0].containerPort"),
-        ("containers: [{name: agent, resources: {limits: {cpu: lots}}}]", ".containers[0].resources.limits.cpu: not a"),
+        (
+            "containers: [{name: a, image: a, ports: [{containerPort: 9404}]}]",
+            ".containers[0].ports[0].containerPort",
+        ),
+        (
+            "containers: [{name: agent, resources: {limits: {cpu: lots}}}]",
+            ".containers[0].resources.limits.cpu: not a",
+        ),
         (
             "containers: [{name: agent, resources: {requests: {cpu: 2}, limits: {cpu: 1}}}]",
             ".containers[0].resources.requests.cpu: the request is larger",
@@ -127,7 +142,11 @@ fn an_invalid_template_is_refused_by_its_path_and_changes_nothing() {
         (large.as_str(), ": it has 655"),
     ] {
         let plan = set_template(&mut world, &format!("{{spec: {{{spec}}}}}"));
-        assert_eq!((world.health().as_str(), plan.restarts.len()), ("False InvalidSpec Stalled", 0), "{spec}");
+        assert_eq!(
+            (world.health().as_str(), plan.restarts.len()),
+            ("False InvalidSpec Stalled", 0),
+            "{spec}"
+        );
         let message = world.message();
         assert!(message.starts_with(&format!("spec.pools[0].template.spec{expected}")), "{spec}: {message}");
         assert_eq!(world.facts.objects, before, "{spec}");
@@ -165,11 +184,17 @@ fn metadata_reaches_existing_objects_and_is_removed_again() {
         spec.pools[0].storage.metadata = from_yaml(extra);
         assert_eq!(world.reconcile().restarts, []);
         let wanted: Value = from_yaml(extra);
-        for (kind, name) in
-            [(Kind::Service, "demo-bootstrap"), (Kind::ServiceAccount, "demo"), (Kind::PersistentVolumeClaim, CLAIM)]
-        {
+        for (kind, name) in [
+            (Kind::Service, "demo-bootstrap"),
+            (Kind::ServiceAccount, "demo"),
+            (Kind::PersistentVolumeClaim, CLAIM),
+        ] {
             for pointer in ["/labels/a", "/annotations/c", "/labels/e"] {
-                assert_eq!(world.get(kind, name)["metadata"].pointer(pointer), wanted.pointer(pointer), "{name}");
+                assert_eq!(
+                    world.get(kind, name)["metadata"].pointer(pointer),
+                    wanted.pointer(pointer),
+                    "{name}"
+                );
             }
         }
     }
@@ -225,7 +250,8 @@ fn openshift_assigns_the_user_and_the_groups() {
     let namespace = from_yaml("{metadata: {annotations: {openshift.io/sa.scc.uid-range: 1000680000/10000}}}");
     world.facts.namespace_policy = NamespacePolicy::new(Some(namespace), Vec::new(), Vec::new());
     assert_eq!(world.reconcile().restarts, []);
-    let expected = "{runAsNonRoot: true, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}";
+    let expected =
+        "{runAsNonRoot: true, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}";
     assert_eq!(pod(&world)["spec"]["securityContext"], from_yaml::<Value>(expected));
 }
 
@@ -233,8 +259,7 @@ fn openshift_assigns_the_user_and_the_groups() {
 fn only_pods_that_need_no_restart_count_as_rolled_out() {
     let mut world = three_nodes();
     let revised = |world: &mut World, updated: i32| {
-        world.edit(Kind::StatefulSet, "demo-nodes")["status"] =
-            json!({"replicas": 3, "updatedReplicas": updated, "currentRevision": "old", "updateRevision": "new"});
+        world.edit(Kind::StatefulSet, "demo-nodes")["status"] = json!({"replicas": 3, "updatedReplicas": updated, "currentRevision": "old", "updateRevision": "new"});
         let pods: Vec<String> = revised_pods(&world.facts).into_iter().map(|change| change.id.name).collect();
         (pods.join(" "), rolled_out_sets(&world.facts).len())
     };

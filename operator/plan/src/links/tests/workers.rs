@@ -198,7 +198,10 @@ fn a_template_reaches_the_workers_and_an_invalid_one_leaves_them_running() {
     assert_eq!(pod["spec"]["nodeSelector"], json!({"a": "b"}));
     for (spec, path) in [
         ("containers: [{name: mirror, image: other}]", "containers[0].image: the operator controls"),
-        ("volumes: [{name: ca, secret: {secretName: main-certificates}}]", "volumes[0].secret: the right to edit"),
+        (
+            "volumes: [{name: ca, secret: {secretName: main-certificates}}]",
+            "volumes[0].secret: the right to edit",
+        ),
     ] {
         let invalid = format!("workers: {{template: {{spec: {{{spec}}}}}}}");
         let message = link(&invalid).template_problem().unwrap().message;

@@ -31,7 +31,8 @@ pub(super) async fn record<E: Env>(worker: &Worker<E>, key: &Key, facts: &Facts)
 
 fn log(key: &Key, object: &str, error: Option<kube::Error>) {
     // An object that was changed or deleted meanwhile triggers another reconciliation.
-    let is_outdated = |error: &kube::Error| matches!(error, kube::Error::Api(status) if [404, 409].contains(&status.code));
+    let is_outdated =
+        |error: &kube::Error| matches!(error, kube::Error::Api(status) if [404, 409].contains(&status.code));
     if let Some(error) = error.filter(|error| !is_outdated(error)) {
         tracing::warn!(cluster = key.name, object, %error, "failed to record a rolled out revision; retrying");
     }
