@@ -64,8 +64,26 @@ affinity: {}
 priorityClassName: ""
 
 metrics:
-  # Creates a PodMonitor for the operator's metrics. Requires the Prometheus Operator CRDs.
+  # PodMonitors for the operator, brokers, agents and mirror workers. Requires the Prometheus Operator CRDs.
   podMonitor:
     enabled: false
     labels: {}
     interval: 30s
+  # A PrometheusRule with the alerts of rules/alerts.yaml. Requires the Prometheus Operator CRDs.
+  prometheusRule:
+    enabled: false
+    labels: {}
+    # Additional labels of every alert, for routing.
+    alertLabels: {}
+    # Names of alerts to leave out.
+    disabled: []
+    # Where docs/runbooks/alerts.md is published. Each alert links to its entry there.
+    runbookUrl: ""
+  # A ConfigMap for each Grafana dashboard in dashboards/.
+  dashboards:
+    enabled: false
+    # Defaults to the release's namespace.
+    namespace: ""
+    # The labels that Grafana's sidecar selects by. Defaults to {grafana_dashboard: "1"}.
+    labels: {}
+    annotations: {}
