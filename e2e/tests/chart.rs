@@ -84,7 +84,7 @@ fn rbac_rules_are_up_to_date() {
 /// A compromised operator must not be able to escalate its permissions, impersonate, exec into pods, or list all Secrets.
 #[test]
 fn the_operator_has_least_privilege() {
-    const DELETED: [&str; 9] = [
+    const DELETED: [&str; 16] = [
         "kafkausers",
         "deployments",
         "services",
@@ -94,6 +94,14 @@ fn the_operator_has_least_privilege() {
         "pods",
         "leases",
         "certificates",
+        "networkpolicies",
+        "ingresses",
+        "tlsroutes",
+        "tcproutes",
+        "endpointslices",
+        // Only to change their owner under OwnerReferencesPermissionEnforcement.
+        "secrets",
+        "serviceaccounts",
     ];
     let Permissions { watched, nodes, own } = permissions();
     for Rule { api_groups, resources, verbs } in watched.iter().chain(&nodes).chain(&own) {
