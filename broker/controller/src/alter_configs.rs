@@ -154,7 +154,11 @@ pub fn decide_alter_configs(
 
 /// The error code and message with which broker `node` rejects a change of another node's configs or loggers, instead of
 /// forwarding it.
-pub fn local_alter_config_result(node: NodeId, resource_type: i8, name: &str) -> Option<(i16, Option<String>)> {
+pub fn local_alter_config_result(
+    node: NodeId,
+    resource_type: i8,
+    name: &str,
+) -> Option<(i16, Option<String>)> {
     let outcome = match (ConfigResourceType::from_id(resource_type), name.parse::<i32>()) {
         (ConfigResourceType::BrokerLogger, id) if id != Ok(node.0) => Err(invalid_request(format!(
             "the loggers of node '{name}' must be changed through that node; this is node {node}"

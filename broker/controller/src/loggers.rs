@@ -57,7 +57,8 @@ pub enum LogLevel {
 }
 
 impl LogLevel {
-    const ALL: [Self; 7] = [Self::Off, Self::Fatal, Self::Error, Self::Warn, Self::Info, Self::Debug, Self::Trace];
+    const ALL: [Self; 7] =
+        [Self::Off, Self::Fatal, Self::Error, Self::Warn, Self::Info, Self::Debug, Self::Trace];
 
     /// Its name in Kafka.
     pub fn name(self) -> &'static str {
@@ -155,7 +156,9 @@ impl LogLevels {
         for AlterableConfig { name, config_operation, value, .. } in changes {
             match (Operation::from_id(*config_operation), value) {
                 (Some(Operation::Delete), _) if name == ROOT_LOGGER => {
-                    return invalid_request("the level of the root logger cannot be removed; set it instead".into());
+                    return invalid_request(
+                        "the level of the root logger cannot be removed; set it instead".into(),
+                    );
                 }
                 (Some(Operation::Delete), _) => altered.remove(&target_of(name).map_err(invalid_config)?),
                 (_, None) => return invalid_request(format!("the value of {name} must not be null")),
@@ -163,7 +166,9 @@ impl LogLevels {
                     let target = target_of(name).map_err(invalid_config)?;
                     altered.insert(target, LogLevel::parse(level).map_err(invalid_config)?)
                 }
-                _ => return invalid_request(format!("the level of logger {name} can only be set or deleted")),
+                _ => {
+                    return invalid_request(format!("the level of logger {name} can only be set or deleted"));
+                }
             };
         }
         if !validate_only {
@@ -225,7 +230,9 @@ mod tests {
     fn the_latest_change_of_a_logger_wins() {
         let mut levels = levels();
         levels.configure("WARN");
-        levels.alter(&[change("root", 0, Some("TRACE")), change("ottla.client", 0, Some("OFF"))], false).unwrap();
+        levels
+            .alter(&[change("root", 0, Some("TRACE")), change("ottla.client", 0, Some("OFF"))], false)
+            .unwrap();
         levels.configure("WARN");
         assert_eq!(level(&levels, "root"), "TRACE");
         levels.configure("DEBUG");

@@ -27,9 +27,12 @@ mod replicas;
 
 pub use config::{
     ClusterConfig, ControllerAddress, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole,
-    ListenerSecurity, Loggers, MemoryConfig, NodeConfig, PeerDomain, QuotaWindows, REQUEST_MEMORY_BYTES_DEFAULT, SecurityConfig,
-    SecurityProtocol,
+    ListenerSecurity, Loggers, MemoryConfig, NodeConfig, PeerDomain, QuotaWindows,
+    REQUEST_MEMORY_BYTES_DEFAULT, SecurityConfig, SecurityProtocol,
 };
 pub use lifecycle::{ClusterView, LogDirView, Node, NodeView, PartitionView, RecordFailure, StartError};
-pub use metrics::{ApiMetrics, Counter, Durations, Gauge, Metrics, Phase, RequestTimes, Traffic, TrafficCounters, TrafficCounts};
+pub use metrics::{
+    ApiMetrics, Counter, Durations, Gauge, Metrics, Phase, RequestTimes, Traffic, TrafficCounters,
+    TrafficCounts,
+};
 pub use raft::{MetadataLogError, QuorumRole, QuorumState};

@@ -63,7 +63,10 @@ impl<E: Env> ReplicaManager<E> {
     ) -> Self {
         let truncations = Arc::new(Truncations::new(&logs));
         Self {
-            fetch_sessions: FetchSessions::new(node.config.fetch_session_slots, node.config.memory.fetch_session_bytes),
+            fetch_sessions: FetchSessions::new(
+                node.config.fetch_session_slots,
+                node.config.memory.fetch_session_bytes,
+            ),
             leader_throttle: ReplicationThrottle::of_leader(&node, &metadata),
             fetchers: Arc::new(FetcherManager::new(&node, &metadata, &logs, &truncations)),
             isr: Arc::new(IsrUpdater::new(&node, &metadata, &logs, controller)),

@@ -50,7 +50,8 @@ impl Mount {
             "cgroup" if has_memory(file_system.nth(1)?) => false,
             _ => return None,
         };
-        let mut paths = mount.split(' ').skip(3).map(|path| path.replace("\\040", " ").replace("\\134", "\\"));
+        let mut paths =
+            mount.split(' ').skip(3).map(|path| path.replace("\\040", " ").replace("\\134", "\\"));
         Some(Self { root: paths.next()?, point: paths.next()?, is_v2 })
     }
 
@@ -70,12 +71,15 @@ fn has_memory(list: &str) -> bool {
 mod tests {
     use super::*;
 
-    const V2: &str = "22 1 8:1 / / rw - ext4 /dev/sda rw\n30 22 0:26 / /cg rw shared:4 - cgroup2 cgroup2 rw\n";
+    const V2: &str =
+        "22 1 8:1 / / rw - ext4 /dev/sda rw\n30 22 0:26 / /cg rw shared:4 - cgroup2 cgroup2 rw\n";
     const NONE_V1: &str = "9223372036854771712\n";
 
     fn limit_of(cgroups: &str, mounts: &str, files: &[(&str, &str)]) -> Option<u64> {
         let files = [files, &[("/proc/self/cgroup", cgroups), ("/proc/self/mountinfo", mounts)]].concat();
-        limit(|path| files.iter().find(|(name, _)| Path::new(name) == path).map(|(_, text)| (*text).to_owned()))
+        limit(|path| {
+            files.iter().find(|(name, _)| Path::new(name) == path).map(|(_, text)| (*text).to_owned())
+        })
     }
 
     #[test]

@@ -72,7 +72,9 @@ pub struct LogFilter {
 impl LogFilter {
     /// The filter that the command line gave.
     pub fn initial(&self) -> impl Iterator<Item = (&str, LevelFilter)> {
-        [("", self.initial.default_level().unwrap_or(LevelFilter::OFF))].into_iter().chain(self.initial.iter())
+        [("", self.initial.default_level().unwrap_or(LevelFilter::OFF))]
+            .into_iter()
+            .chain(self.initial.iter())
     }
 
     /// Replaces the filter.

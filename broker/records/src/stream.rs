@@ -83,7 +83,9 @@ impl<'a> RecordStream<'a> {
                 return visit_run(&BatchHeader { record_count: left, ..self.header }, &buffer);
             }
             let (record_count, size_bytes) = whole_records(&buffer, left);
-            if let Err(stopped) = visit_run(&BatchHeader { record_count, ..self.header }, &buffer[..size_bytes])? {
+            if let Err(stopped) =
+                visit_run(&BatchHeader { record_count, ..self.header }, &buffer[..size_bytes])?
+            {
                 return Ok(Err(stopped));
             }
             left -= record_count;
@@ -95,7 +97,12 @@ impl<'a> RecordStream<'a> {
     }
 
     /// Appends `size_bytes` to `buffer`, or fewer at the end, and returns their number.
-    fn read(&self, reader: &mut impl Read, buffer: &mut Vec<u8>, size_bytes: usize) -> Result<usize, BatchError> {
+    fn read(
+        &self,
+        reader: &mut impl Read,
+        buffer: &mut Vec<u8>,
+        size_bytes: usize,
+    ) -> Result<usize, BatchError> {
         reader.take(size_bytes as u64).read_to_end(buffer).map_err(|error| match error.kind() {
             io::ErrorKind::OutOfMemory | io::ErrorKind::FileTooLarge => self.too_large(),
             _ => BatchError::Decompress { codec: self.codec, reason: error.to_string() },
@@ -150,7 +157,8 @@ mod tests {
         for (codec, count) in Compression::ALL.into_iter().flat_map(|codec| [(codec, 5), (codec, 330)]) {
             let bytes = batch(codec, count, 10_001);
             let parsed = Batch::parse(&bytes).unwrap();
-            let mut builder = StreamingBuilder::new(BatchBuilder::remainder_of(&parsed.header, None).unwrap());
+            let mut builder =
+                StreamingBuilder::new(BatchBuilder::remainder_of(&parsed.header, None).unwrap());
             let stream = RecordStream::new(&parsed.header, parsed.body(), STEP_BYTES).unwrap();
             let visited = stream.visit(|record| {
                 if record.offset.0 % 3 > 0 {
@@ -164,7 +172,10 @@ mod tests {
             Batch::parse(&built).unwrap().verify_crc().unwrap();
             codec.check_framing(Batch::parse(&built).unwrap().body()).unwrap();
             let records = |bytes| RecordIter::new(bytes, 1 << 30).unwrap().map(Result::unwrap);
-            assert!(records(&built).eq(records(&bytes).filter(|record| record.offset.0 % 3 > 0)), "{codec:?}");
+            assert!(
+                records(&built).eq(records(&bytes).filter(|record| record.offset.0 % 3 > 0)),
+                "{codec:?}"
+            );
         }
     }
 
@@ -186,7 +197,8 @@ mod tests {
     fn a_wrong_count_is_found_in_a_large_batch() {
         let bytes = batch(Compression::Lz4, 200, 10_000);
         let parsed = Batch::parse(&bytes).unwrap();
-        let with = |record_count| count(&BatchHeader { record_count, ..parsed.header }, parsed.body(), 4 << 20);
+        let with =
+            |record_count| count(&BatchHeader { record_count, ..parsed.header }, parsed.body(), 4 << 20);
         assert_eq!(with(199), Err(BatchError::Count { count: 199 }));
         assert_eq!(with(-1), Err(BatchError::Count { count: -1 }));
         assert_eq!(with(201), Err(BatchError::Record { index: 200, problem: "truncated" }));

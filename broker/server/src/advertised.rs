@@ -21,7 +21,9 @@ pub(crate) async fn follow(node: &Node<Machine>, options: &Options, certificates
             content = read;
             match read_settings(options) {
                 Ok(settings) => listeners = settings.node.listeners,
-                Err(error) => tracing::warn!(%error, "failed to reload advertised.listeners; the previous ones stay in use"),
+                Err(error) => {
+                    tracing::warn!(%error, "failed to reload advertised.listeners; the previous ones stay in use")
+                }
             }
             // A client that learns a new address must find it in the certificate.
             certificates.iter().for_each(SharedTls::reload);

@@ -19,6 +19,7 @@ use crate::properties::Properties;
 mod entries;
 mod keys;
 mod listeners;
+mod memory;
 mod quorum_keys;
 mod security;
 #[cfg(test)]
@@ -27,6 +28,7 @@ mod unknown_keys;
 
 pub use self::security::SecuritySources;
 pub use keys::{OWN_KEYS, OwnKey, UNSUPPORTED, applies_at_run_time, has_effect, topic_key_has_effect};
+pub use memory::MemoryBudget;
 pub use model::properties::ConfigError;
 
 use entries::Entries;
@@ -46,6 +48,8 @@ pub struct Settings {
     pub http_listener: Option<HttpListener>,
     /// `ottla.advertised.listeners.reload`.
     pub reloads_advertised_listeners: bool,
+    /// `None` without a memory limit.
+    pub memory: Option<MemoryBudget>,
     /// Warnings and notices to log at startup.
     pub remarks: Vec<Remark>,
 }
@@ -75,13 +79,23 @@ pub enum Remark {
 }
 
 impl Settings {
-    /// Reads a configuration.
+    /// Reads a configuration for a process whose cgroup has no memory limit.
     ///
     /// # Errors
     /// If it is invalid or enables an unsupported feature.
     pub fn from_properties(properties: &Properties) -> Result<Self, ConfigError> {
+        Self::under_limit(properties, None)
+    }
+
+    /// Reads a configuration whose defaults follow from the memory limit of the process's cgroup.
+    ///
+    /// # Errors
+    /// If it is invalid or enables an unsupported feature.
+    pub fn under_limit(properties: &Properties, cgroup_bytes: Option<u64>) -> Result<Self, ConfigError> {
         let mut remarks = keys::check(properties)?;
-        let entries = Entries::new(properties);
+        let mut entries = Entries::new(properties);
+        let memory = MemoryBudget::read(&entries, cgroup_bytes)?;
+        entries.defaults = memory.map(|budget| budget.defaults(&entries)).unwrap_or_default();
         entries.reject_unsupported()?;
         let node_id = node_properties::node_id(properties)?;
         let http_listener = match entries.own_text(keys::HTTP_LISTENER) {
@@ -96,9 +110,10 @@ impl Settings {
         let only_role = listeners::only_role(&entries)?;
         let listeners = listeners::read(&entries, only_role, listeners::local_host_name)?;
         let (config, security) = security::read(&entries, &listeners, &mut remarks)?;
-        let node = node_config(&entries, node_id, only_role, listeners, config)?;
+        let node = node_config(&entries, node_id, only_role, listeners, config, memory)?;
+        remarks.extend(memory.and_then(|budget| budget.check(&entries, &node)));
         let reloads_advertised_listeners = entries.own_boolean(keys::RELOAD_ADVERTISED)?;
-        Ok(Self { node, security, http_listener, reloads_advertised_listeners, remarks })
+        Ok(Self { node, memory, security, http_listener, reloads_advertised_listeners, remarks })
     }
 }
 
@@ -108,6 +123,7 @@ fn node_config(
     only_role: Option<ListenerRole>,
     listeners: Listeners,
     security: node::SecurityConfig,
+    budget: Option<MemoryBudget>,
 ) -> Result<NodeConfig, ConfigError> {
     let bootstrap_controllers = quorum_keys::bootstrap_controllers(entries)?;
     let request_bytes_max = entries.int("socket.request.max.bytes") as usize;
@@ -166,6 +182,8 @@ fn node_config(
         bootstrap_controllers,
         cluster: quorum_keys::cluster(entries)?,
         security,
+        memory: memory::node_limits(entries, budget),
+        loggers: node::Loggers::default(),
     })
 }
 
@@ -239,10 +257,11 @@ fn group_config(entries: &Entries<'_>) -> Result<GroupCoordinatorConfig, ConfigE
 
 /// `queued.max.request.bytes`. A default limit applies if it is not positive.
 fn request_memory_bytes(entries: &Entries<'_>, request_bytes_max: usize) -> Result<usize, ConfigError> {
-    let key = "queued.max.request.bytes";
+    let key = memory::REQUEST_POOL;
+    let derived = entries.defaults.get(key).and_then(|bytes| bytes.parse().ok());
     match usize::try_from(entries.long(key)) {
-        Err(_) | Ok(0) => Ok(REQUEST_MEMORY_BYTES_DEFAULT),
-        Ok(bytes) if bytes < request_bytes_max => Err(entries
+        Err(_) | Ok(0) => Ok(derived.unwrap_or(REQUEST_MEMORY_BYTES_DEFAULT)),
+        Ok(bytes) if entries.is_given(key) && bytes < request_bytes_max => Err(entries
             .error(key, format!("{key} must be at least socket.request.max.bytes={request_bytes_max}"))),
         Ok(bytes) => Ok(bytes),
     }

@@ -6,6 +6,8 @@ mod advertised;
 pub mod config;
 pub mod exit;
 pub mod http;
+mod logging;
+mod memory;
 pub mod metrics;
 pub mod observer;
 pub mod run;

@@ -18,7 +18,8 @@ const FILTERS: [(LogLevel, LevelFilter); 6] = [
 /// The loggers that start with the command line's levels and those of `server.properties`, and drive `filter`.
 pub(crate) fn loggers(filter: LogFilter, config: &NodeConfig) -> Loggers {
     let level_of = |filter| FILTERS.iter().find(|pair| pair.1 == filter).map_or(LogLevel::Off, |pair| pair.0);
-    let filter_of = |level| FILTERS.iter().find(|pair| pair.0 == level).map_or(LevelFilter::OFF, |pair| pair.1);
+    let filter_of =
+        |level| FILTERS.iter().find(|pair| pair.0 == level).map_or(LevelFilter::OFF, |pair| pair.1);
     let startup = filter.initial().map(|(target, level)| (target.to_owned(), level_of(level))).collect();
     let loggers = Loggers::new(startup, move |levels| {
         filter.set(levels.iter().map(|(target, level)| (target.as_str(), filter_of(*level))));

@@ -46,7 +46,8 @@ pub(crate) fn report(budget: Option<MemoryBudget>, config: &NodeConfig) -> impl 
             connections_max = config.connection_count_max,
             connection_buffer_bytes = config.memory.connection_buffer_bytes,
             offset_map_bytes = config.cleaner.map(|cleaner| cleaner.key_bytes_max),
-            decompression_bytes = budget.map_or(LogMemory::BUFFER_BYTES_MAX, MemoryBudget::decompression_bytes),
+            decompression_bytes =
+                budget.map_or(LogMemory::BUFFER_BYTES_MAX, MemoryBudget::decompression_bytes),
             scans_max = budget.map(MemoryBudget::scan_count),
             replica_response_bytes = config.memory.replica_response_bytes_max,
             fetch_session_bytes = config.memory.fetch_session_bytes,

@@ -340,9 +340,13 @@ fn network(text: &mut Text, view: &NodeView, metrics: &Metrics, workers: WorkerL
         .sample(&[], metrics.connections.get());
     text.counter("kafka_server_socket_server_metrics_connection_creation_total", "Accepted connections.")
         .sample(&[], metrics.connections_accepted.get());
-    text.gauge("ottla_worker_threads", "Threads that read and handle requests.").sample(&[], workers.thread_count);
-    text.counter("ottla_worker_busy_seconds_total", "Time that the worker threads have worked, summed over them.")
-        .sample(&[], workers.busy.as_secs_f64());
+    text.gauge("ottla_worker_threads", "Threads that read and handle requests.")
+        .sample(&[], workers.thread_count);
+    text.counter(
+        "ottla_worker_busy_seconds_total",
+        "Time that the worker threads have worked, summed over them.",
+    )
+    .sample(&[], workers.busy.as_secs_f64());
     if let Some(idle) = workers.idle {
         for name in [
             "kafka_network_socketserver_networkprocessoravgidle_percent",
@@ -515,8 +519,11 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
         text.gauge(name, help).sample(&[], value);
     }
     if let Some(bytes) = limits.memory_bytes {
-        text.gauge("ottla_memory_limit_bytes", "The memory limit that the pools are derived from; absent without one.")
-            .sample(&[], bytes);
+        text.gauge(
+            "ottla_memory_limit_bytes",
+            "The memory limit that the pools are derived from; absent without one.",
+        )
+        .sample(&[], bytes);
     }
     text.counter("ottla_connections_refused_total", "Connections refused by a limit.")
         .sample(&[], metrics.connections_refused.get());

@@ -28,7 +28,12 @@ enum State<E: Env> {
 impl<E: Env> Observer<E> {
     /// An observer of a node that is starting with `config`. Must be called on the runtime.
     pub fn new(config: &NodeConfig) -> Self {
-        Self { state: RwLock::new(State::Starting), limits: Limits::new(config), idle: WorkerIdle::new(), recent: RecentTimes::default() }
+        Self {
+            state: RwLock::new(State::Starting),
+            limits: Limits::new(config),
+            idle: WorkerIdle::new(),
+            recent: RecentTimes::default(),
+        }
     }
 
     /// Records that the node is running.

@@ -27,6 +27,9 @@ const DUPLICATE_SIGNAL_WINDOW: Duration = Duration::from_secs(1);
 /// How long a failed node may take to shut down.
 const FAILED_STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The cap on the default number of worker threads.
+const WORKER_THREADS_DEFAULT_MAX: usize = 16;
+
 /// The command-line options.
 #[derive(Debug)]
 pub struct Options {
@@ -36,8 +39,10 @@ pub struct Options {
     pub overrides: Vec<(String, String)>,
     /// Whether the end of standard input triggers a shutdown.
     pub stop_on_stdin_eof: bool,
-    /// Threads that handle requests.
-    pub worker_threads: usize,
+    /// Threads that handle requests; by default one for each CPU, as far as memory allows.
+    pub worker_threads: Option<usize>,
+    /// The filter of the log, which the node changes at run time.
+    pub log_filter: process::LogFilter,
     /// When the process started.
     pub started: Instant,
 }
@@ -49,8 +54,17 @@ pub struct Options {
 pub fn run(options: Options) -> Result<(), Failure> {
     let mut settings = read_settings(&options)?;
     settings.node.budget_file_descriptors(raise_open_file_limit());
-    machine::run(options.worker_threads, |env| serve(env, settings, options))
-        .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot start threads: {error}")))?
+    settings.node.loggers = crate::logging::loggers(options.log_filter.clone(), &settings.node);
+    let mut threads_max = WORKER_THREADS_DEFAULT_MAX;
+    if let Some(budget) = settings.memory {
+        crate::memory::apply(budget, &settings.node);
+        threads_max = threads_max.min(budget.worker_threads_max());
+    }
+    let cpu_count = std::thread::available_parallelism().map_or(1, usize::from);
+    machine::run(options.worker_threads.unwrap_or(cpu_count.min(threads_max)), |env| {
+        serve(env, settings, options)
+    })
+    .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot start threads: {error}")))?
 }
 
 pub(crate) fn read_settings(options: &Options) -> Result<Settings, Failure> {
@@ -63,7 +77,7 @@ pub(crate) fn read_settings(options: &Options) -> Result<Settings, Failure> {
     for (key, value) in &options.overrides {
         properties::insert(&mut entries, key, value, Place::CommandLine);
     }
-    Settings::from_properties(&entries).map_err(|error| config_failure(&error))
+    Settings::under_limit(&entries, process::memory_limit_bytes()).map_err(|error| config_failure(&error))
 }
 
 /// Raises the soft limit on file descriptors to the hard limit, and returns the resulting limit. Every connection and
@@ -78,11 +92,13 @@ fn raise_open_file_limit() -> usize {
 }
 
 async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(), Failure> {
-    let Settings { node: config, security, http_listener, reloads_advertised_listeners, remarks } = settings;
+    let Settings { node: config, memory, security, http_listener, reloads_advertised_listeners, remarks } =
+        settings;
     let (env, certificates) = load_security(env, security).await?;
     let mut triggers = ShutdownTriggers::new(options.stop_on_stdin_eof)
         .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot handle signals: {error}")))?;
     let observer = Arc::new(Observer::new(&config));
+    let report_memory = crate::memory::report(memory, &config);
     let connections_max = config.connection_count_max;
     let mut http_port = None;
     if let Some(listener) = http_listener {
@@ -103,6 +119,7 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
         node = Node::start(env.clone(), config) => Arc::new(node.map_err(start_failure)?),
     };
     observer.set(Arc::clone(&node));
+    report_memory();
     remarks.iter().for_each(log_remark);
     let ports: Vec<String> = node.ports().iter().map(|(name, port)| format!("{name}:{port}")).collect();
     tracing::info!(

@@ -124,15 +124,16 @@ async fn build_offset_map<E: Env>(
                 continue;
             }
             let mut read_bytes = 0_usize;
-            let mapped = RecordStream::new(&batch, &body, round.config.memory.buffer_bytes_max).and_then(|records| {
-                records.visit(|record| {
-                    read_bytes += record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
-                    match record.key.filter(|_| record.offset >= round.first_dirty) {
-                        Some(key) if !keys.put(key, record.offset) => Err(record.offset),
-                        _ => Ok(()),
-                    }
-                })
-            });
+            let mapped =
+                RecordStream::new(&batch, &body, round.config.memory.buffer_bytes_max).and_then(|records| {
+                    records.visit(|record| {
+                        read_bytes += record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
+                        match record.key.filter(|_| record.offset >= round.first_dirty) {
+                            Some(key) if !keys.put(key, record.offset) => Err(record.offset),
+                            _ => Ok(()),
+                        }
+                    })
+                });
             if let Err(end) = mapped.map_err(|error| batches.unreadable(error))? {
                 return Ok(Some((keys, end)));
             }

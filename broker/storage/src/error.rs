@@ -282,7 +282,9 @@ impl ReadError {
             ReadError::OffsetOutOfRange { .. } => ErrorCode::OffsetOutOfRange,
             ReadError::Corrupt { .. } => ErrorCode::CorruptMessage,
             ReadError::NotLeader => ErrorCode::NotLeaderOrFollower,
-            ReadError::Storage(_) | ReadError::Missing(_) | ReadError::OutOfMemory { .. } => ErrorCode::KafkaStorageError,
+            ReadError::Storage(_) | ReadError::Missing(_) | ReadError::OutOfMemory { .. } => {
+                ErrorCode::KafkaStorageError
+            }
         }
     }
 }

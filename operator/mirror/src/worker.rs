@@ -62,7 +62,8 @@ pub async fn run_with<E: Env>(
     };
     let member =
         RankedMember::new(target.clone(), state_topic(&config.name), "ottla-mirror", SESSION_TIMEOUT);
-    let link = Link { source, target, mm2: config.mirror_maker2_names(), config, filters, monitor, member, buffers };
+    let link =
+        Link { source, target, mm2: config.mirror_maker2_names(), config, filters, monitor, member, buffers };
     let (stopping, is_stopping) = watch::channel(false);
     let mut work = take_part(&link, is_stopping).boxed();
     tokio::select! {

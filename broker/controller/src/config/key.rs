@@ -223,7 +223,9 @@ impl ConfigKey {
                 _ if parts.iter().all(|part| is_partition_and_broker(part)) => Ok(()),
                 _ => Err("must be '*' or partition:broker pairs such as 0:101,1:102".into()),
             },
-            Valid::LogLevels => parts.iter().try_for_each(|text| crate::loggers::parse_levels(text).map(drop)),
+            Valid::LogLevels => {
+                parts.iter().try_for_each(|text| crate::loggers::parse_levels(text).map(drop))
+            }
             Valid::OffsetReset => match parts {
                 [text] if is_offset_reset(text) => Ok(()),
                 _ => Err("must be 'earliest', 'latest' or 'by_duration:' and a duration such as PT1H".into()),

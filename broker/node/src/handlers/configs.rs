@@ -218,7 +218,8 @@ pub(crate) async fn alter_incrementally<E: Env>(
     let validate_only = request.validate_only;
     let is_logger = |resource: &Resource| resource.resource_type == ConfigResourceType::BrokerLogger.id();
     let own_id = call.node().config.node_id.0;
-    let is_own_logger = |resource: &&Resource| is_logger(resource) && resource.resource_name.parse() == Ok(own_id);
+    let is_own_logger =
+        |resource: &&Resource| is_logger(resource) && resource.resource_name.parse() == Ok(own_id);
     let is_repeated = request.resources.iter().filter(is_own_logger).count() > 1;
     let local_result = |resource: &Resource| {
         let own = match is_logger(resource) {
@@ -247,11 +248,7 @@ pub(crate) async fn alter_incrementally<E: Env>(
 
 impl<E: Env> Call<E> {
     /// The result of a config change that a broker determines without the controller.
-    fn broker_result(
-        &self,
-        resource_type: i8,
-        name: &str,
-    ) -> Option<(i16, Option<String>)> {
+    fn broker_result(&self, resource_type: i8, name: &str) -> Option<(i16, Option<String>)> {
         match self.peer.listener.role {
             ListenerRole::Broker => {
                 controller::local_alter_config_result(self.node().config.node_id, resource_type, name)

@@ -31,7 +31,8 @@ pub(super) fn alter<E: Env>(
 ) -> (i16, Option<String>) {
     let config = &call.node().config;
     let AlterConfigsResource { resource_type, resource_name, configs, .. } = resource;
-    if let Some(error) = controller::local_alter_config_result(config.node_id, *resource_type, resource_name) {
+    if let Some(error) = controller::local_alter_config_result(config.node_id, *resource_type, resource_name)
+    {
         return error;
     }
     if is_repeated {

@@ -71,7 +71,9 @@ impl<E: Env> Publisher<E> {
             self.client_quotas.update(&before, image);
             self.credentials.update(image);
         }
-        if let Some(ConfigValue::String(levels)) = self.node.configs(image).effective_broker(controller::LOG_LEVEL_KEY) {
+        if let Some(ConfigValue::String(levels)) =
+            self.node.configs(image).effective_broker(controller::LOG_LEVEL_KEY)
+        {
             self.node.config.loggers.configure(&levels);
         }
         self.metadata.set_image(Arc::clone(image));

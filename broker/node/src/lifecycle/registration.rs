@@ -46,7 +46,8 @@ impl<E: Env> Node<E> {
     pub async fn advertise(&self, listeners: &[ListenerConfig]) -> Result<(), StartError> {
         let amending = self.membership.amend_registration(listeners);
         let outcome = env::timeout(&self.context.env, self.context.config.request_timeout, amending).await;
-        outcome.unwrap_or_else(|| Err(StartError::Failed("no active controller responded in time".to_owned())))
+        outcome
+            .unwrap_or_else(|| Err(StartError::Failed("no active controller responded in time".to_owned())))
     }
 }
 
@@ -141,7 +142,9 @@ impl<E: Env> Membership<E> {
         let mut endpoints = own.listeners.clone();
         for endpoint in &mut endpoints {
             let bound = self.listeners.iter().find(|bound| bound.name == endpoint.listener);
-            if let Some((config, bound)) = wanted.iter().find(|config| config.name == endpoint.listener).zip(bound) {
+            if let Some((config, bound)) =
+                wanted.iter().find(|config| config.name == endpoint.listener).zip(bound)
+            {
                 let listener = BoundListener::new(config, bound.port);
                 (endpoint.host, endpoint.port) = (listener.advertised_host, listener.advertised_port);
             }
@@ -159,12 +162,17 @@ impl<E: Env> Membership<E> {
         let response = self.send_registration(&request).await?;
         self.check_registered(response.error_code)?;
         self.node.set_epoch(BrokerEpoch(response.broker_epoch));
-        let addresses: Vec<String> = request.listeners.iter().map(|it| format!("{}://{}:{}", it.name, it.host, it.port)).collect();
+        let addresses: Vec<String> =
+            request.listeners.iter().map(|it| format!("{}://{}:{}", it.name, it.host, it.port)).collect();
         tracing::info!(listeners = addresses.join(","), "registered new advertised listeners");
         Ok(())
     }
 
-    fn broker_registration(&self, listeners: Vec<Listener>, log_dirs: Vec<Uuid>) -> BrokerRegistrationRequest {
+    fn broker_registration(
+        &self,
+        listeners: Vec<Listener>,
+        log_dirs: Vec<Uuid>,
+    ) -> BrokerRegistrationRequest {
         BrokerRegistrationRequest {
             broker_id: self.node.config.node_id.0,
             cluster_id: self.node.cluster_id().to_owned(),
@@ -182,9 +190,17 @@ impl<E: Env> Membership<E> {
         }
     }
 
-    async fn send_registration(&self, request: &BrokerRegistrationRequest) -> Result<wire::BrokerRegistrationResponse, StartError> {
+    async fn send_registration(
+        &self,
+        request: &BrokerRegistrationRequest,
+    ) -> Result<wire::BrokerRegistrationResponse, StartError> {
         let decide = |context: &controller::Context<'_>| {
-            decide_register_broker(context, &mut self.controller.local.heartbeats.lock(), self.node.cluster_id(), request)
+            decide_register_broker(
+                context,
+                &mut self.controller.local.heartbeats.lock(),
+                self.node.cluster_id(),
+                request,
+            )
         };
         self.request_with_retries(request, decide, |response| response.error_code).await
     }

@@ -91,7 +91,9 @@ impl Durations {
     /// Those that were recorded after the snapshot `earlier`.
     pub fn since(&self, earlier: &Self) -> Self {
         Self {
-            buckets: std::array::from_fn(|bucket| self.buckets[bucket].saturating_sub(earlier.buckets[bucket])),
+            buckets: std::array::from_fn(|bucket| {
+                self.buckets[bucket].saturating_sub(earlier.buckets[bucket])
+            }),
             sum_micros: self.sum_micros.saturating_sub(earlier.sum_micros),
             count: self.count.saturating_sub(earlier.count),
         }
@@ -128,6 +130,9 @@ mod tests {
         times.record(&[(Phase::Local, Duration::from_micros(5))]);
         let recent = times.get(Phase::Local).since(&local);
         assert_eq!([0.5, 0.99].map(|quantile| recent.quantile(quantile).as_micros()), [0, 7]);
-        assert_eq!((times.get(Phase::Remote).count(), times.get(Phase::Remote).sum()), (1010, Duration::ZERO));
+        assert_eq!(
+            (times.get(Phase::Remote).count(), times.get(Phase::Remote).sum()),
+            (1010, Duration::ZERO)
+        );
     }
 }

@@ -167,7 +167,11 @@ impl CloseReason {
             self,
             CloseReason::Malformed(_)
                 | CloseReason::NotReading { .. }
-                | CloseReason::Frame(FrameError::TooLarge { .. } | FrameError::TooLargeToDecode { .. } | FrameError::TooSlow { .. })
+                | CloseReason::Frame(
+                    FrameError::TooLarge { .. }
+                        | FrameError::TooLargeToDecode { .. }
+                        | FrameError::TooSlow { .. }
+                )
         )
     }
 }
@@ -363,14 +367,20 @@ impl<E: Env> Connection<E> {
                 Admission::Dispatch(bytes) => {
                     let frame = Frame { bytes, share: share.clone(), received };
                     let outcome;
-                    (outcome, timeline) = dispatch::handle(&self.server, &self.peer, &self.session.requester, frame);
+                    (outcome, timeline) =
+                        dispatch::handle(&self.server, &self.peer, &self.session.requester, frame);
                     match outcome {
-                    Outcome::Ready(response) => (ResponseState::Ready(response), false),
-                    Outcome::Later(response) => (ResponseState::Later { response, _memory: share }, false),
-                    Outcome::Blocked(response) => (ResponseState::Later { response, _memory: share }, true),
-                    Outcome::Close => closes(CloseReason::ByHandler),
-                    Outcome::Malformed(reason) => closes(CloseReason::Malformed(reason)),
-                }}
+                        Outcome::Ready(response) => (ResponseState::Ready(response), false),
+                        Outcome::Later(response) => {
+                            (ResponseState::Later { response, _memory: share }, false)
+                        }
+                        Outcome::Blocked(response) => {
+                            (ResponseState::Later { response, _memory: share }, true)
+                        }
+                        Outcome::Close => closes(CloseReason::ByHandler),
+                        Outcome::Malformed(reason) => closes(CloseReason::Malformed(reason)),
+                    }
+                }
                 Admission::Respond(response) => {
                     self.lift_limits_if_authenticated();
                     (ResponseState::Ready(response), false)
@@ -392,7 +402,9 @@ impl<E: Env> Connection<E> {
                 }
                 Admission::Close(reason) => closes(CloseReason::Authentication(reason)),
             },
-            Err(error @ (FrameError::TooLarge { .. } | FrameError::TooLargeToDecode { .. })) => closes(error.into()),
+            Err(error @ (FrameError::TooLarge { .. } | FrameError::TooLargeToDecode { .. })) => {
+                closes(error.into())
+            }
             Err(error) => return Err(error.into()),
         };
         self.in_flight.push_back(InFlightRequest { response, blocks, timeline });

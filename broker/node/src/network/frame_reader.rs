@@ -136,7 +136,13 @@ pub(crate) struct FrameReader<E, R> {
 }
 
 impl<E: Env, R: ConnReader> FrameReader<E, R> {
-    pub(crate) fn new(env: E, reader: R, memory: RequestMemory, frame_bytes_max: usize, config: &MemoryConfig) -> Self {
+    pub(crate) fn new(
+        env: E,
+        reader: R,
+        memory: RequestMemory,
+        frame_bytes_max: usize,
+        config: &MemoryConfig,
+    ) -> Self {
         Self {
             last_read: env.now(),
             buffer_bytes_max: config.connection_buffer_bytes,

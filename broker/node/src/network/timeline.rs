@@ -20,7 +20,13 @@ pub(super) struct Timeline {
 impl Timeline {
     /// Records a request whose response was written from `sending` to `sent`, on a connection that is throttled until
     /// `muted_until`.
-    pub(super) fn record(&self, metrics: &Metrics, sending: Instant, sent: Instant, muted_until: Option<Instant>) {
+    pub(super) fn record(
+        &self,
+        metrics: &Metrics,
+        sending: Instant,
+        sent: Instant,
+        muted_until: Option<Instant>,
+    ) {
         metrics.api(self.key).times.record(&[
             (Phase::Queue, self.started.saturating_since(self.received)),
             (Phase::Local, self.handled.saturating_since(self.started)),

@@ -202,7 +202,13 @@ impl FetchSessions {
                     session.put(partition.clone());
                     session.update_cached(&partition.key(), result);
                 }
-                let id = self.state.lock().open(session, self.slot_count_max, self.size_bytes_max, now, random_u64);
+                let id = self.state.lock().open(
+                    session,
+                    self.slot_count_max,
+                    self.size_bytes_max,
+                    now,
+                    random_u64,
+                );
                 (id, vec![true; partitions.len()])
             }
             FetchContext::Incremental { id, partitions } => {

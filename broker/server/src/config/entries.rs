@@ -44,7 +44,9 @@ impl<'a> Entries<'a> {
         let key = broker_key(name).unwrap_or_else(|| panic!("{name} is in the table"));
         match self.properties.get(name) {
             Some(entry) => Some(key.parse(&entry.value).expect("values are checked")),
-            None => self.defaults.get(name).and_then(|text| key.parse(text).ok()).or_else(|| key.default_value()),
+            None => {
+                self.defaults.get(name).and_then(|text| key.parse(text).ok()).or_else(|| key.default_value())
+            }
         }
     }
 

@@ -14,6 +14,7 @@ pub(super) const PEER_DOMAIN: &str = "ottla.peer.domain";
 pub(super) const LOG_CHECK_BYTES: &str = "ottla.log.check.max.bytes.per.second";
 pub(super) const LOG_DIR_RESERVE: &str = "ottla.log.dir.reserved.bytes";
 pub(super) const PRODUCE_VALIDATION: &str = "ottla.produce.validation";
+pub(super) const MEMORY_LIMIT: &str = "ottla.memory.limit.bytes";
 pub(super) const SUPER_USERS: &str = "super.users";
 pub(super) const ALLOW_WITHOUT_ACLS: &str = "allow.everyone.if.no.acl.found";
 pub(super) const ENFORCE: &str = "ottla.authorizer.enforce";
@@ -93,6 +94,13 @@ pub const OWN_KEYS: &[OwnKey] = &[
         default: "10485760",
         doc: "Rate limit of the background scrub. After startup and then weekly, the broker reads its records to \
               find corruption while other replicas still have intact copies; 0 disables the scrub.",
+    },
+    OwnKey {
+        name: MEMORY_LIMIT,
+        is_per_listener: false,
+        default: "",
+        doc: "The [memory limit](memory.md) from which the broker derives the sizes of its pools. If empty, the limit \
+              of its cgroup; -1 for none.",
     },
     OwnKey {
         name: SUPER_USERS,
@@ -211,7 +219,6 @@ const NOT_YET: &[&str] = &[
     "replica.fetch.backoff.ms",
     "replica.fetch.max.bytes",
     "replica.fetch.min.bytes",
-    "replica.fetch.response.max.bytes",
     "replica.fetch.wait.max.ms",
     "replica.socket.timeout.ms",
     "socket.listen.backlog.size",

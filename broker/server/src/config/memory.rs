@@ -39,7 +39,10 @@ pub struct MemoryBudget {
 
 impl MemoryBudget {
     /// The budget for `ottla.memory.limit.bytes`, or else for the cgroup's limit; `None` without a limit.
-    pub(super) fn read(entries: &Entries<'_>, cgroup_bytes: Option<u64>) -> Result<Option<Self>, ConfigError> {
+    pub(super) fn read(
+        entries: &Entries<'_>,
+        cgroup_bytes: Option<u64>,
+    ) -> Result<Option<Self>, ConfigError> {
         let limit = match entries.own_text(MEMORY_LIMIT) {
             "" => cgroup_bytes,
             "-1" => None,
@@ -91,10 +94,14 @@ impl MemoryBudget {
         // A batch that the broker is configured to accept must fit into a request, and a request into its pool.
         let batch_bytes = positive("message.max.bytes").unwrap_or(0) + REQUEST_OVERHEAD_BYTES;
         let request_bytes = self.share(8).max(batch_bytes).min(positive(REQUEST_POOL).unwrap_or(usize::MAX));
-        let connection_count =
-            if self.share(1) < AMPLE_LIMIT_BYTES { self.share(4) / self.connection_bytes() } else { usize::MAX };
+        let connection_count = if self.share(1) < AMPLE_LIMIT_BYTES {
+            self.share(4) / self.connection_bytes()
+        } else {
+            usize::MAX
+        };
         let kafkas = |key| {
-            let default = controller::config::broker_key(key).and_then(|key| key.default_text()?.parse().ok());
+            let default =
+                controller::config::broker_key(key).and_then(|key| key.default_text()?.parse().ok());
             default.unwrap_or(REQUEST_MEMORY_BYTES_DEFAULT)
         };
         let shares = [
@@ -129,7 +136,8 @@ impl MemoryBudget {
             self.scan_count() * LogMemory::SCAN_BYTES,
         ];
         let needed = pools.into_iter().fold(0, usize::saturating_add);
-        let keys = [REQUEST_POOL, REQUEST_SIZE, "message.max.bytes", CONNECTIONS, OFFSET_MAP, REPLICA_RESPONSE];
+        let keys =
+            [REQUEST_POOL, REQUEST_SIZE, "message.max.bytes", CONNECTIONS, OFFSET_MAP, REPLICA_RESPONSE];
         let is_cause = |key: &&str| match *key {
             "message.max.bytes" => entries.long(key) as usize + REQUEST_OVERHEAD_BYTES > self.share(8),
             _ => entries.is_given(key),
@@ -180,7 +188,10 @@ mod tests {
             "process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2\n\
              controller.listener.names=CONTROLLER\nlog.dirs=/data\n{more}"
         );
-        Settings::under_limit(&crate::properties::read(text.as_bytes()).unwrap(), limit_mib.map(|mib| mib << 20))
+        Settings::under_limit(
+            &crate::properties::read(text.as_bytes()).unwrap(),
+            limit_mib.map(|mib| mib << 20),
+        )
     }
 
     /// The request pool, the largest request, the offset map and the connections.
@@ -211,7 +222,9 @@ mod tests {
         assert_eq!(pools(Some(64), fitting), [4, 4, 8, 10]);
         assert_eq!(read(Some(64), fitting).unwrap().remarks, []);
         assert_eq!(pools(Some(128), "message.max.bytes=20971520")[1], 21);
-        for key in [REQUEST_POOL, REQUEST_SIZE, CONNECTIONS, OFFSET_MAP, REPLICA_RESPONSE, "message.max.bytes"] {
+        for key in
+            [REQUEST_POOL, REQUEST_SIZE, CONNECTIONS, OFFSET_MAP, REPLICA_RESPONSE, "message.max.bytes"]
+        {
             let remarks = read(Some(64), &format!("{key}=104857600")).unwrap().remarks;
             assert!(matches!(&remarks[..], [Remark::Warning(text)] if text.contains(key)), "{remarks:?}");
         }

@@ -16,9 +16,17 @@ const PERIOD: Duration = Duration::from_secs(60);
 
 const FAMILIES: [(Phase, &str, &str); 7] = [
     (Phase::Total, "totaltimems", "from receiving a request until its response is sent"),
-    (Phase::Queue, "requestqueuetimems", "that a request waits for memory or behind others of its connection"),
+    (
+        Phase::Queue,
+        "requestqueuetimems",
+        "that a request waits for memory or behind others of its connection",
+    ),
     (Phase::Local, "localtimems", "that a request is processed until it has a response or must wait"),
-    (Phase::Remote, "remotetimems", "that a request waits for followers, records, a group, the controller or the disk"),
+    (
+        Phase::Remote,
+        "remotetimems",
+        "that a request waits for followers, records, a group, the controller or the disk",
+    ),
     (Phase::ResponseQueue, "responsequeuetimems", "that a response waits behind others of its connection"),
     (Phase::ResponseSend, "responsesendtimems", "that it takes to send a response"),
     (Phase::Throttle, "throttletimems", "for which a quota mutes the connection after a response"),
@@ -49,7 +57,9 @@ impl RecentTimes {
         for (phase, name, help) in FAMILIES {
             let mut family = text.summary(
                 &format!("kafka_network_requestmetrics_{name}"),
-                &format!("Milliseconds {help}, by API; quantiles are recent and accurate to a factor of two."),
+                &format!(
+                    "Milliseconds {help}, by API; quantiles are recent and accurate to a factor of two."
+                ),
             );
             for key in apis {
                 let all = metrics.api(*key).times.get(phase);

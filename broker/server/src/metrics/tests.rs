@@ -38,7 +38,8 @@ fn parse(text: &str) -> Page {
             let name = series.split_once('{').map_or(series, |(name, _)| name);
             let kind = page.kinds[&family].as_str();
             assert!(
-                name == family || (kind == "summary" && matches!(name.strip_prefix(&family), Some("_count" | "_sum"))),
+                name == family
+                    || (kind == "summary" && matches!(name.strip_prefix(&family), Some("_count" | "_sum"))),
                 "{name} does not belong to the family {family}"
             );
             assert_eq!(kind == "counter", name.ends_with("_total"), "{name} is a {kind}");
@@ -155,8 +156,14 @@ fn view() -> NodeView {
 }
 
 fn page(view: &NodeView, metrics: &Metrics) -> Page {
-    let limits = Limits { memory_bytes: Some(8000), request_memory_bytes: 2000, connection_count: 10, fetch_session_count: 5 };
-    let workers = WorkerLoad { thread_count: 2, busy: std::time::Duration::from_millis(1500), idle: Some(0.75) };
+    let limits = Limits {
+        memory_bytes: Some(8000),
+        request_memory_bytes: 2000,
+        connection_count: 10,
+        fetch_session_count: 5,
+    };
+    let workers =
+        WorkerLoad { thread_count: 2, busy: std::time::Duration::from_millis(1500), idle: Some(0.75) };
     parse(&render(&Sources { view, metrics, limits: &limits, workers, recent: &RecentTimes::default() }))
 }
 

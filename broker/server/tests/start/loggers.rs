@@ -20,7 +20,8 @@ fn set(broker: &Broker, resource: ConfigResource, name: &str, value: &str) -> Re
 
 fn level(broker: &Broker, logger: &'static str) -> String {
     broker.with_client(DEADLINE, async move |client| {
-        let (_, entries) = client.describe_configs(&[loggers()], None, false).await.into_iter().next().unwrap();
+        let (_, entries) =
+            client.describe_configs(&[loggers()], None, false).await.into_iter().next().unwrap();
         entries.unwrap().into_iter().find(|entry| entry.name == logger).unwrap().value.unwrap()
     })
 }
@@ -31,10 +32,17 @@ fn a_logger_changes_until_the_restart_and_the_config_beyond_it() {
     let mut broker = place.start(&[]);
     assert_eq!(level(&broker, "ottla.node.network"), "INFO");
     assert!(set(&broker, loggers(), "root", "LOUD").unwrap_err().contains("not a log level"));
-    assert!(set(&broker, ConfigResource::broker(None), "ottla.log.level", "x=INFO").unwrap_err().contains("logger x"));
+    assert!(
+        set(&broker, ConfigResource::broker(None), "ottla.log.level", "x=INFO")
+            .unwrap_err()
+            .contains("logger x")
+    );
 
     set(&broker, loggers(), "ottla.node.network", "DEBUG").unwrap();
-    assert_eq!((level(&broker, "ottla.node.network"), level(&broker, "root")), ("DEBUG".into(), "INFO".into()));
+    assert_eq!(
+        (level(&broker, "ottla.node.network"), level(&broker, "root")),
+        ("DEBUG".into(), "INFO".into())
+    );
     assert_eq!(broker.read_until("level", "DEBUG")["target"], "ottla_node::network::connection");
 
     set(&broker, ConfigResource::broker(None), "ottla.log.level", "info,ottla.storage=trace").unwrap();
@@ -58,7 +66,8 @@ fn the_phases_of_a_request_add_up_to_its_total_time() {
     let is_recorded = (0..10_000).any(|_| sum_ms(&broker.get("/metrics").1, "total") > 0.0);
     assert!(is_recorded);
     let page = broker.get("/metrics").1;
-    let phases = ["requestqueue", "local", "remote", "responsequeue", "responsesend"].map(|phase| sum_ms(&page, phase));
+    let phases = ["requestqueue", "local", "remote", "responsequeue", "responsesend"]
+        .map(|phase| sum_ms(&page, phase));
     assert!(phases[2] > 0.0, "it waits for the metadata log: {phases:?}");
     assert!((phases.iter().sum::<f64>() - sum_ms(&page, "total")).abs() < 0.1, "{phases:?}");
 }

@@ -233,7 +233,9 @@ fn a_record_beyond_the_memory_limit_is_kept_and_is_not_corrupt() {
         let mut builder = BatchBuilder::new().compression(records::Compression::Lz4, None);
         builder.push(TimestampMs(1_000), Some(b"a"), Some(&vec![0; 3 << 20]), &[]);
         let batch = builder.build();
-        let batch = ottla_storage::validate_large(&log.log, &batch, 9, &log.config, TimestampMs(1_000)).await.unwrap();
+        let batch = ottla_storage::validate_large(&log.log, &batch, 9, &log.config, TimestampMs(1_000))
+            .await
+            .unwrap();
         ottla_storage::append_as_leader(&log.log, &batch, || Some(LeaderEpoch(4))).await.unwrap();
         log.put("a", Some("2"), 1_000).await;
         log.log.lock().roll().unwrap();

@@ -68,8 +68,11 @@ fn open(
 ) -> Result<(), Failure> {
     let unreadable = |error| Failure::Unreadable(from, error);
     let batch = Batch::parse(bytes).map_err(unreadable)?;
-    let records = RecordStream::new(&batch.header, batch.body(), DECOMPRESSED_BYTES_MAX).map_err(unreadable)?;
-    records.visit(|record| if record.offset.0 >= from { visit(&record) } else { Ok(()) }).map_err(unreadable)?
+    let records =
+        RecordStream::new(&batch.header, batch.body(), DECOMPRESSED_BYTES_MAX).map_err(unreadable)?;
+    records
+        .visit(|record| if record.offset.0 >= from { visit(&record) } else { Ok(()) })
+        .map_err(unreadable)?
 }
 
 /// Appends a batch without its transactional flag. Its CRC is stale.
@@ -107,7 +110,8 @@ fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
                 ..header
             };
             let builder = BatchBuilder::remainder_of(&rest, header.delete_horizon());
-            let mut builder = StreamingBuilder::new(builder.map_err(|error| Failure::Unreadable(from, error))?);
+            let mut builder =
+                StreamingBuilder::new(builder.map_err(|error| Failure::Unreadable(from, error))?);
             open(&batch, from, |record| {
                 builder.push_view(record);
                 Ok(())

@@ -39,7 +39,16 @@ impl Peer {
     fn new(env: &SimEnv, memory: &RequestMemory) -> Self {
         let (wire, source) = mpsc::unbounded_channel();
         let reader = Pieces { source, piece: Bytes::new() };
-        Self { wire, frames: FrameReader::new(env.clone(), reader, memory.clone(), FRAME_BYTES_MAX, &MemoryConfig::default()) }
+        Self {
+            wire,
+            frames: FrameReader::new(
+                env.clone(),
+                reader,
+                memory.clone(),
+                FRAME_BYTES_MAX,
+                &MemoryConfig::default(),
+            ),
+        }
     }
 
     fn send(&self, bytes: &[u8]) {
@@ -345,6 +354,7 @@ fn a_waiting_frame_keeps_its_queue_position() {
 
 #[test]
 fn requests_count_by_what_they_hold() {
+    let held_bytes = |frame_size, api_key| held_bytes(frame_size, api_key, BUFFER_BYTES_MAX);
     assert_eq!(held_bytes(UNCOUNTED_BYTES_MAX, ApiKey::Metadata.key()), 0);
     assert_eq!(held_bytes(BUFFER_BYTES_MAX, ApiKey::Produce.key()), 0);
     assert_eq!(held_bytes(SMALL, ApiKey::Produce.key()), SMALL);
