@@ -31,6 +31,9 @@ pub(super) async fn report<E: Env>(
     let Some(resource) = observe::resource(context, key).await? else { return Ok(()) };
     let (verdict, before) = (interruption.verdict(), &resource.status.conditions);
     let conditions = unobserved(before, &verdict, resource.generation(), &context.now());
+    // Alerts must not go on seeing the conditions of the last reconciliation that finished.
+    let status = api::KafkaClusterStatus { conditions: conditions.clone(), ..resource.status.clone() };
+    context.metrics.cluster_status(key, &status);
     if conditions == *before {
         return Ok(());
     }
