@@ -47,7 +47,38 @@ pub fn run(context: &Context) -> Result<Tally> {
             checks.that(&case, covered.contains(&case), "e2e/health has no such resource");
         }
     }
+    outages(context, &mut checks)?;
     Ok(checks.tally())
+}
+
+/// Gives a recorded healthy cluster the reasons of `Ready` and `Available` that it has while nodes are down.
+fn outages(context: &Context, checks: &mut Checks) -> Result<()> {
+    let recorded = fs::read(context.root().join("e2e/health/Healthy-KafkaCluster-Ready.json"))?;
+    for (ready, available, has_been_ready, expected) in [
+        ("Starting", "QuorumLost", true, "Degraded"),
+        ("Starting", "PartitionsWithoutLeader", true, "Degraded"),
+        ("WaitingForApproval", "NodesNotReady", true, "Degraded"),
+        ("Restarting", "PartitionsWithoutLeader", true, "Progressing"),
+        ("Starting", "QuorumLost", false, "Progressing"),
+    ] {
+        let mut object: Value = serde_json::from_slice(&recorded)?;
+        for condition in object["status"]["conditions"].as_array_mut().context("no conditions")? {
+            let reason = match condition["type"].as_str() {
+                Some("Ready") => ready,
+                Some("Available") => available,
+                _ => continue,
+            };
+            (condition["status"], condition["reason"]) = ("False".into(), reason.into());
+        }
+        if !has_been_ready {
+            object["status"]["image"].take();
+        }
+        checks.check(
+            format_args!("a cluster with {ready} and {available}"),
+            expect(context, &object, expected),
+        );
+    }
+    Ok(())
 }
 
 /// Fails unless the health check of the object's kind returns `expected`.

@@ -34,6 +34,15 @@ data:
     if is("Available", "False") and (is_held or ready.status == "True") then
       return health("Degraded", conditions.Available)
     end
+    -- These outages count whatever else is in progress, once a pod has been ready (the cluster then has status.image).
+    local outages = {QuorumLost = true, PartitionsWithoutLeader = true, PartitionsUnderMinIsr = true, VolumeFull = true}
+    if is("Available", "False") and outages[conditions.Available.reason] and status.image ~= nil
+      and ready.reason ~= "Restarting" then
+      return health("Degraded", conditions.Available)
+    end
+    if ready.reason == "TopicUnavailable" then
+      return health("Degraded", ready)
+    end
     if is_held then
       return health("Suspended", ready)
     end
