@@ -8,6 +8,7 @@ pub mod cargo;
 pub mod certificates;
 pub mod cluster;
 pub mod compat;
+pub mod conda;
 pub mod context;
 pub mod go;
 pub mod http;

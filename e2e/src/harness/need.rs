@@ -1,6 +1,6 @@
 //! What a stage needs beyond Rust and a C compiler. A stage whose needs are not met is reported as not run.
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 
 use super::require;
 
@@ -22,6 +22,8 @@ pub enum Need {
     Openssl,
     /// To test alerts and dashboards.
     Prometheus,
+    /// To install Traefik from conda-forge.
+    Micromamba,
     /// To link programs that run without a C library.
     StaticLibc,
     /// To give nodes network namespaces and disks of their own.
@@ -44,6 +46,7 @@ impl Need {
             Need::Git => "git",
             Need::Openssl => "openssl",
             Need::Prometheus => "Prometheus",
+            Need::Micromamba => "micromamba",
             Need::StaticLibc => "libc.a",
             Need::Root => "root",
             Need::Kubernetes => "root, Go, containerd",
@@ -63,6 +66,7 @@ impl Need {
             Need::Git => vec![require::on_path("git", "git")],
             Need::Openssl => vec![require::on_path("openssl", "openssl")],
             Need::Prometheus => vec![require::prometheus()],
+            Need::Micromamba => vec![require::find("micromamba").map(drop).context("install micromamba")],
             Need::StaticLibc => vec![require::static_libc()],
             Need::Root => vec![require::root().and_then(|()| require::namespace_tools())],
             Need::Kubernetes => {

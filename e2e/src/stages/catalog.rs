@@ -2,7 +2,8 @@
 
 use super::Stage;
 use crate::harness::need::Need::{
-    Clippy, Cmake, Cxx, Git, Go, Java, Kubernetes, Openssl, Prometheus, Python, Root, Rustfmt, StaticLibc,
+    Clippy, Cmake, Cxx, Git, Go, Java, Kubernetes, Micromamba, Openssl, Prometheus, Python, Root, Rustfmt,
+    StaticLibc,
 };
 
 // Name, typical seconds on two cores, description, needs, function.
@@ -56,7 +57,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
     Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
     Stage::extra("pods", 240, "pod templates, quotas, limit ranges and the admission rules of OpenShift", &[Kubernetes], super::pods::run),
-    Stage::extra("listeners", 300, "every type of listener with a client outside; changed addresses; network policies", &[Kubernetes], super::listeners::run),
+    Stage::extra("listeners", 300, "every type of listener with a client outside; changed addresses; network policies", &[Kubernetes, Java, Micromamba], super::listeners::run),
     Stage::extra("gitops", 180, "repeated applies, the chart as a subchart and installed twice, the example fleet", &[Kubernetes], super::gitops::run),
     Stage::gate("health-checks", 2, "the Argo CD health checks against recorded statuses", &[], super::health_checks::run),
     Stage::gate("alerts", 5, "the alert rules under promtool, and their runbook entries", &[Prometheus], super::alerts::run),

@@ -1,10 +1,36 @@
-//! The stage `listeners`: every type of listener with a client outside; changed addresses; network policies.
+//! The stage `listeners`: every type of listener with Kafka's Java client on this machine, addresses that change while
+//! the brokers run, and the NetworkPolicy.
 
-use anyhow::{Result, bail};
+mod client;
+mod cluster;
+mod policy;
+mod proxies;
+mod services;
+mod traefik;
 
+use anyhow::Result;
+
+use super::scenarios::runner::{self, INSTALL, scenario};
 use crate::harness::context::Context;
 use crate::harness::tally::Tally;
 
-pub fn run(_: &Context) -> Result<Tally> {
-    bail!("the stage listeners has no checks yet")
+pub fn run(context: &Context) -> Result<Tally> {
+    traefik::program()?;
+    runner::run(
+        context,
+        &[
+            INSTALL,
+            scenario(
+                "internal, cluster-ip and nodeport replace each other without a restart",
+                services::direct,
+            )
+            .isolated("listeners-direct"),
+            scenario("clients follow load balancers, one per broker or shared", services::balancers)
+                .isolated("listeners-balancers"),
+            scenario("clients connect through TLSRoutes, TCPRoutes and Ingresses of Traefik", proxies::run)
+                .isolated("listeners-proxies"),
+            scenario("networkPolicyPeers and the switch change the NetworkPolicy", policy::run)
+                .isolated("listeners-policy"),
+        ],
+    )
 }

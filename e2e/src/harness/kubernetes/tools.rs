@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result};
 use serde::{Deserialize, Serialize};
 
 use crate::harness::context::Context;
-use crate::harness::{cache, process, require};
+use crate::harness::{cache, conda, process, require};
 
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 const MODULES: &str = "e2e/kubernetes";
@@ -72,19 +72,9 @@ pub fn helm(context: &Context) -> Result<PathBuf> {
 fn group(context: &Context, name: &str) -> Result<PathBuf> {
     let packaged = PACKAGED.iter().find(|(group, _)| *group == name);
     match packaged.zip(require::find("micromamba")) {
-        Some(((_, packages), micromamba)) => installed(name, packages, &micromamba),
+        Some(((_, packages), _)) => conda::install(&format!("kubernetes-{name}"), packages),
         None => built(context, name),
     }
-}
-
-fn installed(name: &str, packages: &[&str], micromamba: &Path) -> Result<PathBuf> {
-    let dir = cache::product(&format!("kubernetes-{name}"), packages, |dir| {
-        let mut create = Command::new(micromamba);
-        create.args(["create", "--yes", "--quiet", "--override-channels", "--channel", "conda-forge"]);
-        create.arg("--prefix").arg(dir.join("packages")).args(packages);
-        process::run("micromamba", &mut create, BUILD_LIMIT)?.success("micromamba").map(drop)
-    })?;
-    Ok(dir.join("packages/bin"))
 }
 
 fn built(context: &Context, name: &str) -> Result<PathBuf> {
