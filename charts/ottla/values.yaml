@@ -21,7 +21,8 @@ imagePullSecrets: []
 # in each listed namespace instead of a ClusterRole. The namespaces must already exist.
 watchNamespaces: []
 # With watchNamespaces, adds a ClusterRole that only allows the operator to get Nodes and CRDs. Clusters with
-# spec.rack require it. Without watchNamespaces, the operator always has these permissions.
+# spec.rack or a listener's nodeAddressType require it. Without watchNamespaces, the operator always has these
+# permissions.
 readNodes: false
 # Adds Ottla's resources to Kubernetes' view, edit and admin roles. Defaults to true, and to false with
 # watchNamespaces.

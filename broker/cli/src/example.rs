@@ -34,6 +34,8 @@ pub enum Manifest {
     Standby,
     /// Three brokers on Kubernetes nodes of their own
     DedicatedNodes,
+    /// Three brokers behind one load balancer
+    ExternalListeners,
 }
 
 impl Manifest {
@@ -47,6 +49,7 @@ impl Manifest {
             Manifest::Mirror => include_str!("../../../examples/mirror.yaml"),
             Manifest::Standby => include_str!("../../../examples/standby.yaml"),
             Manifest::DedicatedNodes => include_str!("../../../examples/dedicated-nodes.yaml"),
+            Manifest::ExternalListeners => include_str!("../../../examples/external-listeners.yaml"),
         }
     }
 }
