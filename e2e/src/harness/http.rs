@@ -26,6 +26,13 @@ fn request(address: SocketAddr, path: &str, version: &str) -> Result<String> {
     stream.read_to_string(&mut response)?;
     match response.split_once("\r\n\r\n") {
         Some((head, body)) if head.starts_with(&format!("{version} 200 ")) => Ok(body.to_owned()),
-        _ => bail!("GET {path} returned: {}", response.lines().next().unwrap_or_default()),
+        parts => {
+            let first_line = |text: &str| text.lines().next().unwrap_or_default().to_owned();
+            bail!(
+                "GET {path} returned: {} {}",
+                first_line(&response),
+                first_line(parts.unwrap_or_default().1)
+            )
+        }
     }
 }

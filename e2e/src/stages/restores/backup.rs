@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::harness::process;
 use crate::stages::scenarios::lab::{LIMIT, Lab, text};
-use crate::stages::scenarios::pages::Shell;
+use crate::stages::scenarios::pages::{self, Shell};
 
 pub const CLUSTER: &str = "c";
 const TOPIC: &str = "apiVersion: ottla.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {name: t}\nspec: {cluster: c, partitions: 3}\n";
@@ -62,12 +62,7 @@ impl<'a> Backup<'a> {
 
     /// Runs the shell blocks of one section of the runbook.
     pub fn follow(&self, section: &str, to: &Lab) -> Result<()> {
-        let page = fs::read_to_string(self.lab.context.root().join("docs/runbooks/restore.md"))?;
-        let body =
-            page.split("\n## ").find_map(|body| body.strip_prefix(section)).context("no such section")?;
-        let script: String =
-            body.split("\n```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
-        ensure!(!script.is_empty(), "the section '{section}' has no commands");
+        let script = pages::runbook_section(self.lab, "restore.md", section)?;
         let variables = format!("from={} to={} cluster={CLUSTER}\n", self.lab.namespace, to.namespace);
         Shell::new(self.lab, &self.dir)?.run(&(variables + &script)).with_context(|| to.describe())
     }

@@ -1,9 +1,9 @@
-//! The shell blocks of the pages in `docs/operations`, and a shell that runs them against the lab.
+//! The shell blocks of the pages in `docs/operations` and `docs/runbooks`, and a shell that runs them against the lab.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result, ensure};
 
 use super::lab::Lab;
 use super::replicated::ROLL_LIMIT;
@@ -27,8 +27,7 @@ pub fn all(lab: &Lab) -> Result<Vec<Page>> {
     for entry in std::fs::read_dir(lab.context.root().join("docs/operations"))? {
         let entry = entry?;
         let text = std::fs::read_to_string(entry.path())?;
-        let script: String =
-            text.split("\n```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
+        let script = shell_blocks(&text);
         if !script.is_empty() {
             let name = entry.file_name().display().to_string();
             let [is_secure, is_about_links] =
@@ -38,6 +37,19 @@ pub fn all(lab: &Lab) -> Result<Vec<Page>> {
     }
     pages.sort_by(|one, other| one.name.cmp(&other.name));
     Ok(pages)
+}
+
+/// The shell blocks of one section of a runbook, one after the other.
+pub fn runbook_section(lab: &Lab, page: &str, section: &str) -> Result<String> {
+    let text = std::fs::read_to_string(lab.context.root().join("docs/runbooks").join(page))?;
+    let body = text.split("\n## ").find_map(|body| body.strip_prefix(section));
+    let script = shell_blocks(body.with_context(|| format!("{page} has no section '{section}'"))?);
+    ensure!(!script.is_empty(), "the section '{section}' of {page} has no commands");
+    Ok(script)
+}
+
+fn shell_blocks(text: &str) -> String {
+    text.split("\n```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect()
 }
 
 /// Bash with `kubectl` and `ottla`, in the lab's namespace.
