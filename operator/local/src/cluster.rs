@@ -81,7 +81,7 @@ impl LocalCluster {
         let cluster = &resources.cluster;
         let binaries = Binaries::find()?;
         let mut data_dir = DataDir::open(env, path, &cluster.metadata.name).await?;
-        let pools = cluster.spec.pools.iter().map(|pool| (pool, NodeSpec::of_pool(cluster, pool)));
+        let pools = cluster.spec.pools.iter().map(|pool| (pool, node_spec(cluster, pool)));
         let specs: Vec<NodeSpec> =
             pools.clone().flat_map(|(pool, spec)| vec![spec; pool.replicas as usize]).collect();
         let ids = pools.flat_map(|(pool, _)| {
@@ -279,6 +279,16 @@ impl LocalCluster {
             }
         }
     }
+}
+
+/// The spec of a pool's nodes, with `spec.logLevel` in their files.
+fn node_spec(cluster: &api::KafkaCluster, pool: &api::Pool) -> NodeSpec {
+    let mut spec = NodeSpec::of_pool(cluster, pool);
+    if let Some(level) = cluster.spec.log_level {
+        // `up` reads each broker's log up to the line `ready`.
+        spec.config.insert(api::LogLevel::KEY.to_owned(), format!("{},ottla.server=INFO", level.name()));
+    }
+    spec
 }
 
 /// Formats a node's volume, with the initial voters if it is one of them. For a volume that is already formatted, checks
