@@ -14,6 +14,7 @@ mod example;
 mod export;
 mod failure;
 mod groups;
+mod import;
 mod invocation;
 mod kubectl;
 mod mirror;
@@ -99,6 +100,8 @@ enum Command {
     Status(status::Status),
     Plan(plan::Plan),
     Restart(restart::Restart),
+    #[command(subcommand)]
+    Import(import::Import),
     Completion(Completion),
 }
 
@@ -158,6 +161,7 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Status(command) => status::run(env, command).await,
         Command::Plan(command) => plan::run(command).await,
         Command::Restart(command) => restart::run(command).await,
+        Command::Import(command) => import::run(&command),
         Command::Completion(Completion { shell }) => {
             let mut script = Vec::new();
             clap_complete::generate(shell, &mut Cli::command(), "ottla", &mut script);

@@ -400,7 +400,8 @@ pub fn manifests() {
         {"apiVersion": "ottla.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": "a"}, "spec": {"cluster": "c"}}"#;
     let Some(dir) = folder() else { return };
     let files = [include_str!("../../valid/everything.yaml"), include_str!("../../valid/config-values.yaml")];
-    for (index, text) in files.into_iter().chain([ALIASES, JSON]).enumerate() {
+    let strimzi = include_str!("../../../operator/import/tests/strimzi.yaml");
+    for (index, text) in files.into_iter().chain([ALIASES, JSON, strimzi]).enumerate() {
         write(&dir, &format!("utf8-{index}"), text.as_bytes());
         let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         write(&dir, &format!("utf16-{index}"), &utf16);

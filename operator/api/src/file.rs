@@ -56,13 +56,8 @@ impl ManifestFile {
     /// # Errors
     /// All errors of the first invalid object, or that the file contains no Ottla resource.
     pub fn parse(&self) -> Result<Manifest, Vec<FileError>> {
-        let file: Arc<str> = self.name.as_str().into();
-        let error = |line, message| vec![FileError { file: self.name.clone(), line, field: None, message }];
-        let nodes = yaml::documents(&self.bytes, LIMITS).map_err(|yaml| error(yaml.line, yaml.message))?;
         let mut objects = objects::Objects::default();
-        for node in nodes {
-            objects.add(Place { file: Arc::clone(&file), node }, None)?;
-        }
+        self.visit(&mut |place, object_type| objects.add(place, object_type))?;
         let manifest = objects.into_manifest();
         if manifest.documents.is_empty() {
             let others: Vec<String> = manifest.skipped.iter().take(5).map(Skipped::objects).collect();
@@ -72,9 +67,35 @@ impl ManifestFile {
                 "there is no resource of {} in this file{only}: 'ottla example quickstart' prints one",
                 crate::API_VERSION
             );
-            return Err(error(manifest.skipped.first().map_or(1, |skipped| skipped.line), message));
+            return Err(self.error(manifest.skipped.first().map_or(1, |skipped| skipped.line), message));
         }
         Ok(manifest)
+    }
+
+    /// All objects of the file, of any API group and not validated, with lists flattened.
+    ///
+    /// # Errors
+    /// The file is not valid YAML, or has something other than Kubernetes objects.
+    pub fn objects(&self) -> Result<Vec<Place>, Vec<FileError>> {
+        let mut places = Vec::new();
+        self.visit(&mut |place, object_type| {
+            places.push(object_type.assign(place));
+            Ok(())
+        })?;
+        Ok(places)
+    }
+
+    fn visit(&self, visitor: &mut objects::Visitor<'_>) -> Result<(), Vec<FileError>> {
+        let file: Arc<str> = self.name.as_str().into();
+        let nodes =
+            yaml::documents(&self.bytes, LIMITS).map_err(|yaml| self.error(yaml.line, yaml.message))?;
+        nodes
+            .into_iter()
+            .try_for_each(|node| objects::visit(Place { file: Arc::clone(&file), node }, None, visitor))
+    }
+
+    fn error(&self, line: u64, message: String) -> Vec<FileError> {
+        vec![FileError { file: self.name.clone(), line, field: None, message }]
     }
 }
 
@@ -158,6 +179,15 @@ impl Place {
             field,
             message: message.into(),
         }
+    }
+
+    /// Checks the object's spec for what kubectl would silently change.
+    ///
+    /// # Errors
+    /// A key is repeated with another value, or a value is not valid UTF-8.
+    pub fn check_spec(&self) -> Result<(), FileError> {
+        let Some(spec) = self.node.get("spec") else { return Ok(()) };
+        resource::check_spec(self, spec, "spec").err().into_iter().flatten().next().map_or(Ok(()), Err)
     }
 
     fn errors(&self, violations: Vec<Violation>) -> Vec<FileError> {

@@ -8,7 +8,7 @@ mod node;
 mod scalar;
 mod text;
 
-pub(crate) use node::{Content, Node};
+pub(crate) use node::{Content, Entry, Node};
 
 /// The limits of one file.
 #[derive(Clone, Copy, Debug)]

@@ -1,0 +1,218 @@
+//! The listeners of Strimzi's `Kafka`.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use crate::field::{Field, merged, object};
+use crate::metadata;
+
+/// `node_ids` has the node ID of each broker by its ID under Strimzi.
+pub(crate) fn convert(kafka: &Field<'_>, node_ids: &BTreeMap<i32, i32>) -> Value {
+    let field = kafka.get("listeners");
+    let convert = |listener: &Field<'_>| convert_one(listener, &kafka.get("template"), node_ids);
+    let mut listeners: Vec<Value> = field.items().iter().filter_map(convert).collect();
+    let has = |key: &str, value: Value| listeners.iter().any(|listener| listener[key] == value);
+    if let Some(first) = listeners.first().filter(|_| !has("type", json!("internal"))) {
+        let name = (0..).map(|n| format!("internal{n}")).find(|name| !has("name", json!(name)));
+        let port = (9092..).find(|port| !has("port", json!(port)));
+        field.changed(
+            "a cluster needs an internal listener: one is added, with the security of the first listener",
+        );
+        listeners.push(object([
+            ("name", name.into()),
+            ("port", port.into()),
+            ("type", "internal".into()),
+            ("tls", first["tls"].clone()),
+            ("authentication", first["authentication"].clone()),
+            ("networkPolicyPeers", first["networkPolicyPeers"].clone()),
+        ]));
+    }
+    listeners.into()
+}
+
+fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<i32, i32>) -> Option<Value> {
+    let Some(authentication) = authentication(&listener.get("authentication")) else {
+        listener.needs_edit(
+            "the listener is left out, because Ottla cannot check its clients in the same way: add one with the \
+             authentication scram-sha-512, plain, tls or oauth (docs/security.md)",
+        );
+        return None;
+    };
+    let kind = match listener.get("type").text().unwrap_or_default() {
+        "tlsroute" => "gateway",
+        "route" => {
+            listener
+                .get("type")
+                .changed("it becomes an Ingress, of which OpenShift makes a passthrough Route");
+            "ingress"
+        }
+        other => other,
+    };
+    let config = listener.get("configuration");
+    let is_routed = matches!(kind, "gateway" | "ingress");
+    let template_names = match kind {
+        "nodeport" | "loadbalancer" | "cluster-ip" => Some(["externalBootstrapService", "perPodService"]),
+        "ingress" => Some(["externalBootstrapIngress", "perPodIngress"]),
+        _ => None,
+    };
+    let [bootstrap_metadata, broker_metadata] = template_names
+        .map(|names| names.map(|name| metadata::of_template(&templates.get(name))))
+        .unwrap_or_default();
+    let bootstrap = config.get("bootstrap");
+    let own_or_template = |key| (key, merged([bootstrap_metadata[key].clone(), bootstrap.get(key).take()]));
+    let bootstrap = merged([
+        bootstrap.copy(&["host", "nodePort", "loadBalancerIP"]),
+        object(["labels", "annotations"].map(own_or_template)),
+    ]);
+    let exposure = match kind {
+        "gateway" => object([("gateway", config.copy(&["parentRefs"]))]),
+        "ingress" => {
+            let class = object([("className", config.get("class").take())]);
+            let is_route = listener.get("type").peek() == "route";
+            let passthrough = is_route.then(|| json!({"route.openshift.io/termination": "passthrough"}));
+            let annotations = merged([broker_metadata["annotations"].clone(), passthrough.into()]);
+            let metadata =
+                object([("labels", broker_metadata["labels"].clone()), ("annotations", annotations)]);
+            object([("ingress", merged([class, metadata]))])
+        }
+        _ => Value::Null,
+    };
+    let fields = object([
+        ("type", kind.into()),
+        ("authentication", authentication),
+        ("certificate", certificate(listener)),
+        ("advertised", advertised(&config, is_routed)),
+        ("bootstrap", bootstrap),
+        ("brokers", config.get("brokers").items().iter().filter_map(|it| broker(it, node_ids)).collect()),
+        ("service", service(&config, kind, if is_routed { &Value::Null } else { &broker_metadata })),
+    ]);
+    Some(merged([listener.copy(&["name", "port", "tls", "networkPolicyPeers"]), fields, exposure]))
+}
+
+/// `None` if Ottla cannot refuse every client that the listener refuses.
+fn authentication(field: &Field<'_>) -> Option<Value> {
+    if !field.exists() {
+        return Some(Value::Null);
+    }
+    match field.get("type").text()? {
+        kind @ ("tls" | "scram-sha-512") => Some(json!({"type": kind})),
+        "oauth" if field.get("jwksEndpointUri").exists() && !field.get("customClaimCheck").exists() => {
+            let checks_audience = field.get("checkAudience").flag() == Some(true);
+            let trusted = field.get("tlsTrustedCertificates").items();
+            let ca = trusted.first().map(|it| {
+                object([("secretName", it.get("secretName").take()), ("key", it.get("certificate").take())])
+            });
+            Some(object([
+                ("type", "oauth".into()),
+                ("jwksUrl", field.get("jwksEndpointUri").take()),
+                ("issuer", field.get("validIssuerUri").take()),
+                ("audience", checks_audience.then(|| field.get("clientId").take()).into()),
+                ("userNameClaim", field.get("userNameClaim").take()),
+                ("ca", ca.into()),
+            ]))
+        }
+        _ => None,
+    }
+}
+
+fn certificate(listener: &Field<'_>) -> Value {
+    let config = listener.get("configuration");
+    let own = config.get("brokerCertChainAndKey");
+    if own.exists() {
+        for (field, key) in [("certificate", "tls.crt"), ("key", "tls.key")] {
+            if own.get(field).text() != Some(key) {
+                own.get(field)
+                    .needs_edit(format!("the Secret must have it under the key {key}: copy it there"));
+            }
+        }
+        return own.copy(&["secretName"]);
+    }
+    if listener.get("tls").peek() != true {
+        return Value::Null;
+    }
+    config.get("bootstrap").copy(&["alternativeNames"])
+}
+
+/// The one host that Ottla both routes and advertises.
+fn host(advertised: &Field<'_>, routed: &Field<'_>) -> Value {
+    if advertised.exists() && routed.exists() && advertised.peek() != routed.peek() {
+        routed.dropped("Ottla routes the host that it advertises");
+    }
+    routed.mark();
+    advertised.clone().or(routed.clone()).take()
+}
+
+fn advertised(config: &Field<'_>, is_routed: bool) -> Value {
+    let template = config.get("advertisedHostTemplate");
+    let host = if is_routed { host(&template, &config.get("hostTemplate")) } else { template.take() };
+    let domain = config.get("useServiceDnsDomain");
+    let has_domain = domain.flag() == Some(true);
+    if has_domain {
+        domain.changed("the domain is taken to be cluster.local: check advertised.clusterDomain");
+    }
+    let fields = object([
+        ("host", host),
+        ("nodeAddressType", config.get("preferredNodePortAddressType").take()),
+        ("clusterDomain", has_domain.then_some("cluster.local").into()),
+    ]);
+    merged([fields, port_template(&config.get("advertisedPortTemplate"))])
+}
+
+/// Converts a constant, or the sum of a constant and `{nodeId}`.
+fn port_template(field: &Field<'_>) -> Value {
+    let text = match field.take() {
+        Value::Null => return Value::Null,
+        Value::String(text) => text.replace(' ', ""),
+        other => other.to_string(),
+    };
+    let base = text.strip_prefix("{nodeId}+").or_else(|| text.strip_suffix("+{nodeId}"));
+    match (base.map(str::parse::<u16>), text.parse::<u16>()) {
+        (Some(Ok(base)), _) => json!({"basePort": base}),
+        (_, Ok(port)) => json!({"port": port}),
+        _ => {
+            field.needs_edit(
+                "only PORT and PORT + {nodeId} can be converted: set the port in each entry of brokers",
+            );
+            Value::Null
+        }
+    }
+}
+
+fn broker(field: &Field<'_>, node_ids: &BTreeMap<i32, i32>) -> Option<Value> {
+    let Some(node_id) = field.get("broker").integer().and_then(|id| node_ids.get(&id)) else {
+        field.needs_edit(
+            "no broker of the node pools has this node ID: add the entry with the ID of a broker",
+        );
+        return None;
+    };
+    let address = object([
+        ("nodeId", (*node_id).into()),
+        ("host", host(&field.get("advertisedHost"), &field.get("host"))),
+        ("port", field.get("advertisedPort").integer().into()),
+    ]);
+    Some(merged([address, field.copy(&["nodePort", "loadBalancerIP", "labels", "annotations"])]))
+}
+
+fn service(config: &Field<'_>, kind: &str, broker_metadata: &Value) -> Value {
+    if kind == "internal" {
+        return Value::Null;
+    }
+    let mut parts = vec![config.copy(&["ipFamilyPolicy", "ipFamilies"])];
+    if matches!(kind, "nodeport" | "loadbalancer") {
+        parts.push(config.copy(&["externalTrafficPolicy"]));
+    }
+    if kind == "loadbalancer" {
+        parts.push(config.copy(&["loadBalancerSourceRanges", "allocateLoadBalancerNodePorts"]));
+        parts.push(object([("loadBalancerClass", config.get("class").take())]));
+    }
+    if !matches!(kind, "gateway" | "ingress") {
+        let annotations =
+            [broker_metadata["annotations"].clone(), config.get("perBrokerAnnotationsTemplate").take()];
+        parts.push(object([
+            ("perBrokerAnnotations", merged(annotations)),
+            ("labels", broker_metadata["labels"].clone()),
+        ]));
+    }
+    merged(parts)
+}

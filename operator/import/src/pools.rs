@@ -1,0 +1,207 @@
+//! Strimzi's `KafkaNodePool`, and the nodes of a `Kafka` without node pools.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::Quantity;
+use serde_json::{Value, json};
+
+use crate::field::{Field, Source, merged, object};
+use crate::{metadata, pod};
+
+/// More nodes than a pool can have. A larger number is refused when the result is validated.
+const NODES_MAX: i32 = 1000;
+/// Pools of controllers start at a multiple of this, so that the pools of brokers can grow.
+const CONTROLLER_ID_STEP: usize = 1000;
+/// The size of the volume that replaces ephemeral storage without a limit.
+const DEFAULT_SIZE: &str = "10Gi";
+
+/// The pools of a cluster.
+#[derive(Default)]
+pub(crate) struct Pools {
+    pub(crate) pools: Vec<Value>,
+    /// The node ID of each broker, by its ID under Strimzi.
+    pub(crate) node_ids: BTreeMap<i32, i32>,
+    /// Whether every volume has `deleteClaim`.
+    pub(crate) deletes_claims: bool,
+}
+
+struct Pool<'a> {
+    name: &'a str,
+    spec: Field<'a>,
+    roles: Value,
+    count: i32,
+    /// The node IDs under Strimzi.
+    ids: Vec<i32>,
+    /// The templates that apply, the one with precedence first.
+    templates: [Field<'a>; 2],
+    resources: Field<'a>,
+}
+
+impl Pool<'_> {
+    fn is_broker(&self) -> bool {
+        self.roles.as_array().is_some_and(|roles| roles.contains(&json!("broker")))
+    }
+}
+
+pub(crate) fn convert(kafka: &Source, node_pools: &[&Source]) -> Pools {
+    let pools = if node_pools.is_empty() { legacy_pools(kafka) } else { read_node_pools(kafka, node_pools) };
+    let keeps_ids = |pool: &Pool<'_>| pool.is_broker() && pool.ids.windows(2).all(|ids| ids[0] + 1 == ids[1]);
+    let mut taken: BTreeSet<i32> =
+        pools.iter().filter(|it| keeps_ids(it)).flat_map(|it| it.ids.clone()).collect();
+    let mut result = Pools::default();
+    let mut delete_claims = Vec::new();
+    for pool in &pools {
+        let first = match pool.ids.first().filter(|_| keeps_ids(pool)) {
+            Some(first) => *first,
+            None => {
+                let step = if pool.is_broker() { 100 } else { CONTROLLER_ID_STEP };
+                let is_free = |first: &i32| taken.range(*first..first + pool.count.max(1)).next().is_none();
+                let first = (0..).step_by(step).skip(1).find(is_free).unwrap_or_default();
+                taken.extend(first..first + pool.count.max(1));
+                if pool.is_broker() && pool.count > 0 {
+                    pool.spec.changed(format!(
+                        "node IDs must be consecutive: {:?} become {first} and up",
+                        pool.ids
+                    ));
+                }
+                first
+            }
+        };
+        if pool.is_broker() {
+            result.node_ids.extend(pool.ids.iter().copied().zip(first..));
+        }
+        let [own, shared] = &pool.templates;
+        let part = |name: &str| own.get(name).or(shared.get(name));
+        let container = part("kafkaContainer").or(own.get("zookeeperContainer"));
+        let claim = object([("metadata", metadata::of_template(&part("persistentVolumeClaim")))]);
+        result.pools.push(object([
+            ("name", pool.name.into()),
+            ("roles", pool.roles.clone()),
+            ("replicas", pool.spec.get("replicas").take()),
+            ("firstNodeId", Some(first).filter(|first| *first != 0).into()),
+            ("storage", merged([storage(&pool.spec.get("storage"), &mut delete_claims), claim])),
+            ("resources", pod::resources(&pool.resources)),
+            ("template", pod::template(&part("pod"), &container, pod::Owner::Cluster(kafka.name()))),
+        ]));
+    }
+    let (delete, keep): (Vec<_>, Vec<_>) = delete_claims.into_iter().partition(|it| it.flag() == Some(true));
+    result.deletes_claims = !delete.is_empty() && keep.is_empty();
+    for field in delete.iter().filter(|_| !keep.is_empty()) {
+        field.dropped("spec.deletionPolicy applies to all volumes, so all are kept");
+    }
+    result
+}
+
+fn count(spec: &Field<'_>) -> i32 {
+    spec.get("replicas").integer().unwrap_or(0).clamp(0, NODES_MAX)
+}
+
+/// The pools in the order of their names, in which Strimzi assigns node IDs.
+fn read_node_pools<'a>(kafka: &'a Source, sources: &[&'a Source]) -> Vec<Pool<'a>> {
+    let shared = kafka.root().get("spec").get("kafka");
+    for ignored in [shared.get("replicas"), shared.get("storage")] {
+        ignored.dropped("the node pools override it");
+    }
+    let mut sources = sources.to_vec();
+    sources.sort_by_key(|source| source.name());
+    let mut taken: BTreeSet<i32> = sources.iter().flat_map(|source| current_ids(source)).collect();
+    let pools = sources.into_iter().map(|source| {
+        metadata::mark_identity(source);
+        let spec = source.root().get("spec");
+        let count = count(&spec);
+        let mut ids = current_ids(source);
+        let preferred = metadata::annotation(source, "strimzi.io/next-node-ids").text().unwrap_or_default();
+        let mut free = id_ranges(preferred).chain(0..);
+        let wanted = usize::try_from(count).unwrap_or_default();
+        while ids.len() < wanted {
+            ids.extend(free.find(|id| taken.insert(*id)));
+        }
+        ids.sort_unstable();
+        ids.truncate(wanted);
+        Pool {
+            name: source.name(),
+            roles: spec.get("roles").take(),
+            count,
+            ids,
+            templates: [spec.get("template"), shared.get("template")],
+            resources: spec.get("resources").or(shared.get("resources")),
+            spec,
+        }
+    });
+    pools.collect()
+}
+
+fn is_node_id(id: &i32) -> bool {
+    (0..=1_000_000).contains(id)
+}
+
+fn current_ids(pool: &Source) -> Vec<i32> {
+    let ids = pool.root().peek()["status"]["nodeIds"].as_array().into_iter().flatten();
+    ids.filter_map(|id| i32::try_from(id.as_i64()?).ok()).filter(is_node_id).collect()
+}
+
+/// The IDs of an annotation such as `[3, 10-19]`.
+fn id_ranges(text: &str) -> impl Iterator<Item = i32> {
+    let id = |text: &str| text.trim().parse().ok().filter(is_node_id);
+    let ranges = text.trim().trim_matches(['[', ']']).split(',').take(100).filter_map(move |range| {
+        let (first, last) = range.split_once('-').unwrap_or((range, range));
+        Some(id(first)?..=id(last)?)
+    });
+    ranges.flatten()
+}
+
+/// The brokers of a cluster without node pools, and controllers in place of its ZooKeeper nodes.
+fn legacy_pools(kafka: &Source) -> Vec<Pool<'_>> {
+    let spec = kafka.root().get("spec");
+    let (brokers, zookeeper) = (spec.get("kafka"), spec.get("zookeeper"));
+    if !brokers.get("replicas").exists() {
+        let message =
+            "the input has no KafkaNodePool of this cluster and namespace: add their files with more -f";
+        spec.get("kafka").get("replicas").needs_edit(message);
+        return Vec::new();
+    }
+    if zookeeper.exists() {
+        zookeeper.changed("ZooKeeper becomes the pool 'controllers'");
+    }
+    let parts = [("kafka", "broker", brokers), ("controllers", "controller", zookeeper)];
+    let pools = parts.into_iter().filter(|(.., spec)| spec.exists()).map(|(name, role, spec)| Pool {
+        name,
+        roles: json!([role]),
+        count: count(&spec),
+        ids: (0..count(&spec)).collect(),
+        templates: [spec.get("template"), spec.get("template")],
+        resources: spec.get("resources"),
+        spec,
+    });
+    pools.collect()
+}
+
+/// A pool's storage. The field `deleteClaim` of each persistent volume is added to `delete_claims`.
+fn storage<'a>(storage: &Field<'a>, delete_claims: &mut Vec<Field<'a>>) -> Value {
+    let is_jbod = storage.get("type").text() == Some("jbod");
+    let volumes = if is_jbod { storage.get("volumes").items() } else { vec![storage.clone()] };
+    let (mut sizes, mut classes) = (Vec::new(), Vec::new());
+    for volume in volumes.iter().filter(|volume| volume.exists()) {
+        volume.get("id").mark();
+        if volume.get("type").text() == Some("ephemeral") {
+            let size = volume.get("sizeLimit").text().unwrap_or(DEFAULT_SIZE);
+            volume.changed(format!("Ottla has no ephemeral storage: each node gets a PVC of {size}"));
+            sizes.push(size.into());
+        } else {
+            sizes.push(volume.get("size").take());
+            classes.push(volume.get("class").take());
+            delete_claims.push(volume.get("deleteClaim"));
+        }
+    }
+    let bytes = |size: &&Value| size.as_str()?.parse::<Quantity>().ok().map(|size| size.bytes());
+    let differ = |values: &[Value]| values.windows(2).any(|pair| pair[0] != pair[1]);
+    if differ(&sizes) || differ(&classes) {
+        storage
+            .changed("a node's volumes are all alike: they get the largest size, and the class of the first");
+    }
+    object([
+        ("size", sizes.iter().max_by_key(bytes).cloned().unwrap_or_default()),
+        ("class", classes.first().cloned().unwrap_or_default()),
+        ("volumes", Some(volumes.len()).filter(|count| *count > 1).into()),
+    ])
+}

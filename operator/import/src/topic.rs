@@ -1,0 +1,37 @@
+//! Strimzi's `KafkaTopic`.
+
+use serde_json::Value;
+
+use crate::config::{self, ConfigCheck, Scope};
+use crate::field::{Source, merged, object};
+use crate::metadata;
+
+/// The topics of Kafka and of Strimzi's bidirectional topic operator, for which that operator created resources.
+const INTERNAL: [&str; 5] = [
+    "__consumer_offsets",
+    "__share_group_state",
+    "__strimzi-topic-operator-kstreams-topic-store-changelog",
+    "__strimzi_store_topic",
+    "__transaction_state",
+];
+
+pub(crate) fn convert(source: &Source, check: ConfigCheck<'_>) -> Option<Value> {
+    let spec = source.root().get("spec");
+    let name = spec.get("topicName").peek().as_str().unwrap_or(source.name());
+    let is_managed = metadata::annotation(source, "strimzi.io/managed").flag() != Some(false);
+    if !is_managed || INTERNAL.contains(&name) {
+        let reason = if is_managed { "it is an internal topic" } else { "it has strimzi.io/managed: false" };
+        source.root().dropped(format!("KafkaTopic {}: {reason}", source.name()));
+        return None;
+    }
+    let spec = merged([
+        spec.copy(&["topicName", "partitions", "replicas"]),
+        object([
+            ("cluster", metadata::cluster(source)),
+            ("config", config::convert(&spec.get("config"), Scope::Topic, check)),
+            // Strimzi takes over a topic that exists.
+            ("adopt", true.into()),
+        ]),
+    ]);
+    Some(metadata::resource(source, "KafkaTopic", source.name(), spec))
+}

@@ -1,0 +1,44 @@
+//! Strimzi's `KafkaUser`.
+
+use serde_json::Value;
+
+use crate::field::{Field, Source, merged, object};
+use crate::metadata;
+
+pub(crate) fn convert(source: &Source) -> Value {
+    let spec = source.root().get("spec");
+    let authorization = spec.get("authorization");
+    let acls = authorization.get("acls").items().iter().map(acl).collect();
+    let quotas = ["producerByteRate", "consumerByteRate", "requestPercentage", "controllerMutationRate"];
+    let secret = object([("metadata", metadata::of_template(&spec.get("template").get("secret")))]);
+    let spec = object([
+        ("cluster", metadata::cluster(source)),
+        ("authentication", authentication(&spec.get("authentication"))),
+        ("authorization", object([("type", authorization.get("type").take()), ("acls", acls)])),
+        ("quotas", spec.get("quotas").copy(&quotas)),
+        ("template", object([("secret", secret)])),
+        // Strimzi takes over a user that exists.
+        ("adopt", true.into()),
+    ]);
+    metadata::resource(source, "KafkaUser", source.name(), spec)
+}
+
+fn authentication(field: &Field<'_>) -> Value {
+    let reference = field.get("password").get("valueFrom").get("secretKeyRef").copy(&["name", "key"]);
+    match field.get("type").peek().as_str() {
+        Some("tls") => field.changed("the user gets a new certificate, from the new cluster's clients CA"),
+        Some("scram-sha-512") if reference.is_null() => field
+            .changed("the user gets a new password: to keep the old one, see docs/operations/adopt-users.md"),
+        _ => {}
+    }
+    let password = object([("valueFrom", object([("secretKeyRef", reference)]))]);
+    merged([field.copy(&["type", "validityDays", "renewalDays"]), object([("password", password)])])
+}
+
+fn acl(rule: &Field<'_>) -> Value {
+    // `operation` is the older form.
+    let single = Some(rule.get("operation")).filter(Field::exists);
+    let operations = rule.get("operations").items().into_iter().chain(single).map(|it| it.take()).collect();
+    let resource = rule.get("resource").copy(&["type", "name", "patternType"]);
+    merged([rule.copy(&["type", "host"]), object([("resource", resource), ("operations", operations)])])
+}
