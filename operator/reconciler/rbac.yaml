@@ -72,8 +72,8 @@ watched:
   resources: [certificates]                       # listeners with an issuerRef; delete: once it is removed
   verbs: [get, create, patch, delete]
 - apiGroups: [events.k8s.io]
-  resources: [events]
-  verbs: [create, patch]
+  resources: [events]                             # list: why a pod or a PVC makes no progress
+  verbs: [list, create, patch]
 
 # Of what is in no namespace: a ClusterRole.
 nodes:

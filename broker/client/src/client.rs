@@ -244,7 +244,7 @@ impl<E: Env> Client<E> {
     /// A connection to any reachable broker. Tries the known brokers from a random start, then the bootstrap servers.
     pub async fn any_broker(&self) -> Result<Connection<E>, ClientError> {
         let metadata = self.metadata();
-        let known: Vec<_> = metadata.brokers.values().collect();
+        let known: Vec<_> = metadata.brokers.values().filter(|_| !self.config().is_pinned).collect();
         let start = if known.is_empty() { 0 } else { self.env().random_u64() as usize % known.len() };
         if let Some(stagger) = self.config().connect_stagger {
             let known = known[start..].iter().chain(&known[..start]);
@@ -273,6 +273,9 @@ impl<E: Env> Client<E> {
 
     /// A connection to a specific broker. Refreshes the metadata once if the broker is unknown.
     pub async fn broker(&self, id: NodeId, lane: Lane) -> Result<Connection<E>, ClientError> {
+        if self.config().is_pinned {
+            return self.any_broker().await;
+        }
         if !self.metadata().brokers.contains_key(&id) {
             self.fetch_metadata(&Topics::None).await?;
         }

@@ -9,6 +9,8 @@ use crate::connection::ConnectionConfig;
 pub struct ClientConfig {
     /// Where to find the cluster: `host:port` or `PLAINTEXT://host:port`, tried in turn. An entry may be a list.
     pub bootstrap: Vec<String>,
+    /// Whether every request goes to the bootstrap address, whichever broker it is meant for. For probing one node.
+    pub is_pinned: bool,
     /// Every connection's settings.
     pub connection: ConnectionConfig,
     /// The timeout of one request, excluding the time to connect.
@@ -41,6 +43,7 @@ impl Default for ClientConfig {
     fn default() -> Self {
         Self {
             bootstrap: vec!["127.0.0.1:9092".to_owned()],
+            is_pinned: false,
             connection: ConnectionConfig::default(),
             request_timeout: Duration::from_secs(30),
             deadline: Duration::from_secs(60),

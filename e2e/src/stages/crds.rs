@@ -78,7 +78,7 @@ const CHANGES: &[Change] = &[
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/size", "value": "1Ti"}]"#,
-        error: "spec.pools[0].storage.size: Forbidden: volumes cannot shrink",
+        error: "spec.pools: Forbidden: volumes cannot shrink",
     },
     Change {
         resource: "okc/everything",
@@ -88,12 +88,38 @@ const CHANGES: &[Change] = &[
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/class", "value": "slow"}]"#,
-        error: "spec.pools[0].storage.class: Forbidden: the storage class is immutable",
+        error: "spec.pools: Forbidden: the storage class is immutable",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "remove", "path": "/spec/pools/0/storage/class"}]"#,
-        error: "spec.pools[0].storage.class: Forbidden: the storage class is immutable",
+        error: "spec.pools: Forbidden: the storage class is immutable",
+    },
+    // A size or a class that never took effect can be corrected.
+    Change {
+        resource: "okc/smallest --subresource=status",
+        patch: r#"[{"op": "add", "path": "/status/pools", "value": [{"name": "a", "replicas": 1, "ready": 0, "boundSize": "0"}]}]"#,
+        error: "",
+    },
+    Change {
+        resource: "okc/smallest",
+        patch: r#"[{"op": "add", "path": "/spec/pools/0/storage", "value": {"size": "500Mi", "class": "other"}}]"#,
+        error: "",
+    },
+    Change {
+        resource: "okc/smallest --subresource=status",
+        patch: r#"[{"op": "replace", "path": "/status/pools/0/boundSize", "value": "200Mi"}]"#,
+        error: "",
+    },
+    Change {
+        resource: "okc/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/size", "value": "200Mi"}]"#,
+        error: "",
+    },
+    Change {
+        resource: "okc/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/size", "value": "199Mi"}]"#,
+        error: "spec.pools: Forbidden: volumes cannot shrink",
     },
     Change {
         resource: "okc/everything",
@@ -276,15 +302,18 @@ impl Api<'_> {
             "conditions": [{
                 "type": "Ready", "status": "True", "reason": "Serving", "message": "",
                 "lastTransitionTime": "2026-01-01T00:00:00Z"
+            }, {
+                "type": "Available", "status": "Unknown", "reason": "NotProbed", "message": "",
+                "lastTransitionTime": "2026-01-01T00:00:00Z"
             }]
         }}"#;
         let patch = ["patch", "okc/smallest", "--subresource=status", "--type=merge", "-p", status];
         self.0.kubectl(&patch)?.success("kubectl patch")?;
         for (arguments, expected) in [
-            (&["okc", "smallest"][..], "NAME READY STATUS NODES AGE smallest True Serving 1/1"),
+            (&["okc", "smallest"][..], "NAME READY STATUS AVAILABLE NODES AGE smallest True Serving Unknown 1/1"),
             (
                 &["okc", "smallest", "-o", "wide"],
-                "NAME READY STATUS NODES BOOTSTRAP AGE smallest True Serving 1/1 smallest-bootstrap:1",
+                "NAME READY STATUS AVAILABLE NODES BOOTSTRAP AGE smallest True Serving Unknown 1/1 smallest-bootstrap:1",
             ),
             (
                 &["okt", "--field-selector", "spec.cluster=smallest,metadata.name=c"],

@@ -1,4 +1,4 @@
-//! Checks with the Kafka cluster whether this pod's node has caught up, and whether it may stop. Probes need an immediate
+//! Checks with the Kafka cluster whether this pod's node is in sync, and whether it may stop. Probes need an immediate
 //! response, so the requests run in the background.
 
 use std::net::Ipv4Addr;
@@ -6,8 +6,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use client::{Client, ClientConfig};
+use env::Env;
 use env::machine::Machine;
-use gate::Stop;
+use gate::{Readiness, Stop};
 use model::NodeId;
 use parking_lot::Mutex;
 use tokio::io::AsyncReadExt;
@@ -19,8 +20,6 @@ use tokio::time::timeout;
 const PROBE_WAIT: Duration = Duration::from_millis(500);
 /// The timeout of a check's requests, which is also how long its result stays valid.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a lagging broker is reported as not ready. Without a limit, all brokers could stay unready at once.
-const LAG_MAX: Duration = Duration::from_secs(600);
 
 /// The replication checks behind `/readyz` and `/stoppable`.
 pub struct SafetyChecks {
@@ -36,9 +35,10 @@ pub struct SafetyChecks {
 /// The observed state of the current broker process.
 #[derive(Default)]
 struct BrokerProcess {
-    /// When the agent first connected to it.
-    seen_at: Option<Instant>,
-    has_caught_up: bool,
+    /// Whether the agent has connected to it.
+    is_watched: bool,
+    /// Shared with the running check, so that a late result does not count for the next process.
+    readiness: Arc<Mutex<Readiness>>,
 }
 
 impl SafetyChecks {
@@ -64,44 +64,33 @@ impl SafetyChecks {
         }
     }
 
-    /// The reason why a running broker has not caught up since it started; `None` once it has.
+    /// The reason why a running broker does not count as in sync; `None` if it does.
     pub async fn lag_reason(&self) -> Option<String> {
-        let port = self.watched_port.filter(|_| !self.process.lock().has_caught_up)?;
-        self.watch(port).await;
-        let (client, node) = (self.client.clone(), self.node);
-        let reason = self.lag.result(async move {
-            match gate::lagging_partition(&client, node).await {
-                Ok(None) => None,
-                Ok(Some(at)) => Some(format!("the replica of {at} is not in sync yet")),
-                Err(error) => {
-                    Some(format!("failed to check whether the broker's replicas are in sync: {error}"))
-                }
-            }
-        });
-        let reason = reason.await;
-        let mut process = self.process.lock();
-        let is_late = process.seen_at.is_some_and(|seen_at| seen_at.elapsed() > LAG_MAX);
-        if let Some(reason) = reason.as_ref().filter(|_| is_late) {
-            tracing::warn!(
-                reason,
-                "the broker has not caught up within 10 minutes; reporting it as ready anyway"
-            );
-        }
-        let reason = reason.filter(|_| !is_late);
-        process.has_caught_up = reason.is_none() && process.seen_at.is_some();
-        reason
+        self.watch(self.watched_port?).await;
+        let readiness = Arc::clone(&self.process.lock().readiness);
+        let (client, node, started) = (self.client.clone(), self.node, self.client.env().now());
+        let is_due = readiness.lock().is_check_due(started);
+        let recorded = Arc::clone(&readiness);
+        let check = async move {
+            let lagging = gate::lagging_partition(&client, node).await;
+            let lagging = lagging.map(|at| recorded.lock().record(at, started, client.env().now()));
+            lagging.err().map(|error| format!("failed to check them: {error}"))
+        };
+        let failure = if is_due { self.lag.result(check).await } else { None };
+        let reason = readiness.lock().unready_reason()?;
+        Some(failure.map_or_else(|| reason.clone(), |failure| format!("{reason}; {failure}")))
     }
 
-    /// Records when the broker process is first seen, and holds a connection to detect its exit. That resets the state,
-    /// because the next process has to catch up again.
+    /// Holds a connection to the broker process to detect its exit. That resets the state, because the next process has to
+    /// catch up again.
     async fn watch(&self, port: u16) {
-        if self.process.lock().seen_at.is_some() {
+        if self.process.lock().is_watched {
             return;
         }
         let address = (Ipv4Addr::LOCALHOST, port);
         let Ok(mut stream) = TcpStream::connect(address).await else { return };
         // A concurrent probe may already have started the watch.
-        if self.process.lock().seen_at.replace(Instant::now()).is_some() {
+        if std::mem::replace(&mut self.process.lock().is_watched, true) {
             return;
         }
         let process = Arc::clone(&self.process);

@@ -21,12 +21,14 @@ fn kafka_cluster() -> Value {
     let columns = json!([
         condition("Ready", "status", 0),
         condition("Status", "reason", 0),
+        column("Available", "string", r#".status.conditions[?(@.type=="Available")].status"#, 0),
         column("Nodes", "string", ".status.nodes", 0),
         column("Bootstrap", "string", ".status.listeners[*].bootstrap", 1),
         column("Age", "date", ".metadata.creationTimestamp", 0),
     ]);
     let mut schema = resource::<KafkaClusterSpec, KafkaClusterStatus>("A Kafka cluster.");
-    schema["x-kubernetes-validations"] = validations(kafka_cluster::CLUSTER, &[]).into();
+    schema["x-kubernetes-validations"] =
+        validations(kafka_cluster::CLUSTER, kafka_cluster::BOUND_STORAGE_CHANGES).into();
     crd("KafkaCluster", "okc", schema, columns)
 }
 

@@ -49,8 +49,9 @@ pub struct KafkaClusterStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub certificate_authorities: Vec<CaStatus>,
-    /// Node counts of each pool.
+    /// Node counts and storage of each pool.
     #[serde(default)]
+    #[schemars(length(max = 128))]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub pools: Vec<PoolStatus>,
     /// Number of ready nodes and total number of nodes, for example `1/1`.
@@ -133,7 +134,7 @@ pub struct FeatureStatus {
     pub supported: i16,
 }
 
-/// The node counts of a pool.
+/// The node counts and the storage of a pool.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PoolStatus {
@@ -143,6 +144,15 @@ pub struct PoolStatus {
     pub replicas: u32,
     /// Number of ready nodes in the pool.
     pub ready: u32,
+    /// Size of the pool's smallest bound PersistentVolumeClaim (PVC), or `0` if none is bound. `storage.size`
+    /// can be decreased to this value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 32))]
+    pub bound_size: Option<String>,
+    /// StorageClass of the pool's bound PVCs, if they all have the same.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 253))]
+    pub bound_class: Option<String>,
 }
 
 /// Pending changes to a running cluster.

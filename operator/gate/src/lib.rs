@@ -8,6 +8,7 @@ mod defaults;
 mod lag;
 mod leaders;
 mod log_dirs;
+mod readiness;
 mod reassignment;
 mod stop;
 mod view;
@@ -18,6 +19,7 @@ pub use defaults::default_partition_count;
 pub use lag::lagging_partition;
 pub use leaders::elect_preferred_leaders;
 pub use log_dirs::{RELOCATION_RATE, assign_log_dirs, throttle_relocations};
+pub use readiness::Readiness;
 pub use reassignment::{
     Layout, Partition, THROTTLE_RATES, cordon, finish_reassignments, layout, remove_throttles,
     replication_factor, set_throttles, start_reassignments, validate_throttles,

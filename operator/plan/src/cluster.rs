@@ -12,12 +12,16 @@ mod certificates;
 mod claims;
 mod configuration;
 mod conflicts;
+mod corrections;
+mod diagnosis;
 mod exposure;
 mod extra_metadata;
 mod features;
 mod fence;
+mod health;
 mod identity;
 mod image;
+mod known_keys;
 mod listeners;
 mod log_level;
 mod names;
@@ -53,10 +57,16 @@ pub use approval::summarize_partitions;
 pub use batches::{PartitionState, batch_bytes, no_disk_space, reassignment_batch, relocation_batch};
 pub use certificates::{Certificates, Issued, Step};
 pub use configuration::{BrokerConfigs, ConfigChange};
+pub use corrections::{Correction, correction};
+pub use diagnosis::{ObjectEvent, event_subjects};
 pub use exposure::{
     Exposure, ROUTE_VERSIONS, SLICE_MANAGER, is_disposable, may_have_routes, nodes_with_addresses, route_ids,
 };
 pub use features::FeatureChange;
+pub use health::{
+    AVAILABLE, Assessment, DiskSpace, Outage, Probe, ProbedPartition, Target, Topology, expansions,
+    new_warnings,
+};
 pub use identity::{Identity, nodes_with_new_volumes};
 pub use listeners::{CertificateStep, certificate_ids, certificate_step, clients_ca, needs_polling};
 pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};
@@ -115,8 +125,10 @@ pub struct Facts {
     pub configs: Option<BrokerConfigs>,
     /// The feature levels that a broker reports; `None` if no broker is reachable.
     pub features: Option<BTreeMap<String, FeatureStatus>>,
-    /// Whether every partition has a leader; `None` if no broker is reachable.
-    pub have_leaders: Option<bool>,
+    /// What follows from the newest probe of the nodes; `None` before the first.
+    pub health: Option<Assessment>,
+    /// The Kubernetes events about the [`event_subjects`], oldest first.
+    pub events: Vec<ObjectEvent>,
     /// The desired replication factor of each topic whose partitions may have a different one.
     pub replication_factors: BTreeMap<String, usize>,
     /// Config keys that the brokers refused to change, with their error messages.
@@ -166,7 +178,8 @@ impl Facts {
             certificates: None,
             configs: None,
             features: None,
-            have_leaders: None,
+            health: None,
+            events: Vec::new(),
             refused_configs: BTreeMap::new(),
         };
         facts.retain_running_nodes();
@@ -345,6 +358,7 @@ pub fn plan(facts: &Facts) -> Plan {
     plan.changes.extend(security::refreshes(facts));
     exposure::follow(facts, &mut plan);
     plan.changes.extend(image::changes(facts));
+    plan.changes.extend(expansions(facts, &plan.changes));
     stale::replace(facts, &mut plan);
     // Certificates are renewed even if the spec is invalid: nodes with expired ones cannot connect to each other.
     if let Some(secret) = certificates::secret(facts).filter(|_| certificates::are_stored(facts)) {
@@ -370,7 +384,7 @@ fn plan_all(facts: &Facts) -> Plan {
         plan.problems.push(problem);
         return plan;
     }
-    if let Some(problem) = scale::pool_conflict(facts) {
+    if let Some(problem) = scale::pool_conflict(facts).or_else(|| corrections::class_conflict(facts)) {
         plan.problems.push(problem);
         return plan;
     }
@@ -405,6 +419,7 @@ fn plan_all(facts: &Facts) -> Plan {
     plan.problems.extend(too_old.or_else(|| security::requested_image_too_old(facts)));
     plan.problems.extend(missing_files);
     let is_blocked = !refused.is_empty() || !waiting.is_empty() || !can_start_pods;
+    let can_create_sets = can_start_pods && refused.is_empty();
     plan.may_scale = approval::hold(facts).is_none();
     // A controller that is not a voter reduces the quorum's fault tolerance, so only a pause defers adding it. But if
     // other controllers are being removed, all voter changes wait together: stopping halfway could leave two voters.
@@ -428,7 +443,7 @@ fn plan_all(facts: &Facts) -> Plan {
         match live.map_or(Owner::Us, |live| owner(facts, live)) {
             // The certificates and the record of formed nodes cannot wait.
             Owner::Us if id.kind == Kind::Secret => plan.objects.push((id, owned(facts, object))),
-            Owner::Us if id.kind == Kind::StatefulSet && live.is_none() && !can_start_pods => {}
+            Owner::Us if id.kind == Kind::StatefulSet && live.is_none() && !can_create_sets => {}
             Owner::Us
                 if facts.cluster.spec.paused || (is_held && live.is_some() && !is_never_held(id.kind)) =>
             {
@@ -451,6 +466,7 @@ fn plan_all(facts: &Facts) -> Plan {
     plan.problems.extend(exposure::problems(facts));
     // This does not wait for approval: the pods that both PDBs select cannot be evicted.
     plan.deletions.extend(budgets::obsolete(facts));
+    corrections::replace(facts, &mut plan, is_held);
     plan
 }
 

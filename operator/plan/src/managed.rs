@@ -216,7 +216,7 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
         match cluster {
             ClusterAvailability::Reachable => Approach::Reconcile,
             ClusterAvailability::Unknown => Approach::Skip,
-            // An outage is reported once, on the cluster.
+            // The brokers may only be restarting.
             ClusterAvailability::Unreachable if self.is_ready() => Approach::Skip,
             ClusterAvailability::Unreachable => Approach::Report(Verdict::reconciling(
                 Reason::ClusterNotReady,

@@ -55,6 +55,9 @@ reasons! {
     GatewayApiMissing, InvalidAddress, RouteNotAccepted, WaitingForGateway, WaitingForLoadBalancer,
 
     // KafkaCluster: availability and volumes
+    CorrectingStorage, EnoughSpace, NotProbed, OOMKilled, PartitionsUnderMinIsr, PodRefused, QuorumLost,
+    ReplicasShareNode, ResizeFailed, Resizing, Spread, StorageClassNotFound, VolumeExpanded, VolumeNearlyFull,
+    VolumeNotMounted, VolumeNotProvisioned, VotersShareNode,
 
     // KafkaCluster: restores
     InspectingVolumes, WaitingForAdoption,
@@ -63,7 +66,7 @@ reasons! {
     InternalError, ReconcileTimeout,
 
     // KafkaTopic
-    NameCollides, NoLeader, ReplicasChange, TopicLost, TopicReplaced, TopicTaken,
+    NameCollides, NoLeader, ReplicasChange, TopicLost, TopicReplaced, TopicTaken, TopicUnavailable,
 
     // KafkaUser
     AclNotGranted, AclsKept, AuthorizationDisabled, AuthorizationPending, CertificateRenewed, PasswordChanged,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use client::Client;
 use env::Env;
+use plan::cluster::Outage;
 use plan::managed::Grants;
 use plan::users::ClusterFacts;
 use tokio::sync::watch;
@@ -31,6 +32,8 @@ pub(crate) struct ClusterEntry<E: Env> {
     pub(crate) users: ClusterFacts,
     /// A client of its brokers; `None` while none is ready. It is replaced when their addresses change.
     pub(crate) client: Option<Client<E>>,
+    /// The topics that clients cannot use, if any.
+    pub(crate) outage: Option<Outage>,
 }
 
 /// A snapshot of all clusters.

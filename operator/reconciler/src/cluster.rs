@@ -7,11 +7,14 @@
 mod act;
 mod brokers;
 mod certificates;
+mod diagnosis;
 mod exposure;
 mod features;
 mod interrupted;
 mod listeners;
+mod monitor;
 mod observe;
+mod probe;
 
 mod preview;
 mod queue;
@@ -41,6 +44,7 @@ use crate::context::Context;
 use crate::resources::{kafka_clusters, of_kind};
 use brokers::Brokers;
 use certificates::Identities;
+use monitor::Monitor;
 use queue::Queue;
 use reconcile::{Next, reconcile};
 use roll::Announcements;
@@ -58,6 +62,7 @@ struct Worker<E: Env> {
     applied: Applied,
     brokers: Brokers<E>,
     identities: Identities,
+    monitor: Monitor<E>,
     announcements: Mutex<Announcements>,
     /// For each cluster with reassignments: since when this process knows of them, and their throttle.
     throttles: Mutex<HashMap<Key, (String, Throttle)>>,
@@ -103,6 +108,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
         applied: Applied::default(),
         brokers: Brokers::new(),
         identities: Identities::default(),
+        monitor: Monitor::new(),
         announcements: Mutex::default(),
         throttles: Mutex::default(),
         upgrading: Mutex::default(),
@@ -111,6 +117,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
     let env = &context.env;
     let mut triggers = triggers(&context);
     let (mut clusters, mut replication_factors) = (context.clusters.watch(), BTreeMap::new());
+    let mut health_changes = Box::pin(monitor::changes(&worker));
     let mut queue = Queue::default();
     // Watches of KafkaClusters that have not listed all of them yet.
     let mut unlisted = context.options.namespaces.len().max(1);
@@ -135,6 +142,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
                     queue.add_all(env.now() + DEBOUNCE);
                 }
             },
+            Some(key) = health_changes.next() => queue.add(key, env.now()),
             Ok(()) = clusters.changed() => {
                 let wanted = clusters.borrow_and_update().replication_factors.clone();
                 let changed = wanted.iter().filter(|(key, factors)| replication_factors.get(*key) != Some(*factors));

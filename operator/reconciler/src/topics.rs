@@ -7,9 +7,11 @@ use std::sync::Arc;
 
 use api::{KafkaTopicSpec, KafkaTopicStatus};
 use env::Env;
+use plan::cluster::Outage;
 use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
 use plan::topics::{KafkaTopic, LiveTopic};
 
+use crate::catalog::ClusterEntry;
 use crate::context::Context;
 use crate::managed::{self, Batch, InKafka, Item, Kind, Outcomes, Report, Resource};
 use crate::metrics::Metrics;
@@ -45,9 +47,13 @@ impl Kind for Topics {
         metrics.topics(state, count);
     }
 
+    fn is_affected<E: Env>(before: &ClusterEntry<E>, after: &ClusterEntry<E>) -> bool {
+        before.outage != after.outage
+    }
+
     async fn act<E: Env>(
         context: &Context<E>,
-        cluster: Option<&crate::catalog::ClusterEntry<E>>,
+        cluster: Option<&ClusterEntry<E>>,
         is_complete: bool,
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self> {
@@ -69,6 +75,10 @@ impl InKafka for Topics {
         rivals: &[&KafkaTopic],
     ) -> Approach {
         topic.approach(cluster, denial, rivals.iter().copied())
+    }
+
+    fn during_outage(topic: &KafkaTopic, outage: &Outage, verdict: Option<&Verdict>) -> Option<Verdict> {
+        topic.during_outage(outage, verdict)
     }
 
     /// Cancels the pending changes of their replication factors.

@@ -103,19 +103,22 @@ impl<E: Env> Client<E> {
         &self,
         brokers: &[NodeId],
     ) -> Vec<(NodeId, Result<Vec<LogDir>, ClientError>)> {
-        let each = brokers.iter().map(|broker| async move {
-            let build = |_| DescribeLogDirsRequest { topics: None };
-            let check = |response: &wire::DescribeLogDirsResponse| {
-                ClientError::check(
-                    || format!("log directories of broker {broker}"),
-                    response.error_code,
-                    None,
-                )
-            };
-            let response = self.call(Route::Broker(*broker), i16::MAX, build, check).await;
-            (*broker, response.map(|response| response.results.into_iter().map(log_dir).collect()))
-        });
+        let each = brokers.iter().map(|broker| async move { (*broker, self.log_dirs(*broker, true).await) });
         join_all(each).await
+    }
+
+    /// Describes a broker's log directories without their replicas, which is cheap however many it has.
+    pub async fn describe_log_dir_space(&self, broker: NodeId) -> Result<Vec<LogDir>, ClientError> {
+        self.log_dirs(broker, false).await
+    }
+
+    async fn log_dirs(&self, broker: NodeId, with_replicas: bool) -> Result<Vec<LogDir>, ClientError> {
+        let build = |_| DescribeLogDirsRequest { topics: (!with_replicas).then(Vec::new) };
+        let check = |response: &wire::DescribeLogDirsResponse| {
+            ClientError::check(|| format!("log directories of broker {broker}"), response.error_code, None)
+        };
+        let response = self.call(Route::Broker(broker), i16::MAX, build, check).await?;
+        Ok(response.results.into_iter().map(log_dir).collect())
     }
 
     /// Moves a broker's replicas to the log directories at `paths` (KIP-113); they move in the background. For a replica

@@ -12,9 +12,10 @@ use crate::{ExtraMetadata, Quantity, Violation};
 #[schemars(extend("x-kubernetes-validations" = validations(STORAGE, STORAGE_CHANGES)))]
 pub struct Storage {
     /// Size of each PersistentVolumeClaim (PVC). It can be increased if the StorageClass allows volume
-    /// expansion, but not decreased.
+    /// expansion. It can be decreased only to the size that the PVCs have (`status.pools[].boundSize`).
     pub size: Quantity,
-    /// Name of the StorageClass. If not set, the default StorageClass is used. Immutable.
+    /// Name of the StorageClass. If not set, the default StorageClass is used. It can be changed only while
+    /// no PVC of the pool is bound.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub class: Option<String>,
@@ -26,7 +27,7 @@ pub struct Storage {
     /// Labels and annotations of the PVCs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metadata: Option<ExtraMetadata>,
-    /// Expands a PVC automatically when it is nearly full. The StorageClass must allow volume expansion.
+    /// Expands a broker's PVC by half when it is 80% full. The StorageClass must allow volume expansion.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub auto_expand: Option<AutoExpand>,
 }
@@ -48,31 +49,55 @@ fn is_one(count: &u8) -> bool {
     *count == 1
 }
 
-const STORAGE: &[Rule<Storage>] = &[Rule {
-    field: "size",
-    message: "a volume must be at least 64Mi: is the unit missing, as in 10Gi?",
-    cel: "!isQuantity(string(self.size)) || quantity(string(self.size)).compareTo(quantity('64Mi')) >= 0",
-    holds: |storage| storage.size.bytes() >= 64 << 20,
-}];
-
-const STORAGE_CHANGES: &[Transition] = &[
-    Transition {
+const STORAGE: &[Rule<Storage>] = &[
+    Rule {
         field: "size",
-        message: "volumes cannot shrink: use the previous size or a larger one",
-        cel: "!isQuantity(string(self.size)) || !isQuantity(string(oldSelf.size)) || \
-              quantity(string(self.size)).compareTo(quantity(string(oldSelf.size))) >= 0",
+        message: "a volume must be at least 64Mi: is the unit missing, as in 10Gi?",
+        cel: "!isQuantity(string(self.size)) || quantity(string(self.size)).compareTo(quantity('64Mi')) >= 0",
+        holds: |storage| storage.size.bytes() >= 64 << 20,
     },
-    Transition {
-        field: "class",
-        message: "the storage class is immutable: restore the previous value",
-        cel: "has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)",
-    },
-    Transition {
-        field: "volumes",
-        message: "the number of volumes is immutable: add a pool with the new number, then remove this pool",
-        cel: "(has(self.volumes) ? self.volumes : 1) == (has(oldSelf.volumes) ? oldSelf.volumes : 1)",
+    Rule {
+        field: "autoExpand.maxSize",
+        message: "the maximum is smaller than storage.size: raise it",
+        cel: "!has(self.autoExpand) || !isQuantity(string(self.size)) || !isQuantity(string(self.autoExpand.maxSize)) || \
+              quantity(string(self.autoExpand.maxSize)).compareTo(quantity(string(self.size))) >= 0",
+        holds: |storage| {
+            storage.auto_expand.as_ref().is_none_or(|limit| limit.max_size.bytes() >= storage.size.bytes())
+        },
     },
 ];
+
+/// Rules of the whole resource, because only the status says whether a size or a class has taken effect.
+pub(crate) const BOUND_STORAGE_CHANGES: &[Transition] = &[
+    Transition {
+        field: "spec.pools",
+        message: "volumes cannot shrink: use the previous storage.size, or at least the size that the pool's PVCs have \
+                  (status.pools[].boundSize)",
+        cel: "self.spec.pools.all(pool, oldSelf.spec.pools.all(old, old.name != pool.name || \
+              !isQuantity(string(pool.storage.size)) || !isQuantity(string(old.storage.size)) || \
+              quantity(string(pool.storage.size)).compareTo(quantity(string(old.storage.size))) >= 0 || \
+              has(oldSelf.status) && has(oldSelf.status.pools) && oldSelf.status.pools.exists(live, \
+              live.name == pool.name && has(live.boundSize) && isQuantity(live.boundSize) && \
+              quantity(string(pool.storage.size)).compareTo(quantity(live.boundSize)) >= 0)))",
+    },
+    Transition {
+        field: "spec.pools",
+        message: "the storage class is immutable once a PVC of the pool is bound: restore the previous storage.class, \
+                  and add a pool with the new class to move the data",
+        cel: "self.spec.pools.all(pool, oldSelf.spec.pools.all(old, old.name != pool.name || \
+              has(pool.storage.class) == has(old.storage.class) && \
+              (!has(pool.storage.class) || pool.storage.class == old.storage.class) || \
+              has(oldSelf.status) && has(oldSelf.status.pools) && oldSelf.status.pools.exists(live, \
+              live.name == pool.name && (has(live.boundSize) && live.boundSize == '0' || \
+              has(live.boundClass) && has(pool.storage.class) && live.boundClass == pool.storage.class))))",
+    },
+];
+
+const STORAGE_CHANGES: &[Transition] = &[Transition {
+    field: "volumes",
+    message: "the number of volumes is immutable: add a pool with the new number, then remove this pool",
+    cel: "(has(self.volumes) ? self.volumes : 1) == (has(oldSelf.volumes) ? oldSelf.volumes : 1)",
+}];
 
 /// Adds the violations of the storage at `path`.
 pub(super) fn check_storage(path: &str, storage: &Storage, violations: &mut Vec<Violation>) {

@@ -99,6 +99,23 @@ pub(super) fn is_growth(change: &ObjectChange) -> bool {
 
 /// The size to expand to. A PVC that is already larger than the spec stays as it is.
 fn growth<'a>(pool: &'a Pool, claim: &PersistentVolumeClaim) -> Option<&'a Quantity> {
-    let found: Quantity = requested_storage(claim)?.parse().ok()?;
-    (found.bytes() < pool.storage.size.bytes()).then_some(&pool.storage.size)
+    // Kubernetes expands only a bound PVC.
+    (requested(claim)?.bytes() < pool.storage.size.bytes() && !is_unused(claim)).then_some(&pool.storage.size)
+}
+
+/// The size that a PVC requests.
+pub(super) fn requested(claim: &PersistentVolumeClaim) -> Option<Quantity> {
+    requested_storage(claim)?.parse().ok()
+}
+
+/// The size that a bound PVC has.
+pub(super) fn capacity(claim: &PersistentVolumeClaim) -> Option<Quantity> {
+    claim.status.as_ref()?.capacity.as_ref()?.get("storage")?.0.parse().ok()
+}
+
+/// Whether a PVC has never had a volume, and so has no data.
+pub(super) fn is_unused(claim: &PersistentVolumeClaim) -> bool {
+    claim.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Pending")
+        && claim.spec.as_ref().is_some_and(|spec| spec.volume_name.as_deref().unwrap_or_default().is_empty())
+        && claim.annotation(FORMED) != Some("true")
 }

@@ -46,7 +46,7 @@ pub(super) const LATE_KEYS: [&str; 25] = [
 const PER_BROKER: [&str; 5] = ["principal.builder.class", "sasl.", "ssl.", "ottla.sasl.", "ottla.ssl."];
 
 /// Prefixes of plug-in keys, which a broker reports only if they are set.
-const PLUGIN_PREFIXES: [&str; 2] = ["rlmm.config.", "rsm.config."];
+pub(super) const PLUGIN_PREFIXES: [&str; 2] = ["rlmm.config.", "rsm.config."];
 
 /// Suffixes of the throttle keys, which reassignments manage.
 const THROTTLES: [&str; 2] = [".replication.throttled.rate", ".log.dirs.io.max.bytes.per.second"];
@@ -54,7 +54,7 @@ const THROTTLES: [&str; 2] = [".replication.throttled.rate", ".log.dirs.io.max.b
 /// Once it is a default of the whole cluster, a cluster with eligible leader replicas refuses to remove it (KIP-966).
 const MIN_ISR: &str = "min.insync.replicas";
 
-fn has_prefix(key: &str, prefixes: &[&str]) -> bool {
+pub(super) fn has_prefix(key: &str, prefixes: &[&str]) -> bool {
     prefixes.iter().any(|prefix| key.starts_with(prefix))
 }
 
@@ -93,23 +93,27 @@ pub(super) fn is_live(facts: &Facts, key: &str, wanted: Option<&String>) -> bool
 /// because the key is unknown or the value has the wrong type.
 pub(super) fn refused(facts: &Facts) -> BTreeMap<String, String> {
     let mut refused = facts.refused_configs.clone();
-    let Some(configs) = &facts.configs else { return refused };
+    let Some(configs) = &facts.configs else {
+        refused.extend(super::known_keys::refused(facts));
+        return refused;
+    };
     for (key, value) in &facts.cluster.spec.config {
-        let error = match configs.known_keys.get(key) {
-            None if has_prefix(key, &PLUGIN_PREFIXES) => continue,
-            None => {
-                "unknown broker config key: remove it, or set it after upgrading to a version that supports it"
-                    .to_owned()
-            }
-            Some(Some(kind)) => match kind.parse(&value.to_string()) {
-                Err(reason) => format!("'{value}' is {reason}"),
-                Ok(_) => continue,
-            },
-            Some(None) => continue,
-        };
-        refused.entry(key.clone()).or_insert(error);
+        let kind = configs.known_keys.get(key).copied();
+        if let Some(error) =
+            error(kind, value).filter(|_| kind.is_some() || !has_prefix(key, &PLUGIN_PREFIXES))
+        {
+            refused.entry(key.clone()).or_insert(error);
+        }
     }
     refused
+}
+
+/// Why a broker would not start with a value. `kind` is `None` for an unknown key, and `Some(None)` for an unknown type.
+pub(super) fn error(kind: Option<Option<ConfigType>>, value: &api::ConfigValue) -> Option<String> {
+    let unknown =
+        "unknown broker config key: remove it, or set it after upgrading to a version that supports it";
+    let Some(kind) = kind else { return Some(unknown.to_owned()) };
+    kind?.parse(&value.to_string()).err().map(|reason| format!("'{value}' is {reason}"))
 }
 
 /// The changed keys for which no broker is reachable to report whether they are dynamic.

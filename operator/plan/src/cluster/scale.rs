@@ -175,12 +175,12 @@ pub(super) fn pool_conflict(facts: &Facts) -> Option<Problem> {
         let before = set_of(pool).and_then(removed_pool);
         let is_other = |before: &Pool| {
             let roles = |pool: &Pool| pool.roles.iter().copied().collect::<BTreeSet<Role>>();
-            (before.first_node_id, &before.storage.class, before.storage.volumes, roles(before))
-                != (pool.first_node_id, &pool.storage.class, pool.storage.volumes, roles(pool))
+            (before.first_node_id, before.storage.volumes, roles(before))
+                != (pool.first_node_id, pool.storage.volumes, roles(pool))
         };
         if before.is_some_and(|before| is_other(&before)) {
             return problem(format!(
-                "pool {} still has a StatefulSet with different node IDs, roles, volumes or storage class: remove the \
+                "pool {} still has a StatefulSet with different node IDs, roles or volumes: remove the \
                 pool from spec.pools until its StatefulSet is deleted, or use another name",
                 pool.name
             ));

@@ -4,16 +4,21 @@ use api::{ClusterState, KafkaClusterStatus, PoolStatus};
 
 use super::names::{Names, node_ids};
 use super::pods::{PodFailure, PodState, find, state, stuck_terminating};
-use super::{Concern, Facts, Plan, Problem, Progress};
+use super::{Concern, Facts, Plan, Problem, Progress, corrections, diagnosis, health};
 use crate::{Health, Reason, condition, conditions};
 
 /// The status after a plan has been applied as far as possible.
 pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterStatus {
-    let (spec, problems) = (&facts.cluster.spec, &progress.problems);
+    let spec = &facts.cluster.spec;
+    // A cause comes before its effects, such as a rolling restart that has stopped.
+    let problems = &[diagnosis::problems(facts), progress.problems.clone()].concat();
     let pools: Vec<PoolStatus> = spec
         .pools
         .iter()
-        .map(|pool| PoolStatus {
+        .map(|pool| (pool, corrections::bound_storage(facts, pool)))
+        .map(|(pool, (bound_size, bound_class))| PoolStatus {
+            bound_size,
+            bound_class,
             name: pool.name.clone(),
             replicas: facts.desired_replicas(pool),
             ready: node_ids(pool)
@@ -28,31 +33,8 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
     let previous = &facts.status.conditions;
     let mut conditions =
         conditions(previous, health, reason.as_str(), &message, facts.generation, &facts.now);
-    let (is_available, reason, message) = match facts.have_leaders {
-        _ if ready == all && facts.leaving.is_empty() => {
-            (true, Reason::AllNodesReady, "clients can read and write")
-        }
-        _ if spec.state == ClusterState::Stopped => (false, Reason::Stopped, "spec.state is Stopped"),
-        Some(true) => {
-            (true, Reason::AllPartitionsLed, "not all nodes are ready, but every partition has a leader")
-        }
-        Some(false) => (false, Reason::PartitionsWithoutLeader, "some partitions have no leader"),
-        None => (
-            false,
-            Reason::NodesNotReady,
-            "not all nodes are ready and no broker is reachable; some partitions may have no leader",
-        ),
-    };
+    conditions.extend(health::health_conditions(facts));
     let generation = facts.generation;
-    conditions.push(condition(
-        previous,
-        "Available",
-        is_available,
-        reason.as_str(),
-        message,
-        generation,
-        &facts.now,
-    ));
     for concern in Concern::ALL {
         let (kind, problems) = (concern.condition(), plan.problems.iter().chain(problems));
         let problems = problems.filter(|problem| problem.concern == concern);
@@ -112,7 +94,7 @@ pub fn unreadable(
     let before = &previous.conditions;
     let mut conditions =
         conditions(before, Health::Stalled, Reason::InvalidSpec.as_str(), &message, generation, now);
-    conditions.extend(before.iter().filter(|one| one.kind == "Available").cloned());
+    conditions.extend(before.iter().filter(|one| health::CONDITIONS.contains(&one.kind.as_str())).cloned());
     KafkaClusterStatus { observed_generation: generation, conditions, ..previous.clone() }
 }
 
@@ -166,6 +148,10 @@ fn verdict(
         let health = if reason == PodFailure::Unschedulable { Health::Reconciling } else { Health::Stalled };
         return (health, Cause::Pod(reason), message);
     }
+    // Until a node is ready, the cluster is only starting.
+    if let Some((reason, message)) = health::unavailability(facts).filter(|_| ready > 0) {
+        return (Health::Reconciling, Cause::Own(reason), message);
+    }
     if let Some(restart) = plan.restarts.first() {
         let mut message = format!("pod {} needs a restart ({})", restart.pod, restart.reasons());
         if let more @ 1.. = plan.restarts.len() - 1 {
@@ -199,6 +185,9 @@ fn verdict(
     }
     let details = pods().find_map(|pod| match pod_state(facts, &pod) {
         None => Some(format!("waiting for the StatefulSet controller to create pod {pod}")),
+        Some(PodState::Starting(_)) if health::lags(facts, &pod) => {
+            Some(format!("pod {pod} is not ready until all of its replicas are in sync"))
+        }
         Some(PodState::Starting(details)) => Some(format!("pod {pod} is starting: {details}")),
         Some(PodState::Stopping) => Some(format!("pod {pod} is terminating and will be recreated")),
         Some(PodState::Ready | PodState::Failing { .. }) => None,

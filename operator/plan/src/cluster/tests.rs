@@ -84,8 +84,8 @@ impl World {
                 None,
             )),
             configs: None,
-            have_leaders: None,
-
+            health: None,
+            events: Vec::new(),
             replication_factors: BTreeMap::new(),
             refused_configs: BTreeMap::new(),
             now: String::new(),

@@ -12,6 +12,7 @@ use api::{Condition, DeletionPolicy, DriftMode, KafkaTopicSpec, KafkaTopicStatus
 use super::{Change, Topic, changes};
 use crate::Health;
 use crate::Reason;
+use crate::cluster::Outage;
 use crate::managed::{
     Approach, ClusterAvailability, Grants, Managed, ManagedSpec, ManagedStatus, ResourceEvent, Verdict,
     has_prefix, quoted,
@@ -111,6 +112,23 @@ impl KafkaTopic {
             self.cluster_location()
         );
         Some(Verdict::stalled(Reason::NotGranted, message))
+    }
+
+    /// The verdict that replaces `verdict`, or else the stored one, while clients cannot use the topic. A verdict about the
+    /// resource itself stays.
+    pub fn during_outage(&self, outage: &Outage, verdict: Option<&Verdict>) -> Option<Verdict> {
+        let is_replaced = verdict.map_or(self.is_ready(), |verdict| {
+            let is_effect = matches!(verdict.reason, Reason::NoLeader | Reason::ClusterNotReady);
+            verdict.health == Health::Ready || is_effect && self.status.topic_id.is_some()
+        });
+        (is_replaced && !self.is_deleting && outage.affects(self.topic_name())).then(|| {
+            let message = format!(
+                "clients cannot read or write some partitions of the topic: see the condition Available of \
+                 KafkaCluster '{}'",
+                self.spec.cluster
+            );
+            Verdict::reconciling(Reason::TopicUnavailable, message)
+        })
     }
 
     /// The first step. `rivals` are the cluster's other resources whose topic names conflict with this one's. The name

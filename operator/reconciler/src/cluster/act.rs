@@ -61,7 +61,9 @@ pub(super) async fn act<E: Env>(
     let (has_written, listener_problems) = listeners::store(worker, key, &mut facts, listener_plan).await;
     let plan = if has_written { plan::cluster::plan(&facts) } else { plan };
 
+    let expansions = plan::cluster::expansions(&facts, &[]);
     let (plan, mut problems) = apply(worker, key, resource, &mut facts, plan, brokers).await;
+    volumes::report_expansions(&worker.context, resource, &facts, &expansions).await;
     problems.extend(observed_problems.with_listeners(listener_problems));
 
     // Before restarts: an older image may need a lower level.

@@ -66,13 +66,6 @@ pub(super) fn connect<E: Env>(env: &E, brokers: &[Broker]) -> Option<Client<E>> 
     Client::new(env.clone(), config).ok()
 }
 
-/// Whether every partition has a leader; `None` if the metadata request fails.
-pub(super) async fn have_leaders<E: Env>(client: &Client<E>) -> Option<bool> {
-    let metadata = client.all_topics().await.ok()?;
-    let mut partitions = metadata.topics.values().flat_map(|topic| &topic.partitions);
-    Some(partitions.all(|partition| partition.leader != NodeId::NONE))
-}
-
 /// Describes a broker's configuration.
 pub(super) async fn configs<E: Env>(client: &Client<E>, node_id: i32) -> Result<BrokerConfigs, ClientError> {
     let resource = ConfigResource::broker(Some(NodeId(node_id)));

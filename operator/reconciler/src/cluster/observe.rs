@@ -104,15 +104,12 @@ pub(super) async fn observe<E: Env>(
         }
     };
     let (listener_objects, cert_manager) = listener_objects(context, key, &base).await?;
+    let health = worker.monitor.observe(&env, key, &base).await;
+    let events = super::diagnosis::events(context, key, &base).await;
     let client = worker.brokers.client(&env, key, plan::cluster::ready_brokers(&base));
     let configs = broker_configs(key, &base, client.as_ref()).await;
     let features = match client.as_ref().filter(|_| configs.is_some()) {
         Some(client) => features::describe(client).await,
-        None => None,
-    };
-    let is_complete = plan::cluster::are_all_ready(&base) && base.leaving.is_empty();
-    let have_leaders = match client.as_ref().filter(|_| !is_complete) {
-        Some(client) => brokers::have_leaders(client).await,
         None => None,
     };
     let objects = base.objects.into_iter().chain(listener_objects).collect();
@@ -123,7 +120,8 @@ pub(super) async fn observe<E: Env>(
         certificates: Some(certificates),
         configs,
         features,
-        have_leaders,
+        health,
+        events,
         ..base
     };
 

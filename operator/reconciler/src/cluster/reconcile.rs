@@ -21,6 +21,7 @@ pub(super) async fn reconcile<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Re
     if resource.metadata().deletion_timestamp.is_some() {
         // The garbage collector deletes everything that the cluster owns.
         worker.end_turn(key);
+        worker.monitor.forget(key);
         status::report_deletion(worker, key, &resource);
         return Ok(Next::Late);
     }
@@ -104,6 +105,7 @@ fn forget<E: Env>(worker: &Worker<E>, key: &Key) {
     worker.announcements.lock().remove(key);
     worker.brokers.forget(key);
     worker.identities.forget(key);
+    worker.monitor.forget(key);
     let clusters = &worker.context.clusters;
     if clusters.watch().borrow().clusters.contains_key(key) {
         clusters.update(|known| drop(known.clusters.remove(key)));

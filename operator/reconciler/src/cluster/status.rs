@@ -53,6 +53,7 @@ pub(super) async fn report<E: Env>(
         grants: spec.into(),
         users: ClusterFacts::new(&key.name, spec, &status.listeners, plan::cluster::clients_ca(facts)),
         client: client.clone(),
+        outage: worker.monitor.outage(key),
     };
     publish(worker, key, entry);
     if !is_upgrading {
@@ -81,6 +82,7 @@ pub(super) fn report_deletion<E: Env>(worker: &Worker<E>, key: &Key, resource: &
         grants: Grants::default(),
         users: ClusterFacts::default(),
         client: None,
+        outage: None,
     };
     publish(worker, key, entry);
 }
@@ -91,7 +93,7 @@ pub(super) fn is(status: &KafkaClusterStatus, condition: &str) -> bool {
 }
 
 /// Writes the status if it has changed, and publishes events for notable changes.
-async fn write_status<E: Env>(
+pub(super) async fn write_status<E: Env>(
     worker: &Worker<E>,
     key: &Key,
     resource: &Resource,
@@ -129,6 +131,16 @@ async fn write_status<E: Env>(
         let note = format!("plan {}; {}", plan.hash, lines.join("; "));
         context.events.normal(&resource.object, &kafka_clusters(), Reason::Planned.as_str(), &note).await;
     }
+    for warning in plan::cluster::new_warnings(&before.conditions, &status.conditions) {
+        tracing::warn!(
+            cluster = key.name,
+            namespace = key.namespace,
+            reason = warning.reason,
+            "{}",
+            warning.message
+        );
+        context.events.warning(&resource.object, &kafka_clusters(), &warning.reason, &warning.message).await;
+    }
     let ready = |status: &KafkaClusterStatus| {
         let ready = status.conditions.iter().find(|one| one.kind == "Ready");
         ready.map(|ready| (ready.reason.clone(), ready.message.clone()))
@@ -164,6 +176,7 @@ fn publish<E: Env>(worker: &Worker<E>, key: &Key, cluster: ClusterEntry<E>) {
             && known.is_deleting == cluster.is_deleting
             && known.grants == cluster.grants
             && known.users == cluster.users
+            && known.outage == cluster.outage
             && bootstrap(known) == bootstrap(&cluster)
     });
     if !is_same {

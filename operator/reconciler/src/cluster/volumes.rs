@@ -1,4 +1,4 @@
-//! Nodes whose volumes were lost, and the check before PVCs get an owner reference.
+//! Nodes whose volumes were lost, automatic expansions, and the check before PVCs get an owner reference.
 
 use std::collections::BTreeSet;
 
@@ -6,11 +6,12 @@ use client::Client;
 use env::Env;
 use model::NodeId;
 use plan::Reason;
-use plan::cluster::{Concern, Facts, Plan, Problem};
+use plan::cluster::{Concern, Facts, ObjectChange, Plan, Problem};
 
 use super::observe;
 use crate::catalog::Key;
 use crate::context::Context;
+use crate::resources::kafka_clusters;
 
 /// Whether the plan's owner references may be added to PVCs: the `KafkaCluster` is still as it was read before the PVCs.
 ///
@@ -66,4 +67,22 @@ pub(super) async fn renewed<E: Env>(
         }
     }
     (starting_empty, problem)
+}
+
+/// Publishes an event for each of the automatic expansions that were `due` and have been requested.
+pub(super) async fn report_expansions<E: Env>(
+    context: &Context<E>,
+    resource: &observe::Resource,
+    facts: &Facts,
+    due: &[ObjectChange],
+) {
+    let left = plan::cluster::expansions(facts, &[]);
+    for change in due.iter().filter(|change| !left.contains(change)) {
+        let plan::Patch::Storage(size) = &change.patch else { continue };
+        let note = format!("PVC {} is nearly full; storage.autoExpand expands it to {size}", change.id.name);
+        context
+            .events
+            .normal(&resource.object, &kafka_clusters(), Reason::VolumeExpanded.as_str(), &note)
+            .await;
+    }
 }

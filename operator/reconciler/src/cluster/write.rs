@@ -49,7 +49,8 @@ pub(super) async fn remove<E: Env>(
         _ if plan::cluster::is_disposable(id.kind) => false,
         _ => !matches!(id.kind, Kind::EndpointSlice | Kind::PodDisruptionBudget | Kind::Certificate),
     };
-    if has_nodes && !plan::cluster::is_stale(facts, id) {
+    let correction = plan::cluster::correction(facts, id);
+    if has_nodes && !plan::cluster::is_stale(facts, id) && correction.is_none() {
         let message = "the operator refused its own plan to delete it without a safety check; this is a bug, please report it";
         let status = kube::core::Status { code: 400, message: message.to_owned(), ..Default::default() };
         return Err(kube::Error::Api(status.boxed()));
@@ -57,6 +58,17 @@ pub(super) async fn remove<E: Env>(
     let resource_version = live.and_then(|live| live.meta().resource_version.clone());
     let preconditions = Some(Preconditions { resource_version, uid: None });
     let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
+    if correction.is_some_and(|correction| correction.keeps_pods) {
+        // The StatefulSet exists until the garbage collector has released its pods.
+        let response =
+            api.delete(&id.name, &DeleteParams { preconditions, ..DeleteParams::orphan() }).await?;
+        tracing::info!(cluster = key.name, object = %id, "deleted an object, and kept its pods");
+        match response.left() {
+            Some(terminating) => facts.objects.insert(id.clone(), to_object(id.kind, &terminating)?),
+            None => facts.objects.remove(id),
+        };
+        return Ok(());
+    }
     api.delete_opt(&id.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await?;
     tracing::info!(cluster = key.name, object = %id, "deleted an object");
     facts.objects.remove(id);

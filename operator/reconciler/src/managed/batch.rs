@@ -8,6 +8,7 @@ use std::sync::Arc;
 use client::{Client, ClientError};
 use env::Env;
 use futures::{StreamExt, stream};
+use plan::cluster::Outage;
 use plan::managed::Approach;
 
 use super::queue::{Item, Requeue};
@@ -104,13 +105,25 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
     if let Some(cluster) = cluster.filter(|_| deletions.len() + updates.len() > 0)
         && let Some(client) = &cluster.client
     {
-        match check_cluster(client, cluster.cluster_id.as_deref()).await {
+        let checked = match cluster.outage {
+            // Requests would only delay the report of the outage.
+            Some(Outage::Cluster) => {
+                Err(ClientError::NotAvailable("the cluster is not available".to_owned()))
+            }
+            _ => check_cluster(client, cluster.cluster_id.as_deref()).await,
+        };
+        match checked {
             Ok(()) => {
                 let batch = Batch { context, cluster, client };
                 reports.extend(K::delete(&batch, deletions).await);
                 reports.extend(K::reconcile(&batch, updates).await);
             }
             Err(error) => reports.extend(Report::unreachable(deletions.into_iter().chain(updates), &error)),
+        }
+    }
+    if let Some(outage) = cluster.and_then(|cluster| cluster.outage.as_ref()) {
+        for Report { resource, verdict, .. } in &mut reports {
+            *verdict = K::during_outage(&resource.object, outage, verdict.as_ref()).or(verdict.take());
         }
     }
     reports.extend(K::release(context, releases).await);

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use env::Env;
 use kube::api::ApiResource;
+use plan::cluster::Outage;
 use plan::managed::{Approach, ClusterAvailability, Grants, Managed, ManagedSpec, ManagedStatus, Verdict};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -113,6 +114,15 @@ pub(crate) trait InKafka: Kind {
         denial: Option<Verdict>,
         rivals: &[&Object<Self>],
     ) -> Approach;
+
+    /// The verdict that replaces `verdict`, or else the stored one, during an outage of the cluster.
+    fn during_outage(
+        _object: &Object<Self>,
+        _outage: &Outage,
+        _verdict: Option<&Verdict>,
+    ) -> Option<Verdict> {
+        None
+    }
 
     /// Called with the resources that are released or denied and have no rival to continue their work.
     fn abandon<E: Env>(_context: &Context<E>, _resources: &[Arc<Resource<Self>>]) {}

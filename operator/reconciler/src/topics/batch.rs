@@ -234,7 +234,7 @@ impl Task {
 
 /// The report of a topic that matches its spec.
 fn report_found(resource: Arc<Resource>, found: Found, event: Option<ResourceEvent>) -> Report {
-    // A topic that loses a leader later stays ready: that is reported on the cluster.
+    // A topic that loses a leader later stays ready until the cluster's probes confirm an outage.
     if !found.has_leaders && !resource.object.is_ready() {
         return Report { event, ..leaderless(resource, Some(found.live)) };
     }

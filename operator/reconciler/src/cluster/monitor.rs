@@ -1,0 +1,197 @@
+//! Probes every cluster periodically, because an outage or a filling volume causes no watch event.
+//!
+//! A result that differs from the last triggers a reconciliation. The monitor makes no request to the API server, except
+//! to withdraw `Available` at the start of an outage: the reconciliation may then be waiting for the brokers that hang.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::KafkaClusterStatus;
+use env::Env;
+use futures::stream::{self, FuturesUnordered, Stream, StreamExt};
+use model::Instant;
+use parking_lot::Mutex;
+use plan::cluster::{Assessment, Facts, Outage, Probe, Topology};
+
+use super::probe::{Connections, probe};
+use super::{Worker, observe, status};
+use crate::catalog::{ClusterEntry, Key};
+
+/// The pause between two probes of an available cluster.
+const INTERVAL: Duration = Duration::from_secs(5);
+/// How often due probes are started, and so the pause between two probes of a cluster that is not available.
+const TICK: Duration = Duration::from_secs(1);
+/// How long the withdrawal of `Available` may take. The next probe tries again.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The clusters that have been reconciled, with the results of their probes.
+pub(super) struct Monitor<E: Env> {
+    clusters: Mutex<BTreeMap<Key, Monitored<E>>>,
+}
+
+struct Monitored<E: Env> {
+    /// The environment whose connections authenticate with the nodes' certificate.
+    env: E,
+    topology: Topology,
+    connections: Connections<E>,
+    /// The newest probe, and when it started.
+    probe: Option<(Instant, Probe)>,
+    /// When the first of the consecutive probes that found an outage started.
+    failing_since: Option<Instant>,
+    /// The assessment that the last reconciliation got or was triggered for.
+    known: Option<Assessment>,
+    /// Whether the stored status was last seen with `Available=True`.
+    claims_availability: bool,
+    /// When the next periodic probe is due; `None` while one runs.
+    due: Option<Instant>,
+}
+
+impl<E: Env> Monitored<E> {
+    fn assess(&mut self) -> Option<Assessment> {
+        let (started, probe) = self.probe.as_ref()?;
+        let since = self.failing_since.unwrap_or(*started);
+        let assessment = self.topology.assess(probe, started.saturating_since(since));
+        self.failing_since = assessment.is_failing().then_some(since);
+        Some(assessment)
+    }
+}
+
+impl<E: Env> Monitor<E> {
+    pub(super) fn new() -> Self {
+        Self { clusters: Mutex::default() }
+    }
+
+    /// Monitors a cluster as `facts` describe it from now on, and returns its health; `None` before its first probe.
+    pub(super) async fn observe(&self, env: &E, key: &Key, facts: &Facts) -> Option<Assessment> {
+        let topology = Topology::of(facts);
+        // Nodes that start or stop may not respond, and a rolling restart should not wait for their timeouts.
+        let probes_now = plan::cluster::are_all_ready(facts) || !topology.has_running_broker();
+        {
+            let mut clusters = self.clusters.lock();
+            let cluster = clusters.entry(key.clone()).or_insert_with(|| Monitored {
+                env: env.clone(),
+                topology: topology.clone(),
+                connections: Connections::new(),
+                probe: None,
+                failing_since: None,
+                known: None,
+                claims_availability: false,
+                due: Some(env.now()),
+            });
+            (cluster.env, cluster.topology) = (env.clone(), topology);
+            cluster.claims_availability = status::is(&facts.status, plan::cluster::AVAILABLE);
+        }
+        if probes_now {
+            self.probe(key).await;
+        }
+        let mut clusters = self.clusters.lock();
+        let cluster = clusters.get_mut(key)?;
+        cluster.known = cluster.assess();
+        cluster.known.clone()
+    }
+
+    /// The cluster's confirmed outage, if it has one.
+    pub(super) fn outage(&self, key: &Key) -> Option<Outage> {
+        self.clusters.lock().get(key)?.known.as_ref()?.outage().cloned()
+    }
+
+    /// Stops monitoring a cluster.
+    pub(super) fn forget(&self, key: &Key) {
+        self.clusters.lock().remove(key);
+    }
+
+    /// Probes a cluster, and keeps the result unless a probe that started later has finished first.
+    async fn probe(&self, key: &Key) -> Option<()> {
+        let (env, targets, connections) = {
+            let clusters = self.clusters.lock();
+            let cluster = clusters.get(key)?;
+            let has_broker = cluster.topology.has_running_broker();
+            let targets = if has_broker { cluster.topology.targets() } else { Vec::new() };
+            (cluster.env.clone(), targets, cluster.connections.clone())
+        };
+        let started = env.now();
+        let (probe, connections) = probe(&env, &targets, &connections).await;
+        let mut clusters = self.clusters.lock();
+        let cluster = clusters.get_mut(key)?;
+        if cluster.probe.as_ref().is_none_or(|(newest, _)| *newest <= started) {
+            (cluster.probe, cluster.connections) = (Some((started, probe)), connections);
+        }
+        Some(())
+    }
+
+    /// The clusters whose periodic probes are due. They count as running from now on.
+    fn take_due(&self, now: Instant) -> Vec<Key> {
+        let mut clusters = self.clusters.lock();
+        let due = clusters
+            .iter_mut()
+            .filter_map(|(key, cluster)| cluster.due.take_if(|due| *due <= now).map(|_| key.clone()));
+        due.collect()
+    }
+}
+
+/// Runs the periodic probes, and yields each cluster whose health has changed. It never ends.
+pub(super) fn changes<E: Env>(worker: &Worker<E>) -> impl Stream<Item = Key> {
+    let env = &worker.context.env;
+    stream::unfold((FuturesUnordered::new(), env.now()), move |(mut running, mut tick)| async move {
+        loop {
+            tokio::select! {
+                biased;
+                () = env.sleep_until(tick) => {
+                    running.extend(worker.monitor.take_due(env.now()).into_iter().map(|key| check(worker, key)));
+                    tick = env.now() + TICK;
+                }
+                Some(changed) = running.next() => {
+                    if let Some(key) = changed {
+                        return Some((key, (running, tick)));
+                    }
+                }
+            }
+        }
+    })
+}
+
+/// One periodic probe. Returns the cluster if it needs a reconciliation.
+async fn check<E: Env>(worker: &Worker<E>, key: Key) -> Option<Key> {
+    let env = &worker.context.env;
+    worker.monitor.probe(&key).await;
+    let (assessment, has_changed, claims_availability) = {
+        let mut clusters = worker.monitor.clusters.lock();
+        let cluster = clusters.get_mut(&key)?;
+        let assessment = cluster.assess();
+        let is_failing = assessment.as_ref().is_none_or(Assessment::is_failing);
+        cluster.due = Some(if is_failing { env.now() } else { env.now() + INTERVAL });
+        let has_changed = std::mem::replace(&mut cluster.known, assessment.clone()) != assessment;
+        (assessment?, has_changed, cluster.claims_availability)
+    };
+    publish(worker, &key, assessment.outage());
+    if claims_availability && assessment.outage().is_some() {
+        let withdrawn = env::timeout(env, WRITE_TIMEOUT, withdraw(worker, &key, &assessment)).await;
+        if let Some(Err(error)) = withdrawn {
+            tracing::warn!(cluster = key.name, namespace = key.namespace, %error, "failed to report an outage in the status; retrying");
+        }
+    }
+    has_changed.then_some(key)
+}
+
+/// Tells the controller of topics about the start, change or end of an outage.
+fn publish<E: Env>(worker: &Worker<E>, key: &Key, outage: Option<&Outage>) {
+    let clusters = &worker.context.clusters;
+    if let Some(entry) = clusters.get(key).filter(|entry| entry.outage.as_ref() != outage) {
+        let entry = ClusterEntry { outage: outage.cloned(), ..ClusterEntry::clone(&entry) };
+        clusters.update(|known| drop(known.clusters.insert(key.clone(), Arc::new(entry))));
+    }
+}
+
+/// Corrects a stored status that claims availability.
+async fn withdraw<E: Env>(worker: &Worker<E>, key: &Key, assessment: &Assessment) -> kube::Result<()> {
+    let Some(resource) = observe::resource(&worker.context, key).await? else { return Ok(()) };
+    let (before, now) = (&resource.status, worker.context.now());
+    let Some(conditions) = assessment.corrected(&before.conditions, before.observed_generation, &now) else {
+        if let Some(cluster) = worker.monitor.clusters.lock().get_mut(key) {
+            cluster.claims_availability = false;
+        }
+        return Ok(());
+    };
+    status::write_status(worker, key, &resource, &KafkaClusterStatus { conditions, ..before.clone() }).await
+}

@@ -1,0 +1,142 @@
+//! Probes the nodes of a cluster: each on a connection of its own to its pod's address, so that neither DNS nor a node that
+//! hangs affects the result for another.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use client::{Client, ClientConfig, ConfigResource, LogDir, Metadata};
+use env::Env;
+use futures::future::join_all;
+use model::{NodeId, TopicPartition};
+use plan::cluster::{DiskSpace, Probe, ProbedPartition, Target};
+
+/// How long the nodes have to respond, and then one broker to report the partitions.
+const STEP_TIMEOUT: Duration = Duration::from_secs(4);
+const MIN_ISR: &str = "min.insync.replicas";
+
+/// The clients of the nodes that responded to the last probe, by address.
+pub(super) type Connections<E> = BTreeMap<String, Client<E>>;
+
+/// What one node reported before the timeout.
+#[derive(Default)]
+struct Responses {
+    has_responded: bool,
+    voters: Option<BTreeSet<i32>>,
+    volumes: Option<Vec<Option<DiskSpace>>>,
+}
+
+/// Probes `targets` within twice [`STEP_TIMEOUT`]. Returns the connections for the next probe too.
+pub(super) async fn probe<E: Env>(
+    env: &E,
+    targets: &[Target],
+    connections: &Connections<E>,
+) -> (Probe, Connections<E>) {
+    let asked = targets.iter().map(|target| async move {
+        let client = connections.get(&target.address).cloned().or_else(|| connect(env, target));
+        let mut responses = Responses::default();
+        let is_complete = match &client {
+            Some(client) => {
+                env::timeout(env, STEP_TIMEOUT, ask(client, target, &mut responses)).await.is_some()
+            }
+            None => false,
+        };
+        // A connection with a request that hangs is of no further use.
+        (target, client.filter(|_| is_complete), responses)
+    });
+    let (mut probe, mut kept, mut informed) = (Probe::default(), Connections::new(), None);
+    for (target, client, responses) in join_all(asked).await {
+        match responses.has_responded {
+            true => probe.responding.insert(target.node_id),
+            false => probe.unresponsive.insert(target.node_id),
+        };
+        probe.volumes.extend(responses.volumes.map(|volumes| (target.node_id, volumes)));
+        // A broker that does not reach the active controller has stale metadata.
+        if informed.is_none() && responses.voters.is_some() {
+            probe.voters = responses.voters;
+            informed = client.clone().or_else(|| connect(env, target));
+        }
+        kept.extend(client.map(|client| (target.address.clone(), client)));
+    }
+    if let Some(client) = informed {
+        probe.partitions =
+            env::timeout(env, STEP_TIMEOUT, partitions(&client, &probe.responding)).await.flatten();
+    }
+    (probe, kept)
+}
+
+fn connect<E: Env>(env: &E, target: &Target) -> Option<Client<E>> {
+    let mut config = ClientConfig {
+        bootstrap: vec![target.address.clone()],
+        is_pinned: true,
+        deadline: STEP_TIMEOUT,
+        request_timeout: STEP_TIMEOUT,
+        // A backoff beyond the deadline rules out retries: the next probe is the retry.
+        retry_backoff_min: STEP_TIMEOUT * 2,
+        retry_backoff_max: STEP_TIMEOUT * 2,
+        metadata_topics_max: usize::MAX,
+        ..ClientConfig::default()
+    };
+    config.connection.client_id = "ottla-operator".to_owned();
+    Client::new(env.clone(), config).ok()
+}
+
+async fn ask<E: Env>(client: &Client<E>, target: &Target, responses: &mut Responses) {
+    if !target.is_broker {
+        // A controller that is not the active one responds with an error code.
+        responses.has_responded =
+            client.describe_quorum().await.err().is_none_or(|error| error.code().is_some());
+        return;
+    }
+    responses.has_responded = client.describe_cluster().await.is_ok();
+    if !responses.has_responded {
+        return;
+    }
+    let quorum = client.describe_quorum().await.ok();
+    responses.voters = quorum.map(|quorum| quorum.voters.iter().map(|voter| voter.id.0).collect());
+    let dirs = client.describe_log_dir_space(NodeId(target.node_id)).await.ok();
+    responses.volumes = dirs.map(|dirs| dirs.iter().map(space).collect());
+}
+
+fn space(dir: &LogDir) -> Option<DiskSpace> {
+    let (total_bytes, usable_bytes) = (dir.total_bytes?.try_into().ok()?, dir.usable_bytes?.try_into().ok()?);
+    (dir.error.is_none() && total_bytes > 0).then_some(DiskSpace { total_bytes, usable_bytes })
+}
+
+async fn partitions<E: Env>(client: &Client<E>, responding: &BTreeSet<i32>) -> Option<Vec<ProbedPartition>> {
+    let metadata = client.all_topics().await.ok()?;
+    let min_isr = min_isr(client, &metadata, responding).await;
+    let ids = |ids: &[NodeId]| ids.iter().map(|id| id.0).collect();
+    let mut partitions = Vec::new();
+    for (name, topic) in &metadata.topics {
+        partitions.extend(topic.partitions.iter().map(|partition| ProbedPartition {
+            at: TopicPartition::new(name.clone(), partition.index),
+            leader: (partition.leader != NodeId::NONE).then_some(partition.leader.0),
+            replicas: ids(&partition.replicas),
+            isr: ids(&partition.isr),
+            min_isr: min_isr.get(name).copied().unwrap_or(1),
+        }));
+    }
+    Some(partitions)
+}
+
+/// `min.insync.replicas` of the topics that lack a replica.
+async fn min_isr<E: Env>(
+    client: &Client<E>,
+    metadata: &Metadata,
+    responding: &BTreeSet<i32>,
+) -> BTreeMap<String, usize> {
+    let is_degraded = |partition: &client::Partition| {
+        partition.isr.iter().filter(|id| responding.contains(&id.0)).count() < partition.replicas.len()
+    };
+    let degraded = metadata.topics.values().filter(|topic| topic.partitions.iter().any(is_degraded));
+    let resources: Vec<ConfigResource> = degraded.map(|topic| ConfigResource::topic(&topic.name)).collect();
+    if resources.is_empty() {
+        return BTreeMap::new();
+    }
+    let described = client.describe_configs(&resources, Some(&[MIN_ISR.to_owned()]), false).await;
+    let values = described.into_iter().filter_map(|(resource, entries)| {
+        let entry = entries.ok()?.into_iter().find(|entry| entry.name == MIN_ISR)?;
+        Some((resource.name, entry.value?.parse().ok()?))
+    });
+    values.collect()
+}
