@@ -52,12 +52,21 @@ pub(crate) fn for_field(path: &str) -> &'static str {
     FIELDS.iter().find(|(field, _)| *field == name).map_or("Ottla has no equivalent", |(_, hint)| hint)
 }
 
-pub(crate) fn for_kind(source: &Source) -> String {
+/// Notes an object that is not converted.
+pub(crate) fn note_other_kind(source: &Source) {
+    let (kind, name) = (source.kind(), source.name());
     let advice = match source.strimzi_kind() {
         Some("KafkaRebalance") => "the operator reassigns partitions by itself: see spec.rebalance",
         Some("KafkaMirrorMaker") => "write a KafkaMirrorLink: see docs/mirroring.md",
-        Some(_) => "Ottla has no equivalent; keep it with Strimzi, and give it the new bootstrap address",
-        None => "it is not a resource of Strimzi; keep it as it is",
+        Some("KafkaBridge" | "KafkaConnect" | "KafkaConnector") => {
+            "Ottla has no equivalent; keep it with Strimzi, and give it the new bootstrap address"
+        }
+        Some(_) => {
+            let message =
+                format!("'{kind}' is not a kind of Strimzi, so {name} was not converted: correct it");
+            return source.root().needs_edit(message);
+        }
+        None => "its apiVersion is not of kafka.strimzi.io; keep it as it is",
     };
-    format!("{} {}: {advice}", source.kind(), source.name())
+    source.root().dropped(format!("{kind} {name}: {advice}"));
 }

@@ -98,7 +98,7 @@ pub fn strimzi(files: &[ManifestFile], check: ConfigCheck<'_>) -> Result<Import,
             Some("KafkaUser") => vec![user::convert(source)],
             Some("KafkaMirrorMaker2") => mirror::convert(source),
             _ => {
-                source.root().dropped(hints::for_kind(source));
+                hints::note_other_kind(source);
                 Vec::new()
             }
         };

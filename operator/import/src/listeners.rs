@@ -79,6 +79,7 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
         _ => Value::Null,
     };
     let fields = object([
+        ("port", listener.get("port").integer().into()),
         ("type", kind.into()),
         ("authentication", authentication),
         ("certificate", certificate(listener)),
@@ -87,7 +88,7 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
         ("brokers", config.get("brokers").items().iter().filter_map(|it| broker(it, node_ids)).collect()),
         ("service", service(&config, kind, if is_routed { &Value::Null } else { &broker_metadata })),
     ]);
-    Some(merged([listener.copy(&["name", "port", "tls", "networkPolicyPeers"]), fields, exposure]))
+    Some(merged([listener.copy(&["name", "tls", "networkPolicyPeers"]), fields, exposure]))
 }
 
 /// `None` if Ottla cannot refuse every client that the listener refuses.

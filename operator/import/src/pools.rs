@@ -77,7 +77,7 @@ pub(crate) fn convert(kafka: &Source, node_pools: &[&Source]) -> Pools {
         result.pools.push(object([
             ("name", pool.name.into()),
             ("roles", pool.roles.clone()),
-            ("replicas", pool.spec.get("replicas").take()),
+            ("replicas", pool.spec.get("replicas").integer().into()),
             ("firstNodeId", Some(first).filter(|first| *first != 0).into()),
             ("storage", merged([storage(&pool.spec.get("storage"), &mut delete_claims), claim])),
             ("resources", pod::resources(&pool.resources)),

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::config::{self, ConfigCheck, Scope};
-use crate::field::{Source, merged, object};
+use crate::field::{Source, object};
 use crate::metadata;
 
 /// The topics of Kafka and of Strimzi's bidirectional topic operator, for which that operator created resources.
@@ -24,14 +24,14 @@ pub(crate) fn convert(source: &Source, check: ConfigCheck<'_>) -> Option<Value> 
         source.root().dropped(format!("KafkaTopic {}: {reason}", source.name()));
         return None;
     }
-    let spec = merged([
-        spec.copy(&["topicName", "partitions", "replicas"]),
-        object([
-            ("cluster", metadata::cluster(source)),
-            ("config", config::convert(&spec.get("config"), Scope::Topic, check)),
-            // Strimzi takes over a topic that exists.
-            ("adopt", true.into()),
-        ]),
+    let spec = object([
+        ("cluster", metadata::cluster(source)),
+        ("topicName", spec.get("topicName").take()),
+        ("partitions", spec.get("partitions").integer().into()),
+        ("replicas", spec.get("replicas").integer().into()),
+        ("config", config::convert(&spec.get("config"), Scope::Topic, check)),
+        // Strimzi takes over a topic that exists.
+        ("adopt", true.into()),
     ]);
     Some(metadata::resource(source, "KafkaTopic", source.name(), spec))
 }

@@ -146,6 +146,7 @@ fn what_ottla_would_refuse_needs_an_edit() {
         ),
         ("19000 + {nodeId}", "2 * {nodeId}", "only PORT"),
         ("replicas: 3\n  roles: [broker]", "replicas: 2147483647\n  roles: [broker]", "replicas"),
+        ("kind: KafkaUser", "kind: kafkauser", "not a kind of Strimzi"),
         ("broker: 7", "broker: 8", "no broker"),
     ] {
         let notes = edited(old, new).notes;
@@ -175,6 +176,7 @@ fn text_of_the_input_stays_text() {
 fn the_encoding_does_not_matter() {
     let windows = format!("\u{feff}{}", INPUT.replace('\n', "\r\n"));
     let utf16: Vec<u8> = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    assert_eq!(import(&INPUT.replace("replicas: 3", "replicas: '3'")), import(INPUT));
     assert_eq!(import(&windows), import(INPUT));
     assert_eq!(try_import(&utf16).unwrap(), import(INPUT));
 }
