@@ -21,10 +21,14 @@ impl MemoryCgroup {
     pub fn new(limit_bytes: u64) -> Result<Self> {
         let is_v2 = Path::new(ROOT).join("cgroup.controllers").exists();
         let root = Path::new(ROOT).join(if is_v2 { "" } else { "memory" });
-        let cgroup = Self { dir: root.join(format!("ottla-memory-{}-{limit_bytes}", std::process::id())), is_v2 };
+        let cgroup =
+            Self { dir: root.join(format!("ottla-memory-{}-{limit_bytes}", std::process::id())), is_v2 };
         fs::create_dir_all(cgroup.child()).with_context(|| cgroup.dir.display().to_string())?;
-        let (limit, swap) =
-            if is_v2 { ("memory.max", "memory.swap.max") } else { ("memory.limit_in_bytes", "memory.memsw.limit_in_bytes") };
+        let (limit, swap) = if is_v2 {
+            ("memory.max", "memory.swap.max")
+        } else {
+            ("memory.limit_in_bytes", "memory.memsw.limit_in_bytes")
+        };
         fs::write(cgroup.dir.join(limit), limit_bytes.to_string())
             .with_context(|| format!("set {limit} of {}", cgroup.dir.display()))?;
         if cgroup.dir.join(swap).exists() {
@@ -47,7 +51,8 @@ impl MemoryCgroup {
 
     /// How many of its processes the kernel has killed for lack of memory.
     pub fn oom_kills(&self) -> Result<u64> {
-        let file = if self.is_v2 { self.dir.join("memory.events") } else { self.child().join("memory.oom_control") };
+        let file =
+            if self.is_v2 { self.dir.join("memory.events") } else { self.child().join("memory.oom_control") };
         let text = fs::read_to_string(&file)?;
         let count = text.lines().find_map(|line| line.strip_prefix("oom_kill "));
         Ok(count.with_context(|| format!("{} has no oom_kill", file.display()))?.parse()?)

@@ -456,7 +456,7 @@ const REFUSALS: &[Refusal] = &[
     Refusal {
         what: "an annotation of a newer operator",
         code: 10,
-        says: &["/placement: placement version 9 is newer than 3"],
+        says: &["/placement: placement version 9 is newer than 4"],
         prepare: |_, pod| pod.annotate("placement", &json!({"version": 9})),
     },
     Refusal {

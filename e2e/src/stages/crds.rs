@@ -310,7 +310,10 @@ impl Api<'_> {
         let patch = ["patch", "okc/smallest", "--subresource=status", "--type=merge", "-p", status];
         self.0.kubectl(&patch)?.success("kubectl patch")?;
         for (arguments, expected) in [
-            (&["okc", "smallest"][..], "NAME READY STATUS AVAILABLE NODES AGE smallest True Serving Unknown 1/1"),
+            (
+                &["okc", "smallest"][..],
+                "NAME READY STATUS AVAILABLE NODES AGE smallest True Serving Unknown 1/1",
+            ),
             (
                 &["okc", "smallest", "-o", "wide"],
                 "NAME READY STATUS AVAILABLE NODES BOOTSTRAP AGE smallest True Serving Unknown 1/1 smallest-bootstrap:1",

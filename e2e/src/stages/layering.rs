@@ -26,6 +26,8 @@ const DESTRUCTIVE_CALLS: [(&str, &[&str]); 5] = [
         &[
             "reconciler/src/cluster/roll.rs",
             "reconciler/src/cluster/scale.rs",
+            // A StatefulSet whose volume template is corrected; its pods and PVCs stay.
+            "reconciler/src/cluster/write.rs",
             "reconciler/src/links/objects.rs",
         ],
     ),

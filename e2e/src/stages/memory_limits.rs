@@ -52,7 +52,10 @@ fn under_limit(context: &Context, limit_mib: u64, checks: &mut Checks) -> Result
             ensure!(count == 0, "the kernel killed the broker for lack of memory");
             outcome
         });
-        checks.check(format!("{limit_mib} MiB, {name}"), survived.with_context(|| process::tail(&log_of(broker), 8)))
+        checks.check(
+            format!("{limit_mib} MiB, {name}"),
+            survived.with_context(|| process::tail(&log_of(broker), 8)),
+        )
     };
 
     let mut broker = start("first.log")?;

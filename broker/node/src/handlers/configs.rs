@@ -142,6 +142,11 @@ fn described(
     with_documentation: bool,
 ) -> DescribeConfigsResourceResult {
     let synonyms = entry.synonyms.into_iter().filter(|_| with_synonyms);
+    // Kafka leaves the documentation of a logger at the field's default, which is not null.
+    let documentation = match entry.source {
+        ConfigSource::DynamicBrokerLogger => Some(""),
+        _ => entry.doc.filter(|_| with_documentation),
+    };
     DescribeConfigsResourceResult {
         name: entry.name,
         value: entry.value,
@@ -156,7 +161,7 @@ fn described(
             })
             .collect(),
         config_type: entry.kind.map_or(0, |kind| kind as i8),
-        documentation: entry.doc.filter(|_| with_documentation).map(str::to_owned),
+        documentation: documentation.map(str::to_owned),
     }
 }
 

@@ -22,7 +22,8 @@ const CONNECTION_COUNT: usize = 200;
 /// The value of a batch that just fits the default `max.message.bytes`.
 const VALUE_BYTES: usize = 1_000_000;
 const KEYS_PER_BATCH: usize = 20_000;
-const CODECS: [Compression; 4] = [Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd];
+const CODECS: [Compression; 4] =
+    [Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd];
 
 pub(super) struct Load<'a> {
     context: &'a Context,
@@ -36,7 +37,13 @@ pub(super) struct Load<'a> {
 impl<'a> Load<'a> {
     pub(super) fn new(context: &'a Context, volume: &'a Volume, limit_bytes: u64) -> Self {
         let plain = one_record(VALUE_BYTES);
-        Self { context, volume, limit_bytes: limit_bytes as usize, round_count: context.by_depth(1, 5, 20), plain }
+        Self {
+            context,
+            volume,
+            limit_bytes: limit_bytes as usize,
+            round_count: context.by_depth(1, 5, 20),
+            plain,
+        }
     }
 
     fn probe(&self) -> Result<Probe> {
@@ -48,7 +55,9 @@ impl<'a> Load<'a> {
         let error = probe.create_topic(name, partition_count as i32, configs)?;
         ensure!(error == 0, "creating topic {name} failed with error code {error}");
         process::wait_for("the topic's leaders", DEADLINE, || {
-            Ok((0..partition_count).all(|index| probe.list_offset(name, index as i32, -1).is_ok()).then_some(()))
+            Ok((0..partition_count)
+                .all(|index| probe.list_offset(name, index as i32, -1).is_ok())
+                .then_some(()))
         })?;
         Ok(probe)
     }
@@ -93,7 +102,8 @@ impl<'a> Load<'a> {
         let count = self.context.by_depth(40, 700, 700);
         let batches = CODECS.map(|codec| {
             let mut builder = BatchBuilder::new().compression(codec, Some(1));
-            (0..count).for_each(|key| builder.push(now(), Some(format!("k{key}").as_bytes()), Some(&VALUE), &[]));
+            (0..count)
+                .for_each(|key| builder.push(now(), Some(format!("k{key}").as_bytes()), Some(&VALUE), &[]));
             builder.build()
         });
         in_parallel(4 * CODECS.len(), |index| {
@@ -110,7 +120,10 @@ impl<'a> Load<'a> {
             let records = records_of(&probe.fetch_all(TOPIC, partition, 0)?)?;
             let old = (1..count).map(|key| (format!("k{key}"), VALUE.len()));
             let expected = old.chain([("k0".to_owned(), 3), ("end".to_owned(), 0)]);
-            ensure!(records.into_iter().eq(expected), "partition {partition} has other records than the newest");
+            ensure!(
+                records.into_iter().eq(expected),
+                "partition {partition} has other records than the newest"
+            );
         }
         Ok(())
     }
@@ -128,7 +141,10 @@ impl<'a> Load<'a> {
         // This would decode to millions of topic names.
         let name_count = request_bytes_max / 2 - 100;
         let names = [&(name_count as i32).to_be_bytes()[..], &vec![0; 2 * name_count]].concat();
-        ensure!(self.probe()?.request(3, 1, &names).is_err(), "a Metadata request of the largest size was accepted");
+        ensure!(
+            self.probe()?.request(3, 1, &names).is_err(),
+            "a Metadata request of the largest size was accepted"
+        );
         let end = probe.list_offset(TOPIC, 0, -1)?;
         ensure!(end == count as i64, "the partition ends at offset {end}");
         Ok(())
@@ -138,7 +154,11 @@ impl<'a> Load<'a> {
     pub(super) fn compact(&self) -> Result<()> {
         const TOPIC: &str = "keys";
         let mut probe = self.create_topic(TOPIC, 1, &[("segment.bytes", "1048576")])?;
-        let count = self.context.by_depth(if self.limit_bytes <= 64 << 20 { 400_000 } else { 200_000 }, 6_000_000, 20_000_000);
+        let count = self.context.by_depth(
+            if self.limit_bytes <= 64 << 20 { 400_000 } else { 200_000 },
+            6_000_000,
+            20_000_000,
+        );
         for (end, value) in [(count, "v"), (count / 10, "new")] {
             for first in (0..end).step_by(KEYS_PER_BATCH) {
                 probe.produce(TOPIC, 0, &keyed(first..end.min(first + KEYS_PER_BATCH), value))?;
@@ -146,7 +166,8 @@ impl<'a> Load<'a> {
         }
         self.compact_all(TOPIC, &[0], count)?;
         let old = (count / 10..count).map(|key| (format!("k{key}"), 1));
-        let expected = old.chain((0..count / 10).map(|key| (format!("k{key}"), 3))).chain([("end".to_owned(), 0)]);
+        let expected =
+            old.chain((0..count / 10).map(|key| (format!("k{key}"), 3))).chain([("end".to_owned(), 0)]);
         let records = records_of(&probe.fetch_all(TOPIC, 0, 0)?)?;
         ensure!(records.into_iter().eq(expected), "the log has other records than the newest of each key");
         Ok(())
@@ -168,7 +189,9 @@ impl<'a> Load<'a> {
         for partition in partitions {
             process::wait_for_slowly(&format!("the compaction of {topic}-{partition}"), DEADLINE, || {
                 let log = probe.fetch_all(topic, *partition, 0)?;
-                let counts = batch::split(&log).into_iter().map(|(_, batch)| Ok(Batch::parse(batch)?.header.record_count));
+                let counts = batch::split(&log)
+                    .into_iter()
+                    .map(|(_, batch)| Ok(Batch::parse(batch)?.header.record_count));
                 Ok((counts.sum::<Result<i32>>()? as usize == key_count + 1).then_some(()))
             })?;
         }
@@ -182,11 +205,18 @@ impl<'a> Load<'a> {
             let offsets = (index / PARTITION_COUNT) as i64..self.batches_per_partition();
             for offset in offsets.step_by(CONNECTION_COUNT / PARTITION_COUNT) {
                 let fetched = probe.fetch(PLAIN, partition, offset, 1 << 20)?;
-                ensure!(fetched.error == 0, "the fetch at offset {offset} failed with error code {}", fetched.error);
+                ensure!(
+                    fetched.error == 0,
+                    "the fetch at offset {offset} failed with error code {}",
+                    fetched.error
+                );
                 let batches = batch::split(&fetched.records);
                 // The broker sets the base offset and the leader epoch.
                 let is_same = matches!(batches[..], [(base, batch)] if base == offset && batch[16..] == self.plain[16..]);
-                ensure!(is_same, "partition {partition} has another batch at offset {offset} than was produced");
+                ensure!(
+                    is_same,
+                    "partition {partition} has another batch at offset {offset} than was produced"
+                );
             }
             Ok(())
         })

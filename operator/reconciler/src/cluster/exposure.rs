@@ -64,7 +64,7 @@ async fn list<E: Env>(
                 break;
             }
             Err(kube::Error::Api(status)) if status.code == 404 => {
-                drop(facts.exposure.missing_kinds.insert(kind))
+                facts.exposure.missing_kinds.insert(kind);
             }
             // If the cluster needs this kind, the write reports the missing permission.
             Err(kube::Error::Api(status)) if status.code == 403 => break,

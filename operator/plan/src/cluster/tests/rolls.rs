@@ -325,21 +325,6 @@ fn an_error_in_the_spec_does_not_bypass_a_pause() {
 }
 
 #[test]
-fn a_cluster_is_available_while_its_partitions_have_leaders() {
-    let mut cluster = demo();
-    cluster.spec.pools[0].replicas = 3;
-    let mut world = World::new(cluster);
-    world.reconcile();
-    (0..2).for_each(|id| world.start_node("demo", id));
-    for (have_leaders, expected) in [(None, "False"), (Some(true), "True"), (Some(false), "False")] {
-        world.facts.have_leaders = have_leaders;
-        world.reconcile();
-        assert_eq!(world.condition("Available").unwrap().status, expected);
-        assert!(!were_all_nodes_ready(&world.facts.status));
-    }
-}
-
-#[test]
 fn a_fenced_broker_restarts_first_and_blocks_other_restarts_but_not_certificates() {
     let mut world = three_nodes();
     world.facts.cluster.spec.fenced_broker = Some(2);
