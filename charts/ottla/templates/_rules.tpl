@@ -52,6 +52,7 @@
   - get
   - create
   - patch
+  - delete
 - apiGroups:
   - ''
   resources:
@@ -81,6 +82,14 @@
   - watch
   - create
   - patch
+  - delete
+- apiGroups:
+  - ''
+  resources:
+  - resourcequotas
+  - limitranges
+  verbs:
+  - list
 - apiGroups:
   - ''
   resources:
@@ -121,6 +130,12 @@
 - apiGroups:
   - apps
   resources:
+  - statefulsets/status
+  verbs:
+  - patch
+- apiGroups:
+  - apps
+  resources:
   - deployments
   verbs:
   - get
@@ -148,6 +163,38 @@
   - watch
   - create
   - patch
+  - delete
+- apiGroups:
+  - networking.k8s.io
+  resources:
+  - ingresses
+  verbs:
+  - get
+  - list
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - tlsroutes
+  - tcproutes
+  verbs:
+  - get
+  - list
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  verbs:
+  - get
+  - list
+  - create
+  - patch
+  - delete
 - apiGroups:
   - cert-manager.io
   resources:
@@ -162,6 +209,7 @@
   resources:
   - events
   verbs:
+  - list
   - create
   - patch
 {{- end }}
@@ -189,4 +237,10 @@
   - create
   - update
   - delete
+- apiGroups:
+  - apps
+  resources:
+  - deployments
+  verbs:
+  - get
 {{- end }}

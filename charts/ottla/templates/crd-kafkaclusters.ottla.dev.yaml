@@ -1,5 +1,5 @@
 {{- /* Made of crds/kafkaclusters.ottla.dev.yaml by e2e/tests/chart.rs. */}}
-{{- if .Values.crds.enabled }}
+{{- if include "ottla.installsCrds" . }}
 # Generated from the types in operator/api: cargo run -p ottla-api --example generate-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

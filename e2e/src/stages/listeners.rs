@@ -3,6 +3,7 @@
 
 mod client;
 mod cluster;
+mod example;
 mod policy;
 mod proxies;
 mod services;
@@ -29,6 +30,10 @@ pub fn run(context: &Context) -> Result<Tally> {
                 .isolated("listeners-balancers"),
             scenario("clients connect through TLSRoutes, TCPRoutes and Ingresses of Traefik", proxies::run)
                 .isolated("listeners-proxies"),
+            scenario("scaling creates and deletes a broker's Service", services::scaling)
+                .isolated("listeners-scaling"),
+            scenario("the example accepts a client outside Kubernetes", example::run)
+                .isolated("listeners-example"),
             scenario("networkPolicyPeers and the switch change the NetworkPolicy", policy::run)
                 .isolated("listeners-policy"),
         ],

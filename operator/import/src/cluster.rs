@@ -9,6 +9,9 @@ use crate::{listeners, metadata, pools};
 /// The `KafkaCluster` for a `Kafka` and its node pools.
 pub(crate) fn convert(source: &Source, node_pools: &[&Source], check: ConfigCheck<'_>) -> Value {
     let kafka = source.root().get("spec").get("kafka");
+    source.root().get("metadata").get("name").changed(
+        "the pods and PVCs get the same names as Strimzi's: while those exist, use another namespace or cluster name",
+    );
     // Every supported version of Strimzi has both features on.
     metadata::annotation(source, "strimzi.io/kraft").mark();
     metadata::annotation(source, "strimzi.io/node-pools").mark();

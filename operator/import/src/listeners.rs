@@ -59,6 +59,12 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
     let [bootstrap_metadata, broker_metadata] = template_names
         .map(|names| names.map(|name| metadata::of_template(&templates.get(name))))
         .unwrap_or_default();
+    if let Some([_, per_pod]) = template_names
+        && (!broker_metadata["labels"].is_null() || is_routed && !broker_metadata["annotations"].is_null())
+    {
+        let parts = if is_routed { "labels and annotations" } else { "labels" };
+        templates.get(per_pod).changed(format!("its {parts} are also set on the bootstrap object"));
+    }
     let bootstrap = config.get("bootstrap");
     let own_or_template = |key| (key, merged([bootstrap_metadata[key].clone(), bootstrap.get(key).take()]));
     let bootstrap = merged([

@@ -47,6 +47,15 @@ pub(crate) fn template(pod: &Field<'_>, container: &Field<'_>, owner: Owner<'_>)
         }
         (name, field.take())
     };
+    if matches!(owner, Owner::Link { .. }) {
+        let references = pod.get("volumes").items().into_iter().chain(container.get("env").items());
+        for field in references.filter(|field| reads_secret(field.peek())) {
+            field.needs_edit(
+                "a link's template cannot refer to a Secret, a PVC or a host path: remove this, and give credentials \
+                 in spec.source and spec.target",
+            );
+        }
+    }
     let placement = |name: &'static str| {
         let field = pod.get(name);
         let mut value = field.take();
@@ -62,6 +71,18 @@ pub(crate) fn template(pod: &Field<'_>, container: &Field<'_>, owner: Owner<'_>)
         ("containers", containers(container, owner)),
     ]);
     object([("metadata", metadata::of_template(pod)), ("spec", merged([pod.copy(&POD_FIELDS), spec]))])
+}
+
+/// Whether a volume or an environment variable is one that a link's template must not have.
+fn reads_secret(value: &Value) -> bool {
+    match value {
+        Value::Object(fields) => fields.iter().any(|(key, inner)| {
+            matches!(key.as_str(), "secret" | "secretKeyRef" | "persistentVolumeClaim" | "hostPath")
+                || reads_secret(inner)
+        }),
+        Value::Array(items) => items.iter().any(reads_secret),
+        _ => false,
+    }
 }
 
 fn containers(container: &Field<'_>, owner: Owner<'_>) -> Value {

@@ -110,7 +110,8 @@ fn a_zookeeper_cluster_gets_controllers() {
         {"name": "controllers", "roles": ["controller"], "replicas": 3, "firstNodeId": 1000, "storage": {"size": "1Gi"}},
     ]);
     assert_eq!((&spec["pools"], &spec["deletionPolicy"]), (&pools, &json!("Delete")));
-    assert_eq!(result.notes.len(), 1);
+    assert_eq!(fields(&result, Outcome::Changed), ["metadata.name"]);
+    assert_eq!(result.notes.len(), 2);
 }
 
 #[test]
@@ -148,6 +149,11 @@ fn what_ottla_would_refuse_needs_an_edit() {
         ("replicas: 3\n  roles: [broker]", "replicas: 2147483647\n  roles: [broker]", "replicas"),
         ("kind: KafkaUser", "kind: kafkauser", "not a kind of Strimzi"),
         ("broker: 7", "broker: 8", "no broker"),
+        (
+            "  replicas: 2\n  target:",
+            "  template: {pod: {volumes: [{name: v, secret: {secretName: s}}]}}\n  target:",
+            "cannot refer to a Secret",
+        ),
     ] {
         let notes = edited(old, new).notes;
         let is_it = |note: &ottla_import::Note| {

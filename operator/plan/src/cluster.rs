@@ -71,7 +71,7 @@ pub use identity::{Identity, nodes_with_new_volumes};
 pub use listeners::{CertificateStep, certificate_ids, certificate_step, clients_ca, needs_polling};
 pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};
 pub use ownership::{Owner, owner};
-pub use pods::{Broker, are_all_ready, brokers, internal_addresses, ready_brokers};
+pub use pods::{Broker, are_all_ready, are_all_serving, brokers, internal_addresses, ready_brokers};
 pub(crate) use pods::{PodState, state as pod_state};
 pub use preview::{preview, preview_annotation, preview_request};
 pub use racks::nodes_of_rackless_pods;

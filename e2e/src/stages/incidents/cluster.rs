@@ -78,8 +78,9 @@ pub fn ensure_contains(output: &str, parts: &[&str]) -> Result<()> {
 
 /// Runs the commands of one section of a runbook with these additional variables, and returns their output.
 pub fn follow(lab: &Lab, page: &str, section: &str, variables: &str) -> Result<String> {
-    // `ottla status` exits 3 for a cluster that is not healthy, which a reader does not take for a failure.
-    const STATUS: &str = r#"ottla() { command ottla "$@" || [ "$? $1" = "3 status" ]; }"#;
+    // These two commands exit 3 when they find a problem, which a reader does not take for a failure.
+    const STATUS: &str = r#"ottla() { command ottla "$@" || [ "$? $1" = "3 status" ]; }
+        kubectl() { command kubectl "$@" || { [ $? = 3 ] && [[ "$*" == *--under-replicated* ]]; }; }"#;
     let commands = pages::runbook_section(lab, page, section)?;
     let script = format!("{STATUS}\ncluster=c pool=0 {variables}\n{commands}");
     shell(lab, &script).with_context(|| format!("{page}, '{section}'{}", lab.describe()))

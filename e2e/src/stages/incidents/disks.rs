@@ -48,12 +48,13 @@ fn fill_nearly(lab: &Lab, broker: u32) -> Result<()> {
     })
 }
 
-/// Writes to the topic `hog` until its records are rejected and a broker's volume is full.
-fn fill(lab: &Lab, broker: u32) -> Result<()> {
+/// Writes to the topic `hog` until its records are rejected and the volume of one of the brokers is full.
+fn fill(lab: &Lab, brokers: &[u32]) -> Result<()> {
     let mut error = None;
     process::wait_for_slowly("the volume to be full", LIMIT, || {
         error = produce(lab, 25_000, "hog --request-timeout 5s").err();
-        Ok((error.is_some() && gauge(lab, broker, "full")? > 0.0).then_some(()))
+        let full: f64 = brokers.iter().map(|broker| gauge(lab, *broker, "full")).sum::<Result<_>>()?;
+        Ok((error.is_some() && full > 0.0).then_some(()))
     })
     .with_context(|| format!("the producer's error: {error:?}{}", lab.describe()))
 }
@@ -80,7 +81,7 @@ pub fn one_full(lab: &Lab) -> Result<()> {
             .then_some(()))
     })?;
 
-    fill(lab, broker)?;
+    fill(lab, &[broker])?;
     expect(lab, CLUSTER, "Stalled=True VolumeFull", &[&claim, "storage.size"])?;
     expect(lab, CLUSTER, "Available=False VolumeFull", &["hog"])?;
     (0..6).try_for_each(|partition| produce(lab, 50, &format!("t -p {partition}")))?;
@@ -95,7 +96,8 @@ pub fn all_full(lab: &Lab) -> Result<()> {
     let topics = [("hog", json!({"partitions": 3})), ("t", json!({"partitions": 3}))];
     create(lab, json!({"replicas": 3, "storage": {"size": "200Mi"}}), json!({}), &topics)?;
     produce(lab, 10, "t")?;
-    fill(lab, 0)?;
+    fill(lab, &[0, 1, 2])?;
+    // Writes stop once two volumes are full; the third is at least nearly full.
     expect(lab, CLUSTER, "Stalled=True VolumeFull", &["data-c-nodes-0", "data-c-nodes-1", "data-c-nodes-2"])?;
     expect(lab, CLUSTER, "Available=False", &["hog"])?;
     follow(lab, PAGE, "Lower a topic's retention", "topic=hog retention=1000")?;
@@ -113,7 +115,7 @@ pub fn growing(lab: &Lab) -> Result<()> {
     };
     create(lab, json!({"storage": {"size": "100Mi"}}), json!({}), &[("hog", json!({"partitions": 1}))])?;
     let pod = lab.get("pod/c-nodes-0")?["metadata"]["uid"].clone();
-    fill(lab, 0)?;
+    fill(lab, &[0])?;
     expect(lab, CLUSTER, "Stalled=True VolumeFull", &["PVC data-c-nodes-0"])?;
     follow(lab, PAGE, "Enlarge the volumes", "size=160Mi")?;
     ensure_size("160Mi")?;
@@ -126,7 +128,7 @@ pub fn growing(lab: &Lab) -> Result<()> {
 
     fill_nearly(lab, 0)?;
     lab.wait("pvc/data-c-nodes-0", "jsonpath={.status.capacity.storage}=300Mi")?;
-    fill(lab, 0)?;
+    fill(lab, &[0])?;
     expect(lab, CLUSTER, "Stalled=True VolumeFull", &["PVC data-c-nodes-0", "storage.autoExpand.maxSize"])?;
     ensure!(lab.get("pod/c-nodes-0")?["metadata"]["uid"] == pod, "the broker was restarted");
     ensure_size("300Mi")

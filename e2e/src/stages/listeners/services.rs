@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, each, wait_reason};
+use super::cluster::{Cluster, RESOURCE, each, wait_reason};
 use crate::harness::{process, timing};
 use crate::stages::scenarios::lab::{LIMIT, Lab, text};
 
@@ -112,6 +112,33 @@ pub fn balancers(lab: &Lab) -> Result<()> {
     ensure!(services.trim() == "service/c-external-shared", "the load balancers are {services}");
     cluster.replace_pod(2)?;
     cluster.follows(&mut client, &brokers)
+}
+
+pub fn scaling(lab: &Lab) -> Result<()> {
+    let cluster = Cluster::create(lab, "type: loadbalancer")?;
+    wait_reason(lab, "Ready")?;
+    let patch = |patch: Value| lab.kubectl(&["patch", RESOURCE, "--type=json", "-p", &patch.to_string()]);
+    let pool = json!({"name": "more", "roles": ["broker"], "replicas": 2, "firstNodeId": 3, "storage": {"size": "1Gi"}});
+    patch(json!([{"op": "add", "path": "/spec/pools/-", "value": pool}]))?;
+    lab.wait(RESOURCE, "jsonpath={.status.nodes}=5/5")?;
+    wait_reason(lab, "Ready")?;
+
+    let bootstrap = format!("{}:9094", address(lab, "bootstrap")?);
+    let certificates = lab.get(RESOURCE)?["status"]["listeners"][1]["certificates"].take();
+    lab.apply(
+        "apiVersion: ottla.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {name: wide}\n\
+         spec: {cluster: c, partitions: 5, replicas: 1}\n",
+    )?;
+    lab.wait_ready("kafkatopic/wide")?;
+    let brokers = (0..5).map(|id| Ok(format!("{}:9094", address(lab, &id.to_string())?)));
+    let brokers = brokers.collect::<Result<Vec<_>>>()?;
+    cluster.site.client(lab, &bootstrap, "wide", text(&certificates, "/0"))?.reaches(&brokers)?;
+
+    patch(json!([{"op": "replace", "path": "/spec/pools/1/replicas", "value": 1}]))?;
+    lab.wait("service/c-external-4", "delete")?;
+    wait_reason(lab, "Ready")?;
+    ensure!(lab.find("service/c-external-3")?.is_some(), "the Service of a remaining broker was deleted");
+    Ok(())
 }
 
 /// The IP address of the load balancer of the Service `c-external-<suffix>`.

@@ -96,7 +96,7 @@ impl<'a> Load<'a> {
     /// Batches of every codec that decompress to many MiB are produced at once, and then compacted.
     pub(super) fn produce_compressed(&self) -> Result<()> {
         const TOPIC: &str = "compressed";
-        const VALUE: [u8; 100_000] = [0; 100_000];
+        static VALUE: [u8; 100_000] = [0; 100_000];
         let configs = [("max.message.bytes", "8000000"), ("segment.bytes", "8000000")];
         let mut probe = self.create_topic(TOPIC, CODECS.len(), &configs)?;
         let count = self.context.by_depth(40, 700, 700);

@@ -51,8 +51,10 @@ pub(super) fn defer_if_held(facts: &Facts, planned: &[Object], plan: &mut Plan) 
     // Changed listeners would disconnect clients from the running pods.
     let is_disturbing =
         |restart: &Restart| !restart.is_failing && restart.reasons.contains(&RestartReason::Listeners);
-    let may_repair =
-        plan.restarts.iter().any(|restart| restart.is_failing) && !plan.restarts.iter().any(is_disturbing);
+    // A refused pod does not exist, so it has no restart; it needs only the corrected template.
+    let needs_repair =
+        plan.restarts.iter().any(|restart| restart.is_failing) || super::diagnosis::has_refused_pod(facts);
+    let may_repair = needs_repair && !plan.restarts.iter().any(is_disturbing);
     if is_closed && may_repair && held.addresses.is_empty() {
         plan.restarts.retain(|restart| restart.is_failing);
         plan.configs.clear();

@@ -99,8 +99,13 @@ pub(super) fn is_growth(change: &ObjectChange) -> bool {
 
 /// The size to expand to. A PVC that is already larger than the spec stays as it is.
 fn growth<'a>(pool: &'a Pool, claim: &PersistentVolumeClaim) -> Option<&'a Quantity> {
-    // Kubernetes expands only a bound PVC.
-    (requested(claim)?.bytes() < pool.storage.size.bytes() && !is_unused(claim)).then_some(&pool.storage.size)
+    let (requested, wanted) = (requested(claim)?.bytes(), pool.storage.size.bytes());
+    // Kubernetes allows lowering the request of an expansion that has not happened, if it stays above the capacity.
+    let is_lowered = pool.storage.auto_expand.is_none()
+        && requested > wanted
+        && capacity(claim).is_some_and(|capacity| capacity.bytes() < wanted);
+    // It expands only a bound PVC.
+    ((requested < wanted || is_lowered) && !is_unused(claim)).then_some(&pool.storage.size)
 }
 
 /// The size that a PVC requests.

@@ -17,6 +17,8 @@ use super::{Concern, Facts, Owner, Problem, identity, owner};
 use crate::object::ObjectExt;
 use crate::{Kind, ObjectId, Reason};
 
+/// The label of Strimzi's PVCs, which have the same form of name as Ottla's.
+const STRIMZI_CLUSTER: &str = "strimzi.io/cluster";
 /// How many PVCs a status message names.
 const NAME_COUNT_MAX: usize = 20;
 
@@ -55,9 +57,15 @@ impl Conflicts {
     /// Reports the PVCs that have the names of a pool's volumes, but the label or the cluster ID of another cluster.
     fn add_foreign_claims(&mut self, facts: &Facts, pool: &Pool, cluster_id: Option<&str>) {
         let (mut by_name, mut by_id) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+        let mut of_strimzi = Vec::new();
         for node_id in node_ids(pool) {
             for id in Names(&facts.cluster).claims(pool, node_id) {
                 let Some((id, claim)) = facts.objects.get_key_value(&id) else { continue };
+                if claim.label(STRIMZI_CLUSTER).is_some() && claim.label(CLUSTER).is_none() {
+                    of_strimzi.push(id);
+                    self.blocked_nodes.insert(node_id);
+                    continue;
+                }
                 let group = match (other_cluster(facts, claim), claim.annotation(CLUSTER_ID).zip(cluster_id))
                 {
                     (Some(other), _) => by_name.entry(other),
@@ -85,8 +93,15 @@ impl Conflicts {
                 listed(&ids)
             )
         });
+        let of_strimzi = (!of_strimzi.is_empty()).then(|| {
+            format!(
+                "pool {pool} needs the same PVC names as a Strimzi cluster, which has data on {}: create this cluster \
+                 in another namespace, or with another cluster or pool name",
+                listed(&of_strimzi)
+            )
+        });
         let problem = |message| Problem::stalled(Reason::ForeignVolume, message).of(Concern::Storage);
-        self.problems.extend(of_other_name.chain(of_other_id).map(problem));
+        self.problems.extend(of_other_name.chain(of_other_id).chain(of_strimzi).map(problem));
     }
 
     /// Reports the PVCs with this cluster's label and with data that no pool uses.

@@ -119,6 +119,11 @@ pub(super) fn problems(facts: &Facts) -> Vec<Problem> {
     problems
 }
 
+/// Whether the API server refuses to create one of the cluster's pods.
+pub(super) fn has_refused_pod(facts: &Facts) -> bool {
+    nodes(facts).any(|node| refused(facts, &node).is_some())
+}
+
 /// The events about an object, newest first.
 fn events<'a>(facts: &'a Facts, id: &'a ObjectId) -> impl Iterator<Item = &'a ObjectEvent> {
     facts.events.iter().rev().filter(move |event| event.subject == *id)

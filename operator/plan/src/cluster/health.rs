@@ -52,6 +52,17 @@ pub struct Probe {
     pub volumes: BTreeMap<i32, Vec<Option<DiskSpace>>>,
 }
 
+impl Probe {
+    /// The nodes that responded, without the brokers whose volumes are all full.
+    pub fn writable(&self) -> BTreeSet<i32> {
+        let is_full = |id: &i32| {
+            let volumes = self.volumes.get(id).map(Vec::as_slice).unwrap_or_default();
+            !volumes.is_empty() && volumes.iter().all(|volume| volume.as_ref().is_some_and(space::is_full))
+        };
+        self.responding.iter().copied().filter(|id| !is_full(id)).collect()
+    }
+}
+
 /// A partition in a [`Probe`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProbedPartition {
@@ -63,7 +74,7 @@ pub struct ProbedPartition {
     pub replicas: Vec<i32>,
     /// Its in-sync replicas.
     pub isr: Vec<i32>,
-    /// Its topic's `min.insync.replicas`. It may be given as 1 if all replicas are in sync and respond.
+    /// Its topic's `min.insync.replicas`. It may be given as 1 if all replicas are in sync and [writable](Probe::writable).
     pub min_isr: usize,
 }
 
@@ -180,7 +191,7 @@ impl Topology {
     /// Interprets a probe. `failing_for` is how long before it the probes began to find an outage.
     pub fn assess(&self, probe: &Probe, failing_for: Duration) -> Assessment {
         let space = space::report(self, probe);
-        let (available, outage) = availability::assess(self, probe, &space);
+        let (available, outage) = availability::assess(self, probe);
         let behind = probe.partitions.iter().flatten().flat_map(|partition| {
             partition.replicas.iter().filter(|id| !partition.isr.contains(id)).copied()
         });

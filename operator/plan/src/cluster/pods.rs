@@ -161,6 +161,12 @@ pub fn are_all_ready(facts: &Facts) -> bool {
     desired_pods(facts).all(|pod| pod.is_some_and(is_ready))
 }
 
+/// Whether every node in the spec is ready, or responds and only has replicas outside the ISR.
+pub fn are_all_serving(facts: &Facts) -> bool {
+    let lags = |pod: &Pod| !pod.is_terminating() && super::health::lags(facts, pod.name());
+    desired_pods(facts).all(|pod| pod.is_some_and(|pod| is_ready(pod) || lags(pod)))
+}
+
 /// The pod of each node in the spec, if it exists.
 pub(super) fn desired_pods(facts: &Facts) -> impl Iterator<Item = Option<&Pod>> {
     facts.cluster.spec.pools.iter().flat_map(move |pool| {

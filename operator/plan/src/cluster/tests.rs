@@ -4,6 +4,8 @@ mod authorities;
 mod budgets;
 mod configs;
 mod conflicts;
+mod diagnosis;
+mod health;
 mod interleavings;
 mod json;
 mod listeners;

@@ -46,9 +46,21 @@ const LOG_VARIABLES: [&str; 2] = ["OTTLA_LOG", "OTTLA_LOG_FORMAT"];
 /// The directories of the operator's files and programs. Each also stands for those with a suffix such as `-1`.
 const DIRECTORIES: [&str; 4] = ["/etc/ottla", "/run/ottla", "/usr/bin", "/var/lib/ottla"];
 
-/// The fields through which a container reads a Secret or a PVC.
-const SECRET_FIELDS: [&str; 5] =
-    ["secret", "secretRef", "secretKeyRef", "nodePublishSecretRef", "persistentVolumeClaim"];
+/// The fields through which a container reads a Secret, a token or another pod's volume.
+const SECRET_FIELDS: [&str; 10] = [
+    "azureFile",
+    "dataSource",
+    "dataSourceRef",
+    "hostPath",
+    "nodePublishSecretRef",
+    "persistentVolumeClaim",
+    "secret",
+    "secretKeyRef",
+    "secretRef",
+    "serviceAccountToken",
+];
+/// The fields of a pod spec that give a container a token, or the files of other containers.
+const SECRET_SWITCHES: [&str; 3] = ["automountServiceAccountToken", "hostPID", "shareProcessNamespace"];
 const NO_SECRETS: &str = "the right to edit a link does not include reading the Secrets and PVCs of its namespace: remove \
                           this; credentials belong in spec.source and spec.target";
 
@@ -92,6 +104,11 @@ impl Check<'_> {
         let spec = self.spec;
         for (field, message) in POD_FIELDS.into_iter().filter(|(field, _)| spec.get(field).is_some()) {
             self.refuse(path, field, message);
+        }
+        for field in SECRET_SWITCHES {
+            if !self.target.may_read_secrets && spec[field] == true {
+                self.refuse(path, field, NO_SECRETS);
+            }
         }
         if spec["hostNetwork"] == true {
             self.refuse(
@@ -226,6 +243,9 @@ impl Check<'_> {
     }
 
     fn extra_container(&mut self, path: &str, container: &Value) {
+        if !self.target.may_read_secrets && container["securityContext"]["privileged"] == true {
+            self.refuse(path, "securityContext.privileged", NO_SECRETS);
+        }
         if container["image"].as_str().is_none_or(str::is_empty) {
             let own: Vec<&str> = self.own_containers().filter_map(|own| own["name"].as_str()).collect();
             let message = format!(

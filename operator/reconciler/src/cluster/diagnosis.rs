@@ -18,7 +18,7 @@ pub(super) async fn events<E: Env>(context: &Context<E>, key: &Key, facts: &Fact
         let mut events = match api.list(&ListParams::default().fields(&format!("regarding.uid={uid}"))).await {
             Ok(list) => list.items,
             Err(error) => {
-                tracing::debug!(cluster = key.name, object = %subject, %error, "failed to list an object's events");
+                tracing::warn!(cluster = key.name, object = %subject, %error, "failed to list an object's events; the status may not name the cause of its problem");
                 Vec::new()
             }
         };

@@ -59,7 +59,7 @@ pub(super) async fn probe<E: Env>(
     }
     if let Some(client) = informed {
         probe.partitions =
-            env::timeout(env, STEP_TIMEOUT, partitions(&client, &probe.responding)).await.flatten();
+            env::timeout(env, STEP_TIMEOUT, partitions(&client, &probe.writable())).await.flatten();
     }
     (probe, kept)
 }
@@ -102,9 +102,9 @@ fn space(dir: &LogDir) -> Option<DiskSpace> {
     (dir.error.is_none() && total_bytes > 0).then_some(DiskSpace { total_bytes, usable_bytes })
 }
 
-async fn partitions<E: Env>(client: &Client<E>, responding: &BTreeSet<i32>) -> Option<Vec<ProbedPartition>> {
+async fn partitions<E: Env>(client: &Client<E>, writable: &BTreeSet<i32>) -> Option<Vec<ProbedPartition>> {
     let metadata = client.all_topics().await.ok()?;
-    let min_isr = min_isr(client, &metadata, responding).await;
+    let min_isr = min_isr(client, &metadata, writable).await;
     let ids = |ids: &[NodeId]| ids.iter().map(|id| id.0).collect();
     let mut partitions = Vec::new();
     for (name, topic) in &metadata.topics {
@@ -123,10 +123,10 @@ async fn partitions<E: Env>(client: &Client<E>, responding: &BTreeSet<i32>) -> O
 async fn min_isr<E: Env>(
     client: &Client<E>,
     metadata: &Metadata,
-    responding: &BTreeSet<i32>,
+    writable: &BTreeSet<i32>,
 ) -> BTreeMap<String, usize> {
     let is_degraded = |partition: &client::Partition| {
-        partition.isr.iter().filter(|id| responding.contains(&id.0)).count() < partition.replicas.len()
+        partition.isr.iter().filter(|id| writable.contains(&id.0)).count() < partition.replicas.len()
     };
     let degraded = metadata.topics.values().filter(|topic| topic.partitions.iter().any(is_degraded));
     let resources: Vec<ConfigResource> = degraded.map(|topic| ConfigResource::topic(&topic.name)).collect();

@@ -103,8 +103,14 @@ pub(super) async fn scale<E: Env>(
     if facts.configs.is_some() && !facts.cluster.spec.paused {
         scaled.problems.extend(cordon(facts, plan, client).await.err().map(|error| unreachable(&error)));
     }
+    // Clients outside could not reach a partition on a broker whose load balancer has no address.
+    let lacks_address =
+        |problem: &Problem| matches!(problem.reason, Reason::WaitingForLoadBalancer | Reason::InvalidAddress);
+    let is_reachable = !facts.leaving.is_empty() || !plan.problems.iter().any(lacks_address);
+    let is_restarting = !plan.restarts.is_empty() && !plan::cluster::are_all_ready(facts);
+    let may_start = plan.may_scale && is_reachable && !is_restarting;
     let has_moved = match plan::cluster::may_need_reassignment(facts) || has_seen_moves(worker, key) {
-        true => move_partitions(worker, key, facts, plan.may_scale, client, &mut scaled).await,
+        true => move_partitions(worker, key, facts, may_start, client, &mut scaled).await,
         false => Ok(true),
     };
     // Voter changes wait for all pods to be ready. A pod that is not reports its own problem.
@@ -215,8 +221,9 @@ async fn move_partitions<E: Env>(
     client: &Client<E>,
     scaled: &mut Scaled,
 ) -> Result<bool, Problem> {
-    if !plan::cluster::are_all_ready(facts) {
-        // Reassignments wait for all pods to be ready. A pod that is not reports its own problem.
+    if !plan::cluster::are_all_serving(facts) {
+        // A pod that is down reports its own problem. One that lags is not waited for: the cause may be a throttle or a
+        // full volume, which only the reassignment's progress removes.
         return Ok(false);
     }
     let layout = gate::layout(client).await.map_err(|error| unreachable(&error))?;

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::{Finding, Node, Probe, ProbedPartition, Topology, listed, space};
+use super::{Finding, Node, Probe, ProbedPartition, Topology, listed};
 use crate::Reason;
 use crate::cluster::summarize_partitions;
 
@@ -32,7 +32,7 @@ impl Outage {
 }
 
 /// The condition `Available`, and the outage if it is not true.
-pub(super) fn assess(topology: &Topology, probe: &Probe, space: &space::Report) -> (Finding, Option<Outage>) {
+pub(super) fn assess(topology: &Topology, probe: &Probe) -> (Finding, Option<Outage>) {
     let down: Vec<String> = topology.nodes.iter().filter_map(|(id, node)| down(probe, *id, node)).collect();
     let with_down = |what: &str| match down.is_empty() {
         true => what.to_owned(),
@@ -64,22 +64,26 @@ pub(super) fn assess(topology: &Topology, probe: &Probe, space: &space::Report) 
         return total(failure(None, Reason::BrokerUnreachable, "no broker reports the partitions' leaders"));
     };
 
+    let writable = probe.writable();
     let cause = |partition: &ProbedPartition| {
         let Some(leader) = partition.leader.filter(|leader| probe.responding.contains(leader)) else {
             return Some(Reason::PartitionsWithoutLeader);
         };
-        let in_sync = partition.isr.iter().filter(|id| probe.responding.contains(id)).count();
-        if in_sync < partition.min_isr.min(partition.replicas.len()) {
+        let are_too_few = |brokers: &BTreeSet<i32>| {
+            let in_sync = partition.isr.iter().filter(|id| brokers.contains(id)).count();
+            in_sync < partition.min_isr.min(partition.replicas.len())
+        };
+        if are_too_few(&probe.responding) {
             return Some(Reason::PartitionsUnderMinIsr);
         }
-        space.full_brokers.contains(&leader).then_some(Reason::VolumeFull)
+        (!writable.contains(&leader) || are_too_few(&writable)).then_some(Reason::VolumeFull)
     };
     let failing: Vec<(&ProbedPartition, Reason)> =
         partitions.iter().filter_map(|partition| Some((partition, cause(partition)?))).collect();
     let causes = [
         (Reason::PartitionsWithoutLeader, "partitions without a leader that responds"),
         (Reason::PartitionsUnderMinIsr, "partitions with fewer in-sync replicas than min.insync.replicas"),
-        (Reason::VolumeFull, "partitions that reject writes because their leader's volume is full"),
+        (Reason::VolumeFull, "partitions that reject writes because volumes are full"),
     ];
     let described = causes.into_iter().filter_map(|(reason, what)| {
         let of_reason = failing.iter().filter(|(_, cause)| *cause == reason);

@@ -1,7 +1,5 @@
 //! Free disk space: the condition `StorageHealthy`, the problem `VolumeFull`, and `storage.autoExpand`.
 
-use std::collections::BTreeSet;
-
 use api::Pool;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 
@@ -46,8 +44,6 @@ enum Growth {
 pub(super) struct Report {
     /// `None` if the probe does not tell.
     pub(super) finding: Option<Finding>,
-    /// The brokers whose volumes are all full.
-    pub(super) full_brokers: BTreeSet<i32>,
     /// Whether a volume is full and will not be expanded.
     needs_person: bool,
     /// The PVCs to expand, with their capacities at the time of the probe.
@@ -72,7 +68,8 @@ fn growth(facts: &Facts, pool: &Pool, claim: &PersistentVolumeClaim) -> Growth {
     };
     let (capacity_bytes, maximum) = (capacity.bytes(), &limit.max_size);
     if requested.bytes() > capacity_bytes {
-        return Growth::InProgress;
+        // A request beyond the maximum is left from a size that was taken back.
+        return if requested.bytes() <= maximum.bytes() { Growth::InProgress } else { Growth::AtMaximum };
     }
     if capacity_bytes >= maximum.bytes() {
         return Growth::AtMaximum;
@@ -88,7 +85,7 @@ fn growth(facts: &Facts, pool: &Pool, claim: &PersistentVolumeClaim) -> Growth {
     Growth::Possible { capacity_bytes, size }
 }
 
-fn is_full(space: &DiskSpace) -> bool {
+pub(super) fn is_full(space: &DiskSpace) -> bool {
     space.usable_bytes < USABLE_BYTES_MIN
 }
 
@@ -103,9 +100,6 @@ pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
     let (mut has_measured, mut misses_reported) = (false, false);
     for (id, node) in &topology.nodes {
         let spaces = probe.volumes.get(id).map(Vec::as_slice).unwrap_or_default();
-        if !spaces.is_empty() && spaces.iter().all(|space| space.as_ref().is_some_and(is_full)) {
-            report.full_brokers.insert(*id);
-        }
         for (index, volume) in node.volumes.iter().enumerate() {
             let Some(Some(space)) = spaces.get(index) else {
                 misses_reported |= volume.was_reported;

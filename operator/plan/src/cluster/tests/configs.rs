@@ -7,6 +7,9 @@ fn a_config_is_changed_dynamically_or_by_an_announced_restart() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
+    let (voters, partitions) = (Some([0].into()), Some(Vec::new()));
+    let probe = Probe { responding: [0].into(), voters, partitions, ..Probe::default() };
+    world.facts.health = Some(Topology::of(&world.facts).assess(&probe, std::time::Duration::ZERO));
     world.reconcile();
 
     world.set_config("num.io.threads", Some("5"));

@@ -79,7 +79,7 @@ impl World {
     }
 
     #[track_caller]
-    fn assert_stalled(&self, reason: &str, parts: &[&str]) {
+    pub(super) fn assert_stalled(&self, reason: &str, parts: &[&str]) {
         assert_eq!(self.health(), format!("False {reason} Stalled"), "{}", self.message());
         assert!(parts.iter().all(|part| self.message().contains(part)), "{}", self.message());
     }
@@ -172,6 +172,18 @@ fn the_pvcs_of_another_application_with_the_same_stateful_set_name_are_left_alon
     let mut world = other.with_new(demo());
     world.reconcile_beside(&other);
     world.assert_stalled("NameTaken", &["StatefulSet demo-nodes already exists and has another owner"]);
+}
+
+#[test]
+fn the_pvcs_of_a_strimzi_cluster_with_the_same_names_are_not_mounted() {
+    let mut other = World::new(demo());
+    let metadata = json!({"labels": {"strimzi.io/cluster": "demo"}});
+    let claim = json!({"metadata": metadata, "spec": {"resources": {"requests": {"storage": "1Gi"}}}});
+    other.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", claim);
+    let mut world = other.with_new(demo());
+    world.reconcile_beside(&other);
+    world.assert_stalled("ForeignVolume", &["Strimzi", "data-demo-nodes-0", "another namespace"]);
+    assert_eq!(world.stateful_sets(), []);
 }
 
 #[test]

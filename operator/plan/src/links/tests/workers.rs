@@ -202,6 +202,13 @@ fn a_template_reaches_the_workers_and_an_invalid_one_leaves_them_running() {
             "volumes: [{name: ca, secret: {secretName: main-certificates}}]",
             "volumes[0].secret: the right to edit",
         ),
+        ("volumes: [{name: all, hostPath: {path: /}}]", "volumes[0].hostPath: the right to edit"),
+        ("shareProcessNamespace: true", "shareProcessNamespace: the right to edit"),
+        ("automountServiceAccountToken: true", "automountServiceAccountToken: the right to edit"),
+        (
+            "containers: [{name: x, image: x, securityContext: {privileged: true}}]",
+            "containers[0].securityContext.privileged: the right to edit",
+        ),
     ] {
         let invalid = format!("workers: {{template: {{spec: {{{spec}}}}}}}");
         let message = link(&invalid).template_problem().unwrap().message;
