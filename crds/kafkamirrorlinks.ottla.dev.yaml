@@ -31,31 +31,24 @@ spec:
       type: string
     - jsonPath: .status.state
       name: State
-      priority: 0
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
-      priority: 0
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
-      priority: 0
       type: string
     - jsonPath: .status.lagRecords
       name: Lag-Records
-      priority: 0
       type: integer
     - jsonPath: .status.lagSeconds
       name: Lag-Seconds
-      priority: 0
       type: integer
     - jsonPath: .status.groupsSyncedAt
       name: Groups-Synced
-      priority: 0
       type: date
     - jsonPath: .metadata.creationTimestamp
       name: Age
-      priority: 0
       type: date
     name: v1alpha1
     schema:
@@ -650,6 +643,14 @@ spec:
                   replicas: 1
                 description: The worker pods, which copy the data.
                 properties:
+                  affinity:
+                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.affinity.'
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    x-kubernetes-validations:
+                    - message: 'this field belongs in the pod template: move it to template.spec.affinity'
+                      reason: FieldValueForbidden
+                      rule: 'false'
                   maxBytesPerSecond:
                     description: Limit on the bytes per second that all workers together read from the source.
                     maxLength: 32
@@ -658,6 +659,22 @@ spec:
                     - message: not a quantity of bytes, such as 10Gi, 500M or 1073741824
                       reason: FieldValueForbidden
                       rule: string(self).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
+                  nodeSelector:
+                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector.'
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    x-kubernetes-validations:
+                    - message: 'this field belongs in the pod template: move it to template.spec.nodeSelector'
+                      reason: FieldValueForbidden
+                      rule: 'false'
+                  priorityClassName:
+                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName.'
+                    maxLength: 253
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'this field belongs in the pod template: move it to template.spec.priorityClassName'
+                      reason: FieldValueForbidden
+                      rule: 'false'
                   replicas:
                     default: 1
                     description: Number of workers, which share the partitions.
@@ -729,6 +746,60 @@ spec:
                       message: 'a request is larger than its limit: raise the limit'
                       reason: FieldValueForbidden
                       rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string(self.requests[name])) || !isQuantity(string(self.limits[name])) || quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)'
+                  template:
+                    description: Additions to the workers' pods, such as tolerations or a node selector.
+                    properties:
+                      metadata:
+                        description: Labels and annotations of the pods.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Additional annotations.
+                            maxProperties: 64
+                            type: object
+                          labels:
+                            additionalProperties:
+                              type: string
+                            description: Additional labels.
+                            maxProperties: 64
+                            type: object
+                        type: object
+                      pod:
+                        description: 'Always refused, because a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec.'
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        x-kubernetes-validations:
+                        - message: 'a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec'
+                          reason: FieldValueForbidden
+                          rule: 'false'
+                      spec:
+                        description: Fields of a Kubernetes pod spec, which are merged into the operator's as a strategic merge patch.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                    type: object
+                  tolerations:
+                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.tolerations.'
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-validations:
+                    - message: 'this field belongs in the pod template: move it to template.spec.tolerations'
+                      reason: FieldValueForbidden
+                      rule: 'false'
+                  topologySpreadConstraints:
+                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.topologySpreadConstraints.'
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-validations:
+                    - message: 'this field belongs in the pod template: move it to template.spec.topologySpreadConstraints'
+                      reason: FieldValueForbidden
+                      rule: 'false'
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .maxBytesPerSecond

@@ -19,23 +19,18 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: .spec.cluster
       name: Cluster
-      priority: 0
       type: string
     - jsonPath: .status.partitions
       name: Partitions
-      priority: 0
       type: integer
     - jsonPath: .status.replicas
       name: Replicas
-      priority: 0
       type: integer
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
-      priority: 0
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
-      priority: 0
       type: string
     - jsonPath: .status.topicName
       name: Topic
@@ -43,7 +38,6 @@ spec:
       type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
-      priority: 0
       type: date
     name: v1alpha1
     schema:
@@ -127,8 +121,9 @@ spec:
                     type: string
                 type: object
               partitions:
-                default: 1
-                description: Number of partitions. It can be increased, but not decreased.
+                description: |-
+                  Number of partitions. It can be increased, but not decreased. Without it, a new topic gets the cluster's
+                  `num.partitions`, and an existing topic keeps its partitions.
                 format: int32
                 maximum: 100000
                 minimum: 1

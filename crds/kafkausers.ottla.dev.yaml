@@ -19,19 +19,15 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: .spec.cluster
       name: Cluster
-      priority: 0
       type: string
     - jsonPath: .spec.authentication.type
       name: Authentication
-      priority: 0
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
-      priority: 0
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
-      priority: 0
       type: string
     - jsonPath: .status.username
       name: User
@@ -39,7 +35,6 @@ spec:
       type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
-      priority: 0
       type: date
     name: v1alpha1
     schema:

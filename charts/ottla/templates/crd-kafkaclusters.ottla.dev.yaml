@@ -23,15 +23,15 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
-      priority: 0
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Status
-      priority: 0
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Available")].status
+      name: Available
       type: string
     - jsonPath: .status.nodes
       name: Nodes
-      priority: 0
       type: string
     - jsonPath: .status.listeners[*].bootstrap
       name: Bootstrap
@@ -39,7 +39,6 @@ spec:
       type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
-      priority: 0
       type: date
     name: v1alpha1
     schema:
@@ -236,6 +235,65 @@ spec:
                 items:
                   description: A listener that clients connect to.
                   properties:
+                    advertised:
+                      description: The addresses that the brokers give to clients, if not those that follow from the type.
+                      properties:
+                        basePort:
+                          description: 'Gives each broker its own port: this number plus its node ID.'
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                        clusterDomain:
+                          description: |-
+                            For `internal` and `cluster-ip`: the DNS domain of the Kubernetes cluster, such as `cluster.local`, which
+                            makes the names fully qualified. If not set, they end in `.svc`.
+                          maxLength: 100
+                          minLength: 1
+                          type: string
+                        host:
+                          description: |-
+                            Host name or IP address of each broker. `{nodeId}` stands for its node ID and `{nodePodName}` for the
+                            name of its pod, as in `kafka-{nodeId}.example.com`.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        nodeAddressType:
+                          description: |-
+                            For `nodeport`: the preferred address of the Kubernetes node. If not set, or if the node has no such
+                            address, it is the pod's host IP, which is the node's InternalIP.
+                            ExternalDNS: A DNS name that resolves outside the Kubernetes cluster.
+                            ExternalIP: An IP address that is reachable from outside the Kubernetes cluster.
+                            InternalDNS: A DNS name that resolves in the network of the nodes.
+                            InternalIP: An IP address in the network of the nodes.
+                            Hostname: The node's host name.
+                          enum:
+                          - ExternalDNS
+                          - ExternalIP
+                          - InternalDNS
+                          - InternalIP
+                          - Hostname
+                          type: string
+                        port:
+                          description: |-
+                            Port of every broker. Defaults to the node port for `nodeport`, to 443 for TLSRoutes and `ingress`, and
+                            otherwise to the listener's port.
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                      type: object
+                      x-kubernetes-validations:
+                      - fieldPath: .host
+                        message: use a lower-case DNS name, which may contain {nodeId} and {nodePodName}, or an IP address, without a port
+                        reason: FieldValueForbidden
+                        rule: '!has(self.host) || isIP(self.host) || self.host.matches(''^([a-z0-9.-]|[{]nodeId[}]|[{]nodePodName[}])+$'')'
+                      - fieldPath: .basePort
+                        message: set either port, for all brokers, or basePort, for a port each
+                        reason: FieldValueForbidden
+                        rule: '!has(self.port) || !has(self.basePort)'
+                      - fieldPath: .clusterDomain
+                        message: use a lower-case DNS name, such as cluster.local
+                        reason: FieldValueForbidden
+                        rule: '!has(self.clusterDomain) || self.clusterDomain.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
                     authentication:
                       description: How clients authenticate. If not set, every client is the user `ANONYMOUS`.
                       properties:
@@ -332,6 +390,111 @@ spec:
                         message: 'ca applies only to the types oauth and tls: remove it'
                         reason: FieldValueForbidden
                         rule: '!has(self.ca) || self.type in [''oauth'', ''tls'']'
+                    bootstrap:
+                      description: The bootstrap address and its Service.
+                      properties:
+                        annotations:
+                          additionalProperties:
+                            type: string
+                          description: Annotations of the route or Ingress, or of the Service if there is neither.
+                          maxProperties: 64
+                          type: object
+                        host:
+                          description: Host name or IP address that clients connect to.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        labels:
+                          additionalProperties:
+                            type: string
+                          description: Labels of the route or Ingress, or of the Service if there is neither.
+                          maxProperties: 64
+                          type: object
+                        loadBalancerIP:
+                          description: 'For `loadbalancer`: the IP address to request for the load balancer.'
+                          maxLength: 45
+                          minLength: 2
+                          type: string
+                        nodePort:
+                          description: 'For `nodeport` and `loadbalancer`: a fixed node port. If not set, Kubernetes allocates one.'
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                        port:
+                          description: Port that clients connect to.
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                      type: object
+                      x-kubernetes-validations:
+                      - fieldPath: .host
+                        message: use a lower-case DNS name or an IP address, without a port
+                        reason: FieldValueForbidden
+                        rule: '!has(self.host) || isIP(self.host) || self.host.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                      - fieldPath: .loadBalancerIP
+                        message: use an IP address
+                        reason: FieldValueForbidden
+                        rule: '!has(self.loadBalancerIP) || isIP(self.loadBalancerIP)'
+                    brokers:
+                      description: Settings of single brokers, which override `advertised` and `service`.
+                      items:
+                        description: The address and the Service of one broker.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations of the route or Ingress, or of the Service if there is neither.
+                            maxProperties: 64
+                            type: object
+                          host:
+                            description: Host name or IP address that clients connect to.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          labels:
+                            additionalProperties:
+                              type: string
+                            description: Labels of the route or Ingress, or of the Service if there is neither.
+                            maxProperties: 64
+                            type: object
+                          loadBalancerIP:
+                            description: 'For `loadbalancer`: the IP address to request for the load balancer.'
+                            maxLength: 45
+                            minLength: 2
+                            type: string
+                          nodeId:
+                            description: Node ID of the broker.
+                            format: int32
+                            maximum: 1001000
+                            minimum: 0
+                            type: integer
+                          nodePort:
+                            description: 'For `nodeport` and `loadbalancer`: a fixed node port. If not set, Kubernetes allocates one.'
+                            maximum: 65535
+                            minimum: 1
+                            type: integer
+                          port:
+                            description: Port that clients connect to.
+                            maximum: 65535
+                            minimum: 1
+                            type: integer
+                        required:
+                        - nodeId
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .host
+                          message: use a lower-case DNS name or an IP address, without a port
+                          reason: FieldValueForbidden
+                          rule: '!has(self.host) || isIP(self.host) || self.host.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                        - fieldPath: .loadBalancerIP
+                          message: use an IP address
+                          reason: FieldValueForbidden
+                          rule: '!has(self.loadBalancerIP) || isIP(self.loadBalancerIP)'
+                      maxItems: 128
+                      type: array
+                      x-kubernetes-list-map-keys:
+                      - nodeId
+                      x-kubernetes-list-type: map
                     certificate:
                       description: The source of the TLS certificate. If not set, the cluster's listener CA issues it.
                       properties:
@@ -391,16 +554,343 @@ spec:
                         message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
                         reason: FieldValueForbidden
                         rule: '!has(self.secretName) || self.secretName.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                    gateway:
+                      description: 'For `gateway`: the routes.'
+                      properties:
+                        annotations:
+                          additionalProperties:
+                            type: string
+                          description: Annotations of the routes.
+                          maxProperties: 64
+                          type: object
+                        labels:
+                          additionalProperties:
+                            type: string
+                          description: Labels of the routes.
+                          maxProperties: 64
+                          type: object
+                        parentRefs:
+                          description: The Gateways that the routes attach to. The operator does not create them.
+                          items:
+                            description: A reference to a Gateway, as in the Gateway API.
+                            properties:
+                              group:
+                                description: API group of the parent. Defaults to `gateway.networking.k8s.io`.
+                                maxLength: 253
+                                type: string
+                              kind:
+                                description: Kind of the parent. Defaults to `Gateway`.
+                                maxLength: 63
+                                minLength: 1
+                                type: string
+                              name:
+                                description: Name of the Gateway.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              namespace:
+                                description: Namespace of the Gateway. Defaults to that of the cluster.
+                                maxLength: 63
+                                minLength: 1
+                                type: string
+                              port:
+                                description: Port of a listener of the Gateway.
+                                maximum: 65535
+                                minimum: 1
+                                type: integer
+                              sectionName:
+                                description: Name of a listener of the Gateway.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - name
+                            type: object
+                          maxItems: 8
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        routeKind:
+                          default: TLSRoute
+                          description: |-
+                            The kind of the routes.
+                            TLSRoute: TLS passthrough on one port of the Gateway, with a host name for each broker.
+                            TCPRoute: A port of the Gateway for each broker.
+                          enum:
+                          - TLSRoute
+                          - TCPRoute
+                          type: string
+                      required:
+                      - parentRefs
+                      type: object
+                      x-kubernetes-validations:
+                      - fieldPath: .parentRefs
+                        message: 'each TCPRoute attaches to the Gateway''s listener with its advertised port: remove sectionName and port'
+                        reason: FieldValueForbidden
+                        rule: self.routeKind != 'TCPRoute' || !self.parentRefs.exists(parent, has(parent.sectionName) || has(parent.port))
+                    ingress:
+                      description: 'For `ingress`: the Ingresses.'
+                      properties:
+                        annotations:
+                          additionalProperties:
+                            type: string
+                          description: Annotations of the Ingresses, beside those that request TLS passthrough.
+                          maxProperties: 64
+                          type: object
+                        className:
+                          description: Name of an IngressClass whose controller supports TLS passthrough. If not set, the default class.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        labels:
+                          additionalProperties:
+                            type: string
+                          description: Labels of the Ingresses.
+                          maxProperties: 64
+                          type: object
+                      type: object
                     name:
                       description: 'Name of the listener, unique within the cluster: lowercase letters and digits, starting with a letter.'
                       maxLength: 11
                       minLength: 1
                       type: string
+                    networkPolicyPeers:
+                      description: The clients that the cluster's NetworkPolicy admits to this listener. If not set, it admits all.
+                      items:
+                        description: Clients that may connect, as in a NetworkPolicy.
+                        properties:
+                          ipBlock:
+                            description: Selects IP addresses.
+                            properties:
+                              cidr:
+                                description: The range, such as `192.0.2.0/24`.
+                                maxLength: 49
+                                minLength: 1
+                                type: string
+                              except:
+                                description: Ranges within it that are excluded.
+                                items:
+                                  maxLength: 49
+                                  minLength: 1
+                                  type: string
+                                maxItems: 32
+                                type: array
+                                x-kubernetes-list-type: atomic
+                            required:
+                            - cidr
+                            type: object
+                          namespaceSelector:
+                            description: Selects namespaces. `{}` selects all.
+                            properties:
+                              matchExpressions:
+                                description: Further requirements.
+                                items:
+                                  description: A requirement of a label selector.
+                                  properties:
+                                    key:
+                                      description: Key of the label.
+                                      maxLength: 317
+                                      minLength: 1
+                                      type: string
+                                    operator:
+                                      description: |-
+                                        How the label is tested.
+                                        In: The label has one of the values.
+                                        NotIn: The label has none of the values.
+                                        Exists: The label is set.
+                                        DoesNotExist: The label is not set.
+                                      enum:
+                                      - In
+                                      - NotIn
+                                      - Exists
+                                      - DoesNotExist
+                                      type: string
+                                    values:
+                                      description: The values for `In` and `NotIn`.
+                                      items:
+                                        maxLength: 63
+                                        type: string
+                                      maxItems: 100
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                  required:
+                                  - key
+                                  - operator
+                                  type: object
+                                maxItems: 32
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              matchLabels:
+                                additionalProperties:
+                                  type: string
+                                description: Labels that an object must have.
+                                maxProperties: 32
+                                type: object
+                            type: object
+                          podSelector:
+                            description: Selects pods in the namespaces of `namespaceSelector`, or else in the cluster's namespace.
+                            properties:
+                              matchExpressions:
+                                description: Further requirements.
+                                items:
+                                  description: A requirement of a label selector.
+                                  properties:
+                                    key:
+                                      description: Key of the label.
+                                      maxLength: 317
+                                      minLength: 1
+                                      type: string
+                                    operator:
+                                      description: |-
+                                        How the label is tested.
+                                        In: The label has one of the values.
+                                        NotIn: The label has none of the values.
+                                        Exists: The label is set.
+                                        DoesNotExist: The label is not set.
+                                      enum:
+                                      - In
+                                      - NotIn
+                                      - Exists
+                                      - DoesNotExist
+                                      type: string
+                                    values:
+                                      description: The values for `In` and `NotIn`.
+                                      items:
+                                        maxLength: 63
+                                        type: string
+                                      maxItems: 100
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                  required:
+                                  - key
+                                  - operator
+                                  type: object
+                                maxItems: 32
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              matchLabels:
+                                additionalProperties:
+                                  type: string
+                                description: Labels that an object must have.
+                                maxProperties: 32
+                                type: object
+                            type: object
+                        type: object
+                        x-kubernetes-validations:
+                        - message: set either ipBlock, or podSelector, namespaceSelector or both
+                          reason: FieldValueForbidden
+                          rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector))
+                        - fieldPath: .ipBlock
+                          message: use CIDR ranges, such as 192.0.2.0/24 or 2001:db8::/32
+                          reason: FieldValueForbidden
+                          rule: '!has(self.ipBlock) || (isCIDR(self.ipBlock.cidr) && (!has(self.ipBlock.except) || self.ipBlock.except.all(range, isCIDR(range))))'
+                      maxItems: 32
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
                     port:
                       description: Port that the brokers listen on. Ports 9090, 9091, 9404 and 9405 are reserved by Ottla.
                       maximum: 65535
                       minimum: 1
                       type: integer
+                    service:
+                      description: Settings of the listener's Services. Not for the type `internal`, whose listeners share theirs.
+                      properties:
+                        allocateLoadBalancerNodePorts:
+                          description: 'For `loadbalancer`: whether the Services get node ports. Defaults to true.'
+                          type: boolean
+                        annotations:
+                          additionalProperties:
+                            type: string
+                          description: Annotations of all Services of the listener.
+                          maxProperties: 64
+                          type: object
+                        baseNodePort:
+                          description: 'For `nodeport` and `loadbalancer`: fixes each broker''s node port at this number plus its node ID.'
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                        externalTrafficPolicy:
+                          description: |-
+                            For `nodeport` and `loadbalancer`: which Kubernetes nodes accept connections.
+                            Cluster: Every node accepts connections, and hides the client's address.
+                            Local: Only the broker's node accepts connections, and the broker sees the client's address.
+                          enum:
+                          - Cluster
+                          - Local
+                          type: string
+                        ipFamilies:
+                          description: The IP families of the Services, the primary one first.
+                          items:
+                            description: |-
+                              An IP family.
+                              IPv4: Version 4.
+                              IPv6: Version 6.
+                            enum:
+                            - IPv4
+                            - IPv6
+                            type: string
+                          maxItems: 2
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        ipFamilyPolicy:
+                          description: |-
+                            Whether the Services have one IP family or both.
+                            SingleStack: One family.
+                            PreferDualStack: Both families if the Kubernetes cluster has them.
+                            RequireDualStack: Both families.
+                          enum:
+                          - SingleStack
+                          - PreferDualStack
+                          - RequireDualStack
+                          type: string
+                        labels:
+                          additionalProperties:
+                            type: string
+                          description: Labels of all Services of the listener.
+                          maxProperties: 64
+                          type: object
+                        loadBalancerClass:
+                          description: |-
+                            For `loadbalancer`: the implementation of the load balancers. Kubernetes does not allow changing it on
+                            an existing Service.
+                          maxLength: 317
+                          minLength: 1
+                          type: string
+                        loadBalancerSourceRanges:
+                          description: 'For `loadbalancer`: the CIDR ranges of the clients that may connect.'
+                          items:
+                            maxLength: 49
+                            minLength: 1
+                            type: string
+                          maxItems: 100
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        perBrokerAnnotations:
+                          additionalProperties:
+                            type: string
+                          description: Annotations of each broker's Service. `{nodeId}` and `{nodePodName}` are replaced in the values.
+                          maxProperties: 64
+                          type: object
+                        shared:
+                          description: |-
+                            For `loadbalancer`: one load balancer for all brokers, with a port for each. Needs
+                            `advertised.basePort`.
+                          type: boolean
+                      type: object
+                      x-kubernetes-validations:
+                      - fieldPath: .loadBalancerSourceRanges
+                        message: use CIDR ranges, such as 192.0.2.0/24 or 2001:db8::/32
+                        reason: FieldValueForbidden
+                        rule: '!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, isCIDR(range))'
+                      - fieldPath: .externalTrafficPolicy
+                        message: 'a shared load balancer sends every port to every node, so Local would lose connections: use Cluster'
+                        reason: FieldValueForbidden
+                        rule: '!has(self.shared) || !self.shared || !has(self.externalTrafficPolicy) || self.externalTrafficPolicy != ''Local'''
+                      - fieldPath: .perBrokerAnnotations
+                        message: 'brokers behind a shared load balancer have no Services of their own: use annotations'
+                        reason: FieldValueForbidden
+                        rule: '!has(self.shared) || !self.shared || !has(self.perBrokerAnnotations)'
                     tls:
                       default: false
                       description: Enables TLS encryption.
@@ -409,16 +899,18 @@ spec:
                       description: |-
                         How the listener is exposed.
                         internal: Inside the Kubernetes cluster, through the DNS names of the pods.
-                        cluster-ip: Inside the Kubernetes cluster, through a ClusterIP Service per broker. Not implemented yet.
+                        cluster-ip: Inside the Kubernetes cluster, through a ClusterIP Service per broker.
                         nodeport: Outside the Kubernetes cluster, through NodePort Services.
-                        loadbalancer: Outside the Kubernetes cluster, through LoadBalancer Services. Not implemented yet.
-                        gateway: Outside the Kubernetes cluster, through the Gateway API. Not implemented yet.
+                        loadbalancer: Outside the Kubernetes cluster, through LoadBalancer Services.
+                        gateway: Outside the Kubernetes cluster, through TLSRoutes or TCPRoutes of the Gateway API.
+                        ingress: Outside the Kubernetes cluster, through Ingresses with TLS passthrough.
                       enum:
                       - internal
                       - cluster-ip
                       - nodeport
                       - loadbalancer
                       - gateway
+                      - ingress
                       type: string
                   required:
                   - name
@@ -438,10 +930,6 @@ spec:
                     message: 'ports 9090, 9091, 9404 and 9405 are reserved by Ottla: use another port'
                     reason: FieldValueForbidden
                     rule: '!(self.port in [9090, 9091, 9404, 9405])'
-                  - fieldPath: .type
-                    message: 'listeners of this type are not supported in this version of Ottla: use internal or nodeport'
-                    reason: FieldValueForbidden
-                    rule: self.type in ['internal', 'nodeport']
                   - fieldPath: .certificate
                     message: 'a certificate is used only with TLS: set tls: true, or remove the field'
                     reason: FieldValueForbidden
@@ -450,12 +938,75 @@ spec:
                     message: 'client certificates need TLS: set tls: true'
                     reason: FieldValueForbidden
                     rule: self.tls || !has(self.authentication) || self.authentication.type != 'tls'
+                  - fieldPath: .gateway
+                    message: 'type gateway needs gateway.parentRefs, and no other type uses them: change the type or the field'
+                    reason: FieldValueForbidden
+                    rule: (self.type == 'gateway') == has(self.gateway)
+                  - fieldPath: .ingress
+                    message: 'this field applies only to type ingress: remove it'
+                    reason: FieldValueForbidden
+                    rule: self.type == 'ingress' || !has(self.ingress)
+                  - fieldPath: .tls
+                    message: 'Ingresses and TLSRoutes route by the TLS server name: set tls: true, or use a gateway with routeKind: TCPRoute'
+                    reason: FieldValueForbidden
+                    rule: self.tls || !(self.type == 'ingress' || (has(self.gateway) && self.gateway.routeKind == 'TLSRoute'))
+                  - fieldPath: .bootstrap
+                    message: 'Ingresses and TLSRoutes need a host name for bootstrapping: set bootstrap.host'
+                    reason: FieldValueForbidden
+                    rule: (has(self.bootstrap) && has(self.bootstrap.host)) || !(self.type == 'ingress' || (has(self.gateway) && self.gateway.routeKind == 'TLSRoute'))
+                  - fieldPath: .advertised
+                    message: 'the types gateway and ingress need the hosts of the brokers: set advertised.host, as in kafka-{nodeId}.example.com'
+                    reason: FieldValueForbidden
+                    rule: '!(self.type in [''gateway'', ''ingress'']) || has(self.brokers) || (has(self.advertised) && has(self.advertised.host))'
+                  - fieldPath: .advertised
+                    message: 'a shared load balancer and TCPRoutes need a port for each broker: set advertised.basePort'
+                    reason: FieldValueForbidden
+                    rule: has(self.brokers) || (has(self.advertised) && has(self.advertised.basePort)) || !((has(self.service) && has(self.service.shared) && self.service.shared) || (has(self.gateway) && self.gateway.routeKind == 'TCPRoute'))
+                  - fieldPath: .advertised
+                    message: 'nodeAddressType applies only to type nodeport: remove it'
+                    reason: FieldValueForbidden
+                    rule: self.type == 'nodeport' || !has(self.advertised) || !has(self.advertised.nodeAddressType)
+                  - fieldPath: .advertised
+                    message: 'clusterDomain applies only to the types internal and cluster-ip: remove it'
+                    reason: FieldValueForbidden
+                    rule: self.type in ['internal', 'cluster-ip'] || !has(self.advertised) || !has(self.advertised.clusterDomain)
+                  - fieldPath: .type
+                    message: 'an internal listener has no Services of its own: use type cluster-ip, or put labels and annotations into spec.services'
+                    reason: FieldValueForbidden
+                    rule: self.type != 'internal' || !(has(self.service) || (has(self.bootstrap) && (has(self.bootstrap.labels) || has(self.bootstrap.annotations))) || (has(self.brokers) && self.brokers.exists(it, has(it.labels) || has(it.annotations))))
+                  - fieldPath: .type
+                    message: 'nodePort, baseNodePort and externalTrafficPolicy apply only to the types nodeport and loadbalancer: remove them'
+                    reason: FieldValueForbidden
+                    rule: self.type in ['nodeport', 'loadbalancer'] || !( (has(self.service) && (has(self.service.baseNodePort) || has(self.service.externalTrafficPolicy))) || (has(self.bootstrap) && (has(self.bootstrap.nodePort))) || (has(self.brokers) && self.brokers.exists(it, has(it.nodePort))))
+                  - fieldPath: .type
+                    message: 'shared and the settings of load balancers apply only to type loadbalancer: remove them'
+                    reason: FieldValueForbidden
+                    rule: self.type == 'loadbalancer' || !((has(self.service) && (has(self.service.shared) || has(self.service.loadBalancerClass) || has(self.service.loadBalancerSourceRanges) || has(self.service.allocateLoadBalancerNodePorts))) || (has(self.bootstrap) && (has(self.bootstrap.loadBalancerIP))) || (has(self.brokers) && self.brokers.exists(it, has(it.loadBalancerIP))))
+                  - fieldPath: .brokers
+                    message: 'brokers behind a shared load balancer have no Services of their own: move loadBalancerIP, labels and annotations to bootstrap'
+                    reason: FieldValueForbidden
+                    rule: '!has(self.service) || !has(self.service.shared) || !self.service.shared || !has(self.brokers) || !self.brokers.exists(it, has(it.loadBalancerIP) || has(it.labels) || has(it.annotations))'
                 maxItems: 16
                 minItems: 1
                 type: array
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              logLevel:
+                description: |-
+                  Log level of all brokers and controllers. A change restarts no pod. If not set, `INFO`.
+                  ERROR: Failures that need attention.
+                  WARN: Failures that the node recovers from.
+                  INFO: State changes.
+                  DEBUG: Connections, retries and decisions.
+                  TRACE: Everything.
+                enum:
+                - ERROR
+                - WARN
+                - INFO
+                - DEBUG
+                - TRACE
+                type: string
               mirrorNamespaces:
                 description: |-
                   Other namespaces whose `KafkaMirrorLink` resources are allowed to use this cluster as their source or
@@ -515,6 +1066,15 @@ spec:
                 x-kubernetes-list-map-keys:
                 - namespace
                 x-kubernetes-list-type: map
+              networkPolicy:
+                description: Settings of the cluster's NetworkPolicy.
+                properties:
+                  enabled:
+                    description: |-
+                      Whether the operator creates the NetworkPolicy. If false, it deletes the one that it has created.
+                      Defaults to true.
+                    type: boolean
+                type: object
               paused:
                 default: false
                 description: |-
@@ -528,6 +1088,14 @@ spec:
                 items:
                   description: A group of nodes with the same roles, storage and resources.
                   properties:
+                    affinity:
+                      description: 'Always refused, because this field belongs in the pod template: move it to template.spec.affinity.'
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      x-kubernetes-validations:
+                      - message: 'this field belongs in the pod template: move it to template.spec.affinity'
+                        reason: FieldValueForbidden
+                        rule: 'false'
                     firstNodeId:
                       default: 0
                       description: Node ID of the pool's first node. The other nodes are numbered consecutively from it. Immutable.
@@ -540,6 +1108,22 @@ spec:
                       maxLength: 40
                       minLength: 1
                       type: string
+                    nodeSelector:
+                      description: 'Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector.'
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      x-kubernetes-validations:
+                      - message: 'this field belongs in the pod template: move it to template.spec.nodeSelector'
+                        reason: FieldValueForbidden
+                        rule: 'false'
+                    priorityClassName:
+                      description: 'Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName.'
+                      maxLength: 253
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'this field belongs in the pod template: move it to template.spec.priorityClassName'
+                        reason: FieldValueForbidden
+                        rule: 'false'
                     replicas:
                       description: Number of nodes in the pool.
                       maximum: 1000
@@ -628,15 +1212,47 @@ spec:
                     storage:
                       description: Persistent storage of each node.
                       properties:
+                        autoExpand:
+                          description: Expands a broker's PVC by half when it is 80% full. The StorageClass must allow volume expansion.
+                          properties:
+                            maxSize:
+                              description: The size beyond which a PVC is not expanded.
+                              maxLength: 32
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                              - message: not a quantity of bytes, such as 10Gi, 500M or 1073741824
+                                reason: FieldValueForbidden
+                                rule: string(self).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
+                          required:
+                          - maxSize
+                          type: object
                         class:
-                          description: Name of the StorageClass. If not set, the default StorageClass is used. Immutable.
+                          description: |-
+                            Name of the StorageClass. If not set, the default StorageClass is used. It can be changed only while
+                            no PVC of the pool is bound.
                           maxLength: 253
                           minLength: 1
                           type: string
+                        metadata:
+                          description: Labels and annotations of the PVCs.
+                          properties:
+                            annotations:
+                              additionalProperties:
+                                type: string
+                              description: Additional annotations.
+                              maxProperties: 64
+                              type: object
+                            labels:
+                              additionalProperties:
+                                type: string
+                              description: Additional labels.
+                              maxProperties: 64
+                              type: object
+                          type: object
                         size:
                           description: |-
                             Size of each PersistentVolumeClaim (PVC). It can be increased if the StorageClass allows volume
-                            expansion, but not decreased.
+                            expansion. It can be decreased only to the size that the PVCs have (`status.pools[].boundSize`).
                           maxLength: 32
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
@@ -658,18 +1274,70 @@ spec:
                         message: 'a volume must be at least 64Mi: is the unit missing, as in 10Gi?'
                         reason: FieldValueForbidden
                         rule: '!isQuantity(string(self.size)) || quantity(string(self.size)).compareTo(quantity(''64Mi'')) >= 0'
-                      - fieldPath: .size
-                        message: 'volumes cannot shrink: use the previous size or a larger one'
+                      - fieldPath: .autoExpand.maxSize
+                        message: 'the maximum is smaller than storage.size: raise it'
                         reason: FieldValueForbidden
-                        rule: '!isQuantity(string(self.size)) || !isQuantity(string(oldSelf.size)) || quantity(string(self.size)).compareTo(quantity(string(oldSelf.size))) >= 0'
-                      - fieldPath: .class
-                        message: 'the storage class is immutable: restore the previous value'
-                        reason: FieldValueForbidden
-                        rule: has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)
+                        rule: '!has(self.autoExpand) || !isQuantity(string(self.size)) || !isQuantity(string(self.autoExpand.maxSize)) || quantity(string(self.autoExpand.maxSize)).compareTo(quantity(string(self.size))) >= 0'
                       - fieldPath: .volumes
                         message: 'the number of volumes is immutable: add a pool with the new number, then remove this pool'
                         reason: FieldValueForbidden
                         rule: '(has(self.volumes) ? self.volumes : 1) == (has(oldSelf.volumes) ? oldSelf.volumes : 1)'
+                    template:
+                      description: |-
+                        Additions to the pool's pods, such as tolerations, a node selector or the resources of the `agent`
+                        container. A change triggers a rolling restart.
+                      properties:
+                        metadata:
+                          description: Labels and annotations of the pods.
+                          properties:
+                            annotations:
+                              additionalProperties:
+                                type: string
+                              description: Additional annotations.
+                              maxProperties: 64
+                              type: object
+                            labels:
+                              additionalProperties:
+                                type: string
+                              description: Additional labels.
+                              maxProperties: 64
+                              type: object
+                          type: object
+                        pod:
+                          description: 'Always refused, because a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec.'
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          x-kubernetes-validations:
+                          - message: 'a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec'
+                            reason: FieldValueForbidden
+                            rule: 'false'
+                        spec:
+                          description: Fields of a Kubernetes pod spec, which are merged into the operator's as a strategic merge patch.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                      type: object
+                    tolerations:
+                      description: 'Always refused, because this field belongs in the pod template: move it to template.spec.tolerations.'
+                      items:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-validations:
+                      - message: 'this field belongs in the pod template: move it to template.spec.tolerations'
+                        reason: FieldValueForbidden
+                        rule: 'false'
+                    topologySpreadConstraints:
+                      description: 'Always refused, because this field belongs in the pod template: move it to template.spec.topologySpreadConstraints.'
+                      items:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-validations:
+                      - message: 'this field belongs in the pod template: move it to template.spec.topologySpreadConstraints'
+                        reason: FieldValueForbidden
+                        rule: 'false'
                   required:
                   - name
                   - roles
@@ -754,6 +1422,38 @@ spec:
                   message: 'the replication throttle must be at least 1Mi per second: is the unit missing, as in 50Mi?'
                   reason: FieldValueForbidden
                   rule: '!isQuantity(string(self.bytesPerSecond)) || quantity(string(self.bytesPerSecond)).compareTo(quantity(''1Mi'')) >= 0'
+              serviceAccount:
+                description: Labels and annotations of the pods' ServiceAccount.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Additional annotations.
+                    maxProperties: 64
+                    type: object
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Additional labels.
+                    maxProperties: 64
+                    type: object
+                type: object
+              services:
+                description: Labels and annotations of all Services of the cluster.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Additional annotations.
+                    maxProperties: 64
+                    type: object
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Additional labels.
+                    maxProperties: 64
+                    type: object
+                type: object
               state:
                 default: Running
                 description: |-
@@ -828,7 +1528,7 @@ spec:
               reason: FieldValueForbidden
               rule: self.pools.exists(pool, 'broker' in pool.roles)
             - fieldPath: .pools
-              message: 'the KRaft quorum needs 1, 3 or 5 nodes with the controller role: change the replicas or roles of a pool'
+              message: 'the KRaft quorum needs 1, 3 or 5 nodes with the controller role: change the replicas or roles of a pool; for more brokers, add a pool to spec.pools, such as {name: brokers, roles: [broker], replicas: 1, firstNodeId: 100, storage: {size: 10Gi}}'
               reason: FieldValueForbidden
               rule: self.pools.filter(pool, 'controller' in pool.roles).map(pool, pool.replicas).sum() in [1, 3, 5]
             - fieldPath: .pools
@@ -943,6 +1643,18 @@ spec:
               message: 'this key is set by Ottla: remove it'
               reason: FieldValueForbidden
               rule: '!has(self.config) || !(''ottla.http.listener'' in self.config)'
+            - fieldPath: .config['ottla.log.level']
+              message: 'this key is set by Ottla: use spec.logLevel'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''ottla.log.level'' in self.config)'
+            - fieldPath: .config['ottla.peer.domain']
+              message: 'this key is set by Ottla: remove it'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''ottla.peer.domain'' in self.config)'
+            - fieldPath: .config['ottla.advertised.listeners.reload']
+              message: 'this key is set by Ottla: remove it'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''ottla.advertised.listeners.reload'' in self.config)'
             - fieldPath: .config['authorizer.class.name']
               message: 'this key is set by Ottla: use spec.authorization'
               reason: FieldValueForbidden
@@ -1210,10 +1922,20 @@ spec:
                 - hash
                 type: object
               pools:
-                description: Node counts of each pool.
+                description: Node counts and storage of each pool.
                 items:
-                  description: The node counts of a pool.
+                  description: The node counts and the storage of a pool.
                   properties:
+                    boundClass:
+                      description: StorageClass of the pool's bound PVCs, if they all have the same.
+                      maxLength: 253
+                      type: string
+                    boundSize:
+                      description: |-
+                        Size of the pool's smallest bound PersistentVolumeClaim (PVC), or `0` if none is bound. `storage.size`
+                        can be decreased to this value.
+                      maxLength: 32
+                      type: string
                     name:
                       description: Name of the pool in `spec.pools`.
                       type: string
@@ -1230,6 +1952,7 @@ spec:
                   - replicas
                   - ready
                   type: object
+                maxItems: 128
                 type: array
                 x-kubernetes-list-map-keys:
                 - name
@@ -1356,6 +2079,14 @@ spec:
           message: 'the cluster name and a pool name have more than 51 characters together: shorten one'
           reason: FieldValueForbidden
           rule: self.spec.pools.all(pool, size(self.metadata.name) + size(pool.name) <= 51)
+        - fieldPath: .spec.pools
+          message: 'volumes cannot shrink: use the previous storage.size, or at least the size that the pool''s PVCs have (status.pools[].boundSize)'
+          reason: FieldValueForbidden
+          rule: self.spec.pools.all(pool, oldSelf.spec.pools.all(old, old.name != pool.name || !isQuantity(string(pool.storage.size)) || !isQuantity(string(old.storage.size)) || quantity(string(pool.storage.size)).compareTo(quantity(string(old.storage.size))) >= 0 || has(oldSelf.status) && has(oldSelf.status.pools) && oldSelf.status.pools.exists(live, live.name == pool.name && has(live.boundSize) && isQuantity(live.boundSize) && quantity(string(pool.storage.size)).compareTo(quantity(live.boundSize)) >= 0)))
+        - fieldPath: .spec.pools
+          message: 'the storage class is immutable once a PVC of the pool is bound: restore the previous storage.class, and add a pool with the new class to move the data'
+          reason: FieldValueForbidden
+          rule: self.spec.pools.all(pool, oldSelf.spec.pools.all(old, old.name != pool.name || has(pool.storage.class) == has(old.storage.class) && (!has(pool.storage.class) || pool.storage.class == old.storage.class) || has(oldSelf.status) && has(oldSelf.status.pools) && oldSelf.status.pools.exists(live, live.name == pool.name && (has(live.boundSize) && live.boundSize == '0' || has(live.boundClass) && has(pool.storage.class) && live.boundClass == pool.storage.class))))
     served: true
     storage: true
     subresources:

@@ -1,5 +1,5 @@
 {{- /* Made of crds/kafkatopics.ottla.dev.yaml by e2e/tests/chart.rs. */}}
-{{- if .Values.crds.enabled }}
+{{- if include "ottla.installsCrds" . }}
 # Generated from the types in operator/api: cargo run -p ottla-api --example generate-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -23,23 +23,18 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: .spec.cluster
       name: Cluster
-      priority: 0
       type: string
     - jsonPath: .status.partitions
       name: Partitions
-      priority: 0
       type: integer
     - jsonPath: .status.replicas
       name: Replicas
-      priority: 0
       type: integer
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
-      priority: 0
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
-      priority: 0
       type: string
     - jsonPath: .status.topicName
       name: Topic
@@ -47,7 +42,6 @@ spec:
       type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
-      priority: 0
       type: date
     name: v1alpha1
     schema:
@@ -131,8 +125,9 @@ spec:
                     type: string
                 type: object
               partitions:
-                default: 1
-                description: Number of partitions. It can be increased, but not decreased.
+                description: |-
+                  Number of partitions. It can be increased, but not decreased. Without it, a new topic gets the cluster's
+                  `num.partitions`, and an existing topic keeps its partitions.
                 format: int32
                 maximum: 100000
                 minimum: 1

@@ -1,5 +1,5 @@
 {{- /* Made of crds/kafkausers.ottla.dev.yaml by e2e/tests/chart.rs. */}}
-{{- if .Values.crds.enabled }}
+{{- if include "ottla.installsCrds" . }}
 # Generated from the types in operator/api: cargo run -p ottla-api --example generate-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -23,19 +23,15 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: .spec.cluster
       name: Cluster
-      priority: 0
       type: string
     - jsonPath: .spec.authentication.type
       name: Authentication
-      priority: 0
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
-      priority: 0
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
-      priority: 0
       type: string
     - jsonPath: .status.username
       name: User
@@ -43,7 +39,6 @@ spec:
       type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
-      priority: 0
       type: date
     name: v1alpha1
     schema:
