@@ -223,6 +223,7 @@ spec:
   template:
     metadata:
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: run
         kubectl.kubernetes.io/default-container: broker
         ottla.dev/broker: '{"image":"ottla:1","resources":{"requests":{"cpu":"100m","memory":"128Mi"}}}'
         ottla.dev/node-spec: '{"version":1,"clusterName":"quickstart","roles":["broker","controller"],"listeners":["internal"],"interBrokerListener":"internal","brokerCount":1,"config":{}}'
