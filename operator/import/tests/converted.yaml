@@ -1,4 +1,5 @@
 ---
+# strimzi.yaml:4: metadata.name: changed: the pods and PVCs get the same names as Strimzi's: while those exist, use another namespace or cluster name
 # strimzi.yaml:9: spec.kafka.version: dropped: Ottla has its own image and version; spec.image selects another one
 # strimzi.yaml:21: spec.kafka.listeners[1].configuration.maxConnections: dropped: Ottla has no equivalent
 # strimzi.yaml:29: spec.kafka.config.log.dirs: dropped: this key is set by Ottla: use spec.pools[].storage

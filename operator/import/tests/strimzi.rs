@@ -110,7 +110,7 @@ fn a_zookeeper_cluster_gets_controllers() {
         {"name": "controllers", "roles": ["controller"], "replicas": 3, "firstNodeId": 1000, "storage": {"size": "1Gi"}},
     ]);
     assert_eq!((&spec["pools"], &spec["deletionPolicy"]), (&pools, &json!("Delete")));
-    assert_eq!(fields(&result, Outcome::Changed), ["metadata.name"]);
+    assert_eq!(fields(&result, Outcome::Changed), ["metadata.name", "spec.zookeeper"]);
     assert_eq!(result.notes.len(), 2);
 }
 

@@ -118,8 +118,9 @@ fn every_operation_is_accepted_or_rejected_as_in_kafka() {
         (CLIENT_METRICS, "m", "match", SET, Some("foo=.*"), config),
         (CLIENT_METRICS, "m", "nokey", SET, Some("1"), request),
         (CLIENT_METRICS, "", "interval.ms", SET, Some("1000"), request),
-        (8, "1", "some.logger", SET, Some("DEBUG"), config),
-        (8, "1", "some.logger", DELETE, None, config),
+        // Each node changes its own loggers, so the controller stores none.
+        (8, "1", "some.logger", SET, Some("DEBUG"), request),
+        (8, "1", "some.logger", DELETE, None, request),
         (8, "2", "some.logger", SET, Some("DEBUG"), request),
         (8, "", "some.logger", SET, Some("DEBUG"), request),
         (77, "x", "y", SET, Some("z"), request),

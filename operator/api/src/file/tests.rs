@@ -75,8 +75,8 @@ fn rule_violations_include_advice() {
     check(
         "type: internal}",
         "type: gateway}\n  - {name: b, port: 9093, type: internal}",
-        "f.yaml:9: spec.listeners[0].type: ",
-        "not supported",
+        "f.yaml:9: spec.listeners[0].gateway: ",
+        "needs gateway.parentRefs",
     );
     check("num.partitions: 3", "node.id: 3", "f.yaml:10: spec.config.node.id: ", "set by Ottla");
     check("partitions: 3\n", "partitions: 0\n", "f.yaml:17: spec.partitions: ", "1 to");

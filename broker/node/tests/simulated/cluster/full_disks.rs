@@ -23,6 +23,7 @@ struct Scene {
     client: Client<SimEnv>,
 }
 
+#[allow(clippy::print_stdout, reason = "a failed test shows its last seed")]
 fn run(seed_count: u64, test: impl AsyncFn(&Scene)) {
     for seed in 0..seed_count {
         println!("seed {seed}");

@@ -135,10 +135,15 @@ fn an_unvalidated_value_does_not_reach_the_template_of_a_ready_broker() {
     world.reconcile();
     let before = world.get(Kind::StatefulSet, "demo-nodes");
     world.facts.configs = None;
-    world.set_config("num.io.threads", Some("many"));
-    world.reconcile();
-    assert_eq!(world.health(), "False BrokerUnreachable Reconciling");
-    assert_eq!(world.get(Kind::StatefulSet, "demo-nodes"), before);
+    // Without a broker, the operator knows a key's type but not its range.
+    for (value, health) in
+        [("0", "False BrokerUnreachable Reconciling"), ("many", "False InvalidConfiguration Stalled")]
+    {
+        world.set_config("num.io.threads", Some(value));
+        world.reconcile();
+        assert_eq!(world.health(), health);
+        assert_eq!(world.get(Kind::StatefulSet, "demo-nodes"), before);
+    }
 }
 
 #[test]

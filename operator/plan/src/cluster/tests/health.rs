@@ -124,7 +124,9 @@ fn a_full_follower_that_is_needed_for_the_minimum_isr_makes_the_cluster_unavaila
 #[test]
 fn a_broker_that_only_lags_does_not_block_reassignments() {
     let mut world = spread_nodes();
-    world.edit(Kind::Pod, "demo-nodes-2")["status"]["conditions"][0]["status"] = json!("False");
+    let status = json!({"conditions": [{"type": "Ready", "status": "False"}]});
+    let patch = json!({"metadata": {"name": "demo-nodes-2"}, "status": status});
+    merge(&mut world.edit(Kind::Pod, "demo-nodes-2"), &patch);
     for (mut probe, expected) in [(healthy(), true), (without(&[2]), false)] {
         probe.partitions.as_mut().unwrap()[0].isr = vec![0, 1];
         observe(&mut world, &probe, LONG);
