@@ -38,12 +38,10 @@ fn fill_nearly(lab: &Lab, broker: u32) -> Result<()> {
         if before < NEARLY_FULL || is_grown {
             return Ok(Some(()));
         }
-        // Half of the rest, because the file system allocates ahead of a growing file.
+        // Half of the rest, because the file system allocates ahead of a growing file. For the same reason, a write
+        // may leave the free space unchanged.
         let bytes = ((before - NEARLY_FULL) / 2.0 + 0.02) * total_bytes;
         produce(lab, bytes as u64 / RECORD_BYTES, "hog")?;
-        process::wait_for_slowly("a new measurement", LIMIT, || {
-            Ok((usable(lab, broker)? != before).then_some(()))
-        })?;
         Ok(None)
     })
 }
