@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use model::{ErrorCode, LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
+use model::{CoordinatorEpoch, ErrorCode, LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
 use records::{BatchError, InvalidProduce};
 
 use crate::log::parse_offset;
@@ -136,9 +136,44 @@ pub enum AppendError {
         /// The last one appended, -1 for none.
         last_sequence: i32,
     },
-    /// Clients may not produce transactional batches.
-    #[error("rejected a transactional batch: transactions are not supported")]
-    TransactionsUnsupported,
+    /// A transactional batch has no transaction in this partition.
+    #[error(
+        "producer {producer_id} has no open transaction that includes the partition; abort the transaction"
+    )]
+    TransactionNotOpen {
+        /// The producer.
+        producer_id: ProducerId,
+    },
+    /// A marker was appended while the partition was being added to the producer's transaction.
+    #[error("a transaction of producer {producer_id} ended while the partition was being added; retry")]
+    TransactionEnding {
+        /// The producer.
+        producer_id: ProducerId,
+    },
+    /// A producer with an open transaction sent a batch that is not transactional.
+    #[error("producer {producer_id} has an open transaction, so its batches must be transactional")]
+    TransactionOpen {
+        /// The producer.
+        producer_id: ProducerId,
+    },
+    /// A marker that must bump the epoch has the epoch of the open transaction, so it belongs to an earlier one.
+    #[error(
+        "the marker for producer {producer_id} is late: a later transaction is open in its epoch {epoch}"
+    )]
+    LateMarker {
+        /// The producer.
+        producer_id: ProducerId,
+        /// The epoch of the marker and of the open transaction.
+        epoch: ProducerEpoch,
+    },
+    /// A marker comes from a transaction coordinator that has been replaced.
+    #[error("coordinator epoch {marker_epoch} of the marker is older than the current one, {current_epoch}")]
+    CoordinatorFenced {
+        /// The coordinator epoch in the marker.
+        marker_epoch: CoordinatorEpoch,
+        /// The coordinator epoch of the producer's last marker.
+        current_epoch: CoordinatorEpoch,
+    },
     /// The topic belongs to a mirror link, and producers may not write to it.
     #[error(
         "the topic is read-only because of mirror link '{link}'; produce to the other cluster of that link, or \
@@ -211,7 +246,12 @@ impl AppendError {
             AppendError::RecordListTooLarge { .. } => ErrorCode::RecordListTooLarge,
             AppendError::InvalidProducerEpoch { .. } => ErrorCode::InvalidProducerEpoch,
             AppendError::OutOfOrderSequence { .. } => ErrorCode::OutOfOrderSequenceNumber,
-            AppendError::TransactionsUnsupported => ErrorCode::InvalidTxnState,
+            AppendError::TransactionNotOpen { .. } | AppendError::TransactionOpen { .. } => {
+                ErrorCode::InvalidTxnState
+            }
+            AppendError::TransactionEnding { .. } => ErrorCode::ConcurrentTransactions,
+            AppendError::LateMarker { .. } => ErrorCode::InvalidProducerEpoch,
+            AppendError::CoordinatorFenced { .. } => ErrorCode::TransactionCoordinatorFenced,
             AppendError::ReadOnlyMirror { .. } => ErrorCode::PolicyViolation,
             AppendError::NotMirrorOf { .. } => ErrorCode::ProducerFenced,
             AppendError::UnexpectedEnd { .. } => ErrorCode::OutOfOrderSequenceNumber,

@@ -40,6 +40,7 @@ mod small_file;
 mod snapshot_file;
 #[cfg(test)]
 mod testing;
+mod transaction_marker;
 mod verification;
 mod verified_ranges;
 
@@ -62,7 +63,7 @@ pub use large_records::validate_large;
 pub use leader_epochs::LeaderEpochs;
 pub use log::{
     AppendInfo, Dirtiness, FutureLog, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice, Relocation,
-    Removal,
+    Removal, TransactionCheck, VerificationGuard,
 };
 pub use log_dir::{
     LogDir, LogDirContents, LogDirError, PartitionDir, PartitionDirState, RetireError,
@@ -82,4 +83,5 @@ pub use snapshot_file::{
     PartialSnapshot, SnapshotHead, SnapshotId, SnapshotReader, SnapshotWriter, list_snapshots,
     remove_snapshots_before,
 };
+pub use transaction_marker::TransactionMarker;
 pub use verification::{scrub_segment, verify_again};

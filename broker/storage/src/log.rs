@@ -23,6 +23,7 @@ mod replacement;
 mod retention;
 mod scan;
 mod space;
+mod transactions;
 mod truncate;
 mod verification;
 
@@ -53,6 +54,8 @@ pub use relocation::{FutureLog, Relocation};
 pub(crate) use replacement::{commit_cleaned, drop_cleaned, finish_committed};
 pub use retention::Removal;
 pub(crate) use retention::{ignore_missing, scan_for_unset_timestamps};
+use transactions::RecentMarkers;
+pub use transactions::{TransactionCheck, VerificationGuard};
 pub(crate) use verification::RepairRound;
 
 /// A marker for the next recovery: an fsync of this log failed, or the fsync of a truncation did not complete.
@@ -80,6 +83,7 @@ pub struct Log<E: Env> {
     /// The base offset of the first segment whose complete indexes have not been flushed.
     unsynced_base: Offset,
     producers: ProducerState,
+    recent_markers: RecentMarkers,
     epochs: LeaderEpochs,
     /// The offsets for which a producer snapshot file may exist.
     snapshots: BTreeSet<Offset>,
@@ -271,6 +275,7 @@ impl<E: Env> Log<E> {
     /// Forgets producers that were idle too long.
     pub fn remove_expired_producers(&mut self, now: TimestampMs) {
         self.producers.remove_expired(now, self.config.producer_id_expiration_ms);
+        self.recent_markers.remove_expired(now);
     }
 
     /// The leader epochs of the records here.

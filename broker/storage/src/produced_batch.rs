@@ -14,6 +14,8 @@ use records::{
 
 use crate::config::{BrokerCompression, LogConfig, ProduceValidation};
 use crate::error::AppendError;
+use crate::log::TransactionCheck;
+use crate::transaction_marker::TransactionMarker;
 
 /// The largest zstd window for inline validation. It can be the maximum, because inline validation decompresses at most
 /// [`records::PAUSE_BYTES`].
@@ -31,9 +33,48 @@ pub struct ProducedBatch {
     pub(crate) bytes: Bytes,
     /// The timestamp of all records, if the topic uses `LogAppendTime`.
     pub(crate) log_append_time: Option<TimestampMs>,
+    pub(crate) origin: Origin,
+    /// Applies only to transactional data batches.
+    pub(crate) transaction_check: TransactionCheck,
+}
+
+/// Who built a batch, which decides how it is checked against the producer state.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Origin {
+    Client,
+    /// A coordinator, whose batches have no sequence numbers.
+    Coordinator,
+    Marker(TransactionMarker),
 }
 
 impl ProducedBatch {
+    /// The control batch of `marker`, written at `now`.
+    pub fn marker(
+        marker: TransactionMarker,
+        config: &LogConfig,
+        now: TimestampMs,
+    ) -> Result<ProducedBatch, AppendError> {
+        let mut bytes = BytesMut::from(marker.to_batch(now));
+        set_max_timestamp(&mut bytes, config.message_timestamp_type, now);
+        Ok(ProducedBatch {
+            header: BatchHeader::parse(&bytes)?,
+            bytes: bytes.freeze(),
+            log_append_time: None,
+            origin: Origin::Marker(marker),
+            transaction_check: TransactionCheck::Open,
+        })
+    }
+
+    /// Exempts the batch from sequence checks, because a coordinator built it on behalf of its producer.
+    pub fn set_from_coordinator(&mut self) {
+        self.origin = Origin::Coordinator;
+    }
+
+    /// Sets why a transactional batch may be appended; the default is [`TransactionCheck::Open`].
+    pub fn set_transaction_check(&mut self, check: TransactionCheck) {
+        self.transaction_check = check;
+    }
+
     /// The header, before the log has assigned offsets.
     pub fn header(&self) -> &BatchHeader {
         &self.header
@@ -63,9 +104,6 @@ impl ProducedBatch {
         let size_bytes = BatchHeader::parse(records).map_or(0, |header| header.size_bytes());
         check_size(size_bytes, config)?;
         let batch = check_produced(records, produce_version)?;
-        if batch.header.attributes.is_transactional() {
-            return Err(AppendError::TransactionsUnsupported);
-        }
         let codec = batch.header.attributes.compression()?;
         let buffer_bytes_max = config.memory.buffer_bytes_max;
         codec.check_block_size(batch.body(), buffer_bytes_max)?;
@@ -96,7 +134,13 @@ impl ProducedBatch {
             bytes = changed.freeze();
         }
         let header = BatchHeader::parse(&bytes)?;
-        Ok(ProducedBatch { header, bytes, log_append_time })
+        Ok(ProducedBatch {
+            header,
+            bytes,
+            log_append_time,
+            origin: Origin::Client,
+            transaction_check: TransactionCheck::Open,
+        })
     }
 
     /// The length of the batch as it will be stored.
@@ -150,11 +194,10 @@ fn record_rules(
 fn rebuild(batch: &Bytes, wanted: BrokerCompression, bytes_max: usize) -> Result<Bytes, InvalidProduce> {
     let records = records::RecordIter::new(batch, bytes_max)?;
     let header = *records.header();
-    let mut builder = BatchBuilder::new().compression(wanted.codec, wanted.level).producer(
-        header.producer_id,
-        header.producer_epoch,
-        header.base_sequence,
-    );
+    let mut builder = BatchBuilder::new()
+        .compression(wanted.codec, wanted.level)
+        .producer(header.producer_id, header.producer_epoch, header.base_sequence)
+        .transactional(header.attributes.is_transactional());
     for record in records {
         let record = record?;
         builder.push(record.timestamp, record.key.as_deref(), record.value.as_deref(), &record.headers);

@@ -14,6 +14,7 @@ use records::{BatchHeader, ControlRecordType, EndTxnMarker, RecordViews};
 
 use crate::aborted_transaction::AbortedTransaction;
 use crate::error::AppendError;
+use crate::transaction_marker::TransactionMarker;
 
 pub use snapshot::SnapshotError;
 
@@ -73,6 +74,15 @@ impl ProducerEntry {
         }
     }
 
+    fn check_epoch(&self, producer_id: ProducerId, batch_epoch: ProducerEpoch) -> Result<(), AppendError> {
+        match batch_epoch < self.epoch {
+            true => {
+                Err(AppendError::InvalidProducerEpoch { producer_id, batch_epoch, current_epoch: self.epoch })
+            }
+            false => Ok(()),
+        }
+    }
+
     /// The sequence number of its last record in this epoch, -1 for none.
     pub fn last_sequence(&self) -> i32 {
         self.batches.back().map_or(-1, |batch| batch.last_sequence)
@@ -99,20 +109,20 @@ impl ProducerState {
         }
         // An unknown producer may start at any sequence number, since its state may have expired or been deleted.
         let Some(entry) = self.producers.get(&batch.producer_id) else { return Ok(None) };
-        if batch.producer_epoch < entry.epoch {
-            return Err(AppendError::InvalidProducerEpoch {
-                producer_id: batch.producer_id,
-                batch_epoch: batch.producer_epoch,
-                current_epoch: entry.epoch,
-            });
-        }
+        entry.check_epoch(batch.producer_id, batch.producer_epoch)?;
+        let in_sequence = || match entry.transaction_first_offset {
+            Some(_) if !batch.attributes.is_transactional() => {
+                Err(AppendError::TransactionOpen { producer_id: batch.producer_id })
+            }
+            _ => Ok(None),
+        };
         let out_of_order = |last_sequence| AppendError::OutOfOrderSequence {
             producer_id: batch.producer_id,
             first_sequence: batch.base_sequence,
             last_sequence,
         };
         if batch.producer_epoch > entry.epoch {
-            return if batch.base_sequence == 0 { Ok(None) } else { Err(out_of_order(-1)) };
+            return if batch.base_sequence == 0 { in_sequence() } else { Err(out_of_order(-1)) };
         }
         let duplicate = entry.batches.iter().find(|range| {
             range.first_sequence() == batch.base_sequence && range.last_sequence == batch.last_sequence()
@@ -123,7 +133,45 @@ impl ProducerState {
         let last_sequence = entry.last_sequence();
         let expected = if last_sequence == i32::MAX { 0 } else { last_sequence + 1 };
         mistakes::inject!(SequenceGapIsAccepted if batch.base_sequence > expected => return Ok(None));
-        if batch.base_sequence == expected { Ok(None) } else { Err(out_of_order(last_sequence)) }
+        if batch.base_sequence == expected { in_sequence() } else { Err(out_of_order(last_sequence)) }
+    }
+
+    /// Checks that the log knows no newer epoch of the producer.
+    pub fn check_epoch(&self, id: ProducerId, epoch: ProducerEpoch) -> Result<(), AppendError> {
+        self.get(id).map_or(Ok(()), |entry| entry.check_epoch(id, epoch))
+    }
+
+    /// Validates the producer epoch and the coordinator epoch of a marker. A repeated marker is valid.
+    pub fn check_marker(&self, marker: &TransactionMarker) -> Result<(), AppendError> {
+        let (producer_id, epoch) = (marker.producer_id, marker.producer_epoch);
+        let Some(entry) = self.get(producer_id) else { return Ok(()) };
+        entry.check_epoch(producer_id, epoch)?;
+        // The largest epoch cannot be bumped.
+        if marker.has_bumped_epoch && epoch.0 < i16::MAX && self.is_in_transaction(producer_id, epoch) {
+            return Err(AppendError::LateMarker { producer_id, epoch });
+        }
+        if marker.coordinator_epoch < entry.coordinator_epoch {
+            return Err(AppendError::CoordinatorFenced {
+                marker_epoch: marker.coordinator_epoch,
+                current_epoch: entry.coordinator_epoch,
+            });
+        }
+        Ok(())
+    }
+
+    /// Whether the producer has an open transaction in this epoch.
+    pub fn is_in_transaction(&self, id: ProducerId, epoch: ProducerEpoch) -> bool {
+        self.get(id).is_some_and(|entry| entry.epoch == epoch && entry.transaction_first_offset.is_some())
+    }
+
+    /// One producer, if it is known.
+    pub fn get(&self, id: ProducerId) -> Option<&ProducerEntry> {
+        self.producers.get(&id)
+    }
+
+    /// The producers that have an open transaction, oldest transaction first.
+    pub fn open_transactions(&self) -> impl Iterator<Item = &ProducerEntry> {
+        self.open_transactions.iter().filter_map(|(_, id)| self.get(*id))
     }
 
     /// Whether an earlier batch of the producer may be missing: `batch` is out of order, or its producer is unknown.

@@ -11,8 +11,9 @@ use super::{Log, LogState};
 use crate::error::{AppendError, LogError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
 use crate::pages::{Missing, Pages};
-use crate::produced_batch::ProducedBatch;
+use crate::produced_batch::{Origin, ProducedBatch};
 use crate::segment::{AppendedBatch, Segment};
+use crate::transaction_marker::TransactionMarker;
 
 /// What an append did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +35,7 @@ pub struct AppendInfo {
 }
 
 impl<E: Env> Log<E> {
-    /// Appends a client's batch at the log's end as leader of `epoch`, in one write and without a copy of its records.
+    /// Appends a batch at the log's end as leader of `epoch`, in one write and without a copy of its records.
     pub fn append_as_leader(
         &mut self,
         batch: &ProducedBatch,
@@ -42,7 +43,14 @@ impl<E: Env> Log<E> {
         pages: &Pages,
     ) -> Result<AppendInfo, AppendError> {
         self.check_writable()?;
-        let duplicate = self.producers.check(&batch.header);
+        let duplicate = match &batch.origin {
+            Origin::Client => self.producers.check(&batch.header),
+            Origin::Coordinator => self
+                .producers
+                .check_epoch(batch.header.producer_id, batch.header.producer_epoch)
+                .map(|()| None),
+            Origin::Marker(marker) => return self.append_marker(batch, marker, epoch, pages),
+        };
         // The retry of a batch that was appended before the topic became read-only is still acknowledged.
         if let Some(link) = self.config.mirror_link.as_ref().filter(|_| !matches!(duplicate, Ok(Some(_)))) {
             return Err(AppendError::ReadOnlyMirror { link: link.clone() });
@@ -60,15 +68,55 @@ impl<E: Env> Log<E> {
                 has_rolled: false,
             });
         }
+        if batch.header.attributes.is_transactional() {
+            self.check_transaction(batch, epoch)?;
+        }
         self.check_space(batch.bytes.len() as u64)?;
+        self.write_as_leader(batch, epoch, pages)
+    }
+
+    fn append_marker(
+        &mut self,
+        batch: &ProducedBatch,
+        marker: &TransactionMarker,
+        epoch: LeaderEpoch,
+        pages: &Pages,
+    ) -> Result<AppendInfo, AppendError> {
+        self.producers.check_marker(marker)?;
+        let entry = self.producers.get(marker.producer_id);
+        let ends_transaction = entry.is_some_and(|entry| entry.transaction_first_offset.is_some());
+        // The offsets of a mirror topic belong to its source, so a transaction that could not write to it leaves no marker.
+        let is_skipped = !ends_transaction && self.config.mirror_link.is_some();
+        if is_skipped || !marker.has_bumped_epoch {
+            self.remember_marker(marker);
+        }
+        if is_skipped {
+            return Ok(AppendInfo {
+                is_duplicate: true,
+                ..self.append_info(self.log_end_offset, None, false)
+            });
+        }
+        // An open transaction blocks consumers and compaction, so its marker may use the reserve of a full disk.
+        if !ends_transaction {
+            self.check_space(batch.bytes.len() as u64)?;
+        }
+        self.write_as_leader(batch, epoch, pages)
+    }
+
+    fn write_as_leader(
+        &mut self,
+        batch: &ProducedBatch,
+        epoch: LeaderEpoch,
+        pages: &Pages,
+    ) -> Result<AppendInfo, AppendError> {
         let mut header = batch.header;
         header.base_offset = self.log_end_offset;
         header.leader_epoch = epoch;
         let has_rolled = self.roll_if_needed(&header, pages)?;
-        let head = header.to_bytes();
-        let mut buffers = [IoSlice::new(&head), IoSlice::new(&batch.bytes[BATCH_HEADER_SIZE_BYTES..])];
+        let (head, body) = (header.to_bytes(), &batch.bytes[BATCH_HEADER_SIZE_BYTES..]);
+        let mut buffers = [IoSlice::new(&head), IoSlice::new(body)];
         self.write(&[AppendedBatch::of(&header)], &mut buffers)?;
-        self.on_appended(&header, &[]);
+        self.on_appended(&header, body);
         Ok(self.append_info(header.base_offset, batch.log_append_time, has_rolled))
     }
 

@@ -112,6 +112,7 @@ impl<E: Env> OpenLog<E> {
             cleaning_target: Offset(0),
             unsynced_base: self.log_start_offset,
             producers: ProducerState::default(),
+            recent_markers: Default::default(),
             epochs: LeaderEpochs::default(),
             snapshots: std::mem::take(&mut listing.snapshots),
             intact_snapshot: None,

@@ -133,11 +133,15 @@ fn log_append_time_replaces_timestamps_without_bounds() {
 }
 
 #[test]
-fn transactional_batches_are_rejected_with_invalid_txn_state() {
+fn a_recompressed_batch_stays_in_its_transaction() {
     let mut builder =
         BatchBuilder::new().producer(model::ProducerId(5), model::ProducerEpoch(2), 0).transactional(true);
     builder.push(NOW, None, None, &[]);
-    assert_eq!(code(&builder.build(), &LogConfig::default()), ErrorCode::InvalidTxnState);
+    let compression = Some(BrokerCompression { codec: Compression::Gzip, level: None });
+    let config = LogConfig { compression, ..LogConfig::default() };
+    let header = *ProducedBatch::validate(&builder.build(), 13, &config, NOW).unwrap().header();
+    assert_eq!(header.attributes.compression().unwrap(), Compression::Gzip);
+    assert!(header.attributes.is_transactional());
 }
 
 /// A batch with a valid CRC around `body`, whatever that is.

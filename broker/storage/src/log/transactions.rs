@@ -1,0 +1,109 @@
+//! The leader's checks of transactional batches and markers (KIP-890).
+//!
+//! The first batch of a transaction in a partition is appended only after the transaction coordinator has confirmed that
+//! the partition belongs to the transaction. Otherwise no marker would ever follow, and the last stable offset would never
+//! advance. The transaction may also end between that confirmation and the append. A marker with a bumped epoch then fences
+//! the batch; for other markers, the log remembers their offsets and compares them with the batch's [`VerificationGuard`].
+
+use std::collections::BTreeMap;
+
+use env::Env;
+use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
+
+use super::Log;
+use crate::error::AppendError;
+use crate::produced_batch::ProducedBatch;
+use crate::transaction_marker::TransactionMarker;
+
+/// How long a marker is remembered: far longer than a request to the transaction coordinator may take.
+const MARKER_MEMORY_MS: i64 = 10 * 60 * 1000;
+
+/// Why a transactional batch may be appended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TransactionCheck {
+    /// The producer's transaction must be open in this log.
+    Open,
+    /// The coordinator has confirmed the partition since the guard was issued.
+    Verified(VerificationGuard),
+    /// `transaction.partition.verification.enable` is off.
+    Disabled,
+}
+
+/// The state of a log before its leader sent a request to the transaction coordinator.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct VerificationGuard {
+    leader_epoch: LeaderEpoch,
+    log_end_offset: Offset,
+    /// Whether the producer gets a new epoch for each transaction (`transaction.version` 2).
+    bumps_epoch: bool,
+}
+
+/// For each producer, the offset and time of its last marker that does not fence late batches by its epoch.
+#[derive(Debug, Default)]
+pub(super) struct RecentMarkers(BTreeMap<ProducerId, (Offset, TimestampMs)>);
+
+impl RecentMarkers {
+    pub(super) fn remove_expired(&mut self, now: TimestampMs) {
+        self.0.retain(|_, (_, written)| now.0.saturating_sub(written.0) < MARKER_MEMORY_MS);
+    }
+}
+
+impl<E: Env> Log<E> {
+    /// Prepares a transactional append as leader of `leader_epoch`. Returns `None` if the producer's transaction is open in
+    /// this log. Otherwise the caller must verify the partition with the coordinator, and attach the guard to the batch.
+    ///
+    /// # Errors
+    /// `InvalidProducerEpoch` if the log knows a newer epoch of the producer.
+    pub fn begin_verification(
+        &self,
+        (producer_id, producer_epoch): (ProducerId, ProducerEpoch),
+        leader_epoch: LeaderEpoch,
+        bumps_epoch: bool,
+    ) -> Result<Option<VerificationGuard>, AppendError> {
+        self.producers.check_epoch(producer_id, producer_epoch)?;
+        let guard = VerificationGuard { leader_epoch, log_end_offset: self.log_end_offset, bumps_epoch };
+        Ok((!self.producers.is_in_transaction(producer_id, producer_epoch)).then_some(guard))
+    }
+
+    /// Checks that a transactional data batch continues an open transaction, or may begin one.
+    pub(super) fn check_transaction(
+        &self,
+        batch: &ProducedBatch,
+        leader_epoch: LeaderEpoch,
+    ) -> Result<(), AppendError> {
+        let (producer_id, producer_epoch) = (batch.header.producer_id, batch.header.producer_epoch);
+        if !batch.header.has_producer_id() || self.producers.is_in_transaction(producer_id, producer_epoch) {
+            return Ok(());
+        }
+        self.producers.check_epoch(producer_id, producer_epoch)?;
+        let guard = match batch.transaction_check {
+            TransactionCheck::Open => return Err(AppendError::TransactionNotOpen { producer_id }),
+            TransactionCheck::Disabled => return Ok(()),
+            TransactionCheck::Verified(guard) => guard,
+        };
+        // Another leader may have appended a marker meanwhile.
+        if guard.leader_epoch != leader_epoch {
+            return Err(AppendError::NotLeader);
+        }
+        if self.recent_markers.0.get(&producer_id).is_some_and(|(offset, _)| *offset >= guard.log_end_offset)
+        {
+            // Brokers before Kafka 4.2 do not say whether they bumped the epoch, so the marker may belong to the previous
+            // transaction. The retry adds the partition again.
+            return Err(match guard.bumps_epoch {
+                true => AppendError::TransactionEnding { producer_id },
+                false => AppendError::TransactionNotOpen { producer_id },
+            });
+        }
+        // A new epoch starts at sequence 0, even if the log does not know the producer.
+        let first_sequence = batch.header.base_sequence;
+        if guard.bumps_epoch && first_sequence != 0 && self.producers.get(producer_id).is_none() {
+            return Err(AppendError::OutOfOrderSequence { producer_id, first_sequence, last_sequence: -1 });
+        }
+        Ok(())
+    }
+
+    /// Notes a marker that is about to be appended, for the verifications that are in progress.
+    pub(super) fn remember_marker(&mut self, marker: &TransactionMarker) {
+        self.recent_markers.0.insert(marker.producer_id, (self.log_end_offset, self.env.wall_clock()));
+    }
+}
