@@ -263,7 +263,7 @@ impl GroupCoordinator {
                 continue;
             }
             let offset = first_offset.plus(i64::try_from(index).unwrap_or(i64::MAX));
-            self.apply_group_record(record, RecordPosition { offset, producer_id: ProducerId::NONE });
+            self.apply_group_record(record, RecordPosition { offset, producer_id: decision.producer_id });
         }
         PendingReplies::new(decision.replies)
     }
@@ -316,7 +316,14 @@ impl GroupCoordinator {
     }
 
     pub(crate) fn decide_records(&self, records: Vec<GroupRecord>) -> Decision {
-        Decision { revision: self.revision, records, changes: Vec::new(), replies: Vec::new(), timer: None }
+        Decision {
+            revision: self.revision,
+            records,
+            changes: Vec::new(),
+            replies: Vec::new(),
+            timer: None,
+            producer_id: ProducerId::NONE,
+        }
     }
 }
 

@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use model::{ErrorCode, Instant};
+use model::{ErrorCode, Instant, ProducerId};
 
 use crate::group::Group;
 use crate::record::GroupRecord;
@@ -25,6 +25,8 @@ pub struct Decision {
     pub(crate) replies: Vec<Reply>,
     /// The timer that caused this decision; it is retried if the append fails.
     pub(crate) timer: Option<Timer>,
+    /// The producer whose transaction the records belong to, or [`ProducerId::NONE`].
+    pub(crate) producer_id: ProducerId,
 }
 
 /// One edit of the coordinator's soft state.
@@ -43,7 +45,14 @@ impl Decision {
     }
 
     pub(crate) fn respond(revision: u64, reply: Reply) -> Self {
-        Decision { revision, records: Vec::new(), changes: Vec::new(), replies: vec![reply], timer: None }
+        Decision {
+            revision,
+            records: Vec::new(),
+            changes: Vec::new(),
+            replies: vec![reply],
+            timer: None,
+            producer_id: ProducerId::NONE,
+        }
     }
 }
 

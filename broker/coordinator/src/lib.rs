@@ -23,6 +23,7 @@ mod record;
 mod request;
 mod timers;
 mod transition;
+pub mod txn_offset_commit;
 
 #[cfg(test)]
 mod tests;
@@ -36,4 +37,5 @@ pub use offsets::CommittedOffset;
 pub use record::{ForeignGroupKind, ForeignRecord, GroupRecord, LogRecord};
 pub use request::{
     GroupRequest, GroupResponse, Now, Reply, RequestContext, RequestToken, TopicInfo, TopicLookup,
+    error_of_append,
 };

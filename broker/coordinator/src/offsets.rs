@@ -1,11 +1,10 @@
 //! The committed offsets of one coordinator, built by applying records in log order.
 //!
-//! Transactional offsets stay pending until their marker is applied. Ottla does not write them yet, but a log written by
-//! Apache Kafka can contain them.
+//! Transactional offsets stay pending until their marker is applied.
 
 use std::sync::Arc;
 
-use imbl::OrdMap;
+use imbl::{OrdMap, OrdSet};
 use model::{Offset, ProducerId, TimestampMs, Uuid};
 use wire::OffsetCommitValue;
 
@@ -55,11 +54,16 @@ pub(crate) type GroupOffsets = OrdMap<Arc<str>, OrdMap<i32, CommittedOffset>>;
 /// The offsets of one open transaction: group, topic, partition.
 type TransactionOffsets = OrdMap<(Arc<str>, Arc<str>, i32), CommittedOffset>;
 
+/// The producers with pending offsets in one group: topic, then partition.
+type PendingProducers = OrdMap<Arc<str>, OrdMap<i32, OrdSet<ProducerId>>>;
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Offsets {
     committed: OrdMap<Arc<str>, GroupOffsets>,
     /// Offsets in open transactions.
     pending: OrdMap<ProducerId, TransactionOffsets>,
+    /// The same by group, topic and partition: the producers whose open transactions have an offset for each.
+    pending_producers: OrdMap<Arc<str>, PendingProducers>,
 }
 
 impl Offsets {
@@ -84,14 +88,33 @@ impl Offsets {
 
     /// One group's offsets in open transactions: topic, partition.
     pub(crate) fn pending_of_group(&self, group_id: &str) -> impl Iterator<Item = (&Arc<str>, i32)> {
-        self.pending()
-            .filter(move |(group, _, _)| ***group == *group_id)
-            .map(|(_, topic, index)| (topic, index))
+        let topics = self.pending_producers.get(group_id).into_iter().flatten();
+        topics.flat_map(|(topic, partitions)| partitions.keys().map(move |index| (topic, *index)))
     }
 
     /// Whether an open transaction commits an offset for the partition.
     pub(crate) fn is_pending(&self, group_id: &str, topic: &str, partition: i32) -> bool {
-        self.pending_of_group(group_id).any(|(t, index)| **t == *topic && index == partition)
+        self.producers_of(group_id, topic, partition).is_some()
+    }
+
+    fn producers_of(&self, group_id: &str, topic: &str, partition: i32) -> Option<&OrdSet<ProducerId>> {
+        self.pending_producers.get(group_id)?.get(topic)?.get(&partition)
+    }
+
+    fn unindex(&mut self, group_id: &str, topic: &str, partition: i32, producer_id: ProducerId) {
+        let Some(topics) = self.pending_producers.get_mut(group_id) else { return };
+        let Some(partitions) = topics.get_mut(topic) else { return };
+        let Some(producers) = partitions.get_mut(&partition) else { return };
+        producers.remove(&producer_id);
+        if producers.is_empty() {
+            partitions.remove(&partition);
+        }
+        if partitions.is_empty() {
+            topics.remove(topic);
+        }
+        if topics.is_empty() {
+            self.pending_producers.remove(group_id);
+        }
     }
 
     pub(crate) fn count(&self) -> usize {
@@ -113,8 +136,16 @@ impl Offsets {
         if producer_id == ProducerId::NONE {
             self.put(&key.group, &key.topic, key.partition, committed);
         } else {
-            let key = (Arc::from(key.group.as_str()), Arc::from(key.topic.as_str()), key.partition);
-            self.pending.entry(producer_id).or_default().insert(key, committed);
+            let (group_id, topic): (Arc<str>, Arc<str>) =
+                (key.group.as_str().into(), key.topic.as_str().into());
+            let topics = self.pending_producers.entry(Arc::clone(&group_id)).or_default();
+            topics
+                .entry(Arc::clone(&topic))
+                .or_default()
+                .entry(key.partition)
+                .or_default()
+                .insert(producer_id);
+            self.pending.entry(producer_id).or_default().insert((group_id, topic, key.partition), committed);
         }
     }
 
@@ -122,14 +153,12 @@ impl Offsets {
     /// transaction, takes precedence.
     pub(crate) fn end_transaction(&mut self, producer_id: ProducerId, is_commit: bool) {
         let Some(pending) = self.pending.remove(&producer_id) else { return };
-        if !is_commit {
-            return;
-        }
         for ((group_id, topic, partition), committed) in pending {
+            self.unindex(&group_id, &topic, partition, producer_id);
             let is_newer = self
                 .get(&group_id, &topic, partition)
                 .is_none_or(|existing| existing.recorded_at < committed.recorded_at);
-            if is_newer {
+            if is_commit && is_newer {
                 self.put(&group_id, &topic, partition, committed);
             }
         }
@@ -160,14 +189,10 @@ impl Offsets {
                 self.committed.remove(group_id);
             }
         }
+        let Some(producers) = self.producers_of(group_id, topic, partition).cloned() else { return };
         let key = (Arc::from(group_id), Arc::from(topic), partition);
-        let producers: Vec<ProducerId> = self
-            .pending
-            .iter()
-            .filter(|(_, offsets)| offsets.contains_key(&key))
-            .map(|(id, _)| *id)
-            .collect();
         for producer_id in producers {
+            self.unindex(group_id, topic, partition, producer_id);
             if let Some(offsets) = self.pending.get_mut(&producer_id) {
                 offsets.remove(&key);
                 if offsets.is_empty() {

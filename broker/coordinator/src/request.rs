@@ -124,7 +124,8 @@ impl GroupRequest {
     }
 }
 
-fn error_of_append(error: ErrorCode, is_offset_commit: bool) -> ErrorCode {
+/// The error for a client whose records were not appended because of the log's `error`.
+pub fn error_of_append(error: ErrorCode, is_offset_commit: bool) -> ErrorCode {
     use ErrorCode::*;
     match error {
         UnknownTopicOrPartition | NotEnoughReplicas | NotEnoughReplicasAfterAppend | RequestTimedOut => {
@@ -148,6 +149,7 @@ pub enum GroupResponse {
     Heartbeat(HeartbeatResponse),
     LeaveGroup(LeaveGroupResponse),
     OffsetCommit(OffsetCommitResponse),
+    TxnOffsetCommit(wire::TxnOffsetCommitResponse),
     OffsetDelete(OffsetDeleteResponse),
     DeleteGroups(DeleteGroupsResponse),
 }
@@ -180,6 +182,11 @@ impl GroupResponse {
                 response.members.clear();
             }
             GroupResponse::OffsetCommit(response) => response
+                .topics
+                .iter_mut()
+                .flat_map(|topic| &mut topic.partitions)
+                .for_each(|partition| fail(&mut partition.error_code)),
+            GroupResponse::TxnOffsetCommit(response) => response
                 .topics
                 .iter_mut()
                 .flat_map(|topic| &mut topic.partitions)

@@ -53,7 +53,14 @@ impl<'a> Transition<'a> {
         }
         let mut changes = vec![Change::Group { group_id: self.group_id, group: self.group }];
         changes.extend(self.timers);
-        Decision { revision, records: self.records, changes, replies: self.replies, timer }
+        Decision {
+            revision,
+            records: self.records,
+            changes,
+            replies: self.replies,
+            timer,
+            producer_id: model::ProducerId::NONE,
+        }
     }
 
     /// Returns the replies and discards the changes to the group.

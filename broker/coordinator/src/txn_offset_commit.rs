@@ -1,0 +1,127 @@
+//! TxnOffsetCommit: offsets that stay pending until the marker of their transaction is applied.
+//!
+//! A producer that sends its consumer's member id and generation is fenced like that consumer (KIP-447). One that sends
+//! neither may commit whatever the state of the group.
+
+use model::{ErrorCode, ProducerId};
+use wire::txn_offset_commit_request::TxnOffsetCommitRequestPartition;
+use wire::txn_offset_commit_response::{TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic};
+use wire::{OffsetCommitKey, OffsetCommitValue, TxnOffsetCommitRequest, TxnOffsetCommitResponse};
+
+use crate::coordinator::GroupCoordinator;
+use crate::decision::Decision;
+use crate::group::GroupState;
+use crate::record::GroupRecord;
+use crate::request::{GroupResponse, Now, RequestContext, TopicInfo, TopicLookup};
+
+/// The response in which all existing partitions have `error`, and the others the error of their lookup.
+pub fn response(
+    request: &TxnOffsetCommitRequest,
+    topics: &dyn TopicLookup,
+    error: ErrorCode,
+) -> TxnOffsetCommitResponse {
+    map_partitions(request, topics, |_, _| error)
+}
+
+/// Whether the request names an existing partition. If not, it is not checked against the group or the transaction.
+pub fn has_valid_partition(request: &TxnOffsetCommitRequest, topics: &dyn TopicLookup) -> bool {
+    request.topics.iter().any(|topic| {
+        topics
+            .by_name(&topic.name)
+            .is_ok_and(|info| topic.partitions.iter().any(|partition| exists(&info, partition)))
+    })
+}
+
+fn exists(topic: &TopicInfo, partition: &TxnOffsetCommitRequestPartition) -> bool {
+    (0..topic.partition_count).contains(&partition.partition_index)
+}
+
+/// Builds a response with the result of `on_existing` for each partition that exists.
+fn map_partitions(
+    request: &TxnOffsetCommitRequest,
+    topics: &dyn TopicLookup,
+    mut on_existing: impl FnMut(&TopicInfo, &TxnOffsetCommitRequestPartition) -> ErrorCode,
+) -> TxnOffsetCommitResponse {
+    let mut response = TxnOffsetCommitResponse::default();
+    for topic in &request.topics {
+        let info = topics.by_name(&topic.name);
+        let partitions = topic.partitions.iter().map(|partition| {
+            let error = match &info {
+                Ok(info) if exists(info, partition) => on_existing(info, partition),
+                Ok(_) => ErrorCode::UnknownTopicOrPartition,
+                Err(error) => *error,
+            };
+            TxnOffsetCommitResponsePartition {
+                partition_index: partition.partition_index,
+                error_code: error.code(),
+            }
+        });
+        response.topics.push(TxnOffsetCommitResponseTopic {
+            name: topic.name.clone(),
+            topic_id: topic.topic_id,
+            partitions: partitions.collect(),
+        });
+    }
+    response
+}
+
+impl GroupCoordinator {
+    /// Decides a TxnOffsetCommit. The caller has verified that this coordinator's partition belongs to the transaction, and
+    /// appends the records as a transactional batch of the request's producer.
+    pub fn decide_txn_offset_commit(
+        &self,
+        context: &RequestContext<'_>,
+        request: &TxnOffsetCommitRequest,
+        now: Now,
+        topics: &dyn TopicLookup,
+    ) -> Decision {
+        let mut records = Vec::new();
+        let accepted = map_partitions(request, topics, |topic, partition| {
+            let metadata = partition.committed_metadata.as_deref().unwrap_or_default();
+            if metadata.encode_utf16().count() > self.config().offset_metadata_bytes_max {
+                return ErrorCode::OffsetMetadataTooLarge;
+            }
+            let key = OffsetCommitKey {
+                group: request.group_id.clone(),
+                topic: topic.name.clone(),
+                partition: partition.partition_index,
+            };
+            let value = OffsetCommitValue {
+                offset: partition.committed_offset,
+                leader_epoch: partition.committed_leader_epoch,
+                metadata: metadata.to_owned(),
+                commit_timestamp: now.wall.0,
+                expire_timestamp: -1,
+                topic_id: topic.id,
+            };
+            records.push(GroupRecord::Offset { key, value: Some(value) });
+            ErrorCode::None
+        });
+        if let Err(error) = self.validate_transactional_commit(request) {
+            return self.respond(context, GroupResponse::TxnOffsetCommit(response(request, topics, error)));
+        }
+        // Applying the records creates a missing group.
+        Decision {
+            records,
+            producer_id: ProducerId(request.producer_id),
+            ..self.respond(context, GroupResponse::TxnOffsetCommit(accepted))
+        }
+    }
+
+    fn validate_transactional_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
+        if self.foreign_kind(&request.group_id).is_some() {
+            return Err(ErrorCode::UnsupportedVersion);
+        }
+        let generation = request.generation_id_or_member_epoch;
+        let Some((_, group)) = self.group(&request.group_id) else {
+            return if generation < 0 { Ok(()) } else { Err(ErrorCode::IllegalGeneration) };
+        };
+        let instance_id = request.group_instance_id.as_deref();
+        let is_anonymous = request.member_id.is_empty() && instance_id.is_none();
+        if generation < 0 && (is_anonymous || group.state == GroupState::Empty) {
+            return Ok(());
+        }
+        group.validate_member(&request.member_id, instance_id)?;
+        if generation == group.generation { Ok(()) } else { Err(ErrorCode::IllegalGeneration) }
+    }
+}
