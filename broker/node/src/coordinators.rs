@@ -1,9 +1,12 @@
 //! The coordinators of this broker, which keep their state in the partitions of internal topics that it leads.
 
 mod groups;
+mod markers;
 mod producer_ids;
 mod runtime;
+mod transactional_offsets;
 mod transactions;
+mod verification;
 
 use std::sync::Arc;
 
@@ -16,6 +19,8 @@ use producer_ids::ProducerIds;
 use transactions::TransactionGuard;
 
 pub(crate) use groups::{Caller, Groups, ImageTopics, OFFSETS_TOPIC};
+pub(crate) use markers::write_markers;
+pub(crate) use verification::{Admission, TransactionalWrite};
 
 /// All coordinators. They load and unload as the leadership of their partitions changes.
 pub(crate) struct Coordinators<E: Env> {

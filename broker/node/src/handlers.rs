@@ -8,7 +8,9 @@ mod brokers;
 mod call;
 mod cluster;
 mod configs;
+mod current_leader;
 mod delete_records;
+mod describe_producers;
 mod describe_topic_partitions;
 mod envelope;
 mod fetch;
@@ -33,7 +35,9 @@ mod reply;
 mod router;
 mod security;
 mod topics;
+mod txn_offset_commit;
 mod voters;
+mod write_txn_markers;
 
 use call::Call;
 

@@ -18,7 +18,7 @@ mod truncation;
 use std::sync::Arc;
 
 use env::Env;
-use model::{ErrorCode, PartitionIndex};
+use model::{ErrorCode, Instant, PartitionIndex};
 
 use crate::context::NodeContext;
 use crate::logs::LogManager;
@@ -105,6 +105,24 @@ impl<E: Env> ReplicaManager<E> {
         self.node.metrics.traffic.add(kind, count);
         if let Some(partition) = partition {
             partition.traffic.add(kind, count);
+        }
+    }
+
+    /// Waits until an append is flushed, if its topic requires that, and with `needs_all` until it is committed.
+    pub(crate) async fn wait_for_append(
+        &self,
+        partition: &Arc<Partition<E>>,
+        written: LeaderAppend,
+        needs_all: bool,
+        deadline: Instant,
+    ) -> Result<(), ErrorCode> {
+        let end = written.info.last_offset.plus(1);
+        if written.info.is_flush_due {
+            self.logs.flush(partition, end).await.map_err(|error| error.code())?;
+        }
+        match needs_all && written.awaits_followers {
+            true => partition.wait_for_commit(&self.node.env, written.epoch, end, deadline).await,
+            false => Ok(()),
         }
     }
 

@@ -226,6 +226,11 @@ fn partitions(text: &mut Text, view: &NodeView) {
             ("kafka_cluster_partition_insyncreplicascount", "In-sync replicas.", &|view| {
                 of_leader(view, view.in_sync_count)
             }),
+            (
+                "kafka_cluster_partition_laststableoffsetlag",
+                "Offsets between the last stable offset and the high watermark, which open transactions hold back.",
+                &|view| view.high_watermark.0 - view.last_stable_offset.0,
+            ),
             ("kafka_cluster_partition_replicascount", "Replicas.", &|view| {
                 of_leader(view, view.replica_count)
             }),

@@ -126,7 +126,7 @@ impl<E: Env> Groups<E> {
         }
     }
 
-    fn shard_of(
+    pub(super) fn shard_of(
         &self,
         group_id: &str,
         image: &MetadataImage,

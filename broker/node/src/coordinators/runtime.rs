@@ -6,6 +6,7 @@
 //! response from whichever later decision names its token.
 
 mod load;
+mod markers;
 mod state_machine;
 
 use std::collections::{BTreeMap, HashMap};
@@ -15,10 +16,10 @@ use std::time::Duration;
 
 use coordinator::{Now, RequestToken};
 use env::Env;
-use model::{ErrorCode, Instant, LeaderEpoch, Offset, PartitionIndex};
+use model::{ErrorCode, Instant, LeaderEpoch, Offset, PartitionIndex, ProducerEpoch, ProducerId};
 use parking_lot::{Mutex, RwLock};
 use records::{BatchBuilder, Compression};
-use storage::{AppendError, LogAccess, ProducedBatch};
+use storage::{AppendError, LogAccess, ProducedBatch, TransactionCheck};
 use tokio::sync::{Notify, oneshot};
 
 use crate::context::NodeContext;
@@ -47,6 +48,14 @@ pub(super) struct Shard<E: Env, S> {
     partition: Arc<Partition<E>>,
     /// `None` while it is loading. The lock is held while a decision is made and appended.
     state: tokio::sync::Mutex<Option<S>>,
+}
+
+/// The producer in whose transaction records are written.
+#[derive(Clone, Copy)]
+pub(super) struct TransactionalProducer {
+    pub(super) id: ProducerId,
+    pub(super) epoch: ProducerEpoch,
+    pub(super) check: TransactionCheck,
 }
 
 /// Why a request was not decided.
@@ -103,6 +112,16 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         shard: &Shard<E, S>,
         decide: impl FnOnce(&S, RequestToken, Now) -> S::Decision,
     ) -> Result<PendingResponse<'a, E, S>, WriteError> {
+        self.write_as(shard, None, decide).await
+    }
+
+    /// Like [`CoordinatorRuntime::write`]. With a `producer`, the records become part of its transaction.
+    pub(super) async fn write_as<'a>(
+        self: &'a Arc<Self>,
+        shard: &Shard<E, S>,
+        producer: Option<TransactionalProducer>,
+        decide: impl FnOnce(&S, RequestToken, Now) -> S::Decision,
+    ) -> Result<PendingResponse<'a, E, S>, WriteError> {
         let token = RequestToken(self.next_token.fetch_add(1, Ordering::Relaxed));
         let (sender, receiver) = oneshot::channel();
         self.waiting.lock().insert(token, sender);
@@ -110,7 +129,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         let mut locked = shard.state.lock().await;
         let state = locked.as_mut().ok_or(WriteError::Loading)?;
         let decision = decide(state, token, self.now());
-        let (held, end) = self.apply(&shard.partition, state, decision).await.map_err(WriteError::Append)?;
+        let (held, end) =
+            self.apply(&shard.partition, state, decision, producer).await.map_err(WriteError::Append)?;
         drop(locked);
         self.respond_when_committed(&shard.partition, held, end);
         Ok(pending)
@@ -126,7 +146,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             let mut locked = shard.state.lock().await;
             let Some(state) = locked.as_mut() else { return };
             let Some(decision) = next(state, self.now()) else { return };
-            let Ok((held, end)) = self.apply(&shard.partition, state, decision).await else { return };
+            let Ok((held, end)) = self.apply(&shard.partition, state, decision, None).await else { return };
             drop(locked);
             self.respond_when_committed(&shard.partition, held, end);
         }
@@ -172,11 +192,12 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         partition: &Arc<Partition<E>>,
         state: &mut S,
         decision: S::Decision,
+        producer: Option<TransactionalProducer>,
     ) -> Result<(Option<S::Held>, LogEnd), ErrorCode> {
         let deadline_before = state.deadline();
         let appended = match S::encode(&decision) {
             Ok(records) if records.is_empty() => log_end(partition).map(|end| (Offset(0), end)),
-            Ok(records) => self.append(partition, records).await,
+            Ok(records) => self.append(partition, records, producer).await,
             Err(_) => Err(ErrorCode::UnknownServerError),
         };
         let result = match appended {
@@ -197,19 +218,31 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         &self,
         partition: &Arc<Partition<E>>,
         records: Vec<EncodedRecord>,
+        producer: Option<TransactionalProducer>,
     ) -> Result<(Offset, LogEnd), ErrorCode> {
         let (env, now) = (&self.node.env, self.node.env.wall_clock());
         let mut builder = BatchBuilder::new().compression(Compression::None, None);
+        if let Some(producer) = producer {
+            builder = builder.producer(producer.id, producer.epoch, 0).transactional(true);
+        }
         for (key, value) in records {
             builder.push(now, Some(&key), value.as_deref(), &[]);
         }
         let config = partition.with(|log| Arc::clone(log.config()));
         let batch = ProducedBatch::validate(&builder.build(), PRODUCE_VERSION, &config, now);
-        let batch = batch.map_err(|error| error.code())?;
+        let mut batch = batch.map_err(|error| error.code())?;
+        if let Some(producer) = producer {
+            batch.set_from_coordinator();
+            batch.set_transaction_check(producer.check);
+        }
         let written = partition.append_waiting(env, &batch, true).await.map_err(|error| {
             match &error {
                 PartitionError::Append(AppendError::Storage(error)) => {
                     self.logs.failures.storage_failed(&partition.at, error);
+                }
+                // A fenced producer or an ended transaction is the client's problem.
+                PartitionError::Append(_) if producer.is_some() => {
+                    tracing::debug!(partition = %partition.at, %error, "rejected transactional coordinator records");
                 }
                 error => tracing::warn!(partition = %partition.at, %error,
                     "failed to append coordinator records; the change is discarded, and clients get an error"),

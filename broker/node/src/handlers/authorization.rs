@@ -8,6 +8,7 @@ mod configs;
 mod groups;
 mod mirror;
 mod partitions;
+mod producers;
 mod topics;
 
 pub(crate) use access::{Access, AccessControl};

@@ -13,9 +13,9 @@ use security::quota::QuotaKind;
 use wire::fetch_response::{AbortedTransaction, FetchableTopicResponse, PartitionData};
 use wire::{FetchRequest, FetchResponse, Records};
 
-use super::Call;
 use super::authorization::Access;
 use super::reply::Reply;
+use super::{Call, current_leader};
 use crate::metrics::Traffic;
 use crate::network::EncodedResponse;
 use crate::network::dispatch::{self, Outcome, RequestContext};
@@ -101,7 +101,7 @@ async fn fetch<E: Env>(
         None => Vec::new(),
     };
     let reads = read_allowed(replicas, &|| memory.wanted(), context.partitions(), &denials, &limits).await;
-    respond(replicas, reply, &context, uses_topic_ids, follower.map(|(id, _)| id), reads)
+    respond(replicas, call, reply, &context, uses_topic_ids, follower.map(|(id, _)| id), reads)
 }
 
 /// For each partition, why the client may not read it.
@@ -170,6 +170,7 @@ fn session_request(request: FetchRequest, uses_topic_ids: bool) -> SessionReques
 
 fn respond<E: Env>(
     replicas: &ReplicaManager<E>,
+    request: &RequestContext,
     mut reply: Reply<FetchRequest, E>,
     context: &FetchContext,
     uses_topic_ids: bool,
@@ -215,6 +216,7 @@ fn respond<E: Env>(
             _ => response.responses.push(FetchableTopicResponse { topic, topic_id, partitions: vec![data] }),
         }
     }
+    current_leader::add_to_fetch(replicas, request, &mut response);
     reply.encode(response, &files)
 }
 

@@ -3,6 +3,8 @@
 //! All appends of a request are made before the next request of the connection starts, so that a producer's batches
 //! keep their order; only the waits for `flush.messages` and for followers overlap with later requests.
 
+mod transaction;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,11 +19,13 @@ use wire::frame::RequestHead;
 use wire::produce_response::{BatchIndexAndErrorMessage, PartitionProduceResponse, TopicProduceResponse};
 use wire::{ProduceRequest, ProduceResponse};
 
-use super::Call;
 use super::reply::Reply;
+use super::{Call, current_leader};
+use crate::coordinators::Coordinators;
 use crate::metrics::Traffic;
-use crate::network::dispatch::{self, Outcome};
+use crate::network::dispatch::{self, Outcome, RequestContext};
 use crate::replicas::{LeaderAppend, Partition, PartitionError, ReplicaManager, TopicKey};
+use transaction::Transaction;
 
 /// The client id with which Kafka's own admin code may write to the coordinators' topics.
 const ADMIN_CLIENT_ID: &str = "__admin_client";
@@ -47,25 +51,32 @@ enum Appended<E: Env> {
     ToCommit(Arc<Partition<E>>, LeaderAppend, PartitionProduceResponse),
     /// Parts of the log must be fetched before the append.
     ToAppend(Arc<Partition<E>>, ProducedBatch, i32),
+    /// The transaction coordinator must confirm the partition before the append.
+    ToVerify(Arc<Partition<E>>, ProducedBatch, i32),
     /// The records are too large to be checked at once.
     ToValidate(Arc<Partition<E>>, Bytes, i32),
 }
 
 pub(crate) fn handle<E: Env>(
     replicas: Arc<ReplicaManager<E>>,
+    coordinators: &Arc<Coordinators<E>>,
     call: Call<E>,
     request: ProduceRequest,
     mut reply: Reply<ProduceRequest, E>,
 ) -> Outcome<E> {
     let access = call.access();
     let denial = access.as_ref().and_then(|access| access.check_transaction(&request).err());
+    let (transaction, denial) = match Transaction::of(coordinators, &request, call.version()) {
+        Ok(transaction) => (transaction, denial),
+        Err(error) => (None, denial.or(Some(error))),
+    };
     let records = request
         .topic_data
         .iter()
         .flat_map(|topic| &topic.partition_data)
         .filter_map(|data| data.records.as_ref()?.as_bytes());
     reply.charge(QuotaKind::Produce, records.map(|records| records.len() as u64).sum());
-    let head = call.context.head;
+    let RequestContext { head, peer, .. } = call.context;
     let acks = request.acks;
     let timeout = Duration::from_millis(request.timeout_ms.max(0) as u64);
     let policy = AckPolicy { needs_all: acks == -1, deadline: replicas.node.env.now() + timeout };
@@ -87,7 +98,7 @@ pub(crate) fn handle<E: Env>(
                 (-1..=1, Some(partition)) => {
                     replicas.count(Some(&partition), Traffic::Produce, 1);
                     let records = data.records.as_ref().and_then(|records| records.as_bytes());
-                    append(&replicas, &head, partition, data.index, records, policy)
+                    append(&replicas, &head, transaction.as_deref(), partition, data.index, records, policy)
                 }
                 (-1..=1, None) => {
                     replicas.count(None, Traffic::Produce, 1);
@@ -110,16 +121,10 @@ pub(crate) fn handle<E: Env>(
         .all(|partition| matches!(partition, Appended::Done(_) | Appended::ToCommit(..)));
     let response = async move {
         if !all_appended {
-            let all = topics.iter().flat_map(|(.., partitions)| partitions);
-            let waiting = all.filter_map(|appended| match appended {
-                Appended::ToAppend(partition, ..) => Some(Arc::clone(partition)),
-                _ => None,
-            });
-            replicas.logs.create_logs(waiting.collect()).await;
-            // Append everything first, so that no partition's append waits for another's followers.
-            for appended in topics.iter_mut().flat_map(|(.., partitions)| partitions) {
-                append_rest(&replicas, &head, appended, policy).await;
-            }
+            // Append everything first, so that no partition's append waits for another's followers. The box keeps the
+            // future of the usual request small.
+            let all = topics.iter_mut().flat_map(|(.., partitions)| partitions).collect();
+            Box::pin(append_rest(&replicas, &head, transaction.as_deref(), all, policy)).await;
         }
         let mut responses = Vec::with_capacity(topics.len());
         for (name, topic_id, partitions) in topics {
@@ -129,7 +134,9 @@ pub(crate) fn handle<E: Env>(
             }
             responses.push(TopicProduceResponse { name, topic_id, partition_responses });
         }
-        respond(reply, acks, responses)
+        let mut response = ProduceResponse { responses, ..ProduceResponse::default() };
+        current_leader::add_to_produce(&replicas, head.api_version, &peer.listener.name, &mut response);
+        respond(reply, acks, response)
     };
     match dispatch::start(response) {
         Outcome::Later(response) if !all_appended => Outcome::Blocked(response),
@@ -141,18 +148,19 @@ pub(crate) fn handle<E: Env>(
 fn respond<E: Env>(
     reply: Reply<ProduceRequest, E>,
     acks: i16,
-    responses: Vec<TopicProduceResponse>,
+    response: ProduceResponse,
 ) -> Option<crate::network::EncodedResponse<E>> {
     if acks == 0 {
-        let mut partitions = responses.iter().flat_map(|topic| &topic.partition_responses);
+        let mut partitions = response.responses.iter().flat_map(|topic| &topic.partition_responses);
         return partitions.all(|partition| partition.error_code == 0).then(Vec::new);
     }
-    reply.encode(ProduceResponse { responses, ..ProduceResponse::default() }, &[])
+    reply.encode(response, &[])
 }
 
 fn append<E: Env>(
     replicas: &ReplicaManager<E>,
     head: &RequestHead,
+    transaction: Option<&Transaction<E>>,
     partition: Arc<Partition<E>>,
     index: i32,
     records: Option<&Bytes>,
@@ -169,6 +177,13 @@ fn append<E: Env>(
         Ok(batch) => batch,
         Err(AppendError::LargeRecords) => return Appended::ToValidate(partition, records.clone(), index),
         Err(error) => return rejected(replicas, head, &partition, index, records, error),
+    };
+    let (partition, batch) = match batch.header().attributes.is_transactional() {
+        false => (partition, batch),
+        true => match transaction::admit(replicas, head, transaction, (partition, batch, index)) {
+            Appended::ToAppend(partition, batch, _) => (partition, batch),
+            other => return other,
+        },
     };
     if replicas.node.env.buggify(50) {
         return Appended::ToAppend(partition, batch, index);
@@ -209,30 +224,65 @@ fn appended<E: Env>(
     }
 }
 
-/// Performs the validation and the append that could not be done inline.
+/// Performs the validations, verifications and appends that could not be done inline.
 async fn append_rest<E: Env>(
+    replicas: &ReplicaManager<E>,
+    head: &RequestHead,
+    transaction: Option<&Transaction<E>>,
+    mut all: Vec<&mut Appended<E>>,
+    policy: AckPolicy,
+) {
+    let mut without_files = Vec::new();
+    for appended in &all {
+        if let Appended::ToAppend(partition, ..) | Appended::ToVerify(partition, ..) = appended {
+            without_files.push(Arc::clone(partition));
+        }
+    }
+    replicas.logs.create_logs(without_files).await;
+    for appended in &mut all {
+        validate_waiting(replicas, head, transaction, appended).await;
+        append_waiting(replicas, head, appended, policy).await;
+    }
+    if let Some(transaction) = transaction {
+        transaction.verify(replicas, head, &mut all).await;
+        for appended in all {
+            append_waiting(replicas, head, appended, policy).await;
+        }
+    }
+}
+
+async fn validate_waiting<E: Env>(
+    replicas: &ReplicaManager<E>,
+    head: &RequestHead,
+    transaction: Option<&Transaction<E>>,
+    appended: &mut Appended<E>,
+) {
+    let Appended::ToValidate(partition, records, index) = appended else { return };
+    let (partition, index) = (Arc::clone(partition), *index);
+    let config = partition.with(|log| Arc::clone(log.config()));
+    let now = replicas.node.env.wall_clock();
+    let validated = storage::validate_large(&*partition, records, head.api_version, &config, now).await;
+    *appended = match validated {
+        Ok(batch) if batch.header().attributes.is_transactional() => {
+            transaction::admit(replicas, head, transaction, (partition, batch, index))
+        }
+        Ok(batch) => Appended::ToAppend(partition, batch, index),
+        Err(error) => rejected(replicas, head, &partition, index, records, error),
+    };
+}
+
+async fn append_waiting<E: Env>(
     replicas: &ReplicaManager<E>,
     head: &RequestHead,
     appended: &mut Appended<E>,
     policy: AckPolicy,
 ) {
-    if let Appended::ToValidate(partition, records, index) = appended {
-        let (partition, index) = (Arc::clone(partition), *index);
-        let config = partition.with(|log| Arc::clone(log.config()));
-        let now = replicas.node.env.wall_clock();
-        let validated = storage::validate_large(&*partition, records, head.api_version, &config, now).await;
-        *appended = match validated {
-            Ok(batch) => Appended::ToAppend(partition, batch, index),
-            Err(error) => rejected(replicas, head, &partition, index, records, error),
-        };
-    }
-    if let Appended::ToAppend(partition, batch, index) = appended {
-        let (partition, index) = (Arc::clone(partition), *index);
-        *appended = match partition.append_waiting(&replicas.node.env, batch, policy.needs_all).await {
-            Ok(written) => self::appended(replicas, partition, batch, index, written, policy),
-            Err(error) => refused(replicas, head, &partition, index, error),
-        };
-    }
+    let Appended::ToAppend(partition, batch, index) = appended else { return };
+    let (partition, index) = (Arc::clone(partition), *index);
+    *appended = match partition.append_waiting(&replicas.node.env, batch, policy.needs_all).await {
+        Ok(written) => self::appended(replicas, partition, batch, index, written, policy),
+        Err(error) => refused(replicas, head, &partition, index, error),
+    };
 }
 
 /// Waits until a partition's response is known.
@@ -244,30 +294,13 @@ async fn finish<E: Env>(
     let (partition, written, response) = match appended {
         Appended::Done(response) => return response,
         Appended::ToCommit(partition, written, response) => (partition, written, response),
-        Appended::ToAppend(.., index) | Appended::ToValidate(.., index) => {
+        Appended::ToAppend(.., index) | Appended::ToVerify(.., index) | Appended::ToValidate(.., index) => {
             return response_of(index, ErrorCode::UnknownServerError);
         }
     };
-    match commit(replicas, &partition, written, policy).await {
+    match replicas.wait_for_append(&partition, written, policy.needs_all, policy.deadline).await {
         Ok(()) => response,
         Err(error) => response_of(response.index, error),
-    }
-}
-
-/// Waits until a batch is flushed and replicated, as far as the topic and the request require.
-async fn commit<E: Env>(
-    replicas: &ReplicaManager<E>,
-    partition: &Arc<Partition<E>>,
-    written: LeaderAppend,
-    policy: AckPolicy,
-) -> Result<(), ErrorCode> {
-    let end = written.info.last_offset.plus(1);
-    if written.info.is_flush_due {
-        replicas.logs.flush(partition, end).await.map_err(|error| error.code())?;
-    }
-    match policy.needs_all && written.awaits_followers {
-        true => partition.wait_for_commit(&replicas.node.env, written.epoch, end, policy.deadline).await,
-        false => Ok(()),
     }
 }
 

@@ -92,7 +92,7 @@ impl<E: Env> BrokerParts<E> {
         let Self { replicas, coordinators } = self;
         match call.head.api_key {
             ApiKey::Produce => authorize(call, body, |call, request, reply| {
-                h::produce::handle(Arc::clone(replicas), call, request, reply)
+                h::produce::handle(Arc::clone(replicas), coordinators, call, request, reply)
             }),
             ApiKey::Fetch => authorize(call, body, |call, request, reply| {
                 h::fetch::handle(Arc::clone(replicas), call, request, reply)
@@ -113,6 +113,11 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::OffsetForLeaderEpoch => {
                 respond_with(replicas, call, body, h::offset_for_leader_epoch::handle)
             }
+            ApiKey::WriteTxnMarkers => {
+                respond(call, body, |_, request| h::write_txn_markers::handle(self.clone(), request))
+            }
+            ApiKey::TxnOffsetCommit => respond_with(coordinators, call, body, h::txn_offset_commit::handle),
+            ApiKey::DescribeProducers => respond_with(replicas, call, body, h::describe_producers::handle),
             ApiKey::DescribeLogDirs => respond_with(&replicas.logs, call, body, h::log_dirs::describe),
             ApiKey::AlterReplicaLogDirs => {
                 respond_with(&replicas.logs, call, body, h::log_dirs::alter_replicas)

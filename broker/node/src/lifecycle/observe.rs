@@ -29,6 +29,8 @@ pub struct PartitionView {
     pub log_end_offset: Offset,
     /// The offset up to which consumers read.
     pub high_watermark: Offset,
+    /// The offset up to which `read_committed` consumers read.
+    pub last_stable_offset: Offset,
     /// How many segments it has.
     pub segment_count: usize,
     /// The leader, or [`NodeId::NONE`].
@@ -173,6 +175,7 @@ impl<E: Env> Node<E> {
                 log_start_offset: log.log_start_offset(),
                 log_end_offset: log.log_end_offset(),
                 high_watermark: log.high_watermark(),
+                last_stable_offset: log.last_stable_offset(),
                 segment_count: log.segment_count(),
                 leader: registration.leader,
                 preferred_leader: registration.replicas.first().copied().unwrap_or(NodeId::NONE),

@@ -2,6 +2,7 @@
 
 mod mirror;
 mod refusals;
+mod transactions;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -450,8 +451,10 @@ impl<E: Env> Partition<E> {
         if is_replicated {
             self.followers.wake_all();
         }
+        // A marker also makes the records of its transaction visible to `read_committed` consumers.
+        let is_new_data = !info.is_duplicate && !batch.header().attributes.is_control();
         match visible_from {
-            Some(from) if from == info.first_offset && !info.is_duplicate && !is_replicated => {
+            Some(from) if from == info.first_offset && is_new_data && !is_replicated => {
                 self.waiters.bytes_arrived(batch.size_bytes() as i64);
             }
             // Other batches became visible too, or instead, because their flush has just completed.
@@ -624,6 +627,10 @@ pub(crate) enum PartitionError {
     FollowersFull,
     #[error("an earlier batch of this producer was rejected with {0}; send that batch again first")]
     BehindRefusedBatch(ErrorCode),
+    #[error(
+        "the transaction coordinator did not confirm that the partition belongs to the transaction: {cause}"
+    )]
+    NotVerified { code: ErrorCode, cause: ErrorCode },
     #[error(transparent)]
     Append(#[from] AppendError),
 }
@@ -634,7 +641,7 @@ impl PartitionError {
         match self {
             PartitionError::NotLeader => ErrorCode::NotLeaderOrFollower,
             PartitionError::NotEnoughReplicas | PartitionError::FollowersFull => ErrorCode::NotEnoughReplicas,
-            PartitionError::BehindRefusedBatch(code) => *code,
+            PartitionError::BehindRefusedBatch(code) | PartitionError::NotVerified { code, .. } => *code,
             PartitionError::Append(error) => error.code(),
         }
     }

@@ -216,25 +216,25 @@ async fn read_partition<E: Env>(
     if let Err(error) = checked {
         return PartitionRead::failed(error);
     }
-    let (upper_bound, diverging, log_start_offset, high_watermark) = partition.with(|log| {
-        let upper = match limits.follower {
-            Some(_) => log.log_end_offset(),
-
-            None if limits.reads_committed => log.last_stable_offset(),
-            None => log.high_watermark(),
-        };
-        mistakes::inject!(ConsumersSeeWhatIsNotCommitted => let upper = log.log_end_offset());
-        let diverging = replication::diverging_epoch(
-            LeaderEpoch(fetch.last_fetched_epoch),
-            Offset(fetch.fetch_offset),
-            |epoch| log.epoch_end_offset(epoch).map(EpochEnd::from),
-        );
-        (upper, diverging, log.log_start_offset(), log.high_watermark())
-    });
+    let (upper_bound, diverging, log_start_offset, high_watermark, last_stable_offset) =
+        partition.with(|log| {
+            let upper = match limits.follower {
+                Some(_) => log.log_end_offset(),
+                None if limits.reads_committed => log.last_stable_offset(),
+                None => log.high_watermark(),
+            };
+            mistakes::inject!(ConsumersSeeWhatIsNotCommitted => let upper = log.log_end_offset());
+            let diverging = replication::diverging_epoch(
+                LeaderEpoch(fetch.last_fetched_epoch),
+                Offset(fetch.fetch_offset),
+                |epoch| log.epoch_end_offset(epoch).map(EpochEnd::from),
+            );
+            (upper, diverging, log.log_start_offset(), log.high_watermark(), log.last_stable_offset())
+        });
     let nothing = || PartitionRead {
         error: ErrorCode::None,
         high_watermark: high_watermark.0,
-        last_stable_offset: upper_bound.0,
+        last_stable_offset: last_stable_offset.0,
         log_start_offset: log_start_offset.0,
         aborted: limits.reads_committed.then(Vec::new),
         ..PartitionRead::failed(ErrorCode::None)

@@ -31,7 +31,7 @@ pub(crate) trait StateMachine: Send + Sync + 'static {
         position: RecordPosition,
     ) -> Result<(), DecodeError>;
 
-    /// Applies a transaction marker while loading.
+    /// Applies a transaction marker, while loading or once it is appended.
     fn replay_marker(&mut self, producer_id: ProducerId, is_commit: bool);
 
     /// The whole log is applied and committed.

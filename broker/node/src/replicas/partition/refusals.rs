@@ -20,8 +20,12 @@ const LIFETIME: Duration = Duration::from_secs(10);
 const PRODUCER_COUNT_MAX: usize = 1000;
 
 /// The errors after which a producer sends the same batch again.
-const RETRIABLE: [ErrorCode; 3] =
-    [ErrorCode::KafkaStorageError, ErrorCode::NotEnoughReplicas, ErrorCode::NotLeaderOrFollower];
+const RETRIABLE: [ErrorCode; 4] = [
+    ErrorCode::ConcurrentTransactions,
+    ErrorCode::KafkaStorageError,
+    ErrorCode::NotEnoughReplicas,
+    ErrorCode::NotLeaderOrFollower,
+];
 
 /// The first refused batch of each producer. It allocates nothing while there is none.
 #[derive(Default)]
@@ -51,7 +55,7 @@ impl Refusals {
 
     /// Records that `batch` was refused with `code`.
     pub(super) fn record(&mut self, batch: &BatchHeader, code: ErrorCode, now: Instant) {
-        if !batch.has_producer_id() || !RETRIABLE.contains(&code) {
+        if !batch.has_producer_id() || batch.attributes.is_control() || !RETRIABLE.contains(&code) {
             return;
         }
         let earlier = self.by_producer.remove(&batch.producer_id).filter(|known| known.precedes(batch, now));
@@ -72,7 +76,7 @@ impl Refusals {
         now: Instant,
     ) -> Option<ErrorCode> {
         let refusal = self.by_producer.get(&batch.producer_id).filter(|known| known.precedes(batch, now))?;
-        producers.may_leave_gap(batch).then_some(refusal.code)
+        (!batch.attributes.is_control() && producers.may_leave_gap(batch)).then_some(refusal.code)
     }
 
     pub(super) fn remove_expired(&mut self, now: Instant) {

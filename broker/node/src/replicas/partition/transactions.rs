@@ -1,0 +1,39 @@
+//! Transactions in a partition that this node leads: the start of a verification, and markers.
+
+use std::sync::Arc;
+
+use env::Env;
+use model::{ProducerEpoch, ProducerId};
+use storage::{LogAccess, ProducedBatch, TransactionMarker, VerificationGuard};
+
+use super::{LeaderAppend, Partition, PartitionError};
+
+impl<E: Env> Partition<E> {
+    /// See [`storage::Log::begin_verification`].
+    pub(crate) fn begin_verification(
+        &self,
+        producer: (ProducerId, ProducerEpoch),
+        bumps_epoch: bool,
+    ) -> Result<Option<VerificationGuard>, PartitionError> {
+        self.with(|log| {
+            let leader_epoch = self.leader_epoch().ok_or(PartitionError::NotLeader)?;
+            Ok(log.begin_verification(producer, leader_epoch, bumps_epoch)?)
+        })
+    }
+
+    /// Refuses a batch before its append, so that the batches behind it cannot overtake it. Returns `error`.
+    pub(crate) fn refuse(&self, batch: &ProducedBatch, error: PartitionError) -> PartitionError {
+        self.state.lock().refused(batch, error)
+    }
+
+    /// Appends a marker, if enough replicas are in sync.
+    pub(crate) async fn append_marker(
+        self: &Arc<Self>,
+        env: &E,
+        marker: TransactionMarker,
+    ) -> Result<LeaderAppend, PartitionError> {
+        let config = self.with(|log| Arc::clone(log.config()));
+        let batch = ProducedBatch::marker(marker, &config, env.wall_clock())?;
+        self.append_waiting(env, &batch, true).await
+    }
+}
