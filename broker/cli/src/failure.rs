@@ -101,6 +101,7 @@ fn next_after_code(error: &BrokerError) -> String {
         ErrorCode::GroupIdNotFound | ErrorCode::NonEmptyGroup | ErrorCode::InvalidGroupId => {
             "ottla groups list -o wide"
         }
+        ErrorCode::TransactionalIdNotFound => "ottla transactions list",
         ErrorCode::InvalidReplicationFactor => "ottla topics create --replication-factor 1 NAME",
         ErrorCode::InvalidConfig | ErrorCode::InvalidRequest => "ottla configs describe --help",
         ErrorCode::InvalidReplicaAssignment | ErrorCode::CoordinatorNotAvailable => "ottla nodes list",

@@ -34,6 +34,7 @@ mod status;
 mod storage_command;
 mod time;
 mod topics;
+mod transactions;
 mod up;
 mod users;
 
@@ -75,6 +76,8 @@ enum Command {
     Consume(consume::Consume),
     #[command(subcommand)]
     Groups(groups::Groups),
+    #[command(subcommand)]
+    Transactions(transactions::Transactions),
     #[command(subcommand)]
     Configs(configs::Configs),
     #[command(subcommand)]
@@ -145,6 +148,7 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Produce(command) => produce::run(env, command).await,
         Command::Consume(command) => consume::run(env, command).await,
         Command::Groups(command) => groups::run(env, command).await,
+        Command::Transactions(command) => transactions::run(env, command).await,
         Command::Configs(command) => configs::run(env, command).await,
         Command::Users(command) => users::run(env, command).await,
         Command::Acls(command) => acls::run(env, command).await,

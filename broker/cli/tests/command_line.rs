@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 46] = [
+const COMMANDS: [&str; 52] = [
     "",
     "topics",
     "topics create",
@@ -21,6 +21,12 @@ const COMMANDS: [&str; 46] = [
     "groups describe",
     "groups reset-offsets",
     "groups delete",
+    "transactions",
+    "transactions list",
+    "transactions describe",
+    "transactions producers",
+    "transactions find-hanging",
+    "transactions abort",
     "configs",
     "configs describe",
     "configs set",

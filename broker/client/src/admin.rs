@@ -15,6 +15,7 @@ mod quorum;
 mod quotas;
 mod reassignments;
 mod topics;
+mod transactions;
 mod users;
 
 pub use cluster::{DescribedCluster, LogDir, LogDirReplica};
@@ -31,6 +32,9 @@ pub use quorum::{ControllerListener, Quorum, QuorumReplica};
 pub use quotas::QuotaEntity;
 pub use reassignments::Reassignment;
 pub use topics::{CreateTopic, CreatedTopic, DescribedPartition, DescribedTopic, NewPartitions};
+pub use transactions::{
+    ActiveProducer, DescribedTransaction, HangingTransaction, ListedTransaction, TransactionFilter,
+};
 pub use users::{ScramChange, ScramCredentials};
 
 use std::time::Duration;

@@ -8,7 +8,7 @@
 //! It needs no runtime beyond `Env` and the channels of `tokio::sync`, so it also runs in the simulator. Every queue,
 //! cache and wait has a configured bound.
 //!
-//! Transactions and the consumer group protocol of KIP-848 are not supported yet. TLS is provided by the `Env`; SASL is
+//! It administers transactions and groups of KIP-848, but does not write in the former or join the latter. TLS is provided by the `Env`; SASL is
 //! configured with [`ConnectionConfig::sasl`].
 
 mod admin;
@@ -25,11 +25,12 @@ mod producer;
 mod retry;
 
 pub use admin::{
-    AlterConfig, AlterConfigOp, ConfigEntry, ConfigResource, ConfigResourceType, ConfigSource,
-    ControllerListener, CreateTopic, CreatedTopic, DescribedCluster, DescribedGroup, DescribedMember,
-    DescribedPartition, DescribedTopic, ElectionType, Feature, ListedGroup, ListedOffset, LogDir,
-    LogDirReplica, MirrorChange, MirrorMark, MirrorTopic, NewPartitions, OffsetCommit, OffsetSpec, Quorum,
-    QuorumReplica, QuotaEntity, Reassignment, ScramChange, ScramCredentials, UpgradeType,
+    ActiveProducer, AlterConfig, AlterConfigOp, ConfigEntry, ConfigResource, ConfigResourceType,
+    ConfigSource, ControllerListener, CreateTopic, CreatedTopic, DescribedCluster, DescribedGroup,
+    DescribedMember, DescribedPartition, DescribedTopic, DescribedTransaction, ElectionType, Feature,
+    HangingTransaction, ListedGroup, ListedOffset, ListedTransaction, LogDir, LogDirReplica, MirrorChange,
+    MirrorMark, MirrorTopic, NewPartitions, OffsetCommit, OffsetSpec, Quorum, QuorumReplica, QuotaEntity,
+    Reassignment, ScramChange, ScramCredentials, TransactionFilter, UpgradeType,
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, FetchFailure, FetchPosition, IdempotentProducer,

@@ -5,11 +5,8 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use env::Env;
 use model::{LeaderEpoch, Offset, PartitionIndex, ProducerId, TopicPartition, Uuid};
-use wire::describe_producers_request::TopicRequest;
 use wire::fetch_request::{FetchPartition, FetchTopic};
-use wire::{
-    DescribeProducersRequest, FetchRequest, InitProducerIdRequest, InitProducerIdResponse, ProduceRequest,
-};
+use wire::{FetchRequest, InitProducerIdRequest, InitProducerIdResponse, ProduceRequest};
 
 use super::fetcher::{NAMED_FETCH_VERSION, PARTITION_BYTES_MAX, read};
 use super::producer::{NAMED_PRODUCE_VERSION, produce_request, produce_results};
@@ -116,26 +113,10 @@ impl<E: Env> Client<E> {
         &self,
         partition: &TopicPartition,
     ) -> Result<Vec<OpenTransaction>, ClientError> {
-        let what = "DescribeProducers";
-        let outcomes =
-            self.each_by_leader(what, vec![partition.clone()], |connection, _, limit| async move {
-                let PartitionIndex(index) = partition.partition;
-                let topics =
-                    vec![TopicRequest { name: partition.topic.clone(), partition_indexes: vec![index] }];
-                let response = connection.request(&DescribeProducersRequest { topics }, limit).await?;
-                let mut open = Vec::new();
-                for found in response.topics.into_iter().flat_map(|topic| topic.partitions) {
-                    ClientError::check(|| format!("partition {partition}"), found.error_code, None)?;
-                    for producer in found.active_producers {
-                        let first_offset = Offset(producer.current_txn_start_offset);
-                        let producer_id = producer.producer_id.into();
-                        open.extend(
-                            (first_offset.0 >= 0).then_some(OpenTransaction { producer_id, first_offset }),
-                        );
-                    }
-                }
-                Ok(vec![(partition.clone(), Ok(open))])
-            });
-        only(what, partition, outcomes.await)
+        let described = self.describe_producers(std::slice::from_ref(partition)).await;
+        let open = only("DescribeProducers", partition, described)?.into_iter().filter_map(|producer| {
+            Some(OpenTransaction { producer_id: producer.id, first_offset: producer.transaction_start? })
+        });
+        Ok(open.collect())
     }
 }

@@ -12,6 +12,10 @@ use wire::{FindCoordinatorRequest, Request};
 use super::{Client, Lane, Topics};
 use crate::{ClientError, Connection, RetryClass};
 
+/// The key types of FindCoordinator, with their names in errors.
+const GROUP_KEY: (i8, &str) = (0, "group");
+const TRANSACTION_KEY: (i8, &str) = (1, "transactional id");
+
 /// Where a request goes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Route<'a> {
@@ -23,6 +27,8 @@ pub(crate) enum Route<'a> {
     Broker(NodeId),
     /// The coordinator of a group, on the connection of the given lane.
     Coordinator(&'a str, Lane),
+    /// The coordinator of a transactional id, which is looked up for each attempt.
+    TransactionCoordinator(&'a str),
 }
 
 impl Route<'_> {
@@ -33,6 +39,9 @@ impl Route<'_> {
             Route::Controller => "no response from the controller".to_owned(),
             Route::Broker(id) => format!("no response from broker {id}"),
             Route::Coordinator(group, _) => format!("no response from the coordinator of group {group}"),
+            Route::TransactionCoordinator(id) => {
+                format!("no response from the coordinator of transactional id {id}")
+            }
         })
     }
 }
@@ -88,6 +97,9 @@ impl<E: Env> Client<E> {
             Route::Controller => self.controller().await,
             Route::Broker(id) => self.broker(id, Lane::Shared).await,
             Route::Coordinator(group, lane) => self.broker(self.coordinator(group).await?, lane).await,
+            Route::TransactionCoordinator(id) => {
+                self.broker(self.transaction_coordinator(id).await?, Lane::Shared).await
+            }
         }
     }
 
@@ -95,7 +107,7 @@ impl<E: Env> Client<E> {
     async fn refresh_route(&self, route: Route<'_>) {
         match route {
             Route::Coordinator(group, _) => self.invalidate_coordinator(group),
-            Route::Any | Route::Controller | Route::Broker(_) => {
+            Route::Any | Route::Controller | Route::Broker(_) | Route::TransactionCoordinator(_) => {
                 if let Err(error) = self.fetch_metadata(&Topics::None).await {
                     tracing::debug!(%error, "failed to refresh metadata before a retry");
                 }
@@ -112,23 +124,37 @@ impl<E: Env> Client<E> {
         if let Some(id) = self.inner.coordinators.lock().get(group) {
             return Ok(*id);
         }
+        let node = self.find_coordinator(GROUP_KEY, group).await?;
+        let mut coordinators = self.inner.coordinators.lock();
+        if coordinators.len() >= self.config().coordinators_max {
+            coordinators.pop_first();
+        }
+        coordinators.insert(group.to_owned(), node);
+        Ok(node)
+    }
+
+    /// The coordinator of a transactional id, from one FindCoordinator request.
+    pub(crate) async fn transaction_coordinator(&self, id: &str) -> Result<NodeId, ClientError> {
+        self.find_coordinator(TRANSACTION_KEY, id).await
+    }
+
+    async fn find_coordinator(&self, (key_type, noun): (i8, &str), key: &str) -> Result<NodeId, ClientError> {
         let connection = self.any_broker().await?;
         let version = connection.version_of::<FindCoordinatorRequest>(i16::MAX)?;
         let request = match version {
-            0..=3 => FindCoordinatorRequest { key: group.to_owned(), ..Default::default() },
-            _ => FindCoordinatorRequest { coordinator_keys: vec![group.to_owned()], ..Default::default() },
+            0..=3 => FindCoordinatorRequest { key: key.to_owned(), key_type, ..Default::default() },
+            _ => FindCoordinatorRequest {
+                coordinator_keys: vec![key.to_owned()],
+                key_type,
+                ..Default::default()
+            },
         };
         let response = connection.request_at(&request, version, self.config().request_timeout).await?;
         let (code, message, node) = match response.coordinators.into_iter().next() {
             Some(found) => (found.error_code, found.error_message, found.node_id),
             None => (response.error_code, response.error_message, response.node_id),
         };
-        ClientError::check(|| format!("coordinator of group {group}"), code, message.as_deref())?;
-        let mut coordinators = self.inner.coordinators.lock();
-        if coordinators.len() >= self.config().coordinators_max {
-            coordinators.pop_first();
-        }
-        coordinators.insert(group.to_owned(), NodeId(node));
+        ClientError::check(|| format!("coordinator of {noun} {key}"), code, message.as_deref())?;
         Ok(NodeId(node))
     }
 
