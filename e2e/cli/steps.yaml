@@ -399,6 +399,38 @@
   args: ""
   exit: 2
 
+- name: "transactions: list"
+  tool: transactions list
+  args: --state Ongoing --older-than 1m -o json
+  shows: [TransactionList]
+
+- name: "transactions: describe an unknown id"
+  tool: transactions describe
+  args: nobody
+  exit: 1
+  shows: [TRANSACTIONAL_ID_NOT_FOUND, ottla transactions list]
+
+- name: "transactions: a topic with an idempotent producer"
+  tool: produce
+  args: idempotent --partition 0
+  input: "one\n"
+
+- name: "transactions: producers"
+  tool: transactions producers
+  args: idempotent:0 -o json
+  shows: [ProducerList, '"lastSequence": 0', '"transactionStartOffset": null']
+
+- name: "transactions: none is hanging"
+  tool: transactions find-hanging
+  args: -o json
+  shows: [HangingTransactionList, no transaction is hanging]
+
+- name: "transactions: abort where none is open"
+  tool: transactions abort
+  args: idempotent:0 --start-offset 0 --yes
+  exit: 1
+  shows: [no open transaction starts at offset 0]
+
 - name: "usage: completion"
   tool: completion
   args: bash

@@ -6,6 +6,7 @@ mod offsets;
 mod records;
 mod simulation;
 mod static_members;
+mod transactional_offsets;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

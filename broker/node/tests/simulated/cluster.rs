@@ -3,6 +3,7 @@
 mod addresses;
 mod controller;
 mod crashes;
+mod current_leader;
 mod damage;
 mod disks;
 mod full_disks;
@@ -15,6 +16,7 @@ mod quorum;
 mod repair;
 mod replicas;
 mod throttle;
+mod transactional_writes;
 
 use std::collections::BTreeSet;
 use std::ops::Range;

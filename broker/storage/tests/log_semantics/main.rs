@@ -3,6 +3,7 @@
 mod cleaner;
 mod corruption;
 mod faults;
+mod markers;
 mod repair;
 mod retired;
 mod transactions;
