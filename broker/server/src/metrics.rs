@@ -167,6 +167,11 @@ fn replica_manager(text: &mut Text, view: &NodeView, metrics: &Metrics) {
             count(is_at_min_isr),
         ),
         (
+            "kafka_server_replicamanager_partitionswithlatetransactionscount",
+            "Partitions led by this node with a transaction that is open 5 minutes beyond transaction.max.timeout.ms.",
+            count(|view| view.is_leader && view.has_late_transaction),
+        ),
+        (
             "kafka_server_replicamanager_reassigningpartitions",
             "Partitions led by this node that are being reassigned.",
             count(|view| view.is_leader && view.is_reassigning),

@@ -169,9 +169,10 @@ impl ProducerState {
         self.producers.get(&id)
     }
 
-    /// The producers that have an open transaction, oldest transaction first.
-    pub fn open_transactions(&self) -> impl Iterator<Item = &ProducerEntry> {
-        self.open_transactions.iter().filter_map(|(_, id)| self.get(*id))
+    /// Whether the last record of the oldest open transaction has a timestamp before `time`.
+    pub fn has_transaction_idle_since(&self, time: TimestampMs) -> bool {
+        let oldest = self.open_transactions.first().and_then(|(_, id)| self.get(*id));
+        oldest.is_some_and(|entry| entry.last_timestamp.0 > 0 && entry.last_timestamp < time)
     }
 
     /// Whether an earlier batch of the producer may be missing: `batch` is out of order, or its producer is unknown.

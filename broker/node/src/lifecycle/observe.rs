@@ -6,13 +6,16 @@ use std::sync::Arc;
 use controller::config::ConfigValue;
 use env::Env;
 use image::{MetadataImage, MetadataVersion};
-use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
+use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition, Uuid};
 use storage::LogAccess;
 
 use super::Node;
 use crate::coordinators::Groups;
 use crate::metrics::{Metrics, TrafficCounts};
 use crate::raft::QuorumState;
+
+/// How long after `transaction.max.timeout.ms` an open transaction counts as late (KIP-664).
+const LATE_TRANSACTION_GRACE_MS: i64 = 5 * 60 * 1000;
 
 /// The state of one replica on this node.
 #[derive(Clone, Debug)]
@@ -31,6 +34,8 @@ pub struct PartitionView {
     pub high_watermark: Offset,
     /// The offset up to which `read_committed` consumers read.
     pub last_stable_offset: Offset,
+    /// Whether a transaction is open that its coordinator should have ended long ago.
+    pub has_late_transaction: bool,
     /// How many segments it has.
     pub segment_count: usize,
     /// The leader, or [`NodeId::NONE`].
@@ -153,6 +158,9 @@ impl<E: Env> Node<E> {
         let groups = self.broker.as_ref().map(|broker| &broker.coordinators.groups);
         let image = self.metadata.image();
         let configs = self.context.configs(&image);
+        let late_after_ms =
+            i64::from(self.context.config.transactions.timeout_max_ms) + LATE_TRANSACTION_GRACE_MS;
+        let late_before = TimestampMs(self.context.env.wall_clock().0 - late_after_ms);
         let mut isr_min = (Uuid::ZERO, 0);
         let partitions = self.logs.table.all().into_iter().filter_map(|partition| {
             let at = partition.at.clone();
@@ -176,6 +184,7 @@ impl<E: Env> Node<E> {
                 log_end_offset: log.log_end_offset(),
                 high_watermark: log.high_watermark(),
                 last_stable_offset: log.last_stable_offset(),
+                has_late_transaction: log.producers().has_transaction_idle_since(late_before),
                 segment_count: log.segment_count(),
                 leader: registration.leader,
                 preferred_leader: registration.replicas.first().copied().unwrap_or(NodeId::NONE),

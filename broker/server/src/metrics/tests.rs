@@ -79,6 +79,7 @@ fn partition(topic: &str, index: i32, high_watermark: i64) -> PartitionView {
         log_end_offset: Offset(high_watermark),
         high_watermark: Offset(high_watermark),
         last_stable_offset: Offset(high_watermark - 2),
+        has_late_transaction: topic == "orders" && index > 0,
         segment_count: 2,
         leader: NodeId(1),
         preferred_leader: NodeId(1),
@@ -199,6 +200,7 @@ fn a_busy_node() {
     page.check("kafka_server_replicamanager_isrshrinks_total", 3.0);
     page.check("kafka_server_replicafetchermanager_maxlag{clientId=\"Replica\"}", 12.0);
     page.check("kafka_cluster_partition_laststableoffsetlag{topic=\"orders\",partition=\"1\"}", 2.0);
+    page.check("kafka_server_replicamanager_partitionswithlatetransactionscount", 1.0);
     page.check("kafka_cluster_partition_underminisr{topic=\"orders\",partition=\"1\"}", 1.0);
     page.check("kafka_cluster_partition_replicascount{topic=\"orders\",partition=\"2\"}", 0.0);
     page.check("kafka_log_log_size{topic=\"orders\",partition=\"2\"}", 4096.0);

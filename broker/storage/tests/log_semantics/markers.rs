@@ -64,7 +64,10 @@ fn only_the_first_batch_of_a_transaction_is_verified() {
             Err(ErrorCode::InvalidTxnState),
             "not transactional"
         );
+        let is_idle_since = |time| log.log.lock().producers().has_transaction_idle_since(TimestampMs(time));
+        assert_eq!((is_idle_since(1_000), is_idle_since(1_001)), (false, true));
         assert_eq!(log.mark(marker(0, false)).await, Ok(2));
+        assert!(!is_idle_since(1_001));
         assert_eq!(log.write(0, 2, TransactionCheck::Open).await, Err(ErrorCode::InvalidTxnState));
         assert_eq!(log.write(0, 2, TransactionCheck::Disabled).await, Ok(3));
     });

@@ -91,7 +91,10 @@ impl<E: Env> Transaction<E> {
             | ErrorCode::NetworkException
             | ErrorCode::CoordinatorLoadInProgress
             | ErrorCode::CoordinatorNotAvailable
-            | ErrorCode::NotCoordinator => ErrorCode::NotEnoughReplicas,
+            | ErrorCode::NotCoordinator
+            // The coordinator's metadata lacks one of the partitions, which this broker leads.
+            | ErrorCode::UnknownTopicOrPartition
+            | ErrorCode::OperationNotAttempted => ErrorCode::NotEnoughReplicas,
             cause => cause,
         }
     }
