@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use env::Env;
-use model::{LeaderEpoch, Offset, PartitionIndex, ProducerId, TopicPartition, Uuid};
+use model::{LeaderEpoch, Offset, ProducerId, TopicPartition, Uuid};
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::{FetchRequest, InitProducerIdRequest, InitProducerIdResponse, ProduceRequest};
 
