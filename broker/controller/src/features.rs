@@ -1,7 +1,7 @@
 //! Feature levels: the supported ranges, the finalized levels, and UpdateFeatures.
 //!
-//! Only implemented levels are advertised: `metadata.version` 17 (3.7-IV2) to 30 (4.3-IV0), `kraft.version` and eligible
-//! leader replicas 0 and 1, and level 0 of transactions, groups, share groups and streams groups.
+//! The supported levels are `metadata.version` 17 (3.7-IV2) to 30 (4.3-IV0), `transaction.version` 0 to 2, and 0 and 1 of
+//! the other features. Level 1 of share groups and streams groups is only tolerated; see [`UNIMPLEMENTED_FEATURES`].
 
 use std::collections::BTreeMap;
 
@@ -17,6 +17,13 @@ use crate::{ApiError, Context, Decision, VersionedRecord};
 /// The quorum's feature. Its level is stored in the quorum's control records, not in the metadata.
 pub const KRAFT_VERSION_FEATURE: &str = "kraft.version";
 
+/// The feature that selects the transaction protocol and the format of the transaction coordinator's records.
+pub const TRANSACTION_FEATURE: &str = "transaction.version";
+
+/// Features whose APIs are not served. Apache Kafka enables them by default, and they change nothing until a client uses
+/// them, so a node runs in a cluster that has them at level 1. It never raises them itself.
+pub const UNIMPLEMENTED_FEATURES: [&str; 2] = ["share.version", "streams.version"];
+
 /// UpdateFeatures' upgrade types.
 const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
@@ -27,15 +34,15 @@ const METADATA_FORMAT_CHANGES: [i16; 3] = [17, 23, 30];
 
 /// The supported range of every feature, as advertised in registrations and ApiVersions.
 pub fn supported_features() -> BTreeMap<&'static str, FeatureRange> {
-    let only_zero = FeatureRange { min: 0, max: 0 };
+    let up_to = |max| FeatureRange { min: 0, max };
     BTreeMap::from([
-        (ELR_FEATURE, FeatureRange { min: 0, max: 1 }),
-        ("group.version", only_zero),
-        (KRAFT_VERSION_FEATURE, FeatureRange { min: 0, max: 1 }),
+        (ELR_FEATURE, up_to(1)),
+        ("group.version", up_to(1)),
+        (KRAFT_VERSION_FEATURE, up_to(1)),
         (METADATA_VERSION_FEATURE, FeatureRange { min: MetadataVersion::MIN.0, max: MetadataVersion::MAX.0 }),
-        ("share.version", only_zero),
-        ("streams.version", only_zero),
-        ("transaction.version", only_zero),
+        ("share.version", up_to(1)),
+        ("streams.version", up_to(1)),
+        (TRANSACTION_FEATURE, up_to(2)),
     ])
 }
 
@@ -65,6 +72,15 @@ pub fn check_finalized_features(image: &MetadataImage) -> Result<(), Unsupported
         }
     }
     Ok(())
+}
+
+/// Whether `node` is about to replace an Apache Kafka broker in a cluster whose share groups are enabled and have been
+/// used. Once it has registered as an Ottla broker this is false, so that no client can keep it from restarting.
+pub fn would_strand_share_groups(image: &MetadataImage, node: model::NodeId) -> bool {
+    let registration = image.cluster.brokers.get(&node);
+    image.features.level("share.version") > 0
+        && image.topic("__share_group_state").is_some()
+        && registration.is_some_and(|broker| !broker.features.contains_key(crate::MIRROR_FEATURE))
 }
 
 /// Checks that a node's supported ranges include every finalized level.
@@ -209,6 +225,9 @@ fn update_feature(
     }
     if level == current {
         return Ok(Vec::new());
+    }
+    if level > current && UNIMPLEMENTED_FEATURES.contains(&feature) {
+        return reject("this version of Ottla does not implement the feature; leave it at level 0".into());
     }
     let mut records = Vec::new();
     if feature == ELR_FEATURE && level > 0 {

@@ -50,8 +50,8 @@ pub use decision::{ApiError, Context, Decision, VersionedRecord};
 pub use directories::decide_assign_replicas_to_dirs;
 pub use elections::{decide_elect_leaders, failed_election};
 pub use features::{
-    KRAFT_VERSION_FEATURE, UnsupportedFeature, check_finalized_features, decide_update_features,
-    supported_features,
+    KRAFT_VERSION_FEATURE, TRANSACTION_FEATURE, UNIMPLEMENTED_FEATURES, UnsupportedFeature,
+    check_finalized_features, decide_update_features, supported_features, would_strand_share_groups,
 };
 pub use heartbeats::Heartbeats;
 pub use loggers::{LOG_LEVEL_KEY, LOGGERS, LogLevel, LogLevels, ROOT_LOGGER, TargetLevels};

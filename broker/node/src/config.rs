@@ -168,6 +168,8 @@ pub struct NodeConfig {
     pub offsets_topic_segment_bytes: i32,
     /// Group and offset settings.
     pub groups: coordinator::GroupCoordinatorConfig,
+    /// Transaction settings.
+    pub transactions: transactions::TransactionConfig,
     /// `socket.request.max.bytes`.
     pub request_bytes_max: usize,
     /// `queued.max.request.bytes`: the memory for the requests of all connections; -1 means
@@ -266,6 +268,7 @@ impl NodeConfig {
             offsets_topic_replication_factor: 3,
             offsets_topic_segment_bytes: 100 << 20,
             groups: coordinator::GroupCoordinatorConfig::default(),
+            transactions: transactions::TransactionConfig::default(),
             request_bytes_max: 100 << 20,
             request_memory_bytes: REQUEST_MEMORY_BYTES_DEFAULT,
             fetch_bytes_max: 55 << 20,

@@ -35,6 +35,7 @@ mod reply;
 mod router;
 mod security;
 mod topics;
+mod transactions;
 mod txn_offset_commit;
 mod voters;
 mod write_txn_markers;

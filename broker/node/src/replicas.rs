@@ -35,7 +35,7 @@ use truncation::Truncations;
 pub(crate) use assignment::LeadershipListener;
 pub(crate) use fetch_session::{FetchContext, PartitionFetch, PartitionResult, SessionRequest, TopicKey};
 pub(crate) use partition::{LeaderAppend, Partition, PartitionError};
-pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST};
+pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST, connect_to_broker};
 pub(crate) use read::{FetchParams, PartitionRead, read_allowed};
 
 /// The log manager of a broker, whose logs are owned by partitions.

@@ -146,6 +146,7 @@ fn node_config(
         offsets_topic_replication_factor: replication_factor(entries, "offsets.topic.replication.factor")?,
         offsets_topic_segment_bytes: entries.int("offsets.topic.segment.bytes"),
         groups: group_config(entries)?,
+        transactions: transaction_config(entries)?,
         request_bytes_max,
         request_memory_bytes: request_memory_bytes(entries, request_bytes_max)?,
         fetch_bytes_max: entries.int("fetch.max.bytes"),
@@ -241,6 +242,23 @@ fn static_config(entries: &Entries<'_>) -> BTreeMap<String, String> {
 fn replication_factor(entries: &Entries<'_>, key: &str) -> Result<i16, ConfigError> {
     let factor = entries.long(key);
     i16::try_from(factor).map_err(|_| entries.error(key, format!("{key} must be at most {}", i16::MAX)))
+}
+
+fn transaction_config(entries: &Entries<'_>) -> Result<transactions::TransactionConfig, ConfigError> {
+    Ok(transactions::TransactionConfig {
+        timeout_max_ms: entries.int("transaction.max.timeout.ms"),
+        timeout_check_interval: entries
+            .millis("transaction.abort.timed.out.transaction.cleanup.interval.ms")?,
+        id_expiration: entries.millis("transactional.id.expiration.ms")?,
+        id_expiration_check_interval: entries
+            .millis("transaction.remove.expired.transaction.cleanup.interval.ms")?,
+        add_partitions_backoff: entries.millis("add.partitions.to.txn.retry.backoff.ms")?,
+        completion_wait_max: entries.millis("add.partitions.to.txn.retry.backoff.max.ms")?,
+        topic_partition_count: entries.int("transaction.state.log.num.partitions"),
+        topic_replication_factor: replication_factor(entries, "transaction.state.log.replication.factor")?,
+        topic_isr_min: entries.int("transaction.state.log.min.isr"),
+        topic_segment_bytes: entries.int("transaction.state.log.segment.bytes"),
+    })
 }
 
 fn group_config(entries: &Entries<'_>) -> Result<GroupCoordinatorConfig, ConfigError> {

@@ -85,6 +85,7 @@ pub fn render(sources: &Sources<'_>) -> String {
     requests(&mut text, metrics, recent);
     network(&mut text, view, metrics, workers);
     groups(&mut text, view);
+    transactions(&mut text, view);
     exporter(&mut text, view);
     consumer_lag(&mut text, view);
     raft(&mut text, view);
@@ -385,6 +386,21 @@ fn groups(text: &mut Text, view: &NodeView) {
     ] {
         text.gauge(&format!("kafka_coordinator_group_groupmetadatamanager_{name}"), help).sample(&[], count);
     }
+}
+
+fn transactions(text: &mut Text, view: &NodeView) {
+    text.gauge("ottla_transactional_ids", "Transactional ids that this node coordinates.")
+        .sample(&[], view.transactions.ids);
+    text.gauge(
+        "ottla_open_transactions",
+        "Transactions of this coordinator that are ongoing or wait for markers.",
+    )
+    .sample(&[], view.transactions.open);
+    text.gauge(
+        "ottla_oldest_open_transaction_age_seconds",
+        "Age of this coordinator's oldest open transaction.",
+    )
+    .sample(&[], view.oldest_transaction_age_ms as f64 / 1000.0);
 }
 
 /// kafka-exporter's series about brokers, topics and partitions.

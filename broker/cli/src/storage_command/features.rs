@@ -6,6 +6,10 @@ use std::ops::RangeInclusive;
 const METADATA_VERSION: &str = "metadata.version";
 const KRAFT_VERSION: &str = "kraft.version";
 const ELR: &str = "eligible.leader.replicas.version";
+const GROUP_VERSION: &str = "group.version";
+const TRANSACTION_VERSION: &str = "transaction.version";
+/// A feature, its default level, and the lowest `metadata.version` with that default (4.0-IV0 and 4.0-IV2).
+const DEFAULTS: [(&str, i16, i16); 2] = [(GROUP_VERSION, 1, 22), (TRANSACTION_VERSION, 2, 24)];
 /// The lowest `metadata.version` that allows eligible leader replicas (4.0-IV1).
 const ELR_ALLOWED_FROM: i16 = 23;
 /// The lowest `metadata.version` at which they are enabled by default (4.1-IV0).
@@ -14,12 +18,12 @@ const ELR_DEFAULT_FROM: i16 = 26;
 /// The features and their supported levels.
 const FEATURES: [(&str, RangeInclusive<i16>); 7] = [
     (ELR, 0..=1),
-    ("group.version", 0..=0),
+    (GROUP_VERSION, 0..=1),
     (KRAFT_VERSION, 0..=1),
     (METADATA_VERSION, 17..=METADATA_VERSION_DEFAULT),
     ("share.version", 0..=0),
     ("streams.version", 0..=0),
-    ("transaction.version", 0..=0),
+    (TRANSACTION_VERSION, 0..=2),
 ];
 const METADATA_VERSION_DEFAULT: i16 = 30;
 
@@ -78,6 +82,9 @@ pub(super) fn levels(
             "{ELR}={elr} requires release version 4.0-IV1 (metadata.version {ELR_ALLOWED_FROM}) or later"
         ));
     }
+    for (feature, level, _) in DEFAULTS.into_iter().filter(|(.., from)| metadata_version >= *from) {
+        levels.entry(feature.to_owned()).or_insert(level);
+    }
     Ok(levels)
 }
 
@@ -88,7 +95,7 @@ mod tests {
     #[test]
     fn unsupported_levels_are_rejected() {
         assert_eq!(feature(" group.version = 0 "), Ok(("group.version".to_owned(), 0)));
-        for bad in ["group.version=1", "metadata.version=31", "unknown=1", "group.version", "group.version=x"]
+        for bad in ["share.version=1", "metadata.version=31", "unknown=1", "group.version", "group.version=x"]
         {
             assert!(feature(bad).is_err(), "{bad}");
         }

@@ -24,10 +24,14 @@ impl<E: Env> ProducerIds<E> {
     }
 
     /// The next id. A new block is committed before its first id is used.
-    pub(crate) async fn next(&self) -> Result<ProducerId, ErrorCode> {
+    pub(crate) async fn next_for_client(&self) -> Result<ProducerId, ErrorCode> {
         let mut block = self.block.lock().await;
         if block.is_empty() {
-            *block = self.allocate().await?;
+            *block = self.allocate().await.map_err(|error| {
+                tracing::debug!(%error, "failed to allocate producer IDs; the client retries");
+                // The only error that Java clients before 3.3 retry.
+                ErrorCode::CoordinatorLoadInProgress
+            })?;
         }
         let id = block.start;
         block.start += 1;

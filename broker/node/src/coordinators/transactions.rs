@@ -1,99 +1,151 @@
-//! This version has no transaction coordinator, so it could never complete an open transaction. It refuses to start on an
-//! Apache Kafka volume that has any, and to lead a partition to which it has replicated any.
+//! The transaction coordinator on the shared runtime: one state machine for each partition of `__transaction_state`.
 
-use std::collections::BTreeSet;
+mod brokers;
+mod completion;
+mod registration;
+mod state_machine;
+
 use std::sync::Arc;
 
+use controller::config::ConfigValue;
 use env::Env;
-use records::{DECOMPRESSED_BYTES_MAX, RecordIter};
-use storage::{LogAccess, ReadError};
-use wire::{TransactionRecordKey, TransactionRecordValue};
+use image::MetadataImage;
+use model::{ErrorCode, PartitionIndex};
+use parking_lot::Mutex;
+use tokio::sync::mpsc;
+use transactions::{Context, ListFilter, Outcome, Request, Response, TransactionCounts};
+use wire::{describe_transactions_response, list_transactions_response};
 
-use crate::context::NodeContext;
-use crate::logs::DiskFailures;
-use crate::replicas::Partition;
+use super::producer_ids::ProducerIds;
+use super::runtime::{CoordinatorRuntime, Shard, WriteError};
+use crate::replicas::ReplicaManager;
+use brokers::BrokerConnections;
+use state_machine::{Completion, ShardContext, TransactionShard, write_error};
+
+pub(crate) use registration::TransactionPartitions;
 
 /// The topic whose partitions' leaders coordinate transactions.
-const TRANSACTIONS_TOPIC: &str = "__transaction_state";
+pub(crate) const TRANSACTIONS_TOPIC: &str = "__transaction_state";
 
-/// Ongoing, PrepareCommit, PrepareAbort and PrepareEpochFence, by Kafka's numbers.
-const OPEN: [i8; 4] = [1, 2, 3, 7];
-
-/// Keeps this broker from coordinating transactions that Apache Kafka has left open.
-pub(super) struct TransactionGuard<E: Env> {
-    node: Arc<NodeContext<E>>,
-    failures: Arc<DiskFailures<E>>,
+/// The transactional ids whose partitions this broker leads, and its connections to the other coordinators.
+pub(crate) struct Transactions<E: Env> {
+    replicas: Arc<ReplicaManager<E>>,
+    producer_ids: Arc<ProducerIds<E>>,
+    pub(super) runtime: Arc<CoordinatorRuntime<E, TransactionShard>>,
+    /// The transactions that need markers; taken by the task that sends them.
+    prepared: Mutex<Option<mpsc::UnboundedReceiver<Arc<Completion>>>>,
+    /// Markers have their own connections: a broker responds in order, and adding a partition may wait for a marker.
+    to_leaders: BrokerConnections<E>,
+    to_coordinators: BrokerConnections<E>,
 }
 
-impl<E: Env> TransactionGuard<E> {
-    pub(super) fn new(node: &Arc<NodeContext<E>>, failures: &Arc<DiskFailures<E>>) -> Self {
-        Self { node: Arc::clone(node), failures: Arc::clone(failures) }
-    }
-
-    /// Stops the node if a log that it has just opened has open transactions.
-    pub(super) async fn check_opened(&self, partition: &Partition<E>) {
-        let at = &partition.at;
-        if at.topic != TRANSACTIONS_TOPIC {
-            return;
-        }
-        match open_transactions(partition).await {
-            Ok(Some(ids)) => self.node.fail(format!(
-                "{at} has open transactions, which this version cannot coordinate: end those of {ids} before \
-                 this volume leaves Apache Kafka (kafka-transactions.sh lists and aborts them)"
-            )),
-            Ok(None) => {}
-            Err(error) => self.failures.read_failed(at, &error),
+impl<E: Env> Transactions<E> {
+    pub(super) fn new(replicas: &Arc<ReplicaManager<E>>, producer_ids: &Arc<ProducerIds<E>>) -> Self {
+        let ReplicaManager { node, metadata, logs, .. } = &**replicas;
+        let (sender, receiver) = mpsc::unbounded_channel();
+        let context = ShardContext {
+            config: Arc::new(node.config.transactions.clone()),
+            metadata: Arc::clone(metadata),
+            prepared: sender,
+        };
+        Self {
+            replicas: Arc::clone(replicas),
+            producer_ids: Arc::clone(producer_ids),
+            runtime: Arc::new(CoordinatorRuntime::new(node, logs, context)),
+            prepared: Mutex::new(Some(receiver)),
+            to_leaders: BrokerConnections::new(node, metadata, "txn-marker-sender"),
+            to_coordinators: BrokerConnections::new(node, metadata, "add-partitions-to-txn"),
         }
     }
 
-    /// Stops following a partition of [`TRANSACTIONS_TOPIC`], and returns whether this node may lead it. A node that may
-    /// not keeps running: if it stopped, so would each Ottla broker that is elected next.
-    pub(super) async fn may_lead(&self, partition: &Partition<E>) -> bool {
-        if partition.at.topic != TRANSACTIONS_TOPIC {
-            return true;
-        }
-        partition.resign();
-        match open_transactions(partition).await {
-            Ok(None) => {}
-            Ok(Some(transactional_ids)) => {
-                tracing::error!(
-                    partition = %partition.at,
-                    transactional_ids,
-                    "refusing to lead a partition with open transactions, which this version cannot coordinate; reassign it with \
-                    an Apache Kafka broker as first replica, elect that broker, and end the transactions before this node restarts"
-                );
-                return false;
-            }
-            // The check is not retried, so refusing would leave the partition without a leader for no known reason.
-            Err(error) => self.failures.read_failed(&partition.at, &error),
-        }
-        true
-    }
-}
-
-/// The ids of the open transactions in a partition of [`TRANSACTIONS_TOPIC`], comma-separated; `None` when there are none.
-async fn open_transactions<E: Env>(partition: &Partition<E>) -> Result<Option<String>, ReadError> {
-    let mut open = BTreeSet::new();
-    let end = partition.with(|log| log.log_end_offset());
-    partition
-        .visit(end, |batch| {
-            let records = RecordIter::new(batch, DECOMPRESSED_BYTES_MAX).into_iter().flatten();
-            for record in records.filter_map(Result::ok) {
-                let key = record.key.map(TransactionRecordKey::decode);
-                let Some(Ok(key @ TransactionRecordKey::TransactionLog(_))) = &key else { continue };
-                let TransactionRecordKey::TransactionLog(named) = key;
-                let value = record.value.map(|value| TransactionRecordValue::decode(key.key_type(), value));
-                match value {
-                    Some(Ok(TransactionRecordValue::TransactionLog(value)))
-                        if OPEN.contains(&value.transaction_status) =>
-                    {
-                        open.insert(named.transactional_id.clone());
-                    }
-                    _ => drop(open.remove(&named.transactional_id)),
+    /// Handles a request, and returns once its result is committed.
+    ///
+    /// A producer usually begins its next transaction while the markers of the previous one are being written. Its
+    /// request waits for them briefly, which is faster than `CONCURRENT_TRANSACTIONS` and the client's backoff.
+    pub(crate) async fn handle(&self, id: &str, request: Request<'_>) -> Result<Response, ErrorCode> {
+        let node = &self.replicas.node;
+        request.validate(id, &node.config.transactions)?;
+        let shard = self.shard_of(id)?;
+        let mut unused_producer_id = None;
+        loop {
+            let (mut needs_producer_id, mut completing) = (false, None);
+            let written = self.runtime.write(&shard, |state, token, now| {
+                let cluster_version = state.cluster_version();
+                let context = Context { now: now.wall, cluster_version, unused_producer_id };
+                let Outcome::Decided(decision, response) = state.coordinator.decide(id, request, &context)
+                else {
+                    needs_producer_id = true;
+                    return state.decision(Default::default(), None, now);
+                };
+                if response == Err(ErrorCode::ConcurrentTransactions) {
+                    completing = state.completion(id).filter(|it| now.instant < it.wait_until).cloned();
                 }
+                state.decision(decision, completing.is_none().then_some((token, response)), now)
+            });
+            let pending = written.await.map_err(|error| match error {
+                WriteError::Loading => ErrorCode::CoordinatorLoadInProgress,
+                WriteError::Append(error) => write_error(error),
+            })?;
+            if needs_producer_id {
+                unused_producer_id = Some(self.producer_ids.next_for_client().await?);
+            } else if let Some(completion) = completing {
+                completion.wait(&node.env).await;
+            } else {
+                return pending.response().await.unwrap_or(Err(ErrorCode::NotCoordinator));
             }
-        })
-        .await?;
-    let ids: Vec<&str> = open.iter().map(String::as_str).collect();
-    Ok((!ids.is_empty()).then(|| ids.join(", ")))
+        }
+    }
+
+    /// The committed state of a transactional id.
+    pub(crate) async fn describe(
+        &self,
+        id: &str,
+    ) -> Result<describe_transactions_response::TransactionState, ErrorCode> {
+        if id.is_empty() {
+            return Err(ErrorCode::InvalidRequest);
+        }
+        self.runtime.read(&*self.shard_of(id)?, |state| state.coordinator.describe(id)).await?
+    }
+
+    /// The transactional ids of this broker that match `filter`.
+    pub(crate) async fn list(
+        &self,
+        filter: &ListFilter,
+    ) -> Result<Vec<list_transactions_response::TransactionState>, ErrorCode> {
+        let lists = self.runtime.read_all(|state| state.coordinator.list(filter)).await?;
+        Ok(lists.into_iter().flatten().collect())
+    }
+
+    /// The figures for metrics.
+    pub(crate) fn counts(&self) -> TransactionCounts {
+        let mut counts = TransactionCounts::default();
+        self.runtime.for_each_idle(|state| state.coordinator.count(&mut counts));
+        counts
+    }
+
+    /// `transaction.partition.verification.enable`, which can change at run time.
+    pub(crate) fn verifies_partitions(&self) -> bool {
+        let image = self.replicas.metadata.image();
+        let configs = self.replicas.node.configs(&image);
+        let value = configs.effective_broker("transaction.partition.verification.enable");
+        !matches!(value, Some(ConfigValue::Boolean(false)))
+    }
+
+    fn shard_of(&self, id: &str) -> Result<Arc<Shard<E, TransactionShard>>, ErrorCode> {
+        self.runtime
+            .shard(partition_of(id, &self.replicas.metadata.image()).ok_or(ErrorCode::NotCoordinator)?)
+    }
+}
+
+/// The partition of [`TRANSACTIONS_TOPIC`] that stores a transactional id, once that topic exists.
+fn partition_of(id: &str, image: &MetadataImage) -> Option<PartitionIndex> {
+    image.topic(TRANSACTIONS_TOPIC).map(|topic| model::group_partition(id, topic.partitions.len() as i32))
+}
+
+fn registration_of<'a>(
+    image: &'a MetadataImage,
+    topic: &str,
+    partition: PartitionIndex,
+) -> Option<&'a image::PartitionRegistration> {
+    image.topic(topic)?.partitions.get(&partition).map(Arc::as_ref)
 }

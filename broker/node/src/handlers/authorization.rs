@@ -10,6 +10,7 @@ mod mirror;
 mod partitions;
 mod producers;
 mod topics;
+mod transaction_coordinator;
 
 pub(crate) use access::{Access, AccessControl};
 

@@ -1,4 +1,5 @@
-//! FindCoordinator: the broker that coordinates a group. Creates the offsets topic if it is missing.
+//! FindCoordinator: the broker that coordinates a group or a transactional id. Creates its internal topic if that
+//! is missing.
 
 use env::Env;
 use model::{ErrorCode, NodeId};
@@ -9,7 +10,7 @@ use wire::{FindCoordinatorRequest, FindCoordinatorResponse};
 use super::Call;
 use super::topics::create_implicitly;
 use crate::config::NodeConfig;
-use crate::coordinators::OFFSETS_TOPIC;
+use crate::coordinators::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 
 /// The first version with several keys.
 const BATCHED_VERSION: i16 = 4;
@@ -50,16 +51,11 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
         error_code: error.code(),
         error_message: Some(message.to_owned()),
     };
-    match key_type {
-        GROUP => {}
+    let config = &call.node().config;
+    let (name, prefix, users) = match key_type {
+        GROUP => (OFFSETS_TOPIC, "offsets.topic", "consumer groups"),
+        TRANSACTION => (TRANSACTIONS_TOPIC, "transaction.state.log", "transactions"),
         // The error must not be retriable, or clients would retry forever.
-        TRANSACTION => {
-            return refused(
-                key,
-                ErrorCode::InvalidRequest,
-                "transactions are not supported in this version of Ottla",
-            );
-        }
         SHARE => {
             return refused(
                 key,
@@ -68,18 +64,20 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
             );
         }
         _ => return refused(key, ErrorCode::InvalidRequest, "unknown coordinator type"),
-    }
-    if call.image().topic(OFFSETS_TOPIC).is_none() {
-        let created = create_implicitly(call, offsets_topic(&call.node().config)).await;
+    };
+    if call.image().topic(name).is_none() {
+        let topic = if key_type == GROUP { offsets_topic(config) } else { transactions_topic(config) };
+        let replication_factor = topic.replication_factor;
+        let created = create_implicitly(call, topic).await;
         if !matches!(created, ErrorCode::None | ErrorCode::TopicAlreadyExists) {
-            let message = creation_failure(created, call.node().config.offsets_topic_replication_factor);
-            tracing::warn!(error = %message, "failed to create {OFFSETS_TOPIC}; consumer groups are unavailable");
+            let message = creation_failure(name, prefix, created, replication_factor);
+            tracing::warn!(error = %message, "failed to create {name}; {users} are unavailable");
             return refused(key, ErrorCode::CoordinatorNotAvailable, &message);
         }
     }
     let image = call.image();
-    let Some(topic) = image.topic(OFFSETS_TOPIC) else {
-        return refused(key, ErrorCode::CoordinatorNotAvailable, "the offsets topic is being created");
+    let Some(topic) = image.topic(name) else {
+        return refused(key, ErrorCode::CoordinatorNotAvailable, &format!("{name} is being created"));
     };
     let partition = model::group_partition(&key, topic.partitions.len() as i32);
     let leader =
@@ -95,22 +93,20 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
             error_code: ErrorCode::None.code(),
             error_message: Some(no_error_message(call.version()).to_owned()),
         },
-        None => refused(
-            key,
-            ErrorCode::CoordinatorNotAvailable,
-            "the group's partition of the offsets topic has no leader",
-        ),
+        None => {
+            refused(key, ErrorCode::CoordinatorNotAvailable, &format!("{name}-{partition} has no leader"))
+        }
     }
 }
 
-/// Why the offsets topic cannot be created, for the client and for the log.
-fn creation_failure(error: ErrorCode, replication_factor: i16) -> String {
+/// Why an internal topic cannot be created, for the client and for the log. Its broker configs start with `prefix`.
+fn creation_failure(name: &str, prefix: &str, error: ErrorCode, replication_factor: i16) -> String {
     match error {
         ErrorCode::InvalidReplicationFactor => format!(
-            "{OFFSETS_TOPIC} cannot be created: offsets.topic.replication.factor is {replication_factor}, but \
+            "{name} cannot be created: {prefix}.replication.factor is {replication_factor}, but \
              fewer brokers are available; start more brokers, or lower that setting and restart the broker"
         ),
-        _ => format!("{OFFSETS_TOPIC} cannot be created: {error}"),
+        _ => format!("{name} cannot be created: {error}"),
     }
 }
 
@@ -119,10 +115,30 @@ fn no_error_message(version: i16) -> &'static str {
     if version < BATCHED_VERSION { "NONE" } else { "" }
 }
 
+fn config(name: &str, value: String) -> CreatableTopicConfig {
+    CreatableTopicConfig { name: name.to_owned(), value: Some(value) }
+}
+
+/// The transaction state topic as Kafka makes it.
+pub(super) fn transactions_topic(node_config: &NodeConfig) -> CreatableTopic {
+    let settings = &node_config.transactions;
+    CreatableTopic {
+        name: TRANSACTIONS_TOPIC.to_owned(),
+        num_partitions: settings.topic_partition_count,
+        replication_factor: settings.topic_replication_factor,
+        assignments: Vec::new(),
+        configs: vec![
+            config("cleanup.policy", "compact".to_owned()),
+            config("compression.type", "uncompressed".to_owned()),
+            config("min.insync.replicas", settings.topic_isr_min.to_string()),
+            config("segment.bytes", settings.topic_segment_bytes.to_string()),
+            config("unclean.leader.election.enable", "false".to_owned()),
+        ],
+    }
+}
+
 /// The offsets topic as Kafka makes it.
 pub(super) fn offsets_topic(node_config: &NodeConfig) -> CreatableTopic {
-    let config =
-        |name: &str, value: String| CreatableTopicConfig { name: name.to_owned(), value: Some(value) };
     CreatableTopic {
         name: OFFSETS_TOPIC.to_owned(),
         num_partitions: node_config.offsets_topic_partition_count,

@@ -1,44 +1,52 @@
-//! InitProducerId: an id for an idempotent producer. Transactions are not supported.
+//! InitProducerId: an id for an idempotent producer, or the next epoch of a transactional one.
 
 use std::sync::Arc;
 
 use env::Env;
-use model::ErrorCode;
+use model::{ErrorCode, ProducerEpoch};
+use transactions::{Producer, Request};
 use wire::{InitProducerIdRequest, InitProducerIdResponse};
 
 use super::Call;
+use super::transactions::error_code;
 use crate::coordinators::Coordinators;
+
+/// The first version whose clients know `PRODUCER_FENCED`.
+const FENCED_VERSION: i16 = 4;
 
 pub(crate) async fn handle<E: Env>(
     coordinators: Arc<Coordinators<E>>,
     call: Call<E>,
     request: InitProducerIdRequest,
 ) -> InitProducerIdResponse {
-    let refused = |error: ErrorCode| InitProducerIdResponse {
-        error_code: error.code(),
-        producer_id: -1,
-        producer_epoch: -1,
-        ..InitProducerIdResponse::default()
+    let (producer, error) = match init(&coordinators, &request).await {
+        Ok(producer) => (producer, ErrorCode::None),
+        Err(error) => (Producer::NONE, error),
     };
-    if request.transactional_id.is_some() {
-        // The error must not be retriable, or clients would retry forever.
-        tracing::info!(
-            client = call.client_id(),
-            "rejected a transactional producer: transactions are not supported"
-        );
-        return refused(ErrorCode::InvalidRequest);
+    InitProducerIdResponse {
+        error_code: error_code(error, call.version() >= FENCED_VERSION),
+        producer_id: producer.id.0,
+        producer_epoch: producer.epoch.0,
+        ..InitProducerIdResponse::default()
     }
-    match coordinators.producer_ids.next().await {
+}
+
+async fn init<E: Env>(
+    coordinators: &Coordinators<E>,
+    request: &InitProducerIdRequest,
+) -> Result<Producer, ErrorCode> {
+    let current = match (request.producer_id, request.producer_epoch) {
+        (-1, -1) => None,
+        (-1, _) | (_, -1) => return Err(ErrorCode::InvalidRequest),
+        (id, epoch) => Some(Producer::new(id, epoch)),
+    };
+    let Some(id) = &request.transactional_id else {
         // Also for a producer that has an id and lost track of its sequence: it gets a new one, as in Kafka.
-        Ok(id) => InitProducerIdResponse {
-            producer_id: id.0,
-            producer_epoch: 0,
-            ..InitProducerIdResponse::default()
-        },
-        Err(error) => {
-            tracing::debug!(%error, "failed to allocate a producer ID");
-            // The only error that Java clients before 3.3 retry.
-            refused(ErrorCode::CoordinatorLoadInProgress)
-        }
-    }
+        return Ok(Producer {
+            id: coordinators.producer_ids.next_for_client().await?,
+            epoch: ProducerEpoch(0),
+        });
+    };
+    let init = Request::Init { timeout_ms: request.transaction_timeout_ms, current };
+    coordinators.transactions.handle(id, init).await.map(|response| response.producer)
 }

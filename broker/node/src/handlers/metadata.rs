@@ -134,6 +134,9 @@ pub(super) fn implicit_topic(
     if name == crate::coordinators::OFFSETS_TOPIC {
         return super::find_coordinator::offsets_topic(node_config);
     }
+    if name == crate::coordinators::TRANSACTIONS_TOPIC {
+        return super::find_coordinator::transactions_topic(node_config);
+    }
     wire::create_topics_request::CreatableTopic {
         name: name.to_owned(),
         num_partitions: node_config.partition_count_default,

@@ -110,6 +110,13 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::OffsetDelete => respond_with(coordinators, call, body, h::groups::delete_offsets),
             ApiKey::DeleteRecords => respond_with(replicas, call, body, h::delete_records::handle),
             ApiKey::InitProducerId => respond_with(coordinators, call, body, h::init_producer_id::handle),
+            ApiKey::AddPartitionsToTxn => {
+                respond_with(coordinators, call, body, h::transactions::add_partitions)
+            }
+            ApiKey::AddOffsetsToTxn => respond_with(coordinators, call, body, h::transactions::add_offsets),
+            ApiKey::EndTxn => respond_with(coordinators, call, body, h::transactions::end),
+            ApiKey::DescribeTransactions => respond_with(coordinators, call, body, h::transactions::describe),
+            ApiKey::ListTransactions => respond_with(coordinators, call, body, h::transactions::list),
             ApiKey::OffsetForLeaderEpoch => {
                 respond_with(replicas, call, body, h::offset_for_leader_epoch::handle)
             }

@@ -34,14 +34,10 @@ impl<E: Env> Node<E> {
         let active =
             Arc::new(ActiveController::new(node.clone(), raft.clone(), metadata.clone(), on_storage_error));
         let controller = Arc::new(ControllerChannel::new(node.clone(), raft.clone(), active.clone()));
-        let broker = node.config.has_role(ListenerRole::Broker).then(|| BrokerParts {
-            replicas: Arc::new(ReplicaManager::new(
-                node.clone(),
-                metadata.clone(),
-                logs.clone(),
-                &controller,
-            )),
-            coordinators: Arc::new(Coordinators::new(&node, &logs, &controller)),
+        let broker = node.config.has_role(ListenerRole::Broker).then(|| {
+            let replicas =
+                Arc::new(ReplicaManager::new(node.clone(), metadata.clone(), logs.clone(), &controller));
+            BrokerParts { coordinators: Arc::new(Coordinators::new(&replicas, &controller)), replicas }
         });
 
         let authorizer = node.config.security.authorizer.clone();

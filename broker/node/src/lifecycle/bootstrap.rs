@@ -3,7 +3,7 @@
 //! Formatting writes that file on every node, but only the first leader of an empty metadata log uses it. On a node
 //! that joins a cluster, the cluster's feature levels count and those of the file do not.
 
-use controller::{bootstrap_records, check_finalized_features, supported_features};
+use controller::{UNIMPLEMENTED_FEATURES, bootstrap_records, check_finalized_features};
 use env::Env;
 use image::{MetadataImage, MetadataVersion};
 use storage::{FileError, LogDir, list_snapshots, metadata_partition_dir, read_bootstrap};
@@ -24,7 +24,7 @@ pub(super) struct Bootstrap {
 }
 
 impl Bootstrap {
-    /// Reads the file. `kafka-storage format` enables by default features that this version has only at level 0; a
+    /// Reads the file. `kafka-storage format` enables by default features that this version does not implement; a
     /// cluster without data loses nothing by starting without them.
     pub(super) async fn read<E: Env>(
         env: &E,
@@ -38,12 +38,11 @@ impl Bootstrap {
             Some(records) => records.into_iter().map(|record| (record, 0)).collect(),
             None => bootstrap_records(MetadataVersion::MAX, &Default::default()),
         };
-        let supported = supported_features();
         let mut disabled = Vec::new();
         records.retain(|(record, _)| {
             let MetadataRecord::FeatureLevel(feature) = record else { return true };
-            let is_missing = feature.feature_level > 0
-                && supported.get(feature.name.as_str()).is_some_and(|range| range.max == 0);
+            let is_missing =
+                feature.feature_level > 0 && UNIMPLEMENTED_FEATURES.contains(&feature.name.as_str());
             if is_missing {
                 disabled.push(format!("{}={}", feature.name, feature.feature_level));
             }

@@ -100,6 +100,10 @@ pub struct NodeView {
     pub groups: coordinator::GroupCounts,
     /// Groups with members or committed offsets.
     pub group_offsets: Vec<coordinator::GroupOffsetsView>,
+    /// The transactional ids that this node coordinates.
+    pub transactions: transactions::TransactionCounts,
+    /// How long ago the oldest of their open transactions began; 0 without one.
+    pub oldest_transaction_age_ms: i64,
     /// The finalized level of `metadata.version`.
     pub metadata_version: Option<MetadataVersion>,
     /// The metadata quorum as this node sees it.
@@ -215,7 +219,14 @@ impl<E: Env> Node<E> {
                 is_full: space.is_full(),
             }
         });
+        let transactions =
+            self.broker.as_ref().map(|broker| broker.coordinators.transactions.counts()).unwrap_or_default();
+        let now = self.context.env.wall_clock();
         NodeView {
+            transactions,
+            oldest_transaction_age_ms: transactions
+                .oldest_start
+                .map_or(0, |start| now.0.saturating_sub(start.0).max(0)),
             partitions: partitions.collect(),
             log_dirs: log_dirs.collect(),
             topics: image.topics.by_name.keys().filter_map(topic_size).collect(),

@@ -18,12 +18,6 @@ use crate::logs::{LogPlacement, Opening, ShutdownState};
 
 /// Receives each partition's role changes, so that it can keep state in the partitions that this broker leads.
 pub(crate) trait LeadershipListener<E: Env>: Sync {
-    /// The log was opened, and the partition has no role yet.
-    fn on_opened(&self, partition: &Partition<E>) -> impl Future<Output = ()> + Send;
-
-    /// Whether this broker may become the leader.
-    fn may_lead(&self, partition: &Partition<E>) -> impl Future<Output = bool> + Send;
-
     /// This broker has become the leader.
     fn on_elected(&self, partition: &Arc<Partition<E>>);
 
@@ -176,7 +170,6 @@ impl<E: Env> ReplicaManager<E> {
     async fn open(&self, placement: &LogPlacement, opening: Opening, listener: &impl LeadershipListener<E>) {
         let new_partition = |at, log| Partition::new(at, opening.topic.id, log);
         let Some(partition) = self.logs.open(placement, &opening, new_partition).await else { return };
-        listener.on_opened(&partition).await;
         // Only once it is in the table: a checkpoint must find it in one of the two.
         let is_late = self.logs.unopened.remove(&opening.topic, opening.index).is_some();
         if is_late && !opening.shutdown_state.is_clean {
@@ -200,9 +193,6 @@ impl<E: Env> ReplicaManager<E> {
         if is_elected && registration.is_comparing_logs() {
             self.log_comparison.due.notify_one();
         } else if is_elected {
-            if !was_leader && !listener.may_lead(partition).await {
-                return;
-            }
             let isr_min = self.isr_min(image, &partition.at.topic);
             // A new leader must not accept writes after a link has drained the old one. The mark is not applied earlier,
             // because a deposed leader would then confirm a log end that is not final.

@@ -18,11 +18,21 @@ pub(crate) const ANY_REPLICA: i32 = -2;
 /// The size limit for a partition with which a follower's fetch reports that its log directory is full.
 pub(super) const FULL_FOLLOWER_BYTES_MAX: i32 = 0;
 
-/// Connects to another broker's inter-broker listener.
+/// Connects to another broker for replication.
 pub(super) async fn connect<E: Env>(
     node: &NodeContext<E>,
     metadata: &MetadataCache,
     other: NodeId,
+) -> Result<Connection<E>, ClientError> {
+    connect_to_broker(node, metadata, other, "fetcher-0").await
+}
+
+/// Connects to another broker's inter-broker listener. `purpose` ends the client id.
+pub(crate) async fn connect_to_broker<E: Env>(
+    node: &NodeContext<E>,
+    metadata: &MetadataCache,
+    other: NodeId,
+    purpose: &str,
 ) -> Result<Connection<E>, ClientError> {
     let image = metadata.image();
     let registration = image.cluster.brokers.get(&other);
@@ -37,7 +47,7 @@ pub(super) async fn connect<E: Env>(
         )));
     }
     let config = ConnectionConfig {
-        client_id: format!("broker-{}-fetcher-0", node.config.node_id),
+        client_id: format!("broker-{}-{purpose}", node.config.node_id),
         sasl: node.config.security.broker_login.clone(),
         ..ConnectionConfig::default()
     };

@@ -242,7 +242,7 @@ pub const UNSUPPORTED: &[(&str, &str)] = &[
 ];
 
 /// The prefixes of keys that are safe to ignore: they tune features whose requests the broker rejects anyway.
-const HARMLESS: &[&str] = &["group.share.", "group.streams.", "share.coordinator.", "transaction.state.log."];
+const HARMLESS: &[&str] = &["group.share.", "group.streams.", "share.coordinator."];
 
 /// Whether a broker key has an effect in this version.
 pub fn has_effect(key: &ConfigKey) -> bool {
@@ -258,12 +258,13 @@ pub fn topic_key_has_effect(key: &ConfigKey) -> bool {
     }
 }
 
-const APPLIED_LIVE: [&str; 5] = [
+const APPLIED_LIVE: [&str; 6] = [
     "cordoned.log.dirs",
     "follower.replication.throttled.rate",
     "leader.replication.throttled.rate",
     "producer.id.expiration.ms",
     "replica.alter.log.dirs.io.max.bytes.per.second",
+    "transaction.partition.verification.enable",
 ];
 
 /// Whether this version applies a dynamic update of a broker key. It does for topic defaults and [`APPLIED_LIVE`].

@@ -126,6 +126,8 @@ fn view() -> NodeView {
         fetch_session_count: 4,
         request_memory_free_bytes: 1000,
         open_file_count: 6,
+        transactions: transactions::TransactionCounts { ids: 3, open: 1, oldest_start: None },
+        oldest_transaction_age_ms: 1500,
         groups: GroupCounts { total: 2, stable: 1, empty: 1, offsets: 3, ..GroupCounts::default() },
         group_offsets: vec![GroupOffsetsView {
             group_id: "bill\"ing\\\n".into(),

@@ -1,0 +1,148 @@
+//! Adding partitions to a transaction and verifying that they were added: as the coordinator, and as a partition leader
+//! that asks the coordinator before it appends (KIP-890).
+
+use std::collections::{BTreeMap, HashMap};
+
+use env::Env;
+use model::{ErrorCode, NodeId, ProducerEpoch, ProducerId, TopicPartition};
+use transactions::{Producer, Request, TransactionVersion};
+use wire::AddPartitionsToTxnRequest;
+use wire::add_partitions_to_txn_request::{AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction};
+
+use super::{TRANSACTIONS_TOPIC, Transactions, partition_of, registration_of};
+
+/// The partitions that a producer writes to in its current transaction.
+#[derive(Clone, Copy)]
+pub(crate) struct TransactionPartitions<'a> {
+    pub(crate) transactional_id: &'a str,
+    pub(crate) producer: Producer,
+    pub(crate) partitions: &'a [TopicPartition],
+    /// Only check that the client has added them.
+    pub(crate) verify_only: bool,
+}
+
+impl<E: Env> Transactions<E> {
+    /// Adds or verifies partitions as the coordinator, and returns one error code for each. None is added unless all exist.
+    pub(crate) async fn add_partitions(
+        &self,
+        registration: TransactionPartitions<'_>,
+        version: TransactionVersion,
+    ) -> Vec<ErrorCode> {
+        let TransactionPartitions { transactional_id, producer, partitions, verify_only } = registration;
+        let image = self.replicas.metadata.image();
+        let exists = |at: &TopicPartition| registration_of(&image, &at.topic, at.partition).is_some();
+        if !partitions.iter().all(exists) {
+            let error = |at| match exists(at) {
+                true => ErrorCode::OperationNotAttempted,
+                false => ErrorCode::UnknownTopicOrPartition,
+            };
+            return partitions.iter().map(error).collect();
+        }
+        let request = match verify_only {
+            true => Request::VerifyPartitions { producer, partitions },
+            false => Request::AddPartitions { producer, partitions, version },
+        };
+        let response = self.handle(transactional_id, request).await;
+        let error = |at| match &response {
+            Ok(response) if response.unverified.contains(at) => ErrorCode::TransactionAbortable,
+            Ok(_) => ErrorCode::None,
+            Err(error) => *error,
+        };
+        partitions.iter().map(error).collect()
+    }
+
+    /// Adds or verifies partitions as their leader, wherever the coordinator is. Returns one error code for each, in the
+    /// terms of a Produce response. The future must not be cancelled, because it may append to a coordinator's log.
+    pub(crate) async fn register_partitions(
+        &self,
+        transactional_id: &str,
+        id: ProducerId,
+        epoch: ProducerEpoch,
+        partitions: &[TopicPartition],
+        verify_only: bool,
+    ) -> Vec<ErrorCode> {
+        let producer = Producer { id, epoch };
+        let registration = TransactionPartitions { transactional_id, producer, partitions, verify_only };
+        let node = &self.replicas.node;
+        let retry_until = node.env.now() + node.config.transactions.completion_wait_max;
+        let errors = loop {
+            let errors = match self.coordinator_of(transactional_id) {
+                None => vec![ErrorCode::CoordinatorNotAvailable; partitions.len()],
+                Some(own) if own == node.config.node_id => {
+                    self.add_partitions(registration, TransactionVersion::V2).await
+                }
+                Some(other) => self.send_registration(other, registration).await,
+            };
+            if verify_only
+                || !errors.contains(&ErrorCode::ConcurrentTransactions)
+                || node.env.now() >= retry_until
+            {
+                break errors;
+            }
+            node.env.sleep(node.config.transactions.add_partitions_backoff).await;
+        };
+        let for_producer = |error| match error {
+            ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
+            ErrorCode::ClusterAuthorizationFailed => ErrorCode::InvalidTxnState,
+            error => error,
+        };
+        errors.into_iter().map(for_producer).collect()
+    }
+
+    fn coordinator_of(&self, transactional_id: &str) -> Option<NodeId> {
+        let image = self.replicas.metadata.image();
+        let partition = registration_of(&image, TRANSACTIONS_TOPIC, partition_of(transactional_id, &image)?)?;
+        Some(partition.leader).filter(|leader| *leader != NodeId::NONE)
+    }
+
+    async fn send_registration(
+        &self,
+        coordinator: NodeId,
+        registration: TransactionPartitions<'_>,
+    ) -> Vec<ErrorCode> {
+        let for_all = |error| vec![error; registration.partitions.len()];
+        let response = match self.to_coordinators.request(coordinator, |_| request(registration)).await {
+            Ok(response) => response,
+            Err(error) => {
+                tracing::debug!(%coordinator, %error, "failed to reach a transaction coordinator; the producer retries");
+                return for_all(ErrorCode::NetworkException);
+            }
+        };
+        match ErrorCode::from_code(response.error_code) {
+            ErrorCode::None => {}
+            error => {
+                tracing::warn!(%coordinator, %error,
+                    "a transaction coordinator rejected AddPartitionsToTxn; check that this broker may do CLUSTER_ACTION");
+                return for_all(error);
+            }
+        }
+        let mut errors = HashMap::new();
+        for topic in response.results_by_transaction.iter().flat_map(|result| &result.topic_results) {
+            for result in &topic.results_by_partition {
+                errors.insert((topic.name.as_str(), result.partition_index), result.partition_error_code);
+            }
+        }
+        let error = |at: &TopicPartition| errors.get(&(at.topic.as_str(), at.partition.0)).copied();
+        let errors = registration.partitions.iter().map(error);
+        errors.map(|error| error.map_or(ErrorCode::UnknownServerError, ErrorCode::from_code)).collect()
+    }
+}
+
+fn request(registration: TransactionPartitions<'_>) -> AddPartitionsToTxnRequest {
+    // Apache Kafka requires each topic to appear once.
+    let mut topics = BTreeMap::<&str, Vec<i32>>::new();
+    for at in registration.partitions {
+        topics.entry(&at.topic).or_default().push(at.partition.0);
+    }
+    let topics = topics
+        .into_iter()
+        .map(|(name, partitions)| AddPartitionsToTxnTopic { name: name.to_owned(), partitions });
+    let transaction = AddPartitionsToTxnTransaction {
+        transactional_id: registration.transactional_id.to_owned(),
+        producer_id: registration.producer.id.0,
+        producer_epoch: registration.producer.epoch.0,
+        verify_only: registration.verify_only,
+        topics: topics.collect(),
+    };
+    AddPartitionsToTxnRequest { transactions: vec![transaction], ..Default::default() }
+}

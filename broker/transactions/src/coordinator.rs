@@ -1,0 +1,129 @@
+//! The transactional ids of one partition of `__transaction_state`, and how records change them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use model::{Instant, TimestampMs};
+
+use crate::config::TransactionConfig;
+use crate::metadata::{Producer, State, TransactionMetadata, TransactionVersion};
+use crate::record::TransactionRecord;
+use crate::timers::{Check, Timers};
+
+/// The state machine of one partition of `__transaction_state`.
+#[derive(Debug)]
+pub struct TransactionCoordinator {
+    pub(crate) config: Arc<TransactionConfig>,
+    pub(crate) ids: BTreeMap<Arc<str>, TransactionMetadata>,
+    /// The ongoing transactions, in the order in which they time out.
+    pub(crate) ongoing: BTreeSet<(TimestampMs, Arc<str>)>,
+    /// The transactions that wait for their markers.
+    pub(crate) prepared: BTreeSet<Arc<str>>,
+    pub(crate) timers: Timers,
+}
+
+/// Records to append. It must be accepted or discarded before the next decision is made.
+#[derive(Debug, Default)]
+#[must_use = "a decision has no effect until it is accepted"]
+pub struct Decision {
+    pub(crate) records: Vec<TransactionRecord>,
+    /// The periodic check that made this decision.
+    pub(crate) check: Option<Check>,
+}
+
+impl Decision {
+    /// The records to append as one batch; often none.
+    pub fn records(&self) -> &[TransactionRecord] {
+        &self.records
+    }
+}
+
+/// The markers that end a prepared transaction.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Markers {
+    /// The producer id and epoch of the control batches.
+    pub producer: Producer,
+    /// Commit or abort.
+    pub is_commit: bool,
+    /// From version 2, partitions require an epoch above that of the transaction's records.
+    pub version: TransactionVersion,
+    /// Each topic of the transaction, with its partition indexes.
+    pub topics: Vec<(String, Vec<i32>)>,
+}
+
+impl TransactionCoordinator {
+    /// The coordinator of an empty partition.
+    pub fn new(config: Arc<TransactionConfig>) -> Self {
+        let (ids, ongoing, prepared, timers) = Default::default();
+        Self { config, ids, ongoing, prepared, timers }
+    }
+
+    /// Applies a record of the log.
+    pub fn apply(&mut self, record: TransactionRecord) {
+        let TransactionRecord { transactional_id: id, metadata } = record;
+        match self.ids.get(&id) {
+            Some(old) if old.state == State::Ongoing => {
+                self.ongoing.remove(&(old.timeout_at(), Arc::clone(&id)));
+            }
+            Some(old) if old.state.is_prepared() => {
+                self.prepared.remove(&id);
+            }
+            _ => {}
+        }
+        let Some(metadata) = metadata else {
+            self.ids.remove(&id);
+            return;
+        };
+        if metadata.state == State::Ongoing {
+            self.ongoing.insert((metadata.timeout_at(), Arc::clone(&id)));
+        } else if metadata.state.is_prepared() {
+            self.prepared.insert(Arc::clone(&id));
+        }
+        self.ids.insert(id, metadata);
+    }
+
+    /// Applies a decision whose records were appended.
+    pub fn accept(&mut self, decision: Decision, now: Instant) {
+        if let Some(check) = decision.check {
+            self.on_checked(check, &decision.records);
+        }
+        decision.records.into_iter().for_each(|record| self.apply(record));
+        self.start_timers(now);
+    }
+
+    /// Discards a decision whose records could not be appended.
+    pub fn discard(&mut self, decision: Decision, now: Instant) {
+        if let Some(check) = decision.check {
+            self.on_checked(check, &[]);
+        }
+        self.start_timers(now);
+    }
+
+    /// The transactional ids whose markers are still to be written.
+    pub fn prepared(&self) -> impl Iterator<Item = &Arc<str>> {
+        self.prepared.iter()
+    }
+
+    /// The markers of a prepared transaction. They may be written only once the log is committed up to its current end.
+    pub fn markers(&self, transactional_id: &str) -> Option<Markers> {
+        let metadata = self.ids.get(transactional_id).filter(|metadata| metadata.state.is_prepared())?;
+        Some(Markers {
+            producer: metadata.producer,
+            is_commit: metadata.state == State::PrepareCommit,
+            version: metadata.client_version,
+            topics: metadata.partitions.by_topic().collect(),
+        })
+    }
+
+    /// Completes a prepared transaction whose markers are all committed.
+    pub fn complete(&self, transactional_id: &str, now: TimestampMs) -> Option<Decision> {
+        let metadata = self.ids.get(transactional_id).filter(|metadata| metadata.state.is_prepared())?;
+        Some(self.change(transactional_id, metadata.completed(now)))
+    }
+
+    pub(crate) fn change(&self, transactional_id: &str, next: TransactionMetadata) -> Decision {
+        let known = self.ids.get_key_value(transactional_id);
+        let transactional_id = known.map_or_else(|| transactional_id.into(), |(id, _)| Arc::clone(id));
+        Decision { records: vec![TransactionRecord { transactional_id, metadata: Some(next) }], check: None }
+    }
+}
