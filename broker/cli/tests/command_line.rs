@@ -80,7 +80,7 @@ const INVALID_COMMANDS: [&str; 42] = [
     "configs describe broker mars",
     "storage format",
     "storage format --log-dir d --node-id 1",
-    "storage format --log-dir d --node-id 1 --standalone --feature group.version=1",
+    "storage format --log-dir d --node-id 1 --standalone --feature share.version=1",
     "groups list --state Nonsense",
     "groups reset-offsets g --topic t --to-offset -5",
     "dump-log /dev/null",

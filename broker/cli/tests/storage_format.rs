@@ -125,6 +125,8 @@ fn the_release_version_sets_the_feature_levels() {
         let features = &node.info()["features"];
         assert_eq!(features["metadata.version"], metadata_version, "{options}");
         assert_eq!(features[ELR].as_i64(), elr, "{options}");
+        let levels = features["transaction.version"].as_i64().zip(features["group.version"].as_i64());
+        assert_eq!(levels, (metadata_version > 21).then_some((2, 1)), "{options}");
     }
 }
 

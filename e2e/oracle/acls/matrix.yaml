@@ -128,10 +128,16 @@
 - {name: DeleteTopics by ID, api: DeleteTopics, before: {api: CreateTopics, body: {timeoutMs: 60000, topics: [{name: orders-doomed, numPartitions: 1, replicationFactor: 1}]}}, body: {timeoutMs: 60000, topics: [{name: null, topicId: "{id:orders-doomed}"}, {name: null, topicId: "9QAAAAAAAAAAAAAAAAAAAA"}]}}
 - {name: Metadata that creates a topic, api: Metadata, onlyDenials: true, body: {allowAutoTopicCreation: true, topics: [{name: "orders-{user}"}]}}
 
-# ---- transactions, which Ottla authorizes but does not implement; Apache Kafka creates a topic for them
-- {name: FindCoordinator of transactions, api: FindCoordinator, versions: [1, 6], onlyDenials: true, body: {keyType: 1, key: orders, coordinatorKeys: [orders, orders-eu, audit]}}
+# ---- transactions. Only the transactional ID orders-eu exists; producer 900000 is not its producer.
+- {name: FindCoordinator of transactions, api: FindCoordinator, versions: [1, 6], body: {keyType: 1, key: orders, coordinatorKeys: [orders, orders-eu, audit]}}
 - {name: FindCoordinator of a share group, api: FindCoordinator, onlyDenials: true, body: {keyType: 2, coordinatorKeys: [not-a-share-key]}}
-- {name: InitProducerId of a transaction, api: InitProducerId, versions: [5], onlyDenials: true, body: {transactionalId: orders, transactionTimeoutMs: 1000}}
+- {name: InitProducerId of a transaction, api: InitProducerId, versions: [5], body: {transactionalId: orders, transactionTimeoutMs: 0}}
+- {name: AddPartitionsToTxn of a client, api: AddPartitionsToTxn, versions: [0, 3], body: {v3AndBelowTransactionalId: orders, v3AndBelowProducerId: 900000, v3AndBelowTopics: [{name: orders, partitions: [0, 99]}, {name: orders-eu, partitions: [0]}, {name: audit, partitions: [0]}]}}
+- {name: AddPartitionsToTxn of a broker, api: AddPartitionsToTxn, versions: [4, 5], body: {transactions: [{transactionalId: orders, producerId: 900000, verifyOnly: true, topics: [{name: orders, partitions: [0]}]}]}}
+- {name: AddOffsetsToTxn, api: AddOffsetsToTxn, versions: [0, 4], body: {transactionalId: orders, producerId: 900000, groupId: orders-eu}}
+- {name: EndTxn, api: EndTxn, versions: [0, 5], body: {transactionalId: orders, producerId: 900000}}
+- {name: DescribeTransactions, api: DescribeTransactions, ignore: [producerId, producerEpoch], because: IDs come in blocks and a retry bumps the epoch, body: {transactionalIds: [orders, orders-eu, audit]}}
+- {name: ListTransactions, api: ListTransactions, versions: [0, 2], ignore: [producerId], because: they come in blocks, body: {}}
 - {name: Produce in a transaction, api: Produce, versions: [11], onlyDenials: true, body: {transactionalId: orders-eu, acks: -1, timeoutMs: 1000, topicData: [{name: orders-missing, partitionData: [{index: 0, records: {values: [a], transactional: true, producerId: 900000, epoch: 0, sequence: 0}}]}]}}
 - {name: DescribeProducers, api: DescribeProducers, body: {topics: [{name: orders, partitionIndexes: [0]}, {name: orders-eu, partitionIndexes: [0]}, {name: audit, partitionIndexes: [0]}, {name: orders-missing, partitionIndexes: [0]}, {name: audit-missing, partitionIndexes: [0]}, {name: "no/slash", partitionIndexes: [0]}]}}
 - {name: WriteTxnMarkers, api: WriteTxnMarkers, versions: [1, 2], body: {markers: [{producerId: 900000, producerEpoch: 0, coordinatorEpoch: 0, topics: [{name: orders-missing, partitionIndexes: [0]}]}]}}

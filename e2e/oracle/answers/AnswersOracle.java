@@ -23,7 +23,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
  * <p>Arguments: for each broker, its addresses by listener as a JSON object. Every line of standard input is one request
  * as JSON, with the fields that e2e/src/stages/answers_oracle.rs describes. In a body "{id:topic}" stands for a topic's id,
  * "{dir}" for the log directory, "{member}" for the member id that a broker last returned, "{epoch}" and "{quorumEpoch}" for
- * the epochs of a broker and of the quorum that its controller last returned. Records are written as a batch's values
+ * the epochs of a broker and of the quorum that its controller last returned, "{producerId}" for the producer id that a
+ * broker last returned. Records are written as a batch's values
  * and its options; see {@link Messages#batch}.
  * For every line it prints "same NAME" or "differs NAME: what".
  *
@@ -38,7 +39,8 @@ public final class AnswersOracle {
     private static final long AWAITED_MS = 60_000;
     private static final Set<String> REPEATABLE = Set.of("AlterReplicaLogDirs", "ApiVersions", "DescribeCluster",
         "DescribeConfigs", "DescribeGroups", "DescribeLogDirs", "DescribeQuorum", "DescribeTopicPartitions",
-        "DescribeProducers", "FindCoordinator", "ListConfigResources", "ListGroups", "ListOffsets",
+        "DescribeProducers", "DescribeTransactions", "ListTransactions",
+        "FindCoordinator", "ListConfigResources", "ListGroups", "ListOffsets",
         "ListPartitionReassignments", "Metadata", "InitProducerId", "OffsetCommit", "OffsetFetch",
         "OffsetForLeaderEpoch", "DescribeAcls", "DescribeClientQuotas", "DescribeUserScramCredentials");
     /** Not an API but many requests: every key of a resource with every value. */

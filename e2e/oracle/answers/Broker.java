@@ -71,13 +71,16 @@ final class Broker {
         return text.substring(0, start) + idsByTopic.get(topic) + text.substring(end + 1);
     }
 
-    /** Remembers the topic ids, the member id and the epochs in a response. */
+    /** Remembers the topic ids, the member id, the producer id and the epochs in a response. */
     private void remember(JsonNode answer) {
         Map.of("{epoch}", "/brokerEpoch", "{quorumEpoch}", "/currentLeader/leaderEpoch").forEach((name, at) -> {
             if (answer.at(at).asLong() > 0) {
                 epochs.put(name, answer.at(at));
             }
         });
+        if (answer.path("producerId").asLong(-1) >= 0) {
+            epochs.put("{producerId}", answer.get("producerId"));
+        }
         if (answer.path("memberId").asText().matches(".+-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")) {
             member = answer.get("memberId").asText();
         }

@@ -675,6 +675,64 @@
 - {name: quotas are described, api: DescribeClientQuotas, body: {components: []}}
 - {name: credentials are described, api: DescribeUserScramCredentials, body: {users: null}}
 
-# ---- what is not built: last, since Apache Kafka makes a topic for transactions
-- {name: a coordinator of transactions, api: FindCoordinator, versions: [1, 6], body: {keyType: 1, key: t1, coordinatorKeys: [t1]}, differs: transactions are not built yet}
+# ---- the transaction coordinator: late, because it adds a topic
+- {name: a coordinator of transactions, api: FindCoordinator, versions: [1, 6], awaited: true, body: {keyType: 1, key: t1, coordinatorKeys: [t1, t2]}}
+- {name: the transaction state topic, api: DescribeConfigs, body: {resources: [{resourceType: 2, resourceName: __transaction_state, configurationKeys: [cleanup.policy, compression.type, min.insync.replicas, segment.bytes, unclean.leader.election.enable]}]}}
+- {name: the coordinator is loaded, api: DescribeTransactions, shows: ['"errorCode":105'], body: {transactionalIds: [t1, t2]}}
+- {name: a transactional producer, api: InitProducerId, versions: [5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, transactionTimeoutMs: 600000}}
+- {name: no transaction timeout, api: InitProducerId, versions: [0, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, transactionTimeoutMs: 0}}
+- {name: too long a transaction timeout, api: InitProducerId, versions: [0, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, transactionTimeoutMs: 900001}}
+- {name: a producer id without an epoch, api: InitProducerId, versions: [3, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, transactionTimeoutMs: 600000, producerId: 5}}
+- {name: another producer id for a transactional id, api: InitProducerId, versions: [3, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, transactionTimeoutMs: 600000, producerId: 900000, producerEpoch: 0}}
+- {name: a wrong epoch for a transactional id, api: InitProducerId, versions: [3, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, transactionTimeoutMs: 600000, producerId: "{producerId}", producerEpoch: 7}}
+- {name: a producer bumps its epoch and retries, api: InitProducerId, versions: [3, 4, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, transactionTimeoutMs: 600000, producerId: "{producerId}", producerEpoch: 0}}
+- {name: transactional ids are described, api: DescribeTransactions, ignore: [producerId, transactionStartTimeMs], because: IDs come in blocks and clocks differ, body: {transactionalIds: [t1, t2, ""]}}
+- {name: an end without a transaction, api: EndTxn, versions: [0, 4], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, committed: false}}
+- {name: a commit without a transaction, api: EndTxn, versions: [4, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, committed: true}}
+- {name: an end of an unknown transactional id, api: EndTxn, versions: [0, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t2, producerId: "{producerId}", producerEpoch: 1, committed: true}}
+- {name: an end without a transactional id, api: EndTxn, versions: [0, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: "", producerId: "{producerId}", producerEpoch: 1, committed: true}}
+- {name: partitions for an unknown transactional id, api: AddPartitionsToTxn, versions: [0, 3], body: {v3AndBelowTransactionalId: t2, v3AndBelowProducerId: "{producerId}", v3AndBelowProducerEpoch: 1, v3AndBelowTopics: [{name: marked, partitions: [1]}]}}
+- {name: partitions without a transactional id, api: AddPartitionsToTxn, versions: [3], body: {v3AndBelowTransactionalId: "", v3AndBelowProducerId: "{producerId}", v3AndBelowProducerEpoch: 1, v3AndBelowTopics: [{name: marked, partitions: [1]}]}}
+- {name: partitions of another producer, api: AddPartitionsToTxn, versions: [0, 3], body: {v3AndBelowTransactionalId: t1, v3AndBelowProducerId: 900000, v3AndBelowProducerEpoch: 1, v3AndBelowTopics: [{name: marked, partitions: [1]}]}}
+- {name: partitions of a fenced producer, api: AddPartitionsToTxn, versions: [1, 2, 3], body: {v3AndBelowTransactionalId: t1, v3AndBelowProducerId: "{producerId}", v3AndBelowProducerEpoch: 0, v3AndBelowTopics: [{name: marked, partitions: [1]}]}}
+- {name: partitions that do not exist, api: AddPartitionsToTxn, versions: [0, 3], body: {v3AndBelowTransactionalId: t1, v3AndBelowProducerId: "{producerId}", v3AndBelowProducerEpoch: 1, v3AndBelowTopics: [{name: marked, partitions: [1, 7, -1]}, {name: nope, partitions: [0]}]}}
+- {name: partitions are verified without a transaction, api: AddPartitionsToTxn, versions: [4, 5], body: {transactions: [{transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, verifyOnly: true, topics: [{name: marked, partitions: [0, 1]}]}]}}
+- {name: partitions are added, api: AddPartitionsToTxn, versions: [0, 3], body: {v3AndBelowTransactionalId: t1, v3AndBelowProducerId: "{producerId}", v3AndBelowProducerEpoch: 1, v3AndBelowTopics: [{name: marked, partitions: [1]}]}}
+- {name: partitions are verified, api: AddPartitionsToTxn, versions: [4, 5], body: {transactions: [{transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, verifyOnly: true, topics: [{name: marked, partitions: [0, 1]}]}]}}
+- {name: partitions of a fenced producer are verified, api: AddPartitionsToTxn, versions: [4, 5], body: {transactions: [{transactionalId: t1, producerId: "{producerId}", producerEpoch: 0, verifyOnly: true, topics: [{name: marked, partitions: [0, 1]}]}]}}
+- {name: offsets of a fenced producer, api: AddOffsetsToTxn, versions: [1, 2, 4], body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 0, groupId: pending}}
+- {name: offsets are added, api: AddOffsetsToTxn, versions: [0, 4], body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, groupId: pending}}
+- {name: a transaction is ongoing, api: DescribeTransactions, awaited: true, shows: ['"Ongoing"'], ignore: [producerId, transactionStartTimeMs], because: IDs come in blocks and clocks differ, body: {transactionalIds: [t1]}}
+- {name: transactions by state, api: ListTransactions, versions: [0, 2], ignore: [producerId], because: they come in blocks, body: {stateFilters: [Ongoing, Dead, ongoing]}}
+- {name: transactions by an unknown state, api: ListTransactions, ignore: [producerId], because: they come in blocks, body: {stateFilters: [Open]}}
+- {name: transactions by producer, api: ListTransactions, ignore: [producerId], because: they come in blocks, body: {producerIdFilters: [900000]}}
+- {name: transactions by duration, api: ListTransactions, versions: [1, 2], ignore: [producerId], because: they come in blocks, body: {durationFilter: 3600000}}
+- {name: transactions by pattern, api: ListTransactions, ignore: [producerId], because: they come in blocks, body: {transactionalIdPattern: "t[0-9]"}}
+- {name: transactions by part of their id, api: ListTransactions, ignore: [producerId], because: they come in blocks, body: {transactionalIdPattern: t}}
+- {name: transactions by a malformed pattern, api: ListTransactions, ignore: [producerId], because: they come in blocks, body: {transactionalIdPattern: "t("}}
+- {name: an end by a fenced producer, api: EndTxn, versions: [1, 2, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 0, committed: true}}
+- {name: an end by another producer, api: EndTxn, versions: [0, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: 900000, producerEpoch: 1, committed: true}}
+- {name: a commit, api: EndTxn, versions: [4], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, committed: true}}
+- {name: the commit is complete, api: DescribeTransactions, awaited: true, shows: ['"CompleteCommit"'], ignore: [producerId, transactionStartTimeMs], because: IDs come in blocks and clocks differ, body: {transactionalIds: [t1]}}
+- {name: the commit again, api: EndTxn, versions: [0, 4], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, committed: true}}
+- {name: an abort after the commit, api: EndTxn, versions: [0, 4], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, committed: false}}
+- {name: a broker adds partitions, api: AddPartitionsToTxn, versions: [4, 5], body: {transactions: [{transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, verifyOnly: false, topics: [{name: marked, partitions: [0, 1]}]}]}}
+- {name: a commit with an epoch bump, api: EndTxn, versions: [5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, committed: true}}
+- {name: the commit with a bump is complete, api: DescribeTransactions, awaited: true, shows: ['"CompleteCommit"'], ignore: [producerId, transactionStartTimeMs], because: IDs come in blocks and clocks differ, body: {transactionalIds: [t1]}}
+- {name: the commit with a bump again, api: EndTxn, versions: [5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, committed: true}}
+- {name: an abort in the committed epoch, api: EndTxn, versions: [5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, committed: false}}
+- {name: a commit in the next epoch, api: EndTxn, versions: [5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 2, committed: true}}
+- {name: a broker adds partitions too late, api: AddPartitionsToTxn, versions: [4, 5], body: {transactions: [{transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, verifyOnly: false, topics: [{name: marked, partitions: [0, 1]}]}]}}
+- {name: an abort without partitions, api: EndTxn, versions: [5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 2, committed: false}}
+- {name: the abort is complete, api: DescribeTransactions, awaited: true, shows: ['"CompleteAbort"'], ignore: [producerId, transactionStartTimeMs], because: IDs come in blocks and clocks differ, body: {transactionalIds: [t1]}}
+- {name: the abort again, api: EndTxn, versions: [5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 2, committed: false}}
+- {name: an abort two epochs late, api: EndTxn, versions: [5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 1, committed: false}}
+- {name: the next transaction begins, api: AddPartitionsToTxn, versions: [4, 5], body: {transactions: [{transactionalId: t1, producerId: "{producerId}", producerEpoch: 3, verifyOnly: false, topics: [{name: marked, partitions: [0, 1]}]}]}}
+- {name: a new producer aborts the transaction, api: InitProducerId, versions: [5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, transactionTimeoutMs: 600000}}
+- {name: the fenced transaction is aborted, api: DescribeTransactions, awaited: true, shows: ['"CompleteAbort"'], ignore: [producerId, transactionStartTimeMs], because: IDs come in blocks and clocks differ, body: {transactionalIds: [t1]}}
+- {name: a commit of the fenced transaction, api: EndTxn, versions: [4, 5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, producerId: "{producerId}", producerEpoch: 3, committed: true}}
+- {name: the new producer gets its epoch, api: InitProducerId, versions: [5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, transactionTimeoutMs: 600000}}
+- {name: the new producer has no transaction, api: DescribeTransactions, awaited: true, shows: ['"Empty"'], ignore: [producerId, transactionStartTimeMs], because: IDs come in blocks and clocks differ, body: {transactionalIds: [t1]}}
+
+# ---- what is not built
 - {name: a coordinator of share groups, api: FindCoordinator, versions: [6], body: {keyType: 2, coordinatorKeys: ["g1:9QAAAAAAAAAAAAAAAAAAAA:0"]}, differs: share groups are not built yet}

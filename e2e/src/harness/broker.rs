@@ -42,8 +42,8 @@ impl fmt::Display for Kind {
 
 /// The feature levels that a cluster is formatted with. Unimplemented features are at 0.
 pub const FEATURES: [&str; 5] = [
-    "transaction.version=0",
-    "group.version=0",
+    "transaction.version=2",
+    "group.version=1",
     "share.version=0",
     "streams.version=0",
     "eligible.leader.replicas.version=1",

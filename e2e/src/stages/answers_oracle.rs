@@ -17,8 +17,9 @@ use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
 
 const LIMIT: Duration = Duration::from_secs(1800);
-/// Fewer partitions than by default, because each broker creates the offsets topic while a request waits.
-const SETTINGS: [(&str, &str); 1] = [("offsets.topic.num.partitions", "4")];
+/// Fewer partitions than by default, because each broker creates these topics while a request waits.
+const SETTINGS: [(&str, &str); 2] =
+    [("offsets.topic.num.partitions", "4"), ("transaction.state.log.num.partitions", "2")];
 
 /// One request to both brokers.
 #[derive(Debug, Default, Deserialize, Serialize)]

@@ -37,7 +37,11 @@ pub const CLIENTS: [(&str, Driver); 4] = [
 /// Runs the scenario with every client against one broker.
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    let settings = [("offsets.topic.num.partitions", "4"), ("auto.create.topics.enable", "false")];
+    let settings = [
+        ("offsets.topic.num.partitions", "4"),
+        ("transaction.state.log.num.partitions", "4"),
+        ("auto.create.topics.enable", "false"),
+    ];
     let broker = Broker::start(context, context.broker_kind(), &settings)?;
     let connection = [("bootstrap.servers", broker.bootstrap())];
     for (name, driver) in &CLIENTS {
@@ -50,6 +54,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             checks.check(format_args!("{name}: batches keep their codec and producer id"), stored);
         }
     }
+    checks.check("kafka-clients: transactions commit, abort and fence", transactions(context, &broker));
     checks.check("the broker's log", broker.stop(&[]).map(drop));
     Ok(checks.tally())
 }
@@ -59,7 +64,7 @@ impl Driver {
     pub fn command(&self, context: &Context, name: &str) -> Result<Command> {
         let dir = context.root().join(DRIVERS);
         match self {
-            Driver::Java => Kafka::fetch("kafka-clients-jars", &dir.join("pom.xml"))?.program("Driver", &dir),
+            Driver::Java => java_program(context, "Driver"),
             Driver::Go(module, own) => {
                 let sources: Vec<_> =
                     ["driver.go", "connection.go"].iter().chain(*own).map(|file| dir.join(file)).collect();
@@ -86,6 +91,36 @@ fn play(name: &str, driver: &mut Command, scenario: &Scenario, checks: &mut Chec
         process::tail(&output.stderr, 40)
     );
     Ok(())
+}
+
+/// Runs `Transactions.java`: four transactions with records and offsets, of which the second is aborted and the third is
+/// fenced by another producer.
+fn transactions(context: &Context, broker: &Broker) -> Result<()> {
+    const TOPIC: &str = "transactions";
+    const EXPECTED: [&str; 6] = [
+        "open: Ongoing in 3 partitions",
+        "old producer: fenced",
+        "offset: 1",
+        "read_committed: committed last",
+        "read_uncommitted: committed aborted fenced last",
+        "listed: true",
+    ];
+    broker.create_topic(TOPIC, 2, &[])?;
+    let mut command = java_program(context, "Transactions")?;
+    let output = process::run("Transactions", command.args([&broker.bootstrap(), TOPIC]), LIMIT)?;
+    ensure!(
+        output.status.success() && output.stdout.lines().eq(EXPECTED),
+        "expected {EXPECTED:#?}, but the program ({}) printed:\n{}{}",
+        output.status,
+        output.stdout,
+        process::tail(&output.stderr, 40)
+    );
+    Ok(())
+}
+
+fn java_program(context: &Context, main_class: &str) -> Result<Command> {
+    let dir = context.root().join(DRIVERS);
+    Kafka::fetch("kafka-clients-jars", &dir.join("pom.xml"))?.program(main_class, &dir)
 }
 
 /// Proves that the driver really compressed and really was idempotent, which a consumer cannot see.

@@ -369,8 +369,10 @@ fn feature_levels_change_only_within_the_supported_ranges() {
     let rejected = ErrorCode::InvalidUpdateVersion;
     for (feature, level, upgrade_type, expected) in [
         ("nofeature", 1, 1, rejected),
-        ("transaction.version", 1, 1, rejected),
-        ("group.version", 1, 1, rejected),
+        ("transaction.version", 3, 1, rejected),
+        ("group.version", 2, 1, rejected),
+        ("share.version", 1, 1, rejected),
+        ("streams.version", 1, 1, rejected),
         ("metadata.version", 31, 1, rejected),
         ("metadata.version", 7, 2, rejected),
         ("metadata.version", 29, 2, rejected),
@@ -388,6 +390,10 @@ fn feature_levels_change_only_within_the_supported_ranges() {
         );
         assert!(world.last.is_empty(), "an unchanged level is not written");
     }
+    assert_eq!(update(&mut world, "transaction.version", 2, 1), ErrorCode::None);
+    assert_eq!(update(&mut world, "group.version", 1, 1), ErrorCode::None);
+    world.image.features.levels.insert("share.version".into(), 1);
+    assert_eq!(update(&mut world, "share.version", 0, 2), ErrorCode::None);
     // An older level can be upgraded, and downgraded if the record format did not change.
     world.image.features.levels.insert(METADATA_VERSION_FEATURE.into(), 24);
     assert_eq!(update(&mut world, "metadata.version", 29, 1), ErrorCode::None);
@@ -400,13 +406,13 @@ fn feature_levels_change_only_within_the_supported_ranges() {
 fn an_unsupported_finalized_level_is_reported() {
     let mut world = World::new();
     assert_eq!(check_finalized_features(&world.image), Ok(()));
-    world.image.features.levels.insert("transaction.version".into(), 2);
+    world.image.features.levels.insert("transaction.version".into(), 3);
     let error = check_finalized_features(&world.image).unwrap_err();
-    let supported = FeatureRange { min: 0, max: 0 };
-    assert_eq!(error, UnsupportedFeature { feature: "transaction.version".into(), level: 2, supported });
+    let supported = FeatureRange { min: 0, max: 2 };
+    assert_eq!(error, UnsupportedFeature { feature: "transaction.version".into(), level: 3, supported });
     assert_eq!(
         error.to_string(),
-        "the cluster has transaction.version at level 2; this version supports levels 0 to 0"
+        "the cluster has transaction.version at level 3; this version supports levels 0 to 2"
     );
     world.image.features.levels.clear();
     world.image.features.levels.insert(METADATA_VERSION_FEATURE.into(), 16);

@@ -16,6 +16,7 @@ mod quorum;
 mod repair;
 mod replicas;
 mod throttle;
+mod transaction_coordinator;
 mod transactional_writes;
 
 use std::collections::BTreeSet;

@@ -7,7 +7,7 @@ use client::{Lane, OffsetCommit};
 use model::{ErrorCode, NodeId, Offset, PartitionIndex, TopicPartition};
 use ottla_node::{Node, NodeConfig};
 use sim::{DiskFault, World};
-use wire::{FindCoordinatorRequest, InitProducerIdRequest};
+use wire::FindCoordinatorRequest;
 
 use super::{HOST, TOPIC, client_of, config, create_flushed_topic, format};
 
@@ -68,7 +68,7 @@ fn groups_are_loaded_once_there_is_a_file_handle() {
 
 /// The error must not be retriable, or clients would retry forever.
 #[test]
-fn transactions_are_rejected_with_a_non_retriable_error() {
+fn share_groups_are_rejected_with_a_non_retriable_error() {
     let world = World::new(1);
     let host = world.host(HOST);
     let client = client_of(&world);
@@ -76,26 +76,18 @@ fn transactions_are_rejected_with_a_non_retriable_error() {
         format(&host).await;
         let _node = Node::start(host.boot(), config()).await.unwrap();
         let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
-        for key_type in [1, 2] {
-            let single = FindCoordinatorRequest { key: "id".to_owned(), key_type, ..Default::default() };
-            let found = connection.send(&single, 3).unwrap().wait().await.unwrap();
-            assert_eq!(found.error_code, ErrorCode::InvalidRequest.code());
-            assert!(found.error_message.unwrap().contains("not supported"));
-            let batched = FindCoordinatorRequest {
-                coordinator_keys: vec!["id".to_owned()],
-                key_type,
-                ..Default::default()
-            };
-            let found = connection.send(&batched, 6).unwrap().wait().await.unwrap().coordinators.remove(0);
-            assert_eq!(found.error_code, ErrorCode::InvalidRequest.code());
-            assert!(found.error_message.unwrap().contains("not supported"));
-        }
-        let transactional = InitProducerIdRequest {
-            transactional_id: Some("id".to_owned()),
-            transaction_timeout_ms: 60_000,
+        let key_type = 2;
+        let single = FindCoordinatorRequest { key: "id".to_owned(), key_type, ..Default::default() };
+        let found = connection.send(&single, 3).unwrap().wait().await.unwrap();
+        assert_eq!(found.error_code, ErrorCode::InvalidRequest.code());
+        assert!(found.error_message.unwrap().contains("not supported"));
+        let batched = FindCoordinatorRequest {
+            coordinator_keys: vec!["id".to_owned()],
+            key_type,
             ..Default::default()
         };
-        let response = connection.send(&transactional, 4).unwrap().wait().await.unwrap();
-        assert_eq!(response.error_code, ErrorCode::InvalidRequest.code());
+        let found = connection.send(&batched, 6).unwrap().wait().await.unwrap().coordinators.remove(0);
+        assert_eq!(found.error_code, ErrorCode::InvalidRequest.code());
+        assert!(found.error_message.unwrap().contains("not supported"));
     });
 }

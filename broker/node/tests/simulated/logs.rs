@@ -13,7 +13,6 @@ use quorum::{RetentionPolicy, SnapshotPolicy};
 use records::BatchBuilder;
 use sim::{DiskFault, SimEnv, World};
 use storage::OffsetCheckpoint;
-use wire::{TransactionLogKey, TransactionLogValue, TransactionRecordKey};
 
 use super::{
     DIR, HOST, TOPIC, client_of, config, config_without_reserve, format, produce, produce_at, start,
@@ -504,59 +503,5 @@ fn old_metadata_is_removed_behind_snapshots() {
         host.lose_power();
         let _node = Node::start(host.boot(), node_config()).await.unwrap();
         assert_eq!(produce_one(&client).await, ErrorCode::None, "the topic is there");
-    });
-}
-
-/// A volume from Apache Kafka may hold open transactions, which this version cannot complete.
-#[test]
-fn a_volume_with_open_transactions_is_refused() {
-    const COMPLETED: i8 = 4;
-    const ONGOING: i8 = 1;
-    let world = World::new(1);
-    let host = world.host(HOST);
-    world.block_on(async {
-        format(&host).await;
-        start(&host);
-        let mut config = client_of(&world).config().clone();
-        config.connection.client_id = "__admin_client".to_owned();
-        let client = Client::new(world.host("coordinator").boot(), config).unwrap();
-        let topic = CreateTopic {
-            name: "__transaction_state".to_owned(),
-            partition_count: Some(1),
-            replication_factor: Some(1),
-            ..CreateTopic::default()
-        };
-        client.create_topics(&[topic], false).await.remove(0).1.unwrap();
-        let write = async |states: &[i8]| {
-            let mut batch = BatchBuilder::new();
-            for transaction_status in states {
-                let key = TransactionLogKey { transactional_id: "payments".to_owned() };
-                let key = TransactionRecordKey::from(key).encode().unwrap();
-                let value =
-                    TransactionLogValue { transaction_status: *transaction_status, ..Default::default() };
-                let value = wire::encode_versioned(&value, 0).unwrap();
-                batch.push(TimestampMs(1), Some(&key), Some(&value), &[]);
-            }
-            let mut request = produce();
-            request.topic_data[0].name = "__transaction_state".to_owned();
-            request.topic_data[0].partition_data[0].records = Some(wire::Records::Bytes(batch.build()));
-            loop {
-                if let Ok(connection) = client.broker(NodeId(1), Lane::Shared).await
-                    && let Ok(sent) = connection.send(&request, 9)
-                    && let Ok(response) = sent.wait().await
-                {
-                    assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
-                    break;
-                }
-                world.sleep(Duration::from_millis(100)).await;
-            }
-        };
-        write(&[ONGOING, COMPLETED]).await;
-        host.kill();
-        start(&host);
-        write(&[ONGOING]).await;
-        host.kill();
-        let refused = Node::start(host.boot(), super::config()).await.map(drop).unwrap_err().to_string();
-        assert!(refused.contains("payments") && refused.contains("open transactions"), "{refused}");
     });
 }

@@ -295,8 +295,7 @@ fn kafkas_example_configuration() {
         log.segment.bytes=1073741824\nlog.retention.check.interval.ms=300000\n";
     let settings = read(text).unwrap();
     let notice = "ignoring keys of unsupported features: share.coordinator.state.topic.replication.factor, \
-                  share.coordinator.state.topic.min.isr, transaction.state.log.replication.factor, \
-                  transaction.state.log.min.isr";
+                  share.coordinator.state.topic.min.isr";
     assert_eq!(settings.remarks, [Remark::Notice(notice.into())]);
     assert_eq!(settings.node.static_config.len(), 25, "every key as given, and broker.id");
 }

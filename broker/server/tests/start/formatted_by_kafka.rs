@@ -40,10 +40,7 @@ fn a_new_cluster_starts_without_unsupported_features_and_a_broker_joins_at_its_l
     const TYPED_ID: &str = "shop: Zürich ";
     let first = node(1, TYPED_ID, &KAFKA_LEVELS, "");
     let controller = first.start(&[]);
-    assert_eq!(
-        disabled_features(&controller),
-        Some("group.version=1,share.version=1,streams.version=1,transaction.version=2")
-    );
+    assert_eq!(disabled_features(&controller), Some("share.version=1,streams.version=1"));
     let lines = format!(
         "process.roles=broker\nlisteners=PLAINTEXT://127.0.0.1:0\ncontroller.quorum.voters=1@127.0.0.1:{}\n",
         controller.ports["CONTROLLER"]

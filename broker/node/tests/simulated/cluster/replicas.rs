@@ -138,40 +138,6 @@ fn a_follower_truncated_inside_a_batch_of_the_leader_rejoins_the_isr() {
     });
 }
 
-/// Goal: a follower becomes the leader of a transaction state partition only if it holds no open transactions.
-#[test]
-fn a_replica_with_open_transactions_does_not_become_leader() {
-    const TRANSACTIONS: &str = "__transaction_state";
-    const ONGOING: i8 = 1;
-    const COMPLETED: i8 = 4;
-    for transaction_status in [COMPLETED, ONGOING] {
-        let (world, hosts) = new_world(1, 300);
-        world.block_on(async {
-            let mut config = start_all(&world, &hosts).await.config().clone();
-            config.connection.client_id = "__admin_client".to_owned();
-            let client = Client::new(world.host("coordinator").boot(), config).unwrap();
-            create(&client, TRANSACTIONS, 1).await;
-            let at = TopicPartition::new(TRANSACTIONS, PartitionIndex(0));
-            reassign(&world, &client, &at, &[1]).await;
-            let key = wire::TransactionLogKey { transactional_id: "payments".to_owned() };
-            let value = wire::TransactionLogValue { transaction_status, ..Default::default() };
-            let record = ProducerRecord {
-                topic: TRANSACTIONS.to_owned(),
-                partition: Some(at.partition),
-                key: Some(wire::TransactionRecordKey::from(key).encode().unwrap()),
-                value: Some(wire::encode_versioned(&value, 0).unwrap()),
-                ..Default::default()
-            };
-            let producer = Producer::new(client.clone(), ProducerConfig::default());
-            producer.send(record).await.unwrap().wait().await.unwrap();
-            reassign(&world, &client, &at, &[2]).await;
-            let wanted = [(at, OffsetSpec::Latest)].into();
-            let end = client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await.remove(0).1;
-            assert_eq!(end.is_ok(), transaction_status == COMPLETED, "{end:?}");
-        });
-    }
-}
-
 /// Regression: a follower that learned of a new leader before the leader did backed off for a second, stalling all
 /// writes.
 #[test]

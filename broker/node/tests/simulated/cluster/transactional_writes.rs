@@ -15,19 +15,19 @@ use wire::{
 
 use super::*;
 
-const ID: &str = "writer";
+pub(super) const ID: &str = "writer";
 const GROUP: &str = "group";
 
 /// A transactional producer that sends single requests, and retries those that fail with a retriable error.
-struct Writer {
-    client: Client<SimEnv>,
-    id: i64,
-    epoch: i16,
+pub(super) struct Writer {
+    pub(super) client: Client<SimEnv>,
+    pub(super) id: i64,
+    pub(super) epoch: i16,
 }
 
 /// Where a request goes.
 #[derive(Clone, Copy)]
-enum Target {
+pub(super) enum Target {
     Leader(i32),
     GroupCoordinator,
     TransactionCoordinator,
@@ -35,7 +35,7 @@ enum Target {
 
 impl Writer {
     /// Starts a cluster with `transaction.version` 2 and these broker configs, and initializes the producer.
-    async fn start(world: &World, hosts: &[Host; 3], configs: &[(&str, &str)]) -> Writer {
+    pub(super) async fn start(world: &World, hosts: &[Host; 3], configs: &[(&str, &str)]) -> Writer {
         for (host, node) in hosts.iter().zip(NODES) {
             format(host, node).await;
             let static_config = configs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
@@ -60,7 +60,7 @@ impl Writer {
         writer
     }
 
-    async fn find(&self, target: Target) -> Option<NodeId> {
+    pub(super) async fn find(&self, target: Target) -> Option<NodeId> {
         let (key_type, key) = match target {
             Target::Leader(index) => {
                 let metadata = self.client.all_topics().await.ok()?;
@@ -95,7 +95,7 @@ impl Writer {
         }
     }
 
-    async fn produce(&self, version: i16, index: i32, sequence: i32) -> ErrorCode {
+    pub(super) async fn produce(&self, version: i16, index: i32, sequence: i32) -> ErrorCode {
         let mut batch = BatchBuilder::new()
             .producer(ProducerId(self.id), ProducerEpoch(self.epoch), sequence)
             .transactional(true);
@@ -152,7 +152,7 @@ impl Writer {
     }
 
     /// Ends the transaction, and waits until all its markers are written.
-    async fn end(&mut self, version: i16, committed: bool) {
+    pub(super) async fn end(&mut self, version: i16, committed: bool) {
         let request = EndTxnRequest {
             transactional_id: ID.to_owned(),
             producer_id: self.id,
@@ -194,7 +194,7 @@ impl Writer {
     }
 
     /// Reads partition 0 from its start with `read_committed`.
-    async fn read(&self) -> PartitionData {
+    pub(super) async fn read(&self) -> PartitionData {
         let request = FetchRequest { isolation_level: 1, ..crate::fetch(0) };
         let code = |response: &wire::FetchResponse| response.responses[0].partitions[0].error_code;
         self.ask(Target::Leader(0), &request, 12, code).await.1.responses.remove(0).partitions.remove(0)
@@ -202,7 +202,7 @@ impl Writer {
 }
 
 /// The last stable offset, the high watermark, and the first offsets of the aborted transactions.
-fn summary(data: &PartitionData) -> (i64, i64, Vec<i64>) {
+pub(super) fn summary(data: &PartitionData) -> (i64, i64, Vec<i64>) {
     let aborted = data.aborted_transactions.iter().flatten().map(|aborted| aborted.first_offset);
     (data.last_stable_offset, data.high_watermark, aborted.collect())
 }
