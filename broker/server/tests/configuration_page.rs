@@ -27,8 +27,8 @@ suggests a known key only for a likely typo.
 - Enabling an unsupported feature that would be unsafe to ignore (Kerberos, delegation tokens, a Java \
 plug-in, tiered storage) is a fatal error.
 - Any other key that has no effect in Ottla is listed in a warning, unless it is set to its default. If the \
-key only tunes a feature whose requests the broker rejects anyway (share groups, streams groups, the \
-transaction state log), it is listed in a notice instead.
+key only tunes a feature whose requests the broker rejects anyway (share groups, \
+streams groups), it is listed in a notice instead.
 
 ## File format
 

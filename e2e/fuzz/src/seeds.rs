@@ -267,6 +267,26 @@ pub fn keyed_records() {
     });
 }
 
+/// A transaction in each state, in both versions of the record.
+pub fn transaction_log() {
+    let Some(dir) = folder() else { return };
+    for transaction_status in 0..6 {
+        let topic = wire::transaction_log_value::PartitionsSchema {
+            topic: "a".to_owned(),
+            partition_ids: vec![0, 1],
+        };
+        let value = wire::TransactionLogValue {
+            transaction_status,
+            transaction_partitions: Some(vec![topic]),
+            ..Default::default()
+        };
+        for version in 0..2 {
+            let bytes = wire::encode_versioned(&value, version).expect("the value fits both versions");
+            write(&dir, &format!("state-{transaction_status}-v{version}"), &bytes);
+        }
+    }
+}
+
 /// Short logs of one coordinator: a group with members and offsets that is loaded, changed and deleted.
 pub fn group_log() {
     let Some(dir) = folder() else { return };

@@ -80,8 +80,12 @@ fn with_node<T>(talk: impl AsyncFnOnce(&SimEnv, Known) -> T) -> T {
 
 /// Sends a request to the controller, which must respond.
 async fn call<R: wire::Request>(client: &SimEnv, request: &R, version: i16) -> R::Response {
-    let response = send(client, CONTROLLER_PORT, &encode_request(request, version)).await.expect("the controller responds");
-    frame::decode_response::<R>(response.slice(SIZE_PREFIX_BYTES..), version).expect("the response is valid").1
+    let response = send(client, CONTROLLER_PORT, &encode_request(request, version))
+        .await
+        .expect("the controller responds");
+    frame::decode_response::<R>(response.slice(SIZE_PREFIX_BYTES..), version)
+        .expect("the response is valid")
+        .1
 }
 
 fn is_well_formed(request: &Bytes) -> bool {
@@ -130,6 +134,12 @@ fn config() -> NodeConfig {
         ],
         offsets_topic_partition_count: 1,
         offsets_topic_replication_factor: 1,
+        transactions: transactions::TransactionConfig {
+            topic_partition_count: 1,
+            topic_replication_factor: 1,
+            topic_isr_min: 1,
+            ..Default::default()
+        },
         ..NodeConfig::new(NodeId(1), DIR.into())
     }
 }

@@ -11,7 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{process, programs};
 
-const TARGETS: [&str; 12] = [
+const TARGETS: [&str; 13] = [
     "requests",
     "responses",
     "record_batches",
@@ -19,6 +19,7 @@ const TARGETS: [&str; 12] = [
     "keyed_records",
     "cli_input",
     "group_log",
+    "transaction_log",
     "storage_files",
     "properties",
     "manifests",

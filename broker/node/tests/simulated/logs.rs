@@ -10,7 +10,6 @@ use futures::FutureExt;
 use model::{ErrorCode, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition};
 use ottla_node::{Node, NodeConfig};
 use quorum::{RetentionPolicy, SnapshotPolicy};
-use records::BatchBuilder;
 use sim::{DiskFault, SimEnv, World};
 use storage::OffsetCheckpoint;
 

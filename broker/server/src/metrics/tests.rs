@@ -247,6 +247,14 @@ fn offsets_and_lag() {
     assert_eq!(page.count("kafka_consumergroup_current_offset"), 4);
 }
 
+#[test]
+fn open_transactions() {
+    let page = page(&view(), &Metrics::default());
+    page.check("ottla_transactional_ids", 3.0);
+    page.check("ottla_open_transactions", 1.0);
+    page.check("ottla_oldest_open_transaction_age_seconds", 1.5);
+}
+
 /// Only the active controller reports cluster-wide values.
 #[test]
 fn a_node_that_is_not_the_active_controller() {
