@@ -10,11 +10,12 @@ use wire::describe_groups_response::{DescribedGroup, DescribedGroupMember};
 use wire::list_groups_response::ListedGroup;
 use wire::{DeleteGroupsRequest, DeleteGroupsResponse, ListGroupsRequest};
 
+use crate::consumer::ConsumerGroupState;
 use crate::consumer_protocol;
 use crate::coordinator::GroupCoordinator;
 use crate::decision::Decision;
 use crate::group::{Group, GroupState};
-use crate::record::{ForeignGroupKind, GroupRecord};
+use crate::record::GroupRecord;
 use crate::request::{GroupResponse, RequestContext};
 
 /// From this version a missing group is an error; before, it is reported as Dead (KIP-1043).
@@ -23,6 +24,8 @@ const DESCRIBE_GROUPS_KNOWS_MISSING_GROUPS: i16 = 6;
 const DEAD: &str = "Dead";
 /// The group type of classic groups in ListGroups.
 const CLASSIC: &str = "classic";
+/// The group type of groups of the consumer protocol.
+const CONSUMER: &str = "consumer";
 /// The state that clients use for one that they do not recognize.
 const UNKNOWN: &str = "Unknown";
 
@@ -32,8 +35,8 @@ impl GroupCoordinator {
     /// The protocol, metadata and assignments are shown only for stable groups. The result reflects every accepted
     /// decision, so it must wait for the commit as [`crate::PendingReplies`] do.
     pub fn describe_group(&self, group_id: &str, version: i16) -> DescribedGroup {
-        if let Some(kind) = self.foreign_kind(group_id) {
-            let kind = kind.name();
+        let foreign = self.foreign_kind(group_id).map(|kind| kind.name());
+        if let Some(kind) = foreign.or(self.consumer_group(group_id).map(|_| CONSUMER)) {
             return missing(
                 group_id,
                 version,
@@ -65,7 +68,7 @@ impl GroupCoordinator {
 
     /// The groups that match the state and type filters, sorted by id. Filters ignore case, and an empty one matches all.
     ///
-    /// Non-classic groups are listed with the state Unknown.
+    /// Share and streams groups are listed with the state Unknown.
     pub fn list_groups(&self, request: &ListGroupsRequest) -> Vec<ListedGroup> {
         let lower =
             |texts: &[String]| texts.iter().map(|text| text.trim().to_lowercase()).collect::<BTreeSet<_>>();
@@ -80,16 +83,20 @@ impl GroupCoordinator {
                 group_state: group.state.name().to_owned(),
                 group_type: CLASSIC.to_owned(),
             });
+        let consumer = self.consumer_groups().iter().map(|(id, group)| ListedGroup {
+            group_id: id.to_string(),
+            protocol_type: consumer_protocol::PROTOCOL_TYPE.to_owned(),
+            group_state: group.state().name().to_owned(),
+            group_type: CONSUMER.to_owned(),
+        });
         let foreign = self.foreign_groups().map(|(id, kind)| ListedGroup {
             group_id: id.to_string(),
-            protocol_type: match kind {
-                ForeignGroupKind::Consumer => consumer_protocol::PROTOCOL_TYPE.to_owned(),
-                ForeignGroupKind::Share | ForeignGroupKind::Streams => kind.name().to_owned(),
-            },
+            protocol_type: kind.name().to_owned(),
             group_state: UNKNOWN.to_owned(),
             group_type: kind.name().to_owned(),
         });
         let mut groups: Vec<ListedGroup> = classic
+            .chain(consumer)
             .chain(foreign)
             .filter(|group| passes(&states, &group.group_state) && passes(&types, &group.group_type))
             .collect();
@@ -106,11 +113,13 @@ impl GroupCoordinator {
         let mut results = Vec::new();
         let mut seen = BTreeSet::new();
         for group_id in request.groups_names.iter().filter(|group_id| seen.insert(group_id.as_str())) {
-            let error = match self.group(group_id) {
+            let classic = self.group(group_id).map(|(_, group)| group.state == GroupState::Empty);
+            let is_empty = classic.or_else(|| Some(self.consumer_group(group_id)?.is_empty()));
+            let error = match is_empty {
                 _ if self.foreign_kind(group_id).is_some() => ErrorCode::UnsupportedVersion,
                 None => ErrorCode::GroupIdNotFound,
-                Some((_, group)) if group.state != GroupState::Empty => ErrorCode::NonEmptyGroup,
-                Some(_) => {
+                Some(false) => ErrorCode::NonEmptyGroup,
+                Some(true) => {
                     records.extend(self.group_tombstones(group_id));
                     ErrorCode::None
                 }
@@ -134,7 +143,7 @@ impl GroupCoordinator {
             .collect();
         let offsets =
             partitions.into_iter().filter_map(|(topic, index)| self.offset_tombstone(group_id, topic, index));
-        offsets.chain([GroupRecord::Group { group_id: group_id.to_owned(), value: None }]).collect()
+        offsets.chain(self.deletion_of(group_id)).collect()
     }
 }
 
@@ -164,6 +173,8 @@ pub struct GroupCounts {
     pub completing_rebalance: usize,
     /// With an assignment.
     pub stable: usize,
+    /// Groups of the consumer protocol, in the order of [`ConsumerGroupState::ALL`]. The counts above do not include them.
+    pub consumer: [usize; ConsumerGroupState::ALL.len()],
     /// Committed offsets, of all groups.
     pub offsets: usize,
 }
@@ -188,8 +199,11 @@ impl GroupCoordinator {
             member_count: 0,
             offsets: Vec::new(),
         };
-        for (group_id, group) in self.groups().filter(|(_, group)| group.member_count() > 0) {
-            views.entry(group_id).or_insert_with(|| empty(group_id)).member_count = group.member_count();
+        let classic = self.groups().map(|(group_id, group)| (group_id, group.member_count()));
+        let consumer =
+            self.consumer_groups().iter().map(|(group_id, group)| (group_id, group.member_count()));
+        for (group_id, member_count) in classic.chain(consumer).filter(|(_, count)| *count > 0) {
+            views.entry(group_id).or_insert_with(|| empty(group_id)).member_count = member_count;
         }
         for (group_id, topics) in self.offsets().groups() {
             let view = views.entry(group_id).or_insert_with(|| empty(group_id));
@@ -211,6 +225,9 @@ impl GroupCoordinator {
                 GroupState::CompletingRebalance => counts.completing_rebalance += 1,
                 GroupState::Stable => counts.stable += 1,
             }
+        }
+        for group in self.consumer_groups().values() {
+            counts.consumer[group.state() as usize] += 1;
         }
         counts
     }

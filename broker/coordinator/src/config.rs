@@ -1,6 +1,8 @@
-//! The broker's `group.*` and `offset*` configs that apply to classic groups.
+//! The broker's `group.*` and `offset*` configs.
 
 use std::time::Duration;
+
+use crate::consumer::Assignor;
 
 /// The settings of every [`GroupCoordinator`](crate::GroupCoordinator) of a broker, under Kafka's names and defaults.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -9,7 +11,7 @@ pub struct GroupCoordinatorConfig {
     pub group_min_session_timeout_ms: i32,
     /// `group.max.session.timeout.ms`: longer session timeouts are rejected.
     pub group_max_session_timeout_ms: i32,
-    /// `group.max.size`: the maximum number of members of a group.
+    /// `group.max.size`: the maximum number of members of a classic group.
     pub group_max_size: usize,
     /// `group.initial.rebalance.delay.ms`: how long an empty group waits for more members before its first rebalance.
     pub group_initial_rebalance_delay: Duration,
@@ -19,6 +21,41 @@ pub struct GroupCoordinatorConfig {
     pub offsets_retention: Duration,
     /// `offsets.retention.check.interval.ms`: the interval between checks for expired offsets.
     pub offsets_retention_check_interval: Duration,
+    /// The settings of the consumer protocol.
+    pub consumer: ConsumerGroupConfig,
+}
+
+/// The `group.consumer.*` settings that no group can override.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConsumerGroupConfig {
+    /// Whether `group.coordinator.rebalance.protocols` includes `consumer`.
+    pub is_enabled: bool,
+    /// `group.consumer.assignors`; the first is the default.
+    pub assignors: Vec<Assignor>,
+    /// `group.consumer.max.size`: the maximum number of members of a consumer group.
+    pub max_size: usize,
+    /// `group.consumer.max.session.timeout.ms`.
+    pub session_timeout_max: Duration,
+    /// Whether `group.consumer.migration.policy` lets a classic group with members become a consumer group.
+    pub allows_upgrade: bool,
+    /// Whether it lets a consumer group with members become a classic group.
+    pub allows_downgrade: bool,
+    /// `group.consumer.regex.refresh.interval.ms`: how often regular expressions are resolved while no topic changes.
+    pub regex_refresh_interval: Duration,
+}
+
+impl Default for ConsumerGroupConfig {
+    fn default() -> Self {
+        Self {
+            is_enabled: true,
+            assignors: vec![Assignor::Uniform, Assignor::Range],
+            max_size: i32::MAX as usize,
+            session_timeout_max: Duration::from_secs(60),
+            allows_upgrade: true,
+            allows_downgrade: true,
+            regex_refresh_interval: Duration::from_secs(600),
+        }
+    }
 }
 
 impl Default for GroupCoordinatorConfig {
@@ -31,6 +68,7 @@ impl Default for GroupCoordinatorConfig {
             offset_metadata_bytes_max: 4_096,
             offsets_retention: Duration::from_secs(10_080 * 60),
             offsets_retention_check_interval: Duration::from_millis(600_000),
+            consumer: ConsumerGroupConfig::default(),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The group coordinator for one partition of `__consumer_offsets`.
 //!
-//! Its state has two parts. The *persistent state* is the committed offsets and each group as of its last completed
-//! rebalance. [`GroupCoordinator::apply`] builds it from records, cannot fail, and gives the same result on every node.
+//! Its state has two parts. The *persistent state* is the committed offsets, the consumer groups, and each classic
+//! group as of its last completed rebalance. [`GroupCoordinator::apply`] builds it from records, cannot fail, and gives the same result on every node.
 //! The *soft state* is joining and leaving members, parked requests, sessions and other timers. It changes with accepted
 //! decisions and is lost with the node, after which members rejoin as the protocol prescribes. Both share structure
 //! between clones, so cloning is cheap.
@@ -19,6 +19,7 @@ use imbl::OrdMap;
 use model::{ErrorCode, Instant, Offset, ProducerId};
 
 use crate::config::GroupCoordinatorConfig;
+use crate::consumer::{ConsumerGroup, ConsumerRecord};
 use crate::decision::{Change, Decision, PendingReplies};
 use crate::expiry::Expired;
 use crate::foreign::ForeignGroups;
@@ -37,7 +38,9 @@ const TIMER_RETRY: Duration = Duration::from_millis(500);
 #[derive(Clone, Debug)]
 pub struct GroupCoordinator {
     config: Arc<GroupCoordinatorConfig>,
+    /// The classic groups. No id is in both maps.
     groups: OrdMap<Arc<str>, Arc<Group>>,
+    consumer_groups: OrdMap<Arc<str>, Arc<ConsumerGroup>>,
     offsets: Offsets,
     foreign: ForeignGroups,
     timers: Timers,
@@ -61,6 +64,7 @@ impl GroupCoordinator {
         Self {
             config,
             groups: OrdMap::new(),
+            consumer_groups: OrdMap::new(),
             offsets: Offsets::default(),
             foreign: ForeignGroups::default(),
             timers: Timers::default(),
@@ -84,7 +88,11 @@ impl GroupCoordinator {
     fn apply_group_record(&mut self, record: &GroupRecord, position: RecordPosition) {
         match record {
             GroupRecord::Offset { key, value } => {
-                if value.is_some() && !self.groups.contains_key(key.group.as_str()) {
+                let group_id = key.group.as_str();
+                if value.is_some()
+                    && !self.groups.contains_key(group_id)
+                    && !self.consumer_groups.contains_key(group_id)
+                {
                     // A simple consumer group: it only commits offsets, and has no members.
                     self.put_group(Arc::from(key.group.as_str()), Group::empty(model::TimestampMs::NONE));
                 }
@@ -94,6 +102,22 @@ impl GroupCoordinator {
                 self.put_group(Arc::from(group_id.as_str()), Group::from_record(value));
             }
             GroupRecord::Group { group_id, value: None } => self.remove_group(group_id),
+            GroupRecord::Consumer(record) => self.apply_consumer_record(record),
+        }
+    }
+
+    fn apply_consumer_record(&mut self, record: &ConsumerRecord) {
+        let group_id = record.group_id();
+        if record.deletes_group() {
+            self.consumer_groups.remove(group_id);
+        } else if let Some(group) = self.consumer_groups.get_mut(group_id) {
+            Arc::make_mut(group).apply(record);
+        } else if !record.is_tombstone() {
+            // In a compacted log, the group's offsets may come first and have created a classic group.
+            self.remove_group(group_id);
+            let mut group = ConsumerGroup::default();
+            group.apply(record);
+            self.consumer_groups.insert(Arc::from(group_id), Arc::new(group));
         }
     }
 
@@ -101,7 +125,7 @@ impl GroupCoordinator {
     pub fn start(&mut self, now: Now) {
         for (group_id, group) in self.groups.clone() {
             if self.foreign.kind(&group_id).is_some() {
-                // Only the offsets of a non-classic group are managed here.
+                // Only the offsets of a share or streams group are managed here.
                 self.groups.remove(&group_id);
                 continue;
             }
@@ -117,6 +141,9 @@ impl GroupCoordinator {
             let decision = transition.into_decision(self.revision, None);
             assert!(decision.records.is_empty() && decision.replies.is_empty());
             self.change(decision.changes);
+        }
+        for group_id in self.consumer_groups.clone().keys() {
+            self.change(self.start_consumer_group(group_id, now));
         }
         let search = Timer::OffsetExpiry { after: None };
         self.timers.schedule(search, now.instant + self.config.offsets_retention_check_interval);
@@ -151,7 +178,13 @@ impl GroupCoordinator {
         now: Now,
         topics: &dyn TopicLookup,
     ) -> Decision {
+        if let Some(decision) = self.decide_classic_member(context, request, now) {
+            return decision;
+        }
         match request {
+            GroupRequest::ConsumerGroupHeartbeat(heartbeat) => {
+                self.decide_consumer_heartbeat(context, heartbeat, now)
+            }
             GroupRequest::JoinGroup(join) => {
                 if let Err(error) = join::validate(&self.config, join) {
                     return self.reject(context, request, error);
@@ -164,6 +197,14 @@ impl GroupCoordinator {
                     return self.reject(context, request, ErrorCode::UnknownMemberId);
                 }
                 let mut transition = self.transition(&join.group_id, now);
+                // An empty consumer group becomes a classic group, and keeps its offsets.
+                for record in self
+                    .consumer_group(&join.group_id)
+                    .iter()
+                    .flat_map(|empty| empty.tombstones(&join.group_id))
+                {
+                    transition.record(record.into());
+                }
                 transition.join(context, join, is_new_group);
                 transition.into_decision(self.revision, None)
             }
@@ -230,6 +271,11 @@ impl GroupCoordinator {
                     ..self.decide_records(records)
                 });
             }
+            Timer::Member { group_id, member_id, kind } => {
+                let mut decision = self.on_member_timer(group_id, member_id, *kind, now);
+                decision.changes.insert(0, cancel);
+                return Some(Decision { timer: Some(timer), ..decision });
+            }
             Timer::Session { group_id, .. } | Timer::Join { group_id } | Timer::Sync { group_id } => group_id,
         };
         if !self.groups.contains_key(group_id) {
@@ -240,7 +286,7 @@ impl GroupCoordinator {
             Timer::Session { member_id, .. } => transition.on_session_deadline(member_id),
             Timer::Join { .. } => transition.on_join_deadline(),
             Timer::Sync { .. } => transition.on_sync_deadline(),
-            Timer::OffsetExpiry { .. } => {}
+            Timer::Member { .. } | Timer::OffsetExpiry { .. } => {}
         }
         let mut decision = transition.into_decision(self.revision, Some(timer));
         // Cancel first, so that the transition can schedule the same timer again.
@@ -258,8 +304,13 @@ impl GroupCoordinator {
         self.revision += 1;
         self.change(decision.changes);
         for (index, record) in decision.records.iter().enumerate() {
-            if matches!(record, GroupRecord::Group { value: Some(_), .. }) {
-                // The changes hold the full group; its record lacks the soft state.
+            // The changes hold the full group; its records lack the soft state.
+            let is_in_changes = match record {
+                GroupRecord::Group { value, .. } => value.is_some(),
+                GroupRecord::Consumer(record) => !record.deletes_group(),
+                GroupRecord::Offset { .. } => false,
+            };
+            if is_in_changes {
                 continue;
             }
             let offset = first_offset.plus(i64::try_from(index).unwrap_or(i64::MAX));
@@ -280,6 +331,9 @@ impl GroupCoordinator {
         for change in changes {
             match change {
                 Change::Group { group_id, group } => self.put_group(group_id, group),
+                Change::ConsumerGroup { group_id, group } => {
+                    self.consumer_groups.insert(group_id, group);
+                }
                 Change::Schedule { timer, deadline } => self.timers.schedule(timer, deadline),
                 Change::Cancel { timer } => self.timers.cancel(&timer),
             }
@@ -287,6 +341,7 @@ impl GroupCoordinator {
     }
 
     fn put_group(&mut self, group_id: Arc<str>, group: Group) {
+        self.consumer_groups.remove(&group_id);
         self.groups.insert(group_id, Arc::new(group));
     }
 
@@ -321,6 +376,7 @@ impl GroupCoordinator {
             records,
             changes: Vec::new(),
             replies: Vec::new(),
+            jobs: Vec::new(),
             timer: None,
             producer_id: ProducerId::NONE,
         }
@@ -349,24 +405,52 @@ impl GroupCoordinator {
         self.groups.iter().map(|(group_id, group)| (group_id, &**group))
     }
 
-    /// The groups after this one, or all, by id.
-    pub(crate) fn groups_after(&self, after: Option<&Arc<str>>) -> impl Iterator<Item = (&Arc<str>, &Group)> {
-        use std::ops::Bound::{Excluded, Unbounded};
-        let start = after.map_or(Unbounded, |after| Excluded(after.clone()));
-        self.groups.range::<_, Arc<str>>((start, Unbounded)).map(|(group_id, group)| (group_id, &**group))
+    pub(crate) fn consumer_group(&self, group_id: &str) -> Option<&ConsumerGroup> {
+        self.consumer_groups.get(group_id).map(|group| &**group)
     }
 
-    /// What kind of group this is, if it is not a classic one.
+    pub(crate) fn consumer_groups(&self) -> &OrdMap<Arc<str>, Arc<ConsumerGroup>> {
+        &self.consumer_groups
+    }
+
+    /// The ids of the classic and consumer groups after this one, or of all, in order.
+    pub(crate) fn group_ids_after(&self, after: Option<&Arc<str>>) -> impl Iterator<Item = &Arc<str>> {
+        use std::ops::Bound::{Excluded, Unbounded};
+        let range = (after.map_or(Unbounded, |after| Excluded(after.clone())), Unbounded);
+        let mut classic = self.groups.range::<_, Arc<str>>(range.clone()).map(|(id, _)| id).peekable();
+        let mut consumer = self.consumer_groups.range::<_, Arc<str>>(range).map(|(id, _)| id).peekable();
+        std::iter::from_fn(move || {
+            let next = consumer.peek().copied();
+            classic.next_if(|id| next.is_none_or(|next| *id < next)).or_else(|| consumer.next())
+        })
+    }
+
+    /// Whether a member of the group may read the topic.
+    pub(crate) fn is_subscribed(&self, group_id: &str, topic: &str) -> bool {
+        match self.consumer_group(group_id) {
+            Some(group) => group.is_subscribed_to(topic),
+            None => self.group(group_id).is_some_and(|(_, group)| group.is_subscribed_to(topic)),
+        }
+    }
+
+    /// The records that delete a group of either kind, but not its offsets.
+    pub(crate) fn deletion_of(&self, group_id: &str) -> Vec<GroupRecord> {
+        match self.consumer_group(group_id) {
+            Some(group) => group.tombstones(group_id).into_iter().map(GroupRecord::from).collect(),
+            None => vec![GroupRecord::Group { group_id: group_id.to_owned(), value: None }],
+        }
+    }
+
+    /// What kind of group this is, if it is a share or streams group.
     pub fn foreign_kind(&self, group_id: &str) -> Option<ForeignGroupKind> {
         self.foreign.kind(group_id)
     }
 
-    /// The non-classic groups in the log, which are preserved but not coordinated.
+    /// The share and streams groups in the log, which are preserved but not coordinated.
     pub fn foreign_groups(&self) -> impl Iterator<Item = (&Arc<str>, ForeignGroupKind)> {
         self.foreign.iter()
     }
 
-    #[cfg(test)]
     pub(crate) fn deadline_of(&self, timer: &Timer) -> Option<Instant> {
         self.timers.deadline(timer)
     }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use model::{ErrorCode, Instant, ProducerId};
 
+use crate::consumer::{ConsumerGroup, Job};
 use crate::group::Group;
 use crate::record::GroupRecord;
 use crate::request::Reply;
@@ -23,6 +24,7 @@ pub struct Decision {
     pub(crate) records: Vec<GroupRecord>,
     pub(crate) changes: Vec<Change>,
     pub(crate) replies: Vec<Reply>,
+    pub(crate) jobs: Vec<Job>,
     /// The timer that caused this decision; it is retried if the append fails.
     pub(crate) timer: Option<Timer>,
     /// The producer whose transaction the records belong to, or [`ProducerId::NONE`].
@@ -33,15 +35,20 @@ pub struct Decision {
 #[derive(Clone, Debug)]
 pub(crate) enum Change {
     Group { group_id: Arc<str>, group: Group },
+    ConsumerGroup { group_id: Arc<str>, group: Arc<ConsumerGroup> },
     Schedule { timer: Timer, deadline: Instant },
     Cancel { timer: Timer },
 }
 
 impl Decision {
-    /// The records to append, in order, before the decision is accepted; often none. They may be split into several
-    /// batches, because every prefix leaves a valid state.
+    /// The records to append, in order, before the decision is accepted; often none. They must be one batch.
     pub fn records(&self) -> &[GroupRecord] {
         &self.records
+    }
+
+    /// The jobs to run once the decision is accepted.
+    pub fn take_jobs(&mut self) -> Vec<Job> {
+        std::mem::take(&mut self.jobs)
     }
 
     pub(crate) fn respond(revision: u64, reply: Reply) -> Self {
@@ -50,6 +57,7 @@ impl Decision {
             records: Vec::new(),
             changes: Vec::new(),
             replies: vec![reply],
+            jobs: Vec::new(),
             timer: None,
             producer_id: ProducerId::NONE,
         }

@@ -1,8 +1,10 @@
 //! Removes expired offsets and the offsets of deleted topics.
 //!
-//! A classic group's offsets expire `offsets.retention.minutes` after it became empty. In a stable consumer group, the
-//! offsets of unsubscribed topics expire that long after their commit, as do those of groups that never had members. No
-//! offset expires in any other group with members. A retention time that the client set (old OffsetCommit versions)
+//! A classic group's offsets expire `offsets.retention.minutes` after it became empty. In a stable classic group of
+//! consumers and in any consumer group, the offsets of unsubscribed topics expire that long after their commit, as do those
+//! of groups that never had members. No offset expires in any other group with members.
+//!
+//! A retention time that the client set (old OffsetCommit versions)
 //! counts from the commit instead. An empty group without offsets is deleted.
 
 use std::collections::BTreeMap;
@@ -37,7 +39,8 @@ impl GroupCoordinator {
         let mut records = Vec::new();
         let mut scanned = 0;
         let mut done = after.cloned();
-        for (group_id, group) in self.groups_after(after) {
+        for group_id in self.group_ids_after(after) {
+            let classic = self.group(group_id).map(|(_, group)| group);
             if scanned >= EXPIRY_SCAN_MAX || records.len() >= EXPIRY_RECORDS_MAX {
                 return Expired { records, is_complete: false, resume_after: done };
             }
@@ -50,8 +53,8 @@ impl GroupCoordinator {
                         return Expired { records, is_complete: false, resume_after: done };
                     }
                     scanned += 1;
-                    let is_expired = !group.is_subscribed_to(topic)
-                        && self.is_expired(group, committed, now)
+                    let is_expired = !self.is_subscribed(group_id, topic)
+                        && self.is_expired(classic, committed, now)
                         && !self.offsets().is_pending(group_id, topic, *index);
                     if is_expired {
                         records.extend(self.offset_tombstone(group_id, topic, *index));
@@ -61,28 +64,26 @@ impl GroupCoordinator {
                 }
             }
             let is_needed = has_offsets
-                || group.state != GroupState::Empty
-                || group.pending_count() > 0
+                || classic.is_some_and(|group| group.state != GroupState::Empty || group.pending_count() > 0)
+                || self.consumer_group(group_id).is_some_and(|group| !group.is_empty())
                 || self.offsets().pending_of_group(group_id).next().is_some();
             if !is_needed {
-                records.push(GroupRecord::Group { group_id: group_id.to_string(), value: None });
+                records.extend(self.deletion_of(group_id));
             }
             done = Some(group_id.clone());
         }
         Expired { records, is_complete: true, resume_after: None }
     }
 
-    fn is_expired(&self, group: &Group, committed: &CommittedOffset, now: Now) -> bool {
-        let since = match (&group.protocol_type, group.state) {
-            (None, _) => committed.commit_timestamp,
-            (Some(_), GroupState::Empty) if group.state_timestamp != TimestampMs::NONE => {
-                group.state_timestamp
-            }
-            (Some(_), GroupState::Empty) => committed.commit_timestamp,
-            (Some(_), GroupState::Stable) if group.subscribed_topics().is_some() => {
-                committed.commit_timestamp
-            }
-            _ => return false,
+    fn is_expired(&self, classic: Option<&Group>, committed: &CommittedOffset, now: Now) -> bool {
+        let since = match classic.filter(|group| group.protocol_type.is_some()) {
+            None => committed.commit_timestamp,
+            Some(group) => match group.state {
+                GroupState::Empty if group.state_timestamp != TimestampMs::NONE => group.state_timestamp,
+                GroupState::Empty => committed.commit_timestamp,
+                GroupState::Stable if group.subscribed_topics().is_some() => committed.commit_timestamp,
+                _ => return false,
+            },
         };
         if committed.expire_timestamp != TimestampMs::NONE {
             return now.wall >= committed.expire_timestamp;

@@ -1,4 +1,4 @@
-//! Non-classic groups in the same log. They are tracked so that no classic group takes their id, and are never modified.
+//! Share and streams groups in the same log. They are tracked so that no other group takes their id, and are never modified.
 //!
 //! Such a group exists as long as one of its records does. The record values are not read.
 

@@ -17,7 +17,7 @@ use crate::request::{GroupResponse, RequestContext, adapt_join_response, join_er
 use crate::transition::Transition;
 
 /// From this version a dynamic member must join with an id that the coordinator assigned (KIP-394).
-const JOIN_GROUP_REQUIRES_MEMBER_ID: i16 = 4;
+pub(crate) const JOIN_GROUP_REQUIRES_MEMBER_ID: i16 = 4;
 /// From this version a restarted static leader is told to skip the assignment (KIP-814).
 const JOIN_GROUP_SKIPS_ASSIGNMENT: i16 = 9;
 /// How long a new member, which cannot send heartbeats yet, may wait for its first rebalance before it is removed.

@@ -1,4 +1,4 @@
-//! Consumer groups of the classic protocol, and committed offsets.
+//! Groups of the classic and the consumer protocol, and committed offsets.
 //!
 //! A [`GroupCoordinator`] holds the groups of one partition of `__consumer_offsets`; [`model::group_partition`] maps a
 //! group to its partition. It is a state machine over that partition's records. Requests and timers produce a
@@ -8,6 +8,7 @@
 
 mod administration;
 mod config;
+mod consumer;
 mod consumer_protocol;
 mod coordinator;
 mod decision;
@@ -29,7 +30,11 @@ pub mod txn_offset_commit;
 mod tests;
 
 pub use administration::{GroupCounts, GroupOffsetsView};
-pub use config::GroupCoordinatorConfig;
+pub use config::{ConsumerGroupConfig, GroupCoordinatorConfig};
+pub use consumer::{
+    Assignor, ClusterMetadata, ConsumerGroupSettings, ConsumerGroupState, ConsumerRecord, Job, JobResult,
+    TopicPattern, validate_consumer_heartbeat,
+};
 pub use coordinator::{GroupCoordinator, RecordPosition};
 pub use decision::{Decision, PendingReplies};
 pub use group::GroupState;

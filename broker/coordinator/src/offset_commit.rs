@@ -1,6 +1,6 @@
 //! OffsetCommit and OffsetDelete.
 //!
-//! Members commit with their generation. Non-members (an administrator, or a consumer with a manual assignment) commit
+//! Members commit with their generation or member epoch. Non-members (an administrator, or a consumer with a manual assignment) commit
 //! with generation -1, and only while the group is empty. Such a commit creates the group if necessary.
 
 use model::ErrorCode;
@@ -12,6 +12,7 @@ use wire::{
     OffsetDeleteResponse,
 };
 
+use crate::consumer::CommitKind;
 use crate::coordinator::GroupCoordinator;
 use crate::decision::Decision;
 use crate::group::{Group, GroupState};
@@ -71,6 +72,21 @@ impl GroupCoordinator {
         }
         if self.foreign_kind(&request.group_id).is_some() {
             return reject(ErrorCode::UnsupportedVersion);
+        }
+        if let Some(group) = self.consumer_group(&request.group_id) {
+            let (kind, epoch) =
+                (CommitKind::Plain { version: context.version }, request.generation_id_or_member_epoch);
+            return match group.validate_offset_commit(
+                &request.member_id,
+                epoch,
+                kind,
+                committed_partitions(&records),
+            ) {
+                Ok(()) => {
+                    Decision { records, ..self.respond(context, GroupResponse::OffsetCommit(response)) }
+                }
+                Err(error) => reject(error),
+            };
         }
 
         let Some((group_id, group)) = self.group(&request.group_id) else {
@@ -143,11 +159,14 @@ impl GroupCoordinator {
         if self.foreign_kind(&request.group_id).is_some() {
             return reject(ErrorCode::UnsupportedVersion);
         }
-        let Some((_, group)) = self.group(&request.group_id) else {
-            return reject(ErrorCode::GroupIdNotFound);
-        };
-        if group.state != GroupState::Empty && !group.uses_consumer_protocol() {
-            return reject(ErrorCode::NonEmptyGroup);
+        match self.group(&request.group_id) {
+            None if self.consumer_group(&request.group_id).is_none() => {
+                return reject(ErrorCode::GroupIdNotFound);
+            }
+            Some((_, group)) if group.state != GroupState::Empty && !group.uses_consumer_protocol() => {
+                return reject(ErrorCode::NonEmptyGroup);
+            }
+            _ => {}
         }
 
         let mut records = Vec::new();
@@ -159,7 +178,9 @@ impl GroupCoordinator {
                 let partition_index = partition.partition_index;
                 let error = match check_partition(&info, partition_index) {
                     Err(error) => error,
-                    Ok(_) if group.is_subscribed_to(&topic.name) => ErrorCode::GroupSubscribedToTopic,
+                    Ok(_) if self.is_subscribed(&request.group_id, &topic.name) => {
+                        ErrorCode::GroupSubscribedToTopic
+                    }
                     Ok(_) => {
                         records.extend(self.offset_tombstone(
                             &request.group_id,
@@ -192,6 +213,14 @@ impl GroupCoordinator {
         let key = OffsetCommitKey { group: group_id.to_owned(), topic: topic.to_owned(), partition };
         Some(GroupRecord::Offset { key, value: None })
     }
+}
+
+/// The topic ids and partitions of the offsets in these records.
+pub(crate) fn committed_partitions(records: &[GroupRecord]) -> impl Iterator<Item = (model::Uuid, i32)> {
+    records.iter().filter_map(|record| match record {
+        GroupRecord::Offset { key, value: Some(value) } => Some((value.topic_id, key.partition)),
+        _ => None,
+    })
 }
 
 fn check_partition(info: &Result<TopicInfo, ErrorCode>, partition: i32) -> Result<&TopicInfo, ErrorCode> {

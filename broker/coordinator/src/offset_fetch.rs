@@ -119,7 +119,7 @@ impl GroupCoordinator {
     /// The offsets of one group. An unknown group or a partition without an offset is not an error: the offset is -1.
     ///
     /// The result reflects every accepted decision, so it must wait for the commit as [`crate::PendingReplies`] do. The
-    /// member id and epoch of version 9 are ignored, as Kafka ignores them for classic groups.
+    /// member id and epoch of version 9 are checked only in consumer groups, as in Kafka.
     pub fn fetch_offsets(
         &self,
         group: &OffsetFetchRequestGroup,
@@ -127,6 +127,12 @@ impl GroupCoordinator {
         require_stable: bool,
         topics: &dyn TopicLookup,
     ) -> OffsetFetchResponseGroup {
+        if let Some(consumer_group) = self.consumer_group(&group.group_id)
+            && let Err(error) =
+                consumer_group.validate_offset_fetch(group.member_id.as_deref(), group.member_epoch)
+        {
+            return group_error(group, version, error);
+        }
         let topics = match &group.topics {
             Some(requested) => requested
                 .iter()

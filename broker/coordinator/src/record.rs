@@ -9,6 +9,8 @@ use wire::{
     OffsetCommitKey, OffsetCommitValue,
 };
 
+use crate::consumer::ConsumerRecord;
+
 const OFFSET_COMMIT_VALUE_VERSION: i16 = 4;
 const OFFSET_COMMIT_VALUE_VERSION_WITH_EXPIRY: i16 = 1;
 const GROUP_METADATA_VALUE_VERSION: i16 = 3;
@@ -16,13 +18,13 @@ const GROUP_METADATA_VALUE_VERSION: i16 = 3;
 /// A decoded record of `__consumer_offsets`.
 #[derive(Clone, Debug, PartialEq)]
 pub enum LogRecord {
-    /// A record of a classic group or of a committed offset.
+    /// A record of a classic or consumer group, or of a committed offset.
     Supported(GroupRecord),
-    /// A record of a non-classic group.
+    /// A record of a share or streams group.
     Foreign(ForeignRecord),
 }
 
-/// A record of a non-classic group. It is preserved in the log, but never written by this coordinator.
+/// A record of a share or streams group. It is preserved in the log, but never written by this coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ForeignRecord {
     /// The group type.
@@ -35,7 +37,7 @@ pub struct ForeignRecord {
     pub is_tombstone: bool,
 }
 
-/// A record of a classic group or of a committed offset.
+/// A record of a classic or consumer group, or of a committed offset.
 #[derive(Clone, Debug, PartialEq)]
 pub enum GroupRecord {
     /// A committed offset, or its deletion.
@@ -52,13 +54,13 @@ pub enum GroupRecord {
         /// `None` deletes it.
         value: Option<GroupMetadataValue>,
     },
+    /// A part of a group of the consumer protocol, or its deletion.
+    Consumer(Box<ConsumerRecord>),
 }
 
 /// The group types that are preserved in the log, but not coordinated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ForeignGroupKind {
-    /// Groups of the consumer protocol (KIP-848).
-    Consumer,
     /// Share groups (KIP-932).
     Share,
     /// Streams groups (KIP-1071).
@@ -69,7 +71,6 @@ impl ForeignGroupKind {
     /// The name in ListGroups.
     pub fn name(self) -> &'static str {
         match self {
-            ForeignGroupKind::Consumer => "consumer",
             ForeignGroupKind::Share => "share",
             ForeignGroupKind::Streams => "streams",
         }
@@ -96,6 +97,9 @@ impl LogRecord {
             Some(value) => Some(GroupRecordValue::decode(decoded.key_type(), value)?),
             None => None,
         };
+        if ConsumerRecord::group_of(&decoded).is_some() {
+            return Ok(LogRecord::Supported(ConsumerRecord::new(decoded, value).into()));
+        }
         Ok(LogRecord::Supported(match (decoded, value) {
             (GroupRecordKey::GroupMetadata(key), value) => GroupRecord::Group {
                 group_id: key.group,
@@ -140,6 +144,7 @@ impl GroupRecord {
     /// If a string is too long for the protocol, which cannot happen to one that came from a request.
     pub fn encode(&self) -> Result<(Bytes, Option<Bytes>), EncodeError> {
         match self {
+            GroupRecord::Consumer(record) => record.encode(),
             GroupRecord::Offset { key, value } => {
                 let key = GroupRecordKey::OffsetCommit(key.clone()).encode()?;
                 let value = match value {
@@ -169,18 +174,8 @@ impl GroupRecord {
 }
 
 fn foreign_group(key: &GroupRecordKey) -> Option<(ForeignGroupKind, String)> {
-    use ForeignGroupKind::{Consumer, Share, Streams};
+    use ForeignGroupKind::{Share, Streams};
     let (kind, group_id) = match key {
-        GroupRecordKey::LegacyOffsetCommit(_)
-        | GroupRecordKey::OffsetCommit(_)
-        | GroupRecordKey::GroupMetadata(_) => return None,
-        GroupRecordKey::ConsumerGroupMetadata(key) => (Consumer, &key.group_id),
-        GroupRecordKey::ConsumerGroupPartitionMetadata(key) => (Consumer, &key.group_id),
-        GroupRecordKey::ConsumerGroupMemberMetadata(key) => (Consumer, &key.group_id),
-        GroupRecordKey::ConsumerGroupTargetAssignmentMetadata(key) => (Consumer, &key.group_id),
-        GroupRecordKey::ConsumerGroupTargetAssignmentMember(key) => (Consumer, &key.group_id),
-        GroupRecordKey::ConsumerGroupCurrentMemberAssignment(key) => (Consumer, &key.group_id),
-        GroupRecordKey::ConsumerGroupRegularExpression(key) => (Consumer, &key.group_id),
         GroupRecordKey::ShareGroupMemberMetadata(key) => (Share, &key.group_id),
         GroupRecordKey::ShareGroupMetadata(key) => (Share, &key.group_id),
         GroupRecordKey::ShareGroupTargetAssignmentMetadata(key) => (Share, &key.group_id),
@@ -193,6 +188,7 @@ fn foreign_group(key: &GroupRecordKey) -> Option<(ForeignGroupKind, String)> {
         GroupRecordKey::StreamsGroupTargetAssignmentMember(key) => (Streams, &key.group_id),
         GroupRecordKey::StreamsGroupCurrentMemberAssignment(key) => (Streams, &key.group_id),
         GroupRecordKey::StreamsGroupTopology(key) => (Streams, &key.group_id),
+        _ => return None,
     };
     Some((kind, group_id.clone()))
 }

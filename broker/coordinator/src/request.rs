@@ -10,6 +10,8 @@ use wire::{
     OffsetDeleteRequest, OffsetDeleteResponse, SyncGroupRequest, SyncGroupResponse,
 };
 
+use crate::consumer::{ClusterMetadata, heartbeat_failure};
+
 /// The first LeaveGroup with several members.
 const LEAVE_GROUP_BATCHED: i16 = 3;
 /// The first JoinGroup whose protocol name may be null.
@@ -29,7 +31,7 @@ pub struct Now {
 }
 
 /// The client and the version of a request.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct RequestContext<'a> {
     /// Returned with the reply.
     pub token: RequestToken,
@@ -41,6 +43,8 @@ pub struct RequestContext<'a> {
     pub client_host: &'a str,
     /// 128 random bits, for a member id if one is needed.
     pub random: u128,
+    /// The metadata at the time of the request.
+    pub cluster: &'a dyn ClusterMetadata,
 }
 
 /// Resolves topics for the coordinator.
@@ -73,6 +77,8 @@ pub enum GroupRequest {
     SyncGroup(SyncGroupRequest),
     Heartbeat(HeartbeatRequest),
     LeaveGroup(LeaveGroupRequest),
+    /// Has passed [`validate_consumer_heartbeat`](crate::validate_consumer_heartbeat).
+    ConsumerGroupHeartbeat(wire::ConsumerGroupHeartbeatRequest),
     OffsetCommit(OffsetCommitRequest),
     OffsetDelete(OffsetDeleteRequest),
     /// Lists only groups that belong to this coordinator.
@@ -97,6 +103,9 @@ impl GroupRequest {
                 error_code: error.code(),
                 ..LeaveGroupResponse::default()
             }),
+            GroupRequest::ConsumerGroupHeartbeat(_) => {
+                GroupResponse::ConsumerGroupHeartbeat(heartbeat_failure(error, None))
+            }
             GroupRequest::OffsetCommit(request) => GroupResponse::OffsetCommit(commit_error(request, error)),
             GroupRequest::OffsetDelete(_) => GroupResponse::OffsetDelete(OffsetDeleteResponse {
                 error_code: error.code(),
@@ -148,6 +157,7 @@ pub enum GroupResponse {
     SyncGroup(SyncGroupResponse),
     Heartbeat(HeartbeatResponse),
     LeaveGroup(LeaveGroupResponse),
+    ConsumerGroupHeartbeat(wire::ConsumerGroupHeartbeatResponse),
     OffsetCommit(OffsetCommitResponse),
     TxnOffsetCommit(wire::TxnOffsetCommitResponse),
     OffsetDelete(OffsetDeleteResponse),
@@ -177,6 +187,8 @@ impl GroupResponse {
             GroupResponse::SyncGroup(response) if response.error_code == 0 => *response = sync_error(error),
             GroupResponse::SyncGroup(_) => {}
             GroupResponse::Heartbeat(response) => fail(&mut response.error_code),
+            // Also an error: a member must not be fenced by records that may be lost.
+            GroupResponse::ConsumerGroupHeartbeat(response) => *response = heartbeat_failure(error, None),
             GroupResponse::LeaveGroup(response) => {
                 fail(&mut response.error_code);
                 response.members.clear();

@@ -1,8 +1,11 @@
 //! A test harness: a coordinator with its own log and clock, driven as clients would drive it.
 
 mod administration;
+mod cluster;
+mod consumer_groups;
 mod membership;
 mod offsets;
+mod ownership;
 mod records;
 mod simulation;
 mod static_members;
@@ -22,8 +25,33 @@ use wire::sync_group_request::SyncGroupRequestAssignment;
 use wire::*;
 
 use crate::*;
+use cluster::Cluster;
 
 pub(crate) const WALL_AT_START: i64 = 1_700_000_000_000;
+
+/// Numbers from a seed (xorshift64*).
+pub(crate) struct Random(u64);
+
+impl Random {
+    pub(crate) fn new(seed: u64) -> Self {
+        Self(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1)
+    }
+
+    pub(crate) fn next(&mut self) -> u64 {
+        self.0 ^= self.0 >> 12;
+        self.0 ^= self.0 << 25;
+        self.0 ^= self.0 >> 27;
+        self.0.wrapping_mul(0x2545_f491_4f6c_dd1d)
+    }
+
+    pub(crate) fn below(&mut self, bound: u64) -> u64 {
+        (self.next() >> 33) % bound
+    }
+
+    pub(crate) fn one_in(&mut self, n: u64) -> bool {
+        self.below(n) == 0
+    }
+}
 
 /// The topics that exist: `t` with two partitions and `u` with four.
 pub(crate) struct Topics;
@@ -126,6 +154,9 @@ pub(crate) struct Harness {
     pub(crate) log: Vec<(Bytes, Option<Bytes>)>,
     pub(crate) now: Now,
     pub(crate) config: GroupCoordinatorConfig,
+    pub(crate) cluster: Cluster,
+    /// The jobs that decisions have handed out.
+    pub(crate) jobs: Vec<Job>,
     token: u64,
     responses: BTreeMap<RequestToken, GroupResponse>,
 }
@@ -139,7 +170,16 @@ impl Harness {
         let now = Now { instant: Instant::default(), wall: TimestampMs(WALL_AT_START) };
         let mut coordinator = GroupCoordinator::new(Arc::new(config.clone()));
         coordinator.start(now);
-        Harness { coordinator, log: Vec::new(), now, config, token: 0, responses: BTreeMap::new() }
+        Harness {
+            coordinator,
+            log: Vec::new(),
+            now,
+            config,
+            cluster: Cluster::new(),
+            jobs: Vec::new(),
+            token: 0,
+            responses: BTreeMap::new(),
+        }
     }
 
     pub(crate) fn next_token(&mut self) -> RequestToken {
@@ -153,7 +193,8 @@ impl Harness {
     }
 
     /// Appends a decision's records, accepts it, and stores the responses.
-    pub(crate) fn settle(&mut self, decision: Decision) {
+    pub(crate) fn settle(&mut self, mut decision: Decision) {
+        self.jobs.extend(decision.take_jobs());
         let first_offset = Offset(self.log.len() as i64);
         for record in decision.records() {
             self.log.push(record.encode().expect("decided records can be encoded"));
@@ -171,7 +212,14 @@ impl Harness {
         request: &GroupRequest,
     ) -> Decision {
         let random = u128::from(token.0) << 64 | u128::from(token.0);
-        let context = RequestContext { token, version, client_id, client_host: "/127.0.0.1", random };
+        let context = RequestContext {
+            token,
+            version,
+            client_id,
+            client_host: "/127.0.0.1",
+            random,
+            cluster: &self.cluster,
+        };
         self.coordinator.decide(&context, request, self.now, &Topics)
     }
 

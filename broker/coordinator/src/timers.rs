@@ -7,6 +7,8 @@ use std::sync::Arc;
 use imbl::{OrdMap, OrdSet};
 use model::Instant;
 
+use crate::consumer::MemberTimer;
+
 /// What a deadline is for.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Timer {
@@ -16,6 +18,8 @@ pub(crate) enum Timer {
     Join { group_id: Arc<str> },
     /// The wait for SyncGroup requests ends.
     Sync { group_id: Arc<str> },
+    /// A member of a consumer group misses a deadline.
+    Member { group_id: Arc<str>, member_id: Arc<str>, kind: MemberTimer },
     /// The next scan for expired offsets, in the groups after `after` or from the first.
     OffsetExpiry { after: Option<Arc<str>> },
 }
@@ -45,7 +49,6 @@ impl Timers {
         self.queue.get_min().map(|(deadline, timer)| (*deadline, timer))
     }
 
-    #[cfg(test)]
     pub(crate) fn deadline(&self, timer: &Timer) -> Option<Instant> {
         self.deadlines.get(timer).copied()
     }

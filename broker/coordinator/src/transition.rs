@@ -58,6 +58,7 @@ impl<'a> Transition<'a> {
             records: self.records,
             changes,
             replies: self.replies,
+            jobs: Vec::new(),
             timer,
             producer_id: model::ProducerId::NONE,
         }

@@ -8,9 +8,11 @@ use wire::txn_offset_commit_request::TxnOffsetCommitRequestPartition;
 use wire::txn_offset_commit_response::{TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic};
 use wire::{OffsetCommitKey, OffsetCommitValue, TxnOffsetCommitRequest, TxnOffsetCommitResponse};
 
+use crate::consumer::CommitKind;
 use crate::coordinator::GroupCoordinator;
 use crate::decision::Decision;
 use crate::group::GroupState;
+use crate::offset_commit::committed_partitions;
 use crate::record::GroupRecord;
 use crate::request::{GroupResponse, Now, RequestContext, TopicInfo, TopicLookup};
 
@@ -97,7 +99,7 @@ impl GroupCoordinator {
             records.push(GroupRecord::Offset { key, value: Some(value) });
             ErrorCode::None
         });
-        if let Err(error) = self.validate_transactional_commit(request) {
+        if let Err(error) = self.validate_transactional_commit(request, &records) {
             return self.respond(context, GroupResponse::TxnOffsetCommit(response(request, topics, error)));
         }
         // Applying the records creates a missing group.
@@ -108,11 +110,24 @@ impl GroupCoordinator {
         }
     }
 
-    fn validate_transactional_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
+    fn validate_transactional_commit(
+        &self,
+        request: &TxnOffsetCommitRequest,
+        records: &[GroupRecord],
+    ) -> Result<(), ErrorCode> {
         if self.foreign_kind(&request.group_id).is_some() {
             return Err(ErrorCode::UnsupportedVersion);
         }
         let generation = request.generation_id_or_member_epoch;
+        if let Some(group) = self.consumer_group(&request.group_id) {
+            let kind = CommitKind::Transactional { has_instance_id: request.group_instance_id.is_some() };
+            return group.validate_offset_commit(
+                &request.member_id,
+                generation,
+                kind,
+                committed_partitions(records),
+            );
+        }
         let Some((_, group)) = self.group(&request.group_id) else {
             return if generation < 0 { Ok(()) } else { Err(ErrorCode::IllegalGeneration) };
         };

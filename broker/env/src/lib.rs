@@ -52,6 +52,14 @@ pub trait Env: Clone + Send + Sync + 'static {
     /// Runs `task` until it completes or the node's process exits. `name` is for traces and metrics.
     fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static);
 
+    /// Runs a computation that would hold up other tasks. In production it gets a thread of its own.
+    fn compute<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> impl Future<Output = T> + Send {
+        async move { work() }
+    }
+
     /// Completes at or after `deadline`.
     fn sleep_until(&self, deadline: Instant) -> impl Future<Output = ()> + Send;
 

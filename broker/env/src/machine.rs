@@ -107,6 +107,14 @@ impl crate::Env for Machine {
         timestamp_of(SystemTime::now())
     }
 
+    async fn compute<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
+        match disk::blocking(move || Ok(work())).await {
+            Ok(output) => output,
+            // The process is exiting.
+            Err(_) => std::future::pending().await,
+        }
+    }
+
     fn random_u64(&self) -> u64 {
         let mut bytes = [0; 8];
         let filled = rustix::rand::getrandom(&mut bytes, rustix::rand::GetRandomFlags::empty());

@@ -16,7 +16,7 @@ use crate::raft::ControllerChannel;
 use crate::replicas::{LeadershipListener, Partition, ReplicaManager};
 use producer_ids::ProducerIds;
 
-pub(crate) use groups::{Caller, Groups, ImageTopics, OFFSETS_TOPIC};
+pub(crate) use groups::{Caller, Groups, ImageTopics, OFFSETS_TOPIC, TopicFilter};
 pub(crate) use markers::write_markers;
 pub(crate) use transactions::{TRANSACTIONS_TOPIC, TransactionPartitions, Transactions};
 pub(crate) use verification::{Admission, TransactionalWrite};

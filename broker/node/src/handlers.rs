@@ -8,6 +8,7 @@ mod brokers;
 mod call;
 mod cluster;
 mod configs;
+mod consumer_groups;
 mod current_leader;
 mod delete_records;
 mod describe_producers;

@@ -9,7 +9,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use coordinator::GroupCoordinatorConfig;
+use coordinator::{Assignor, ConsumerGroupConfig, GroupCoordinatorConfig};
 use model::NodeId;
 use model::node_properties::{self, Directories, HostAndPort};
 use node::{LOG_FILE_COUNT_MAX_DEFAULT, ListenerRole, NodeConfig, REQUEST_MEMORY_BYTES_DEFAULT};
@@ -270,6 +270,36 @@ fn group_config(entries: &Entries<'_>) -> Result<GroupCoordinatorConfig, ConfigE
         offset_metadata_bytes_max: usize::try_from(entries.int("offset.metadata.max.bytes")).unwrap_or(0),
         offsets_retention: Duration::from_secs(entries.long("offsets.retention.minutes") as u64 * 60),
         offsets_retention_check_interval: entries.millis("offsets.retention.check.interval.ms")?,
+        consumer: consumer_group_config(entries)?,
+    })
+}
+
+fn consumer_group_config(entries: &Entries<'_>) -> Result<ConsumerGroupConfig, ConfigError> {
+    let key = "group.consumer.assignors";
+    let assignors: Option<Vec<Assignor>> =
+        entries.list(key).iter().map(|name| Assignor::named(name)).collect();
+    let assignors = assignors.filter(|assignors| !assignors.is_empty()).ok_or_else(|| {
+        entries
+            .error(key, format!("{key} must list uniform, range or both; custom assignors are not supported"))
+    })?;
+    let (session, heartbeat) = ("group.consumer.session.timeout.ms", "group.consumer.heartbeat.interval.ms");
+    if entries.int(session) <= entries.int(heartbeat) {
+        return Err(entries.error(session, format!("{session} must be greater than {heartbeat}")));
+    }
+    let policy = entries.text("group.consumer.migration.policy").unwrap_or_default().to_lowercase();
+    Ok(ConsumerGroupConfig {
+        is_enabled: entries
+            .list("group.coordinator.rebalance.protocols")
+            .iter()
+            .any(|name| name == "consumer"),
+        assignors,
+        max_size: entries.int("group.consumer.max.size") as usize,
+        session_timeout_max: entries
+            .millis("group.consumer.max.session.timeout.ms")?
+            .max(entries.millis(session)?),
+        allows_upgrade: matches!(policy.as_str(), "upgrade" | "bidirectional"),
+        allows_downgrade: matches!(policy.as_str(), "downgrade" | "bidirectional"),
+        regex_refresh_interval: entries.millis("group.consumer.regex.refresh.interval.ms")?,
     })
 }
 

@@ -377,7 +377,7 @@ fn network(text: &mut Text, view: &NodeView, metrics: &Metrics, workers: WorkerL
 fn groups(text: &mut Text, view: &NodeView) {
     let groups = &view.groups;
     for (name, help, count) in [
-        ("numgroups", "Groups that this node coordinates.", groups.total),
+        ("numgroups", "Classic groups that this node coordinates.", groups.total),
         ("numgroupsempty", "Groups without members.", groups.empty),
         ("numgroupspreparingrebalance", "Groups waiting for members to join.", groups.preparing_rebalance),
         ("numgroupscompletingrebalance", "Groups waiting for an assignment.", groups.completing_rebalance),
@@ -385,6 +385,11 @@ fn groups(text: &mut Text, view: &NodeView) {
         ("numoffsets", "Offsets that groups have committed.", groups.offsets),
     ] {
         text.gauge(&format!("kafka_coordinator_group_groupmetadatamanager_{name}"), help).sample(&[], count);
+    }
+    let mut family =
+        text.gauge("ottla_consumer_groups", "Groups of the consumer protocol that this node coordinates.");
+    for (state, count) in coordinator::ConsumerGroupState::ALL.into_iter().zip(groups.consumer) {
+        family.sample(&[("state", &state.name())], count);
     }
 }
 

@@ -184,6 +184,14 @@ impl<'a> NodeConfigs<'a> {
         own.or_else(|| key.parse(&self.inherited(key)?.0).ok())
     }
 
+    /// The effective value of one group key; `None` if the key is unknown or has no value.
+    pub fn group_value(&self, group: &str, name: &str) -> Option<ConfigValue> {
+        let key = super::group_key(name)?;
+        let resource = ConfigResource::new(ConfigResourceType::Group, group);
+        let own = self.dynamic(&resource, name).and_then(|text| key.parse(text).ok());
+        own.or_else(|| key.parse(&self.inherited(key)?.0).ok())
+    }
+
     /// The effective values of a topic.
     pub fn topic(&self, topic: &str) -> EffectiveConfig {
         let own = self.image.configs.get(&ConfigResource::topic(topic));

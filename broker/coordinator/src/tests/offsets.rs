@@ -383,8 +383,14 @@ fn one_large_group_expires_in_steps() {
             .map(|partition_index| OffsetCommitRequestPartition { partition_index, ..partition.clone() })
             .collect();
         let token = harness.next_token();
-        let context =
-            RequestContext { token, version: 9, client_id: "client", client_host: "/127.0.0.1", random: 0 };
+        let context = RequestContext {
+            token,
+            version: 9,
+            client_id: "client",
+            client_host: "/127.0.0.1",
+            random: 0,
+            cluster: &Cluster::new(),
+        };
         let decision =
             harness.coordinator.decide(&context, &GroupRequest::OffsetCommit(request), harness.now, &Large);
         harness.settle(decision);

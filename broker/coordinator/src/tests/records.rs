@@ -143,23 +143,23 @@ fn an_inconsistent_group_record_is_repaired() {
     assert_eq!((group.member_count(), group.protocol.as_deref()), (1, Some("")));
 }
 
-fn consumer_group_key(group_id: &str) -> GroupRecordKey {
-    GroupRecordKey::ConsumerGroupMetadata(ConsumerGroupMetadataKey { group_id: group_id.to_owned() })
+fn share_group_key(group_id: &str) -> GroupRecordKey {
+    GroupRecordKey::ShareGroupMetadata(ShareGroupMetadataKey { group_id: group_id.to_owned() })
 }
 
-/// Requests for a non-classic group get clear errors and never overwrite it. Its offsets can be read.
+/// Requests for a share group get clear errors and never overwrite it. Its offsets can be read.
 #[test]
 fn groups_of_other_kinds_are_left_alone() {
     let mut harness = Harness::new();
     harness.commit(9, "new", (-1, ""), ("t", 0, 5));
-    let member = ConsumerGroupMemberMetadataKey { group_id: "new".to_owned(), member_id: "m".to_owned() };
-    let keys = [consumer_group_key("new"), GroupRecordKey::ConsumerGroupMemberMetadata(member)];
+    let member = ShareGroupMemberMetadataKey { group_id: "new".to_owned(), member_id: "m".to_owned() };
+    let keys = [share_group_key("new"), GroupRecordKey::ShareGroupMemberMetadata(member)];
     for key in &keys {
         harness.log.push((key.encode().unwrap(), Some(Bytes::from_static(b"not read"))));
     }
     harness.fail_over();
     let written = harness.log.len();
-    assert_eq!(harness.coordinator.foreign_kind("new"), Some(ForeignGroupKind::Consumer));
+    assert_eq!(harness.coordinator.foreign_kind("new"), Some(ForeignGroupKind::Share));
     assert_eq!(harness.fetch("new", "t", 0), 5);
     assert_eq!(harness.join(Join::new("new")).error_code, ErrorCode::InconsistentGroupProtocol.code());
     assert_eq!(harness.heartbeat("new", 1, "m"), ErrorCode::UnknownMemberId);
@@ -174,14 +174,11 @@ fn groups_of_other_kinds_are_left_alone() {
     assert_eq!(deleted.results[0].error_code, ErrorCode::UnsupportedVersion.code());
     let described = harness.coordinator.describe_group("new", 6);
     assert_eq!(described.error_code, ErrorCode::GroupIdNotFound.code());
-    assert_eq!(
-        described.error_message.as_deref(),
-        Some("Group new is a consumer group, not a classic group.")
-    );
+    assert_eq!(described.error_message.as_deref(), Some("Group new is a share group, not a classic group."));
     let listed = harness.coordinator.list_groups(&ListGroupsRequest::default());
     assert_eq!(
         (listed.len(), listed[0].group_type.as_str(), listed[0].group_state.as_str()),
-        (1, "consumer", "Unknown")
+        (1, "share", "Unknown")
     );
     harness.advance_ms(30 * 24 * 60 * 60 * 1_000);
     assert_eq!((harness.log.len(), harness.fetch("new", "t", 0)), (written, 5));

@@ -18,7 +18,14 @@ fn request(producer_id: i64, offset: i64) -> TxnOffsetCommitRequest {
 /// The error of each partition.
 fn send(harness: &mut Harness, request: &TxnOffsetCommitRequest) -> Vec<ErrorCode> {
     let token = harness.next_token();
-    let context = RequestContext { token, version: 5, client_id: "", client_host: "", random: 0 };
+    let context = RequestContext {
+        token,
+        version: 5,
+        client_id: "",
+        client_host: "",
+        random: 0,
+        cluster: &Cluster::new(),
+    };
     let decision = harness.coordinator.decide_txn_offset_commit(&context, request, harness.now, &Topics);
     harness.settle(decision);
     let Some(GroupResponse::TxnOffsetCommit(response)) = harness.take_response(token) else {
@@ -34,9 +41,10 @@ fn an_offset_is_pending_until_all_its_transactions_end() {
     assert_eq!(send(&mut harness, &request(1, 10)), [ErrorCode::None]);
     assert_eq!(send(&mut harness, &request(2, 20)), [ErrorCode::None]);
     assert_eq!(harness.state("g"), Some(GroupState::Empty));
-    assert_eq!(harness.fetch("g", "t", 0), -1);
+    let committed = |harness: &Harness| Some(harness.coordinator.offsets().get("g", "t", 0)?.offset);
+    assert_eq!(committed(&harness), None);
     harness.coordinator.apply_end_transaction(ProducerId(1), true);
-    assert_eq!(harness.fetch("g", "t", 0), 10);
+    assert_eq!(committed(&harness), Some(10));
     assert!(harness.coordinator.offsets().is_pending("g", "t", 0));
     harness.coordinator.apply_end_transaction(ProducerId(2), false);
     assert_eq!(harness.fetch("g", "t", 0), 10);

@@ -2,16 +2,18 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
+use controller::config::NodeConfigs;
 use coordinator::{
-    Decision, GroupCoordinator, GroupCoordinatorConfig, GroupCounts, GroupOffsetsView, GroupRequest,
-    GroupResponse, LogRecord, Now, PendingReplies, RecordPosition, Reply, RequestContext, RequestToken,
-    TopicInfo, TopicLookup,
+    ClusterMetadata, ConsumerGroupSettings, Decision, GroupCoordinator, GroupCoordinatorConfig, GroupCounts,
+    GroupOffsetsView, GroupRequest, GroupResponse, Job, LogRecord, Now, PendingReplies, RecordPosition,
+    Reply, RequestContext, RequestToken, TopicInfo, TopicLookup,
 };
 use env::Env;
-use image::MetadataImage;
-use model::{ErrorCode, Instant, Offset, ProducerId, Uuid};
+use image::{MetadataImage, TopicsImage};
+use model::{ConfigValue, ErrorCode, Instant, Offset, ProducerId, Uuid};
 use wire::{DecodeError, EncodeError};
 
 use super::runtime::{CoordinatorRuntime, EncodedRecord, Shard, StateMachine, WriteError};
@@ -23,7 +25,7 @@ pub(crate) const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 /// The groups whose partitions this broker leads.
 pub(crate) struct Groups<E: Env> {
-    env: E,
+    node: Arc<NodeContext<E>>,
     pub(super) runtime: Arc<CoordinatorRuntime<E, GroupCoordinator>>,
 }
 
@@ -32,12 +34,17 @@ pub(crate) struct Caller<'a> {
     pub(crate) version: i16,
     pub(crate) client_id: &'a str,
     pub(crate) client_host: String,
+    /// Builds the filter of the topics that the client may describe, which its regular expression may match.
+    pub(crate) topic_filter: &'a (dyn Fn() -> TopicFilter + Sync),
 }
+
+/// Says whether a client may see a topic.
+pub(crate) type TopicFilter = Box<dyn Fn(&str) -> bool + Send>;
 
 impl<E: Env> Groups<E> {
     pub(super) fn new(node: &Arc<NodeContext<E>>, logs: &Arc<Logs<E>>) -> Self {
         let config = Arc::new(node.config.groups.clone());
-        Self { env: node.env.clone(), runtime: Arc::new(CoordinatorRuntime::new(node, logs, config)) }
+        Self { node: Arc::clone(node), runtime: Arc::new(CoordinatorRuntime::new(node, logs, config)) }
     }
 
     /// Handles a request that may change the group `group_id`. Once it is decided, the request is dropped and `on_decided` is
@@ -54,11 +61,17 @@ impl<E: Env> Groups<E> {
             Ok(shard) => shard,
             Err(error) => return request.failed(caller.version, error),
         };
-        let random = u128::from(self.env.random_u64()) << 64 | u128::from(self.env.random_u64());
+        let env = &self.node.env;
+        let random = u128::from(env.random_u64()) << 64 | u128::from(env.random_u64());
+        let mut jobs = Vec::new();
         let written = self.runtime.write(&shard, |coordinator, token, now| {
-            let Caller { version, client_id, client_host } = caller;
-            let context = RequestContext { token, version: *version, client_id, client_host, random };
-            coordinator.decide(&context, &request, now, &ImageTopics(image))
+            let Caller { version, client_id, client_host, .. } = caller;
+            let cluster = &self.cluster(image);
+            let context =
+                RequestContext { token, version: *version, client_id, client_host, random, cluster };
+            let mut decision = coordinator.decide(&context, &request, now, &ImageTopics(image));
+            jobs = decision.take_jobs();
+            decision
         });
         let pending = match written.await {
             Ok(pending) => pending,
@@ -67,10 +80,28 @@ impl<E: Env> Groups<E> {
             }
             Err(WriteError::Append(error)) => return request.append_failed(caller.version, error),
         };
+        for job in jobs {
+            self.start_job(&shard, job, (caller.topic_filter)());
+        }
         let abandoned = request.failed(caller.version, ErrorCode::NotCoordinator);
         drop(request);
         on_decided();
         pending.response().await.unwrap_or(abandoned)
+    }
+
+    /// Runs a job outside the shard's lock, and records its result. If that fails, a later heartbeat starts it again.
+    fn start_job(&self, shard: &Arc<Shard<E, GroupCoordinator>>, job: Job, may_describe: TopicFilter) {
+        let (env, runtime, shard) = (self.node.env.clone(), Arc::clone(&self.runtime), Arc::clone(shard));
+        self.node.spawn("group-job", async move {
+            let mut result = Some(env.compute(move || job.run(may_describe)).await);
+            let record =
+                |coordinator: &GroupCoordinator, now| Some(coordinator.on_job_result(&result.take()?, now));
+            runtime.write_each(&shard, record).await;
+        });
+    }
+
+    pub(super) fn cluster<'a>(&'a self, image: &'a MetadataImage) -> ImageCluster<'a> {
+        ImageCluster { topics: &image.topics, configs: self.node.configs(image) }
     }
 
     /// Reads from the coordinator of `group_id`.
@@ -101,6 +132,7 @@ impl<E: Env> Groups<E> {
             sum.preparing_rebalance += counts.preparing_rebalance;
             sum.completing_rebalance += counts.completing_rebalance;
             sum.stable += counts.stable;
+            sum.consumer.iter_mut().zip(counts.consumer).for_each(|(sum, count)| *sum += count);
             sum.offsets += counts.offsets;
         });
         sum
@@ -202,6 +234,31 @@ impl StateMachine for GroupCoordinator {
 
 fn by_token(replies: Vec<Reply>) -> Vec<(RequestToken, GroupResponse)> {
     replies.into_iter().map(|reply| (reply.token, reply.response)).collect()
+}
+
+/// The topics and group configs of a metadata image.
+pub(super) struct ImageCluster<'a> {
+    topics: &'a TopicsImage,
+    configs: NodeConfigs<'a>,
+}
+
+impl ClusterMetadata for ImageCluster<'_> {
+    fn topics(&self) -> &TopicsImage {
+        self.topics
+    }
+
+    fn group_settings(&self, group_id: &str) -> ConsumerGroupSettings {
+        let millis = |name, default| match self.configs.group_value(group_id, name) {
+            Some(ConfigValue::Int(milliseconds)) => Duration::from_millis(milliseconds.unsigned_abs().into()),
+            _ => default,
+        };
+        let defaults = ConsumerGroupSettings::default();
+        ConsumerGroupSettings {
+            session_timeout: millis("consumer.session.timeout.ms", defaults.session_timeout),
+            heartbeat_interval: millis("consumer.heartbeat.interval.ms", defaults.heartbeat_interval),
+            assignment_interval: millis("consumer.assignment.interval.ms", defaults.assignment_interval),
+        }
+    }
 }
 
 /// Looks up topics in a metadata image.

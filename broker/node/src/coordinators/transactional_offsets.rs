@@ -55,7 +55,9 @@ impl<E: Env> Coordinators<E> {
             };
         let producer = TransactionalProducer { id, epoch, check };
         let written = self.groups.runtime.write_as(&shard, Some(producer), |coordinator, token, now| {
-            let context = RequestContext { token, version, client_id: "", client_host: "", random: 0 };
+            let cluster = &self.groups.cluster(image);
+            let context =
+                RequestContext { token, version, client_id: "", client_host: "", random: 0, cluster };
             coordinator.decide_txn_offset_commit(&context, request, now, &topics)
         });
         let pending = written.await.map_err(|error| match error {

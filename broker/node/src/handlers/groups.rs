@@ -1,10 +1,11 @@
-//! The APIs of classic consumer groups. Requests are passed to the group coordinator unchanged.
+//! The APIs of classic groups, and those for groups of every kind. Requests are passed to the group coordinator unchanged.
 
 use std::sync::Arc;
 
 use coordinator::{GroupRequest, GroupResponse};
 use env::Env;
 use model::ErrorCode;
+use security::acl::{Operation, ResourceType};
 use wire::delete_groups_response::DeletableGroupResult;
 use wire::{
     DeleteGroupsRequest, DeleteGroupsResponse, DescribeGroupsRequest, DescribeGroupsResponse,
@@ -15,12 +16,11 @@ use wire::{
 
 use super::Call;
 use super::metadata::NO_OPERATIONS;
-use crate::coordinators::Caller;
-use crate::coordinators::Coordinators;
+use crate::coordinators::{Caller, Coordinators, TopicFilter};
 use crate::network::RequestMemoryShare;
 
 /// The operations on a group (KIP-430), as bits: read, delete, describe, describe configs, alter configs.
-const GROUP_OPERATIONS: i32 = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
+pub(super) const GROUP_OPERATIONS: i32 = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 
 /// Passes a request for a single group to its coordinator.
 pub(super) async fn send_to_coordinator<E: Env>(
@@ -40,11 +40,20 @@ async fn send_and_release<E: Env>(
     group_id: &str,
     request: GroupRequest,
 ) -> GroupResponse {
+    let topic_filter = || -> TopicFilter {
+        let access = call.access();
+        Box::new(move |topic| {
+            access
+                .as_ref()
+                .is_none_or(|access| access.reveals(Operation::Describe, ResourceType::Topic, topic))
+        })
+    };
     let caller = Caller {
         version: call.version(),
         client_id: call.client_id(),
         // As Java prints an address without a host name.
         client_host: format!("/{}", call.peer.address.ip()),
+        topic_filter: &topic_filter,
     };
     coordinators.groups.handle(group_id, &caller, request, &call.image(), || memory.release()).await
 }

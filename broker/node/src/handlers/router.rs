@@ -104,6 +104,12 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::Heartbeat => respond_with(coordinators, call, body, h::groups::heartbeat),
             ApiKey::LeaveGroup => respond_with(coordinators, call, body, h::groups::leave),
             ApiKey::SyncGroup => respond_with(coordinators, call, body, h::groups::sync),
+            ApiKey::ConsumerGroupHeartbeat => {
+                respond_with(coordinators, call, body, h::consumer_groups::heartbeat)
+            }
+            ApiKey::ConsumerGroupDescribe => {
+                respond_with(coordinators, call, body, h::consumer_groups::describe)
+            }
             ApiKey::DescribeGroups => respond_with(coordinators, call, body, h::groups::describe),
             ApiKey::ListGroups => respond_with(coordinators, call, body, h::groups::list),
             ApiKey::DeleteGroups => respond_with(coordinators, call, body, h::groups::delete),

@@ -138,6 +138,8 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::DescribeTransactions,
     ApiKey::ListTransactions,
     ApiKey::AllocateProducerIds,
+    ApiKey::ConsumerGroupHeartbeat,
+    ApiKey::ConsumerGroupDescribe,
     ApiKey::ControllerRegistration,
     ApiKey::AssignReplicasToDirs,
     ApiKey::ListConfigResources,

@@ -5,6 +5,7 @@ use model::{ErrorCode, NodeId, Uuid};
 use security::acl::CLUSTER_NAME;
 use security::acl::Operation::{ClusterAction, Delete, Describe, Read};
 use security::acl::ResourceType::{Cluster, Group, Topic, TransactionalId};
+use wire::consumer_group_describe_response::{DescribedGroup as ConsumerGroup, Member};
 use wire::delete_groups_response::DeletableGroupResult;
 use wire::describe_groups_response::DescribedGroup;
 use wire::find_coordinator_response::Coordinator;
@@ -104,6 +105,63 @@ impl RequiredRights for wire::DescribeGroupsRequest {
         Verdict::amend(move |response: &mut Self::Response, access| {
             for group in &mut response.groups {
                 access.restrict(&mut group.authorized_operations, Group, &group.group_id);
+            }
+            response.groups.splice(..0, denied);
+        })
+    }
+}
+
+/// READ on the group, and DESCRIBE on each topic that is subscribed by name.
+impl RequiredRights for wire::ConsumerGroupHeartbeatRequest {
+    fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
+        let mut names = self.subscribed_topic_names.iter().flatten();
+        let denial = if !access.check(Read, Group, &self.group_id) {
+            access.denial(Read, Group)
+        } else if !names.all(|name| access.check(Describe, Topic, name)) {
+            access.denial(Describe, Topic)
+        } else {
+            return Verdict::Allow;
+        };
+        let (error_code, error_message) = denial.fields();
+        Verdict::Deny(wire::ConsumerGroupHeartbeatResponse {
+            error_code,
+            error_message,
+            ..Default::default()
+        })
+    }
+}
+
+/// DESCRIBE on each group, and on every topic that is assigned in it.
+impl RequiredRights for wire::ConsumerGroupDescribeRequest {
+    fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
+        let denied = remove_denied(&mut self.group_ids, |id| {
+            (!access.check(Describe, Group, id)).then(|| ConsumerGroup {
+                group_id: id.clone(),
+                error_code: GROUP_DENIED.code(),
+                ..Default::default()
+            })
+        });
+        Verdict::amend(move |response: &mut Self::Response, access| {
+            let is_visible = |member: &Member| {
+                let mut topics = member
+                    .assignment
+                    .topic_partitions
+                    .iter()
+                    .chain(&member.target_assignment.topic_partitions);
+                topics.all(|topic| access.check(Describe, Topic, &topic.topic_name))
+            };
+            for group in &mut response.groups {
+                access.restrict(&mut group.authorized_operations, Group, &group.group_id);
+                if !group.members.iter().all(is_visible) {
+                    *group = ConsumerGroup {
+                        group_id: std::mem::take(&mut group.group_id),
+                        error_code: ErrorCode::TopicAuthorizationFailed.code(),
+                        error_message: Some(
+                            "Describing this group needs DESCRIBE on all its assigned topics.".to_owned(),
+                        ),
+                        ..Default::default()
+                    };
+                }
             }
             response.groups.splice(..0, denied);
         })

@@ -1,0 +1,231 @@
+//! Work that may take too long for the coordinator's lock: large assignments, and matching regular expressions.
+//!
+//! A decision hands out a [`Job`] with a snapshot of what it needs. The caller runs it on another thread and passes the
+//! result to [`GroupCoordinator::on_job_result`]. The group keeps changing meanwhile, so the result is fitted to the group
+//! as it is by then. A job whose result is lost is handed out again by a later heartbeat.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use image::TopicsImage;
+use imbl::OrdMap;
+use model::{Instant, Uuid};
+
+use super::assignor::{Assignor, Input};
+use super::group::{ConsumerGroup, RegexCheck};
+use super::member::{Member, Partitions, Subscription};
+use super::pattern::TopicPattern;
+use super::record::ConsumerRecord;
+use super::transition::ConsumerTransition;
+use crate::coordinator::GroupCoordinator;
+use crate::decision::Decision;
+use crate::request::Now;
+
+/// The largest assignment that a heartbeat computes itself, in partitions plus pairs of a member and a topic.
+const INLINE_ASSIGNMENT_SIZE_MAX: usize = 1_000;
+/// How long an assignment job may take before it is presumed lost.
+const ASSIGNMENT_JOB_TIMEOUT: Duration = Duration::from_secs(10);
+/// The minimum time between two resolutions of a regular expression.
+const REGEX_INTERVAL_MIN: Duration = Duration::from_secs(1);
+
+/// A computation that a decision leaves to its caller.
+#[derive(Debug)]
+pub struct Job {
+    group_id: Arc<str>,
+    started: Instant,
+    topics: TopicsImage,
+    work: Work,
+}
+
+#[derive(Debug)]
+enum Work {
+    Assign(Assignor, Box<ConsumerGroup>),
+    Resolve(Arc<str>),
+}
+
+/// What a [`Job`] computed.
+#[derive(Debug)]
+pub struct JobResult {
+    group_id: Arc<str>,
+    started: Instant,
+    outcome: Outcome,
+}
+
+#[derive(Debug)]
+enum Outcome {
+    Assigned { epoch: i32, targets: Vec<(Member, Partitions)> },
+    Resolved { regex: Arc<str>, matched: BTreeSet<Arc<str>>, names: OrdMap<Arc<str>, Uuid> },
+}
+
+impl Job {
+    /// Does the work. `may_describe` says whether the client whose request led to the job may see a topic.
+    pub fn run(self, may_describe: impl Fn(&str) -> bool) -> JobResult {
+        let outcome = match self.work {
+            Work::Assign(assignor, group) => {
+                Outcome::Assigned { epoch: group.epoch, targets: assign(assignor, &group, &self.topics) }
+            }
+            Work::Resolve(regex) => {
+                let names = self.topics.by_name;
+                let matched = match TopicPattern::new(&regex) {
+                    Ok(pattern) => names
+                        .keys()
+                        .filter(|name| pattern.matches(name) && may_describe(name))
+                        .cloned()
+                        .collect(),
+                    // Requests are validated, so another broker has accepted this one.
+                    Err(error) => {
+                        tracing::warn!(
+                            group_id = &*self.group_id,
+                            regex = &*regex,
+                            error,
+                            "failed to compile a subscription's regular expression; it matches no topic"
+                        );
+                        BTreeSet::new()
+                    }
+                };
+                Outcome::Resolved { regex, matched, names }
+            }
+        };
+        JobResult { group_id: self.group_id, started: self.started, outcome }
+    }
+}
+
+/// Computes every member's target.
+fn assign(assignor: Assignor, group: &ConsumerGroup, topics: &TopicsImage) -> Vec<(Member, Partitions)> {
+    let topics = group.subscribed_topics(topics);
+    let by_name: BTreeMap<&str, usize> =
+        topics.iter().zip(0..).map(|(topic, at)| (&*topic.name, at)).collect();
+    let by_id: BTreeMap<Uuid, usize> = topics.iter().zip(0..).map(|(topic, at)| (topic.id, at)).collect();
+    // Static members are ordered by instance id, so that they keep their ranges when they get new member ids.
+    let mut members: Vec<&Member> = group.members().collect();
+    members.sort_by_key(|&member| (member.metadata.instance_id.is_none(), &member.metadata.instance_id));
+
+    let partition_counts = topics.iter().map(|topic| topic.partitions.len() as i32).collect();
+    let mut input = Input { partition_counts, subscriptions: Vec::new(), members: Vec::new() };
+    // Equal subscriptions are shared, so their addresses identify them.
+    let mut known = BTreeMap::<*const Subscription, usize>::new();
+    for member in &members {
+        let subscription = &member.metadata.subscription;
+        let at = *known.entry(Arc::as_ptr(subscription)).or_insert_with(|| {
+            let matched = subscription.regex.as_ref().and_then(|regex| group.regex_topics(regex));
+            let names = subscription.names.iter().chain(matched.into_iter().flatten());
+            let topics: BTreeSet<usize> = names.filter_map(|name| by_name.get(&**name).copied()).collect();
+            input.subscriptions.push(topics.into_iter().collect());
+            input.subscriptions.len() - 1
+        });
+        let previous = group.target(&member.id).into_iter().flat_map(|target| target.iter());
+        let previous = previous.filter_map(|(topic_id, index)| Some((*by_id.get(topic_id)?, *index)));
+        input.members.push((at, previous.collect()));
+    }
+    let targets = (assignor.assign(&input).into_iter())
+        .map(|slots| slots.into_iter().map(|(topic, index)| (topics[topic].id, index)).collect());
+    members.into_iter().cloned().zip(targets).collect()
+}
+
+impl ConsumerTransition<'_> {
+    /// Computes a new target assignment or starts a job for it, if one is needed and `interval` has passed since the last.
+    pub(super) fn update_target(&mut self, topics: &TopicsImage, interval: Duration) {
+        let (group, now) = (&self.group, self.now);
+        // A timestamp in the future comes from another broker's clock, and must not delay the assignment.
+        let age = u64::try_from(now.wall.0.saturating_sub(group.assignment_timestamp));
+        let is_recent = age.is_ok_and(|age| Duration::from_millis(age) < interval);
+        let is_running =
+            group.soft.assigning_since.is_some_and(|since| now.instant < since + ASSIGNMENT_JOB_TIMEOUT);
+        if !group.needs_assignment() || is_recent || is_running {
+            return;
+        }
+        let assignor = group.assignor(&self.config.consumer.assignors);
+        let size = group.soft.partition_count + group.member_count() * group.soft.topic_count.max(1);
+        if size <= INLINE_ASSIGNMENT_SIZE_MAX {
+            let (epoch, targets) = (group.epoch, assign(assignor, group, topics));
+            self.set_targets(epoch, &targets);
+        } else {
+            self.start_job(topics, Work::Assign(assignor, Box::new(self.group.clone())));
+            self.group.soft.assigning_since = Some(now.instant);
+        }
+    }
+
+    /// Starts a job that resolves a regular expression, if it is new, topics were created or deleted, or it is time to take
+    /// changed ACLs into account.
+    pub(super) fn update_regex(&mut self, topics: &TopicsImage, regex: &Arc<str>) {
+        let is_due = self.group.soft.regex_checks.get(regex).is_none_or(|check| {
+            let is_current = check.names.as_ref().is_some_and(|names| names.ptr_eq(&topics.by_name));
+            let interval =
+                if is_current { self.config.consumer.regex_refresh_interval } else { REGEX_INTERVAL_MIN };
+            self.now.instant >= check.started + interval
+        });
+        if is_due {
+            let check = RegexCheck { started: self.now.instant, names: None };
+            self.group.soft.regex_checks.insert(regex.clone(), check);
+            self.start_job(topics, Work::Resolve(regex.clone()));
+        }
+    }
+
+    fn start_job(&mut self, topics: &TopicsImage, work: Work) {
+        let (group_id, started) = (self.group_id.clone(), self.now.instant);
+        self.decision.jobs.push(Job { group_id, started, topics: topics.clone(), work });
+    }
+
+    /// Records the targets that were computed for the group as it was in `epoch`.
+    fn set_targets(&mut self, epoch: i32, targets: &[(Member, Partitions)]) {
+        for (then, target) in targets {
+            // Since then the member may have left, or have been replaced by one with the same instance id.
+            let successor = || self.group.static_member(then.metadata.instance_id.as_deref()?);
+            let Some(member) = self.group.member(&then.id).or_else(successor) else { continue };
+            if self.group.target(&member.id).is_none_or(|old| **old != *target) {
+                self.write(ConsumerRecord::target(&self.group_id, &member.id, Some(target)));
+            }
+        }
+        self.write(ConsumerRecord::assignment_epoch(&self.group_id, Some((epoch, self.now.wall.0))));
+        self.group.soft.assigning_since = None;
+        tracing::info!(
+            group_id = &*self.group_id,
+            assignment_epoch = epoch,
+            members = targets.len(),
+            "computed a new target assignment; the group is rebalancing"
+        );
+    }
+
+    fn apply_result(&mut self, result: &JobResult) {
+        match &result.outcome {
+            Outcome::Assigned { epoch, targets } => {
+                let is_awaited = self.group.soft.assigning_since == Some(result.started);
+                if is_awaited && (self.group.assignment_epoch + 1..=self.group.epoch).contains(epoch) {
+                    self.set_targets(*epoch, targets);
+                }
+            }
+            Outcome::Resolved { regex, matched, names } => {
+                let check = self.group.soft.regex_checks.get_mut(regex);
+                // A slow result may be the only one so far, but it must not replace that of a later job.
+                let Some(check) = check else { return };
+                if check.started == result.started {
+                    check.names = Some(names.clone());
+                } else if self.group.regex_topics(regex).is_some() {
+                    return;
+                }
+                if self.group.regex_topics(regex) != Some(matched) {
+                    let value = wire::ConsumerGroupRegularExpressionValue {
+                        topics: matched.iter().map(|name| name.to_string()).collect(),
+                        // Kafka resolves an expression again if this is below the offset of its metadata.
+                        version: 0,
+                        timestamp: self.now.wall.0,
+                    };
+                    self.write(ConsumerRecord::regex(&self.group_id, regex, Some(value)));
+                    self.bump_epoch(self.group.metadata_hash);
+                }
+            }
+        }
+    }
+}
+
+impl GroupCoordinator {
+    /// Decides what to record of a job's result. A result that is out of date changes nothing.
+    pub fn on_job_result(&self, result: &JobResult, now: Now) -> Decision {
+        let Some(mut transition) = self.consumer_transition(&result.group_id, now) else {
+            return self.decide_records(Vec::new());
+        };
+        transition.apply_result(result);
+        transition.into_decision()
+    }
+}

@@ -1,0 +1,73 @@
+//! Moves one member a step towards its target assignment.
+
+use image::TopicsImage;
+
+use super::group::ConsumerGroup;
+use super::member::{CurrentAssignment, HeldPartitions, Member, MemberState, Partition, Partitions};
+
+impl ConsumerGroup {
+    /// The member's next assignment, if it differs from its current one. `owned` is what the member says that it consumes,
+    /// or `None` if that has not changed.
+    pub(super) fn reconcile(
+        &self,
+        member: &Member,
+        owned: Option<&Partitions>,
+        is_resubscribed: bool,
+        topics: &TopicsImage,
+    ) -> Option<CurrentAssignment> {
+        let current = &*member.current;
+        let may_own_any = |held: &HeldPartitions| {
+            !held.is_empty()
+                && owned.is_none_or(|owned| held.keys().any(|partition| owned.contains(partition)))
+        };
+        let is_reconciled = current.state == MemberState::Stable && current.epoch == self.assignment_epoch;
+        if is_reconciled && !is_resubscribed || may_own_any(&current.revoking) {
+            return None;
+        }
+
+        let wanted = self.wanted(member, topics);
+        let (mut assigned, revoking): (HeldPartitions, HeldPartitions) =
+            current.assigned.clone().into_iter().partition(|(partition, _)| wanted.contains(partition));
+        if may_own_any(&revoking) {
+            let state = MemberState::UnrevokedPartitions;
+            return Some(CurrentAssignment { state, assigned, revoking, ..*current });
+        }
+
+        let epoch = self.assignment_epoch;
+        for partition in wanted.iter().filter(|partition| self.is_available_to(member, partition)) {
+            assigned.entry(*partition).or_insert(epoch);
+        }
+        let is_complete = assigned.len() == wanted.len();
+        let next = CurrentAssignment {
+            epoch,
+            previous_epoch: if epoch == current.epoch { current.previous_epoch } else { current.epoch },
+            state: if is_complete { MemberState::Stable } else { MemberState::UnreleasedPartitions },
+            assigned,
+            revoking: HeldPartitions::new(),
+        };
+        (next != *current).then_some(next)
+    }
+
+    /// Whether the member still waits for a partition that another member holds.
+    pub(super) fn awaits_release(&self, member: &Member, topics: &TopicsImage) -> bool {
+        self.wanted(member, topics).iter().any(|partition| !self.is_available_to(member, partition))
+    }
+
+    fn is_available_to(&self, member: &Member, partition: &Partition) -> bool {
+        !self.is_held(partition) || member.current.held_since(partition).is_some()
+    }
+
+    /// The member's target, without topics that were deleted or unsubscribed since it was computed.
+    fn wanted(&self, member: &Member, topics: &TopicsImage) -> Partitions {
+        let is_wanted = |(topic_id, _): &&Partition| {
+            let topic = topics.by_id.get(topic_id);
+            topic.is_some_and(|topic| self.includes(&member.metadata.subscription, &topic.name))
+        };
+        self.target(&member.id)
+            .into_iter()
+            .flat_map(|target| target.iter())
+            .filter(is_wanted)
+            .copied()
+            .collect()
+    }
+}

@@ -1,0 +1,87 @@
+//! ConsumerGroupHeartbeat and ConsumerGroupDescribe, the APIs of the consumer group protocol (KIP-848).
+
+use std::sync::Arc;
+
+use coordinator::{GroupRequest, GroupResponse, validate_consumer_heartbeat};
+use env::Env;
+use model::ErrorCode;
+use wire::consumer_group_describe_response::DescribedGroup;
+use wire::{
+    ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, ConsumerGroupHeartbeatRequest,
+    ConsumerGroupHeartbeatResponse,
+};
+
+use super::Call;
+use super::groups::{GROUP_OPERATIONS, send_to_coordinator};
+use crate::coordinators::Coordinators;
+
+/// The message of UNSUPPORTED_VERSION, if the protocol is disabled.
+fn why_disabled<E: Env>(call: &Call<E>) -> Option<&'static str> {
+    if call.image().features.level("group.version") < 1 {
+        Some(
+            "The consumer group protocol is disabled. Raise the feature group.version to 1, or use group.protocol=classic.",
+        )
+    } else if !call.node().config.groups.consumer.is_enabled {
+        Some(
+            "The consumer group protocol is disabled by group.coordinator.rebalance.protocols. Use group.protocol=classic.",
+        )
+    } else {
+        None
+    }
+}
+
+pub(crate) async fn heartbeat<E: Env>(
+    coordinators: Arc<Coordinators<E>>,
+    call: Call<E>,
+    request: ConsumerGroupHeartbeatRequest,
+) -> ConsumerGroupHeartbeatResponse {
+    if let Some(message) = why_disabled(&call) {
+        return ConsumerGroupHeartbeatResponse {
+            error_code: ErrorCode::UnsupportedVersion.code(),
+            error_message: Some(message.to_owned()),
+            ..Default::default()
+        };
+    }
+    if let Err(response) = validate_consumer_heartbeat(&call.node().config.groups, &request, call.version()) {
+        return response;
+    }
+    let group_id = request.group_id.clone();
+    match send_to_coordinator(&coordinators, &call, &group_id, GroupRequest::ConsumerGroupHeartbeat(request))
+        .await
+    {
+        GroupResponse::ConsumerGroupHeartbeat(response) => response,
+        other => unreachable!("the coordinator returned a response of another API: {other:?}"),
+    }
+}
+
+pub(crate) async fn describe<E: Env>(
+    coordinators: Arc<Coordinators<E>>,
+    call: Call<E>,
+    request: ConsumerGroupDescribeRequest,
+) -> ConsumerGroupDescribeResponse {
+    let (image, disabled) = (call.image(), why_disabled(&call));
+    let mut groups = Vec::with_capacity(request.group_ids.len());
+    for group_id in request.group_ids {
+        let described = match disabled {
+            Some(_) => Err(ErrorCode::UnsupportedVersion),
+            None if group_id.is_empty() => Err(ErrorCode::InvalidGroupId),
+            None => {
+                let read = coordinators.groups.with_coordinator(&group_id, &image, |coordinator| {
+                    coordinator.describe_consumer_group(&group_id, &image.topics)
+                });
+                read.await
+            }
+        };
+        let mut described = described.unwrap_or_else(|error| DescribedGroup {
+            group_id,
+            error_code: error.code(),
+            error_message: disabled.map(str::to_owned),
+            ..Default::default()
+        });
+        if request.include_authorized_operations && described.error_code == 0 {
+            described.authorized_operations = GROUP_OPERATIONS;
+        }
+        groups.push(described);
+    }
+    ConsumerGroupDescribeResponse { groups, ..Default::default() }
+}
