@@ -44,8 +44,10 @@ fuzz_target!(init: seeds::group_log(), |input: &[u8]| {
     coordinator.start(now);
     for group in coordinator.list_groups(&wire::ListGroupsRequest::default()) {
         let described = coordinator.describe_group(&group.group_id, 6);
-        let is_ours = coordinator.foreign_kind(&group.group_id).is_none();
-        assert_eq!(described.error_code == 0, is_ours, "{described:?}");
+        assert_eq!(described.error_code == 0, group.group_type == "classic", "{described:?}");
+        if group.group_type == "consumer" {
+            assert_eq!(coordinator.describe_consumer_group(&group.group_id, &Default::default()).error_code, 0);
+        }
     }
     // Sessions end, groups rebalance and offsets expire: the timers must work for any loaded state.
     for _ in 0..20 {

@@ -38,6 +38,9 @@
 - {name: FindCoordinator of groups, api: FindCoordinator, body: {keyType: 0, coordinatorKeys: [orders, orders-eu, audit, orders-missing, audit-missing]}}
 - {name: ListGroups, api: ListGroups, versions: [0, 5], body: {}}
 - {name: DescribeGroups, api: DescribeGroups, versions: [0, 3, 6], body: {includeAuthorizedOperations: true, groups: [orders, orders-eu, audit, orders-missing, audit-missing]}}
+- {name: ConsumerGroupHeartbeat, api: ConsumerGroupHeartbeat, versions: [0, 1], body: {groupId: orders, memberId: m, memberEpoch: 1, subscribedTopicNames: [orders]}}
+- {name: ConsumerGroupHeartbeat without topics, api: ConsumerGroupHeartbeat, body: {groupId: orders, memberId: m, memberEpoch: 1}}
+- {name: ConsumerGroupDescribe, api: ConsumerGroupDescribe, versions: [0, 1], body: {includeAuthorizedOperations: true, groupIds: [orders, orders-eu, audit, orders-missing, audit-missing]}}
 - {name: JoinGroup, api: JoinGroup, versions: [0, 9], body: {groupId: orders, sessionTimeoutMs: 1, rebalanceTimeoutMs: 10000, protocolType: consumer, protocols: [{name: range, metadata: ""}]}}
 - {name: SyncGroup, api: SyncGroup, versions: [0, 5], body: {groupId: orders-eu, generationId: 1, memberId: x, protocolType: consumer, protocolName: range}}
 - {name: Heartbeat, api: Heartbeat, versions: [0, 4], body: {groupId: orders, generationId: 1, memberId: x}}

@@ -734,5 +734,61 @@
 - {name: the new producer gets its epoch, api: InitProducerId, versions: [5], ignore: [producerId], because: they come in blocks, body: {transactionalId: t1, transactionTimeoutMs: 600000}}
 - {name: the new producer has no transaction, api: DescribeTransactions, awaited: true, shows: ['"Empty"'], ignore: [producerId, transactionStartTimeMs], because: IDs come in blocks and clocks differ, body: {transactionalIds: [t1]}}
 
+# ---- the consumer group protocol
+- {name: a topic for consumer groups, api: CreateTopics, body: {topics: [{name: assigned, numPartitions: 2, replicationFactor: 1}]}}
+- {name: the topic for consumer groups has leaders, api: ListOffsets, awaited: true, body: {replicaId: -1, topics: [{name: assigned, partitions: [{partitionIndex: 0, timestamp: -1}, {partitionIndex: 1, timestamp: -1}]}]}}
+- {name: no interval between assignments, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 32, resourceName: c1, configs: [{name: consumer.assignment.interval.ms, configOperation: 0, value: "0"}, {name: consumer.heartbeat.interval.ms, configOperation: 0, value: "6000"}]}]}}
+- {name: the group config has arrived, api: DescribeConfigs, awaited: true, shows: ['"6000"'], body: {resources: [{resourceType: 32, resourceName: c1, configurationKeys: [consumer.heartbeat.interval.ms]}]}}
+- {name: a heartbeat without a group, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: "", memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a heartbeat without a member id, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: "", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a heartbeat with an empty instance id, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, instanceId: "", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a heartbeat with an empty rack, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, rackId: "", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a first heartbeat without a rebalance timeout, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 0, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a first heartbeat without a subscription, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: []}}
+- {name: a first heartbeat with partitions, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, subscribedTopicNames: [assigned], topicPartitions: [{topicId: "{id:assigned}", partitions: [0]}]}}
+- {name: a heartbeat with a bad epoch, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: -3}}
+- {name: a static leave without an instance id, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: -2}}
+- {name: an unknown assignor, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, serverAssignor: nope, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a malformed subscription pattern, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, subscribedTopicRegex: "[", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: []}}
+- {name: a heartbeat for an unknown group, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 1}}
+- {name: a leave from an unknown group, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: -1}}
+- {name: a consumer joins, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, serverAssignor: range, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: the consumer confirms, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "{id:assigned}", partitions: [0, 1]}]}}
+- {name: a heartbeat from the future, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 9}}
+- {name: a heartbeat from the past, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 1}}
+- {name: a heartbeat of an unknown consumer, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m9, memberEpoch: 2}}
+- {name: a heartbeat of an unknown instance, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, instanceId: i9, memberEpoch: 2}}
+- {name: the consumer group, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c1]}}
+- {name: unknown consumer groups, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c9, ""]}}
+- {name: a consumer group as a classic one, api: DescribeGroups, versions: [5, 6], ignore: [errorMessage], because: the wording differs, body: {groups: [c1]}}
+- {name: consumer groups in the list, api: ListGroups, body: {typesFilter: [consumer]}}
+- {name: a static consumer joins, api: ConsumerGroupHeartbeat, ignore: [heartbeatIntervalMs], because: a member that waits for partitions gets a shorter interval, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: the first consumer must revoke, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 2}}
+- {name: the reconciling group, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c1]}}
+- {name: the first consumer has revoked, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "{id:assigned}", partitions: [1]}]}}
+- {name: the static consumer gets its partition, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: 3}}
+- {name: a commit with the member epoch, api: OffsetCommit, versions: [8, 9], body: {groupId: c1, memberId: "m1", generationIdOrMemberEpoch: 3, topics: [{name: assigned, partitions: [{partitionIndex: 1, committedOffset: 1}]}]}}
+- {name: a commit with the assignment epoch, api: OffsetCommit, versions: [9], body: {groupId: c1, memberId: "m1", generationIdOrMemberEpoch: 2, topics: [{name: assigned, partitions: [{partitionIndex: 1, committedOffset: 1}]}]}}
+- {name: a late commit of a revoked partition, api: OffsetCommit, versions: [9], body: {groupId: c1, memberId: "m1", generationIdOrMemberEpoch: 2, topics: [{name: assigned, partitions: [{partitionIndex: 0, committedOffset: 1}]}]}}
+- {name: a commit from the future, api: OffsetCommit, versions: [9], body: {groupId: c1, memberId: "m1", generationIdOrMemberEpoch: 4, topics: [{name: assigned, partitions: [{partitionIndex: 1, committedOffset: 1}]}]}}
+- {name: a commit from outside a consumer group, api: OffsetCommit, versions: [9], body: {groupId: c1, memberId: "", generationIdOrMemberEpoch: -1, topics: [{name: assigned, partitions: [{partitionIndex: 1, committedOffset: 1}]}]}}
+- {name: offsets with the member epoch, api: OffsetFetch, versions: [9], body: {groups: [{groupId: c1, memberId: m1, memberEpoch: 3, topics: [{name: assigned, partitionIndexes: [0]}]}]}}
+- {name: offsets with a stale epoch, api: OffsetFetch, versions: [9], body: {groups: [{groupId: c1, memberId: m1, memberEpoch: 2, topics: [{name: assigned, partitionIndexes: [0]}]}]}}
+- {name: offsets for an unknown consumer, api: OffsetFetch, versions: [9], body: {groups: [{groupId: c1, memberId: m9, memberEpoch: 3, topics: [{name: assigned, partitionIndexes: [0]}]}]}}
+- {name: delete a subscribed offset of a consumer group, api: OffsetDelete, body: {groupId: c1, topics: [{name: assigned, partitions: [{partitionIndex: 1}]}]}}
+- {name: delete a consumer group with members, api: DeleteGroups, body: {groupsNames: [c1]}}
+- {name: an instance id that is in use, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m3, instanceId: i, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: the static consumer leaves, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: -2}}
+- {name: the group without its static consumer, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c1]}}
+- {name: the static consumer returns, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m3, instanceId: i, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: the replaced consumer is fenced, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: 3}}
+- {name: a classic heartbeat for a consumer, api: Heartbeat, body: {groupId: c1, memberId: m1, generationId: 3}}
+- {name: a worker joins a consumer group, api: JoinGroup, versions: [3, 9], body: {groupId: c1, sessionTimeoutMs: 30000, rebalanceTimeoutMs: 30000, protocolType: connect, protocols: [{name: range, metadata: AAA=}]}}
+- {name: an administrator removes consumers, api: LeaveGroup, body: {groupId: c1, members: [{memberId: "", groupInstanceId: i}, {memberId: m9}]}}
+- {name: the last consumer leaves, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: -1}}
+- {name: the empty consumer group, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c1]}}
+- {name: delete an empty consumer group, api: DeleteGroups, body: {groupsNames: [c1]}}
+- {name: the deleted consumer group, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c1]}}
+
 # ---- what is not built
 - {name: a coordinator of share groups, api: FindCoordinator, versions: [6], body: {keyType: 2, coordinatorKeys: ["g1:9QAAAAAAAAAAAAAAAAAAAA:0"]}, differs: share groups are not built yet}

@@ -41,6 +41,8 @@ pub fn run(context: &Context) -> Result<Tally> {
         ("offsets.topic.num.partitions", "4"),
         ("transaction.state.log.num.partitions", "4"),
         ("auto.create.topics.enable", "false"),
+        ("group.consumer.min.heartbeat.interval.ms", "200"),
+        ("group.consumer.heartbeat.interval.ms", "200"),
     ];
     let broker = Broker::start(context, context.broker_kind(), &settings)?;
     let connection = [("bootstrap.servers", broker.bootstrap())];
@@ -55,6 +57,10 @@ pub fn run(context: &Context) -> Result<Tally> {
         }
     }
     checks.check("kafka-clients: transactions commit, abort and fence", transactions(context, &broker));
+    checks.check(
+        "kafka-clients: a group migrates to the consumer protocol and back",
+        consumer_groups(context, &broker),
+    );
     checks.check("the broker's log", broker.stop(&[]).map(drop));
     Ok(checks.tally())
 }
@@ -106,11 +112,29 @@ fn transactions(context: &Context, broker: &Broker) -> Result<()> {
         "listed: true",
     ];
     broker.create_topic(TOPIC, 2, &[])?;
-    let mut command = java_program(context, "Transactions")?;
-    let output = process::run("Transactions", command.args([&broker.bootstrap(), TOPIC]), LIMIT)?;
+    expect_output(context, "Transactions", [&broker.bootstrap(), TOPIC], &EXPECTED)
+}
+
+/// Runs `ConsumerGroups.java`. No record is received twice, because each new owner finds the committed offset.
+fn consumer_groups(context: &Context, broker: &Broker) -> Result<()> {
+    const TOPIC: &str = "migrating";
+    const EXPECTED: [&str; 6] = [
+        "classic: Classic [6], 6 records",
+        "upgraded: Consumer [3, 3], 12 records",
+        "static member with a regex: Consumer [2, 2, 2], 18 records",
+        "restarted: Consumer [2, 2, 2], 24 records",
+        "same epoch: true",
+        "downgraded: Classic [6], 30 records",
+    ];
+    broker.create_topic(TOPIC, 6, &[])?;
+    expect_output(context, "ConsumerGroups", [&broker.bootstrap(), TOPIC], &EXPECTED)
+}
+
+fn expect_output(context: &Context, main_class: &str, arguments: [&str; 2], expected: &[&str]) -> Result<()> {
+    let output = process::run(main_class, java_program(context, main_class)?.args(arguments), LIMIT)?;
     ensure!(
-        output.status.success() && output.stdout.lines().eq(EXPECTED),
-        "expected {EXPECTED:#?}, but the program ({}) printed:\n{}{}",
+        output.status.success() && output.stdout.lines().eq(expected.iter().copied()),
+        "expected {expected:#?}, but the program ({}) printed:\n{}{}",
         output.status,
         output.stdout,
         process::tail(&output.stderr, 40)

@@ -11,7 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{process, programs};
 
-const TARGETS: [&str; 13] = [
+const TARGETS: [&str; 14] = [
     "requests",
     "responses",
     "record_batches",
@@ -19,6 +19,7 @@ const TARGETS: [&str; 13] = [
     "keyed_records",
     "cli_input",
     "group_log",
+    "topic_pattern",
     "transaction_log",
     "storage_files",
     "properties",

@@ -2,6 +2,7 @@
 
 mod cleaner;
 mod cluster;
+mod consumer_groups;
 mod groups;
 mod log_dirs;
 mod logs;
