@@ -20,6 +20,10 @@ pub enum Area {
     Coordinator,
     /// `controller` and the code that applies its records.
     Controller,
+    /// `transactions`, and transactional reads, writes and offsets in `node` and `coordinator`.
+    Transactions,
+    /// The consumer group protocol (KIP-848) in `coordinator`.
+    ConsumerProtocol,
 }
 
 macro_rules! mistakes {
@@ -230,6 +234,26 @@ mistakes! {
         EligibilityOutlivesItsMinIsr
         /// A metadata snapshot omits which producer ids were allocated.
         SnapshotForgetsProducerIds
+    }
+    Transactions {
+        /// A transaction that exceeds its timeout is committed instead of aborted.
+        TimedOutTransactionCommits
+        /// InitProducerId does not bump the epoch of a transactional id without an ongoing transaction.
+        InitKeepsTheProducerEpoch
+        /// Consumers with read_committed read up to the high watermark, not up to the last stable offset.
+        OpenTransactionsAreRead
+        /// A partition's leader appends a batch without verifying that the partition is in the transaction.
+        PartitionsAreNotVerified
+        /// A new coordinator does not write the markers of the prepared transactions in its log.
+        PreparedTransactionsAreNotResumed
+        /// OffsetFetch with require_stable returns the old offset while a transaction has a pending one.
+        PendingOffsetsAreIgnored
+    }
+    ConsumerProtocol {
+        /// A member gets a partition that its previous owner has not revoked yet.
+        RevocationIsNotAwaited
+        /// An offset commit with an old member epoch is accepted for a partition that the member did not hold since.
+        StaleMemberEpochMayCommit
     }
 }
 
