@@ -10,8 +10,10 @@ mod load;
 mod mirror;
 mod offsets;
 mod page;
+mod rebalances;
 mod report;
 mod security;
+mod transactions;
 mod validation;
 
 use std::time::Instant;

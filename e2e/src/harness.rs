@@ -12,6 +12,7 @@ pub mod conda;
 pub mod context;
 pub mod go;
 pub mod http;
+pub mod java_driver;
 pub mod kafka;
 pub mod kubernetes;
 pub mod listeners;

@@ -7,7 +7,9 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::load::{self, Load};
 use super::report::Metric;
-use super::{Reading, Scale, cluster, mirror, offsets, security, validation, warm_broker};
+use super::{
+    Reading, Scale, cluster, mirror, offsets, rebalances, security, transactions, validation, warm_broker,
+};
 use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::cluster::SETTINGS;
@@ -107,6 +109,11 @@ pub const CASES: &[Case] = &[
         },
     },
     Case {
+        number: "24",
+        about: "One broker, transactions: 16 producers commit four 1,024-byte records at a time, one to each of 4 partitions, while a `read_committed` consumer reads them. A large transaction has 5,000 records.",
+        run: transactions::run,
+    },
+    Case {
         number: "26",
         about: "One broker, bulk produce over TLS: the settings of case 2, 1 GB.",
         run: security::tls,
@@ -123,6 +130,11 @@ pub const CASES: &[Case] = &[
         number: "28",
         about: "A mirror link in each mode, and MirrorMaker 2 in the column of Apache Kafka, between the same two Ottla brokers. CPU and throughput: backlogs of 2 GB in total, 16 partitions, 128 KiB batches of uncompressed 1,024-byte records. Delay: 1,000 records per second.",
         run: mirror::run,
+    },
+    Case {
+        number: "29",
+        about: "One broker, rebalances with a heartbeat every 500 ms: 10 members on 900 partitions and 200 on 2,000 in both group protocols, and 1,000 on 10,000 in the consumer protocol.",
+        run: rebalances::run,
     },
 ];
 

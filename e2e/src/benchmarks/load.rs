@@ -1,4 +1,4 @@
-//! Generates load with `rdkafka_performance`, and warms up the broker and the machine before a measurement.
+//! Generates load with `rdkafka_performance` or Java clients, and warms up the broker and the machine before a measurement.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -8,8 +8,10 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use super::Scale;
-use crate::harness::broker::Broker;
+use crate::harness::broker::{Broker, Kind};
 use crate::harness::compat::librdkafka::Librdkafka;
+use crate::harness::context::Context;
+use crate::harness::java_driver::JavaDriver;
 use crate::harness::process::{self, Process};
 
 /// One run of `rdkafka_performance`.
@@ -99,6 +101,21 @@ impl Load {
 fn count_before(log: &str, word: &str) -> Option<u64> {
     let words: Vec<&str> = log.split_whitespace().collect();
     words.windows(2).rev().filter(|pair| pair[1] == word).find_map(|pair| pair[0].parse().ok())
+}
+
+/// Starts `e2e/benchmarks/BenchmarkClients.java`.
+pub fn java_clients(context: &Context) -> Result<JavaDriver> {
+    let mut java = context.kafka()?.program("BenchmarkClients", &context.root().join("e2e/benchmarks"))?;
+    JavaDriver::start(context, "BenchmarkClients", &mut java)
+}
+
+/// What the warm-up time of a Java load is divided by. With Ottla only the clients need it, and they use the quick JIT
+/// compiler alone.
+pub fn warm_up_divisor(kind: Kind, scale: Scale) -> u64 {
+    match kind {
+        Kind::Kafka => scale.divisor,
+        Kind::Ottla => scale.divisor.saturating_mul(10),
+    }
 }
 
 /// Runs an unmeasured load to warm up the JIT compiler.

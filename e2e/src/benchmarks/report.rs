@@ -5,7 +5,7 @@ use std::fmt::Write;
 use anyhow::{Result, ensure};
 
 use super::cases::{CASES, Case};
-use super::{Scale, mirror, page};
+use super::{Scale, mirror, page, rebalances, transactions};
 use crate::harness::broker::Kind;
 
 /// The header of a table of results, and the line below it.
@@ -56,6 +56,9 @@ const TARGETS: &[(&str, &str, Target)] = &[
     ("20", "VmRSS per replica", Is(8.0)),
     ("20", "node restart to first ack", Is(3.0)),
     ("21", "load time per million committed offsets", Is(1.0)),
+    ("24", transactions::CPU, TimesKafka(0.5)),
+    ("24", transactions::COMMIT_P99, TimesKafka(1.0)),
+    ("24", transactions::TRANSACTION_P99, TimesKafka(1.0)),
     ("26", "broker CPU per GB produced", TimesKafka(0.5)),
     ("27", "extra CPU with ACLs", Is(5.0)),
     ("28", mirror::CPU[0], TimesKafka(0.2)),
@@ -68,6 +71,9 @@ const TARGETS: &[(&str, &str, Target)] = &[
     ("28", mirror::MEMORY[1], Is(64.0)),
     ("28", mirror::MEMORY_TARGET_DOWN[0], Is(64.0)),
     ("28", mirror::MEMORY_TARGET_DOWN[1], Is(64.0)),
+    ("29", rebalances::LARGE_GROUP[0], TimesKafka(1.0)),
+    ("29", rebalances::LARGE_GROUP[1], TimesKafka(1.0)),
+    ("29", rebalances::LARGE_GROUP[2], TimesKafka(1.0)),
 ];
 
 /// Readings of one metric of one case.
@@ -193,7 +199,7 @@ impl Row {
     }
 }
 
-fn median(values: &[f64]) -> Option<f64> {
+pub fn median(values: &[f64]) -> Option<f64> {
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);
     let middle = sorted.len() / 2;

@@ -66,7 +66,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("restores", 360, "clusters restored from backups of their objects or volumes", &[Kubernetes], super::restores::run),
     Stage::extra("full-disks", 120, "brokers whose disks fill up, and their recovery", &[Root, Python], super::full_disks::run),
     Stage::extra("memory-limits", 120, "a broker in a cgroup of 64 MiB, 128 MiB and 1 GiB, under load", &[Root], super::memory_limits::run),
-    Stage::extra("bench-smoke", 140, "every benchmark runs", &[Java, Cmake, Kubernetes], super::bench_smoke::run),
+    Stage::extra("bench-smoke", 180, "every benchmark runs", &[Java, Cmake, Kubernetes], super::bench_smoke::run),
 ];
 
 #[cfg(test)]

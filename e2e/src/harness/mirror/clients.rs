@@ -1,8 +1,5 @@
 //! Kafka's Java clients in one JVM, `e2e/mirror/MirrorClients.java`, and comparisons of what they read.
 
-use std::io::{BufRead, BufReader, Write};
-use std::process::{ChildStdin, ChildStdout};
-
 use anyhow::{Context as _, Result, bail, ensure};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -10,13 +7,11 @@ use serde_json::{Value, json};
 
 use super::{eventually, maker};
 use crate::harness::context::Context;
-use crate::harness::process::{self, Process};
+use crate::harness::java_driver::JavaDriver;
 
 /// The running JVM.
 pub struct Clients {
-    requests: ChildStdin,
-    responses: BufReader<ChildStdout>,
-    process: Process,
+    driver: JavaDriver,
 }
 
 /// A record as a consumer sees it.
@@ -41,31 +36,12 @@ impl Record {
 impl Clients {
     pub fn start(context: &Context) -> Result<Clients> {
         let mut java = maker::jars(context)?.program("MirrorClients", &context.root().join("e2e/mirror"))?;
-        let log = context.scratch("clients")?.join("log");
-        let (process, requests, responses) = Process::spawn_piped("MirrorClients", &mut java, &log)?;
-        Ok(Clients { requests, responses: BufReader::new(responses), process })
+        Ok(Clients { driver: JavaDriver::start(context, "MirrorClients", &mut java)? })
     }
 
     /// Runs a command against the cluster at `bootstrap`. The JVM limits the time of each command.
-    pub fn call<T: DeserializeOwned>(
-        &mut self,
-        command: &str,
-        bootstrap: &str,
-        mut request: Value,
-    ) -> Result<T> {
-        request["command"] = command.into();
-        request["bootstrap"] = bootstrap.into();
-        let mut line = String::new();
-        let read = writeln!(self.requests, "{request}").and_then(|()| self.responses.read_line(&mut line));
-        if !read.is_ok_and(|length| length > 0) {
-            let log = std::fs::read_to_string(self.process.log())?;
-            bail!("the Java clients exited at {request}:\n{}", process::tail(&log, 30));
-        }
-        let mut response: Value = serde_json::from_str(&line).with_context(|| line.clone())?;
-        if let Some(error) = response["error"].as_str() {
-            bail!("{request} failed: {error}");
-        }
-        Ok(serde_json::from_value(response["ok"].take())?)
+    pub fn call<T: DeserializeOwned>(&mut self, command: &str, bootstrap: &str, request: Value) -> Result<T> {
+        self.driver.call(command, bootstrap, request)
     }
 
     /// Creates a topic, and waits until its partitions have leaders.
