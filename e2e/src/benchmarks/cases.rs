@@ -133,7 +133,7 @@ pub const CASES: &[Case] = &[
     },
     Case {
         number: "29",
-        about: "One broker, rebalances with a heartbeat every 500 ms: 10 members on 900 partitions and 200 on 2,000 in both group protocols, and 1,000 on 10,000 in the consumer protocol.",
+        about: "One broker, rebalances: 10 members on 900 partitions and 200 on 2,000 in both group protocols, and 1,000 on 10,000 in the consumer protocol. Members send a heartbeat every 500 ms, unless a row says otherwise.",
         run: rebalances::run,
     },
 ];

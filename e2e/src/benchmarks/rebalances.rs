@@ -3,22 +3,22 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use serde::Deserialize;
 use serde_json::json;
 
 use super::cases::reading;
-use super::report::median;
 use super::{Reading, Scale, load};
 use crate::harness::broker::{Broker, Kind};
 use crate::harness::context::Context;
 use crate::harness::java_driver::JavaDriver;
 
-/// A tenth of the consumer protocol's default, with which a rebalance is almost only waiting for heartbeats.
-const HEARTBEAT_MS: u32 = 500;
-const WARM_UP_HEARTBEAT_MS: u32 = 20;
+/// The default of `group.consumer.heartbeat.interval.ms`, with which a rebalance is mostly waiting for heartbeats.
+const DEFAULT_HEARTBEAT_MS: u64 = 5000;
+const FAST_HEARTBEAT_MS: u64 = 500;
+const WARM_UP_HEARTBEAT_MS: u64 = 20;
 const WARM_UP_GROUP: &str = "warm-up";
-const WARM_UP_MS: u64 = 40_000;
+const WARM_UP_MS: u64 = 30_000;
 /// The time between a stable group and its next change: the default of `group.consumer.assignment.interval.ms`, so that
 /// the previous assignment does not delay the next one.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -37,6 +37,7 @@ macro_rules! figures {
 }
 
 pub const LARGE_GROUP: [&str; 5] = figures!("1,000 members, consumer");
+pub const LARGE_GROUP_AT_DEFAULTS: [&str; 5] = figures!("1,000 members, consumer, default heartbeat");
 
 /// A protocol and the size of a group.
 #[derive(Clone, Copy, Debug)]
@@ -51,13 +52,15 @@ const SMALL: Shape = Shape { protocol: "consumer", members: 10, topics: 1, parti
 const MEDIUM: Shape = Shape { protocol: "consumer", members: 200, topics: 2, partitions_each: 1000 };
 const LARGE: Shape = Shape { protocol: "consumer", members: 1000, topics: 10, partitions_each: 1000 };
 
-/// Each group with its figures and its repetitions. The largest is last, so that its partitions do not burden the others.
-const GROUPS: [(Shape, [&str; 5], u64); 5] = [
-    (SMALL.classic(), figures!("10 members, classic"), 1),
-    (SMALL, figures!("10 members, consumer"), 1),
-    (MEDIUM.classic(), figures!("200 members, classic"), 1),
-    (MEDIUM, figures!("200 members, consumer"), 1),
-    (LARGE, LARGE_GROUP, 3),
+/// Each group with its figures and its longest heartbeat interval. The largest are last, so that their partitions do not
+/// burden the others.
+const GROUPS: [(Shape, [&str; 5], u64); 6] = [
+    (SMALL.classic(), figures!("10 members, classic"), FAST_HEARTBEAT_MS),
+    (SMALL, figures!("10 members, consumer"), FAST_HEARTBEAT_MS),
+    (MEDIUM.classic(), figures!("200 members, classic"), FAST_HEARTBEAT_MS),
+    (MEDIUM, figures!("200 members, consumer"), FAST_HEARTBEAT_MS),
+    (LARGE, LARGE_GROUP_AT_DEFAULTS, DEFAULT_HEARTBEAT_MS),
+    (LARGE, LARGE_GROUP, FAST_HEARTBEAT_MS),
 ];
 
 impl Shape {
@@ -86,24 +89,17 @@ struct Bench {
 
 /// For each group: all members join, one more joins, and it leaves. Fails if a partition ever has two owners.
 pub fn run(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
-    let interval = HEARTBEAT_MS.to_string();
-    let settings = ["group.consumer.heartbeat.interval.ms", "group.consumer.min.heartbeat.interval.ms"];
-    let broker = Broker::start(context, kind, &settings.map(|key| (key, interval.as_str())))?;
+    let broker = Broker::start(context, kind, &[])?;
     let mut bench = Bench { clients: load::java_clients(context)?, broker, topics: BTreeSet::new() };
     let warm_up = Duration::from_millis(WARM_UP_MS / load::warm_up_divisor(kind, scale));
     bench.warm_up(MEDIUM.scaled(scale), warm_up)?;
 
     let mut readings = Vec::new();
-    for (number, (shape, names, repetitions)) in GROUPS.into_iter().enumerate() {
-        let mut cycles = Vec::new();
-        for repetition in 0..repetitions.div_ceil(scale.divisor) {
-            let group = format!("bench-{number}-{repetition}");
-            cycles.push(bench.cycle(&group, shape.scaled(scale), HEARTBEAT_MS, PAUSE)?);
-        }
-        for (index, name) in names.into_iter().enumerate() {
-            let values: Vec<f64> = cycles.iter().map(|cycle| cycle[index]).collect();
-            readings.push(reading(name, "ms", median(&values).context("no repetitions")?));
-        }
+    let speed_up = scale.divisor.min(10);
+    for (number, (shape, names, heartbeat_ms)) in GROUPS.into_iter().enumerate() {
+        let (group, pause) = (format!("bench-{number}"), PAUSE / speed_up as u32);
+        let values = bench.cycle(&group, shape.scaled(scale), heartbeat_ms / speed_up, pause)?;
+        readings.extend(names.into_iter().zip(values).map(|(name, value)| reading(name, "ms", value)));
     }
     drop(bench.clients);
     // Apache Kafka's clean shutdown would flush every partition.
@@ -127,7 +123,7 @@ impl Bench {
     }
 
     /// Takes an empty group through its three rebalances. Returns milliseconds, in the order of `figures!`.
-    fn cycle(&mut self, group: &str, shape: Shape, heartbeat_ms: u32, pause: Duration) -> Result<[f64; 5]> {
+    fn cycle(&mut self, group: &str, shape: Shape, heartbeat_ms: u64, pause: Duration) -> Result<[f64; 5]> {
         let request = json!({
             "group": group,
             "protocol": shape.protocol,

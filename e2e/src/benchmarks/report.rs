@@ -71,6 +71,9 @@ const TARGETS: &[(&str, &str, Target)] = &[
     ("28", mirror::MEMORY[1], Is(64.0)),
     ("28", mirror::MEMORY_TARGET_DOWN[0], Is(64.0)),
     ("28", mirror::MEMORY_TARGET_DOWN[1], Is(64.0)),
+    ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[0], TimesKafka(1.0)),
+    ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[1], TimesKafka(1.0)),
+    ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[2], TimesKafka(1.0)),
     ("29", rebalances::LARGE_GROUP[0], TimesKafka(1.0)),
     ("29", rebalances::LARGE_GROUP[1], TimesKafka(1.0)),
     ("29", rebalances::LARGE_GROUP[2], TimesKafka(1.0)),
@@ -199,7 +202,7 @@ impl Row {
     }
 }
 
-pub fn median(values: &[f64]) -> Option<f64> {
+fn median(values: &[f64]) -> Option<f64> {
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);
     let middle = sorted.len() / 2;
