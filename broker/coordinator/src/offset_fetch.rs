@@ -127,6 +127,7 @@ impl GroupCoordinator {
         require_stable: bool,
         topics: &dyn TopicLookup,
     ) -> OffsetFetchResponseGroup {
+        mistakes::inject!(PendingOffsetsAreIgnored => let require_stable = false);
         if let Some(consumer_group) = self.consumer_group(&group.group_id)
             && let Err(error) =
                 consumer_group.validate_offset_fetch(group.member_id.as_deref(), group.member_epoch)

@@ -176,6 +176,7 @@ fn init(
     } else {
         (known.producer.bumped(), known.previous_producer_id)
     };
+    mistakes::inject!(InitKeepsTheProducerEpoch if current.is_none() => let producer = known.producer);
     let next = TransactionMetadata {
         previous_producer_id,
         last_epoch: current.map(|current| current.epoch),

@@ -82,6 +82,7 @@ impl TransactionCoordinator {
     fn abort_timed_out(&self, now: TimestampMs, version: TransactionVersion) -> Option<TransactionRecord> {
         let (_, id) = self.ongoing.first().filter(|(timeout_at, _)| *timeout_at < now)?;
         let metadata = Some(self.ids.get(id)?.fenced(version, now));
+        mistakes::inject!(TimedOutTransactionCommits => let metadata = Some(self.ids.get(id)?.prepared(true, version, now)));
         Some(TransactionRecord { transactional_id: Arc::clone(id), metadata })
     }
 

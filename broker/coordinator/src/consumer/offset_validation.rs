@@ -40,6 +40,7 @@ impl ConsumerGroup {
             return Err(ErrorCode::UnsupportedVersion);
         }
         let current = &member.current;
+        mistakes::inject!(StaleMemberEpochMayCommit if member_epoch < current.epoch => return Ok(()));
         let was_held = |partition| current.held_since(&partition).is_some_and(|since| since <= member_epoch);
         if member_epoch == current.epoch
             || member_epoch < current.epoch && partitions.into_iter().all(was_held)

@@ -54,6 +54,7 @@ impl ConsumerGroup {
     }
 
     fn is_available_to(&self, member: &Member, partition: &Partition) -> bool {
+        mistakes::inject!(RevocationIsNotAwaited => return true);
         !self.is_held(partition) || member.current.held_since(partition).is_some()
     }
 

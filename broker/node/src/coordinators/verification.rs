@@ -53,6 +53,7 @@ impl<E: Env> Coordinators<E> {
     ) -> Vec<ErrorCode> {
         let (id, epoch) = write.producer;
         let verify_only = !write.adds_partitions;
+        mistakes::inject!(PartitionsAreNotVerified if verify_only => return vec![ErrorCode::None; partitions.len()]);
         let mut errors = self
             .transactions
             .register_partitions(&write.transactional_id, id, epoch, partitions, verify_only)

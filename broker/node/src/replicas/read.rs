@@ -224,6 +224,7 @@ async fn read_partition<E: Env>(
                 None => log.high_watermark(),
             };
             mistakes::inject!(ConsumersSeeWhatIsNotCommitted => let upper = log.log_end_offset());
+            mistakes::inject!(OpenTransactionsAreRead => let upper = upper.max(log.high_watermark()));
             let diverging = replication::diverging_epoch(
                 LeaderEpoch(fetch.last_fetched_epoch),
                 Offset(fetch.fetch_offset),

@@ -113,6 +113,7 @@ impl StateMachine for TransactionShard {
 
     fn on_loaded(&mut self, now: Now) {
         self.coordinator.start_timers(now.instant);
+        mistakes::inject!(PreparedTransactionsAreNotResumed => return);
         for id in self.coordinator.prepared().cloned().collect::<Vec<_>>() {
             self.start_completion(id, now.instant);
         }
