@@ -207,7 +207,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
                 Err(error)
             }
         };
-        if state.deadline() != deadline_before {
+        // Most heartbeats postpone the earliest deadline. The timer task notices that when it wakes for the old one.
+        if state.deadline().is_some_and(|deadline| deadline_before.is_none_or(|before| deadline < before)) {
             self.deadlines_changed.notify_one();
         }
         result
