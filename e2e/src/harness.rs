@@ -10,6 +10,7 @@ pub mod cluster;
 pub mod compat;
 pub mod conda;
 pub mod context;
+pub mod exactly_once;
 pub mod go;
 pub mod http;
 pub mod java_driver;

@@ -36,6 +36,13 @@ impl Network {
         enter(&self.holder, &["--net"], program)
     }
 
+    /// The program and arguments of `command`, as a command that runs in this network.
+    pub fn wrap(&self, command: &Command) -> Command {
+        let mut wrapped = self.command(command.get_program());
+        wrapped.args(command.get_args());
+        wrapped
+    }
+
     /// Runs `act` inside the network namespace.
     pub fn inside<T: Send>(&self, act: impl FnOnce() -> Result<T> + Send) -> Result<T> {
         let namespace = File::open(format!("/proc/{}/ns/net", self.holder.id()))?;

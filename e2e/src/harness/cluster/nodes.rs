@@ -29,7 +29,7 @@ pub struct Cluster {
 /// The configuration of a cluster.
 pub struct Plan<'a> {
     pub kind: Kind,
-    /// Lines of `server.properties`, in addition to the nodes' addresses.
+    /// Lines of `server.properties`, in addition to the nodes' addresses. `{id}` stands for the node's id.
     pub settings: &'a str,
     pub voters: Voters,
     /// Whether the nodes use mutual TLS on the controller listener and on a separate replication listener.
@@ -149,6 +149,17 @@ impl Cluster {
             let leaders: BTreeSet<u8> = self.leaders(topic)?.into_iter().collect();
             Ok((leaders.len() == usize::from(COUNT)).then_some(()))
         })
+    }
+
+    /// Restarts nodes one after the other as brokers of `kind`, on the same disks.
+    pub fn replace(&mut self, numbers: &[u8], kind: Kind, context: &Context) -> Result<()> {
+        for number in numbers {
+            self.member(*number).stop()?;
+            self.member(*number).kind = kind;
+            self.member(*number).start(context)?;
+            self.wait_until_in_sync()?;
+        }
+        Ok(())
     }
 
     /// Waits until every replica of every partition is in sync.

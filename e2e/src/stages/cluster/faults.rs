@@ -319,17 +319,6 @@ impl Cluster {
         numbers.iter().try_for_each(|number| self.member(*number).start(context))
     }
 
-    /// Restarts nodes one after the other as brokers of `kind`, on the same disks.
-    fn replace(&mut self, numbers: &[u8], kind: Kind, context: &Context) -> Result<()> {
-        for number in numbers {
-            self.member(*number).stop()?;
-            self.member(*number).kind = kind;
-            self.member(*number).start(context)?;
-            self.wait_until_in_sync()?;
-        }
-        Ok(())
-    }
-
     /// Isolates the active controller until a node of `kind` is elected. After a kill Apache Kafka would usually win:
     /// Ottla requests votes at once, and Apache Kafka grants none while it may still hear from the last leader.
     fn elect_controller_of(&mut self, kind: Kind) -> Result<()> {
@@ -346,9 +335,8 @@ impl Cluster {
 
     /// Compares the replicas of all partitions from their start with Apache Kafka's own tool, under load.
     fn compare_replicas(&self, context: &Context) -> Result<()> {
-        let java = context.kafka()?.java(256);
-        let mut command = self.network.command(java.get_program());
-        command.args(java.get_args()).arg("-XX:TieredStopAtLevel=1");
+        let mut command = self.network.wrap(&context.kafka()?.java(256));
+        command.arg("-XX:TieredStopAtLevel=1");
         command.args(["org.apache.kafka.tools.ReplicaVerificationTool", "--broker-list", &self.bootstrap()]);
         command.args(["--topics-include", TOPIC, "--time", "-2", "--report-interval-ms", "1000"]);
         let log = context.scratch("replica-verification")?.join("log");
