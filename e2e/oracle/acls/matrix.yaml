@@ -40,6 +40,10 @@
 - {name: DescribeGroups, api: DescribeGroups, versions: [0, 3, 6], body: {includeAuthorizedOperations: true, groups: [orders, orders-eu, audit, orders-missing, audit-missing]}}
 - {name: ConsumerGroupHeartbeat, api: ConsumerGroupHeartbeat, versions: [0, 1], body: {groupId: orders, memberId: m, memberEpoch: 1, subscribedTopicNames: [orders]}}
 - {name: ConsumerGroupHeartbeat without topics, api: ConsumerGroupHeartbeat, body: {groupId: orders, memberId: m, memberEpoch: 1}}
+- {name: ConsumerGroupHeartbeat with a wrong epoch, api: ConsumerGroupHeartbeat, body: {groupId: orders-live, memberId: m1, memberEpoch: 99, subscribedTopicNames: [orders, audit-missing]}}
+- {name: ConsumerGroupHeartbeat that is malformed, api: ConsumerGroupHeartbeat, body: {groupId: orders, memberId: "", memberEpoch: -3, subscribedTopicNames: [audit]}}
+- {name: ConsumerGroupHeartbeat with a malformed pattern, api: ConsumerGroupHeartbeat, body: {groupId: orders-live, memberId: m9, memberEpoch: 0, rebalanceTimeoutMs: 1000, topicPartitions: [], subscribedTopicRegex: "["}}
+- {name: ConsumerGroupDescribe with members, api: ConsumerGroupDescribe, body: {includeAuthorizedOperations: true, groupIds: [orders-live, orders-pattern, ""]}}
 - {name: ConsumerGroupDescribe, api: ConsumerGroupDescribe, versions: [0, 1], body: {includeAuthorizedOperations: true, groupIds: [orders, orders-eu, audit, orders-missing, audit-missing]}}
 - {name: JoinGroup, api: JoinGroup, versions: [0, 9], body: {groupId: orders, sessionTimeoutMs: 1, rebalanceTimeoutMs: 10000, protocolType: consumer, protocols: [{name: range, metadata: ""}]}}
 - {name: SyncGroup, api: SyncGroup, versions: [0, 5], body: {groupId: orders-eu, generationId: 1, memberId: x, protocolType: consumer, protocolName: range}}

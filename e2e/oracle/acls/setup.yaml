@@ -11,3 +11,19 @@
 - {name: producer IDs are allocated, api: InitProducerId, versions: [5], awaited: true, ignore: [producerId], because: they come in blocks, body: {transactionalId: null, transactionTimeoutMs: 1000}}
 - {name: the transaction coordinator is elected, api: FindCoordinator, awaited: true, body: {keyType: 1, coordinatorKeys: [orders-eu]}}
 - {name: the transactional ID orders-eu exists, api: InitProducerId, versions: [5], awaited: true, ignore: [producerId, producerEpoch], because: IDs come in blocks and a retry bumps the epoch, body: {transactionalId: orders-eu, transactionTimeoutMs: 900000}}
+
+# Consumer groups, also for stored.yaml. In orders-live, m1 must revoke a partition that m2 waits for.
+- {name: a consumer joins, api: ConsumerGroupHeartbeat, body: {groupId: orders-live, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 3600000, topicPartitions: [], rackId: r, serverAssignor: range, subscribedTopicNames: [orders]}}
+- {name: a static consumer joins, api: ConsumerGroupHeartbeat, ignore: [heartbeatIntervalMs], because: a member that waits gets a shorter interval, body: {groupId: orders-live, memberId: m2, memberEpoch: 0, rebalanceTimeoutMs: 3600000, topicPartitions: [], instanceId: i, serverAssignor: range, subscribedTopicNames: [orders]}}
+- {name: the consumer must revoke, api: ConsumerGroupHeartbeat, body: {groupId: orders-live, memberId: m1, memberEpoch: 2}}
+- {name: a classic member joins, api: JoinGroup, body: {groupId: orders-live, memberId: k3, sessionTimeoutMs: 1800000, rebalanceTimeoutMs: 1800000, protocolType: consumer, protocols: [{name: range, metadata: "AAAAAAABAAVhdWRpdP////8="}]}}
+- {name: another consumer joins, api: ConsumerGroupHeartbeat, ignore: [heartbeatIntervalMs], because: a member that waits gets a shorter interval, body: {groupId: orders-live, memberId: m4, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], serverAssignor: range, subscribedTopicNames: [orders]}}
+- {name: that consumer leaves, api: ConsumerGroupHeartbeat, body: {groupId: orders-live, memberId: m4, memberEpoch: -1}}
+- {name: a pattern is resolved for a user, api: ConsumerGroupHeartbeat, user: prefix-reader, awaited: true, shows: ['"partitions"'], body: {groupId: orders-pattern, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 3600000, topicPartitions: [], subscribedTopicRegex: "orders(-eu)?|audit"}}
+- {name: the pattern matches what its user may describe, api: ConsumerGroupDescribe, shows: ['orders-eu'], body: {groupIds: [orders-pattern]}}
+- {name: a group is to be downgraded, api: ConsumerGroupHeartbeat, body: {groupId: orders-classic, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], serverAssignor: range, subscribedTopicNames: [orders]}}
+- {name: its classic member joins, api: JoinGroup, body: {groupId: orders-classic, memberId: k1, sessionTimeoutMs: 1800000, rebalanceTimeoutMs: 1800000, protocolType: consumer, protocols: [{name: range, metadata: "AAAAAAABAAZvcmRlcnP/////"}]}}
+- {name: its consumer leaves, api: ConsumerGroupHeartbeat, body: {groupId: orders-classic, memberId: m1, memberEpoch: -1}}
+- {name: a group is to be deleted, api: ConsumerGroupHeartbeat, body: {groupId: orders-deleted, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], serverAssignor: range, subscribedTopicNames: [orders]}}
+- {name: its only consumer leaves, api: ConsumerGroupHeartbeat, body: {groupId: orders-deleted, memberId: m1, memberEpoch: -1}}
+- {name: the group is deleted, api: DeleteGroups, shows: ['"errorCode":0'], body: {groupsNames: [orders-deleted]}}

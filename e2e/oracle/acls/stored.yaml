@@ -7,3 +7,10 @@
 - {name: a stored SCRAM-SHA-512 credential, api: DescribeAcls, user: ann, mechanism: SCRAM-SHA-512, shows: ["User:everything"], body: {resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, principalFilter: null, hostFilter: null, operation: 1, permissionType: 1}}
 - {name: a stored ACL allows, api: Metadata, user: everything, shows: [partitionIndex], body: {topics: [{name: orders}]}}
 - {name: a stored ACL denies, api: Metadata, user: deny-host, shows: ['"errorCode":29'], body: {topics: [{name: orders}]}}
+- {name: stored consumer groups, api: ConsumerGroupDescribe, awaited: true, shows: ['"memberType":0', '"instanceId":"i"', 'orders-eu'], body: {groupIds: [orders-live, orders-pattern]}}
+- {name: stored downgrades and deletions, api: ListGroups, shows: ['orders-classic'], body: {}}
+- {name: a stored assignment epoch, api: OffsetCommit, versions: [9], shows: ['"errorCode":113'], body: {groupId: orders-live, memberId: m1, generationIdOrMemberEpoch: 1, topics: [{name: orders, partitions: [{partitionIndex: 1, committedOffset: 1}]}]}}
+- {name: a stored revocation is confirmed, api: ConsumerGroupHeartbeat, shows: ['"errorCode":0'], body: {groupId: orders-live, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "{id:orders}", partitions: [1]}]}}
+- {name: a stored static member gets the partition, api: ConsumerGroupHeartbeat, shows: ['"partitions":[0]'], body: {groupId: orders-live, memberId: m2, memberEpoch: 3, instanceId: i}}
+- {name: a stored classic member must rejoin, api: Heartbeat, shows: ['"errorCode":27'], body: {groupId: orders-live, memberId: k3, generationId: 4}}
+- {name: the group after the change of coordinator, api: ConsumerGroupDescribe, shows: ['Reconciling'], body: {groupIds: [orders-live]}}

@@ -738,36 +738,36 @@
 # ---- the consumer group protocol
 - {name: a topic for consumer groups, api: CreateTopics, body: {topics: [{name: assigned, numPartitions: 2, replicationFactor: 1}]}}
 - {name: the topic for consumer groups has leaders, api: ListOffsets, awaited: true, body: {replicaId: -1, topics: [{name: assigned, partitions: [{partitionIndex: 0, timestamp: -1}, {partitionIndex: 1, timestamp: -1}]}]}}
-- {name: no interval between assignments, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 32, resourceName: c1, configs: [{name: consumer.assignment.interval.ms, configOperation: 0, value: "0"}, {name: consumer.heartbeat.interval.ms, configOperation: 0, value: "6000"}]}]}}
+- {name: no interval between assignments, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 32, resourceName: c2, configs: [{name: consumer.assignment.interval.ms, configOperation: 0, value: "0"}]}, {resourceType: 32, resourceName: c3, configs: [{name: consumer.assignment.interval.ms, configOperation: 0, value: "0"}]}, {resourceType: 32, resourceName: c1, configs: [{name: consumer.assignment.interval.ms, configOperation: 0, value: "0"}, {name: consumer.heartbeat.interval.ms, configOperation: 0, value: "6000"}]}]}}
 - {name: the group config has arrived, api: DescribeConfigs, awaited: true, shows: ['"6000"'], body: {resources: [{resourceType: 32, resourceName: c1, configurationKeys: [consumer.heartbeat.interval.ms]}]}}
-- {name: a heartbeat without a group, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: "", memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
-- {name: a heartbeat without a member id, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: "", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
-- {name: a heartbeat with an empty instance id, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, instanceId: "", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
-- {name: a heartbeat with an empty rack, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, rackId: "", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
-- {name: a first heartbeat without a rebalance timeout, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 0, topicPartitions: [], subscribedTopicNames: [assigned]}}
-- {name: a first heartbeat without a subscription, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: []}}
-- {name: a first heartbeat with partitions, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, subscribedTopicNames: [assigned], topicPartitions: [{topicId: "{id:assigned}", partitions: [0]}]}}
-- {name: a heartbeat with a bad epoch, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: -3}}
-- {name: a static leave without an instance id, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: -2}}
-- {name: an unknown assignor, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, serverAssignor: nope, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
-- {name: a malformed subscription pattern, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, subscribedTopicRegex: "[", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: []}}
-- {name: a heartbeat for an unknown group, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 1}}
-- {name: a leave from an unknown group, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: -1}}
-- {name: a consumer joins, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, serverAssignor: range, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
-- {name: the consumer confirms, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "{id:assigned}", partitions: [0, 1]}]}}
-- {name: a heartbeat from the future, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 9}}
-- {name: a heartbeat from the past, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 1}}
-- {name: a heartbeat of an unknown consumer, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m9, memberEpoch: 2}}
-- {name: a heartbeat of an unknown instance, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, instanceId: i9, memberEpoch: 2}}
-- {name: the consumer group, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c1]}}
-- {name: unknown consumer groups, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c9, ""]}}
-- {name: a consumer group as a classic one, api: DescribeGroups, versions: [5, 6], ignore: [errorMessage], because: the wording differs, body: {groups: [c1]}}
+- {name: a heartbeat without a group, api: ConsumerGroupHeartbeat, body: {groupId: "", memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a heartbeat without a member id, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: "", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a heartbeat with an empty instance id, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, instanceId: "", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a heartbeat with an empty rack, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, rackId: "", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a first heartbeat without a rebalance timeout, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: 0, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a first heartbeat without a subscription, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: []}}
+- {name: a first heartbeat with partitions, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, subscribedTopicNames: [assigned], topicPartitions: [{topicId: "{id:assigned}", partitions: [0]}]}}
+- {name: a heartbeat with a bad epoch, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: -3}}
+- {name: a static leave without an instance id, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: -2}}
+- {name: an unknown assignor, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, serverAssignor: nope, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: a malformed subscription pattern, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, subscribedTopicRegex: "[", memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: []}}
+- {name: a heartbeat for an unknown group, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: 1}}
+- {name: a leave from an unknown group, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: -1}}
+- {name: a consumer joins, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, serverAssignor: range, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: the consumer confirms, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "{id:assigned}", partitions: [0, 1]}]}}
+- {name: a heartbeat from the future, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: 9}}
+- {name: a heartbeat from the past, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: 1}}
+- {name: a heartbeat of an unknown consumer, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m9, memberEpoch: 2}}
+- {name: a heartbeat of an unknown instance, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, instanceId: i9, memberEpoch: 2}}
+- {name: the consumer group, api: ConsumerGroupDescribe, versions: [0, 1], body: {includeAuthorizedOperations: true, groupIds: [c1]}}
+- {name: unknown consumer groups, api: ConsumerGroupDescribe, versions: [0, 1], body: {includeAuthorizedOperations: true, groupIds: [c9, ""]}}
+- {name: a consumer group as a classic one, api: DescribeGroups, versions: [5, 6], body: {groups: [c1]}}
 - {name: consumer groups in the list, api: ListGroups, body: {typesFilter: [consumer]}}
-- {name: a static consumer joins, api: ConsumerGroupHeartbeat, ignore: [heartbeatIntervalMs], because: a member that waits for partitions gets a shorter interval, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
-- {name: the first consumer must revoke, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 2}}
-- {name: the reconciling group, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c1]}}
-- {name: the first consumer has revoked, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "{id:assigned}", partitions: [1]}]}}
-- {name: the static consumer gets its partition, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: 3}}
+- {name: a static consumer joins, api: ConsumerGroupHeartbeat, ignore: [heartbeatIntervalMs], because: a member that waits gets a shorter interval, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: the first consumer must revoke, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: 2}}
+- {name: the reconciling group, api: ConsumerGroupDescribe, versions: [0, 1], body: {includeAuthorizedOperations: true, groupIds: [c1]}}
+- {name: the first consumer has revoked, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "{id:assigned}", partitions: [1]}]}}
+- {name: the static consumer gets its partition, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: 3}}
 - {name: a commit with the member epoch, api: OffsetCommit, versions: [8, 9], body: {groupId: c1, memberId: "m1", generationIdOrMemberEpoch: 3, topics: [{name: assigned, partitions: [{partitionIndex: 1, committedOffset: 1}]}]}}
 - {name: a commit with the assignment epoch, api: OffsetCommit, versions: [9], body: {groupId: c1, memberId: "m1", generationIdOrMemberEpoch: 2, topics: [{name: assigned, partitions: [{partitionIndex: 1, committedOffset: 1}]}]}}
 - {name: a late commit of a revoked partition, api: OffsetCommit, versions: [9], body: {groupId: c1, memberId: "m1", generationIdOrMemberEpoch: 2, topics: [{name: assigned, partitions: [{partitionIndex: 0, committedOffset: 1}]}]}}
@@ -778,18 +778,67 @@
 - {name: offsets for an unknown consumer, api: OffsetFetch, versions: [9], body: {groups: [{groupId: c1, memberId: m9, memberEpoch: 3, topics: [{name: assigned, partitionIndexes: [0]}]}]}}
 - {name: delete a subscribed offset of a consumer group, api: OffsetDelete, body: {groupId: c1, topics: [{name: assigned, partitions: [{partitionIndex: 1}]}]}}
 - {name: delete a consumer group with members, api: DeleteGroups, body: {groupsNames: [c1]}}
-- {name: an instance id that is in use, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m3, instanceId: i, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
-- {name: the static consumer leaves, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: -2}}
-- {name: the group without its static consumer, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c1]}}
-- {name: the static consumer returns, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m3, instanceId: i, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
-- {name: the replaced consumer is fenced, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: 3}}
+- {name: an instance id that is in use, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m3, instanceId: i, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: the static consumer leaves, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: -2}}
+- {name: the group without its static consumer, api: ConsumerGroupDescribe, versions: [0, 1], body: {includeAuthorizedOperations: true, groupIds: [c1]}}
+- {name: the static consumer returns, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m3, instanceId: i, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [assigned]}}
+- {name: the replaced consumer is fenced, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m2, instanceId: i, memberEpoch: 3}}
 - {name: a classic heartbeat for a consumer, api: Heartbeat, body: {groupId: c1, memberId: m1, generationId: 3}}
 - {name: a worker joins a consumer group, api: JoinGroup, versions: [3, 9], body: {groupId: c1, sessionTimeoutMs: 30000, rebalanceTimeoutMs: 30000, protocolType: connect, protocols: [{name: range, metadata: AAA=}]}}
 - {name: an administrator removes consumers, api: LeaveGroup, body: {groupId: c1, members: [{memberId: "", groupInstanceId: i}, {memberId: m9}]}}
-- {name: the last consumer leaves, api: ConsumerGroupHeartbeat, ignore: [errorMessage], because: the wording differs, body: {groupId: c1, memberId: m1, memberEpoch: -1}}
-- {name: the empty consumer group, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c1]}}
+- {name: the last consumer leaves, api: ConsumerGroupHeartbeat, body: {groupId: c1, memberId: m1, memberEpoch: -1}}
+- {name: the empty consumer group, api: ConsumerGroupDescribe, versions: [0, 1], body: {includeAuthorizedOperations: true, groupIds: [c1]}}
 - {name: delete an empty consumer group, api: DeleteGroups, body: {groupsNames: [c1]}}
-- {name: the deleted consumer group, api: ConsumerGroupDescribe, versions: [0, 1], ignore: [errorMessage], because: the wording differs, body: {includeAuthorizedOperations: true, groupIds: [c1]}}
+- {name: the deleted consumer group, api: ConsumerGroupDescribe, versions: [0, 1], body: {includeAuthorizedOperations: true, groupIds: [c1]}}
+- {name: a blank group id, api: ConsumerGroupHeartbeat, body: {groupId: " ", memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], serverAssignor: range, subscribedTopicNames: [assigned]}}
+- {name: a heartbeat without a member id in version 0, api: ConsumerGroupHeartbeat, versions: [0], body: {groupId: c2, memberId: "", memberEpoch: 1}}
+- {name: a first heartbeat without a list of partitions, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, serverAssignor: range, subscribedTopicNames: [assigned]}}
+- {name: a subscription pattern with a lookahead, api: ConsumerGroupHeartbeat, shows: ['"errorCode":128'], body: {groupId: c2, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicRegex: '(?=a)a'}}
+- {name: a subscription pattern with a backreference, api: ConsumerGroupHeartbeat, shows: ['"errorCode":128'], body: {groupId: c2, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicRegex: '(a)\1'}}
+- {name: a subscription pattern with an unbalanced parenthesis, api: ConsumerGroupHeartbeat, shows: ['"errorCode":128'], body: {groupId: c2, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicRegex: 'a)(b'}}
+- {name: a subscription pattern with a reversed range, api: ConsumerGroupHeartbeat, shows: ['"errorCode":128'], body: {groupId: c2, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicRegex: '[b-a]'}}
+- {name: a consumer without topics, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: []}}
+- {name: a subscription to a missing topic, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m1, memberEpoch: 1, subscribedTopicNames: [nowhere, "no/name"]}}
+- {name: a consumer claims partitions that do not exist, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "9QAAAAAAAAAAAAAAAAAAAA", partitions: [-1, 7]}]}}
+- {name: a subscription pattern that only RE2 accepts, api: ConsumerGroupHeartbeat, ignore: [heartbeatIntervalMs], because: a member that waits gets a shorter interval, body: {groupId: c2, memberId: m1, memberEpoch: 2, serverAssignor: range, subscribedTopicRegex: '{x}|\Qass\E[\w-.]gned'}}
+- {name: the pattern is resolved, api: ConsumerGroupHeartbeat, awaited: true, shows: ['"partitions":[0,1]'], body: {groupId: c2, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [nowhere, "no/name"]}}
+- {name: the previous epoch with assigned partitions, api: ConsumerGroupHeartbeat, shows: ['"errorCode":0'], body: {groupId: c2, memberId: m1, memberEpoch: 2, rebalanceTimeoutMs: 60000, subscribedTopicNames: [nowhere, "no/name"], topicPartitions: [{topicId: "{id:assigned}", partitions: [0]}]}}
+- {name: the previous epoch with other partitions, api: ConsumerGroupHeartbeat, shows: ['"errorCode":110'], body: {groupId: c2, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "{id:assigned}", partitions: [5]}]}}
+- {name: the previous epoch without a list of partitions, api: ConsumerGroupHeartbeat, shows: ['"errorCode":110'], body: {groupId: c2, memberId: m1, memberEpoch: 2}}
+- {name: the pattern is removed, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m1, memberEpoch: 3, subscribedTopicRegex: ""}}
+- {name: the previous epoch during a revocation, api: ConsumerGroupHeartbeat, shows: ['"errorCode":110'], body: {groupId: c2, memberId: m1, memberEpoch: 2, topicPartitions: []}}
+- {name: a heartbeat that does not confirm the revocation, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m1, memberEpoch: 3, topicPartitions: [{topicId: "{id:assigned}", partitions: [0]}]}}
+- {name: a group and its duplicate, api: ConsumerGroupDescribe, body: {groupIds: [c2, c2]}}
+- {name: no consumer groups, api: ConsumerGroupDescribe, body: {groupIds: []}}
+- {name: a leave of an unknown consumer, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m9, memberEpoch: -1}}
+- {name: a static leave of a dynamic consumer, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m1, memberEpoch: -2, instanceId: i}}
+- {name: a leave during a revocation, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m1, memberEpoch: -1}}
+- {name: a second leave, api: ConsumerGroupHeartbeat, shows: ['"errorCode":25'], body: {groupId: c2, memberId: m1, memberEpoch: -1}}
+- {name: a heartbeat after the leave, api: ConsumerGroupHeartbeat, shows: ['"errorCode":25'], body: {groupId: c2, memberId: m1, memberEpoch: 3}}
+
+# ---- conversion between the two group protocols
+- {name: a consumer starts a mixed group, api: ConsumerGroupHeartbeat, body: {groupId: c3, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], serverAssignor: range, subscribedTopicNames: [assigned]}}
+- {name: a classic member with a malformed subscription, api: JoinGroup, body: {groupId: c3, memberId: k1, sessionTimeoutMs: 60000, rebalanceTimeoutMs: 60000, protocolType: consumer, protocols: [{name: range, metadata: "AAA="}]}}
+- {name: a classic member joins a consumer group, api: JoinGroup, body: {groupId: c3, memberId: k1, sessionTimeoutMs: 60000, rebalanceTimeoutMs: 60000, protocolType: consumer, protocols: [{name: range, metadata: "AAAAAAABAAhhc3NpZ25lZP////8="}]}}
+- {name: its sync with an old generation, api: SyncGroup, body: {groupId: c3, memberId: k1, generationId: 2, protocolType: consumer, protocolName: range}}
+- {name: its first assignment is empty, api: SyncGroup, shows: ['"errorCode":0'], body: {groupId: c3, memberId: k1, generationId: 3, protocolType: consumer, protocolName: range}}
+- {name: it waits for the revocation, api: Heartbeat, shows: ['"errorCode":0'], body: {groupId: c3, memberId: k1, generationId: 3}}
+- {name: the consumer revokes for the classic member, api: ConsumerGroupHeartbeat, body: {groupId: c3, memberId: m1, memberEpoch: 2}}
+- {name: the consumer confirms for the classic member, api: ConsumerGroupHeartbeat, body: {groupId: c3, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "{id:assigned}", partitions: [1]}]}}
+- {name: the classic member must rejoin, api: Heartbeat, shows: ['"errorCode":27'], body: {groupId: c3, memberId: k1, generationId: 3}}
+- {name: the classic member rejoins, api: JoinGroup, body: {groupId: c3, memberId: k1, sessionTimeoutMs: 60000, rebalanceTimeoutMs: 60000, protocolType: consumer, protocols: [{name: range, metadata: "AAAAAAABAAhhc3NpZ25lZP////8="}]}}
+- {name: the classic member gets its partition, api: SyncGroup, shows: ['"errorCode":0'], body: {groupId: c3, memberId: k1, generationId: 3, protocolType: consumer, protocolName: range}}
+- {name: the mixed group, api: ConsumerGroupDescribe, shows: ['Stable'], body: {groupIds: [c3]}}
+- {name: the last consumer leaves the mixed group, api: ConsumerGroupHeartbeat, body: {groupId: c3, memberId: m1, memberEpoch: -1}}
+- {name: the downgraded group is no consumer group, api: ConsumerGroupDescribe, shows: ['"errorCode":69'], body: {groupIds: [c3]}}
+- {name: a late heartbeat for the downgraded group, api: ConsumerGroupHeartbeat, shows: ['"errorCode":69'], body: {groupId: c3, memberId: m1, memberEpoch: 3}}
+- {name: the downgraded group rebalances, api: Heartbeat, shows: ['"errorCode":27'], body: {groupId: c3, memberId: k1, generationId: 3}}
+- {name: the classic member leads the downgraded group, api: JoinGroup, body: {groupId: c3, memberId: k1, sessionTimeoutMs: 60000, rebalanceTimeoutMs: 60000, protocolType: consumer, protocols: [{name: range, metadata: "AAAAAAABAAhhc3NpZ25lZP////8="}]}}
+- {name: the leader assigns in the downgraded group, api: SyncGroup, shows: ['"errorCode":0'], body: {groupId: c3, memberId: k1, generationId: 4, protocolType: consumer, protocolName: range, assignments: [{memberId: k1, assignment: "AAAAAAABAAhhc3NpZ25lZAAAAAIAAAAAAAAAAf////8="}]}}
+- {name: a consumer upgrades the group, api: ConsumerGroupHeartbeat, ignore: [heartbeatIntervalMs], because: a member that waits gets a shorter interval, body: {groupId: c3, memberId: m2, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], serverAssignor: range, subscribedTopicNames: [assigned]}}
+- {name: the upgraded group, api: ConsumerGroupDescribe, shows: ['Reconciling'], body: {groupIds: [c3]}}
+- {name: both members are removed, api: LeaveGroup, body: {groupId: c3, members: [{memberId: k1}, {memberId: m2}]}}
+- {name: delete the converted groups, api: DeleteGroups, body: {groupsNames: [c2, c3]}}
 
 # ---- what is not built
 - {name: a coordinator of share groups, api: FindCoordinator, versions: [6], body: {keyType: 2, coordinatorKeys: ["g1:9QAAAAAAAAAAAAAAAAAAAA:0"]}, differs: share groups are not built yet}

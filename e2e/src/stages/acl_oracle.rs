@@ -1,7 +1,7 @@
 //! The stage `acl-oracle`: authorization, SASL errors and the security admin APIs against Apache Kafka's.
 //!
 //! The requests are in `e2e/oracle/acls`, and [`answers_oracle`] compares the responses. At the end the two brokers swap
-//! their volumes, so that each reads the ACLs, quotas and credentials that the other stored.
+//! their volumes, so that each reads the ACLs, quotas, credentials and consumer groups that the other stored.
 
 mod users;
 
@@ -13,11 +13,15 @@ use crate::harness::context::Context;
 use crate::harness::listeners::{AUTHORIZER, Listeners};
 use crate::harness::tally::{Checks, Tally};
 
-const SETTINGS: [(&str, &str); 3] = [
+const SETTINGS: [(&str, &str); 6] = [
     ("offsets.topic.num.partitions", "1"),
     ("transaction.state.log.num.partitions", "1"),
     // On a busy machine the whole matrix leaves some connections idle for longer than the default.
     ("connections.max.idle.ms", "3600000"),
+    // The members of setup.yaml send no heartbeats, and their assignments must not depend on timing.
+    ("group.consumer.max.session.timeout.ms", "3600000"),
+    ("group.consumer.session.timeout.ms", "3600000"),
+    ("group.consumer.assignment.interval.ms", "0"),
 ];
 const LISTENERS: [(&str, &str); 2] = [("SASL", "SASL_PLAINTEXT"), ("SASL_CONTROLLER", "SASL_PLAINTEXT")];
 

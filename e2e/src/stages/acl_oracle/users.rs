@@ -84,7 +84,7 @@ fn everything(user: &str) -> Vec<Acl> {
         .into()
 }
 
-/// The extremes, ACLs for single hosts, and denials that cancel a user's only permission.
+/// The extremes, ACLs for single hosts, denials that cancel a user's only permission, and a typical consumer.
 fn fixed() -> Vec<User> {
     let user = |name: &str, acls: &dyn Fn(Acl) -> Vec<Acl>| User {
         name: name.to_owned(),
@@ -103,5 +103,11 @@ fn fixed() -> Vec<User> {
         user("deny-host", &|acl| vec![acl.clone(), Acl { host: "127.0.0.1", is_allowed: false, ..acl }]),
         cancelled("cancelled-by-name", false, "orders"),
         cancelled("cancelled-by-prefix", true, "ord"),
+        User {
+            name: "prefix-reader".to_owned(),
+            acls: [Acl::TOPIC, Acl::GROUP]
+                .map(|kind| Acl { is_prefix: true, ..Acl::allow("prefix-reader", Acl::READ, kind, "ord") })
+                .into(),
+        },
     ]
 }
