@@ -5,7 +5,9 @@ mod producer;
 mod routing;
 mod session;
 mod single;
+mod transaction;
 
 pub use fetcher::{BatchFetcher, FetchFailure, FetchPosition};
 pub use producer::{Acknowledged, BatchProducer, IdempotentProducer};
 pub use single::OpenTransaction;
+pub use transaction::{Epoch, TransactionalProducer};

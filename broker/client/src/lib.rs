@@ -8,8 +8,8 @@
 //! It needs no runtime beyond `Env` and the channels of `tokio::sync`, so it also runs in the simulator. Every queue,
 //! cache and wait has a configured bound.
 //!
-//! It administers transactions and groups of KIP-848, but does not write in the former or join the latter. TLS is provided by the `Env`; SASL is
-//! configured with [`ConnectionConfig::sasl`].
+//! Only [`BatchProducer`] writes in transactions. The client administers groups of KIP-848, but does not join them. TLS
+//! is provided by the `Env`; SASL is configured with [`ConnectionConfig::sasl`].
 
 mod admin;
 mod batches;
@@ -33,8 +33,8 @@ pub use admin::{
     Reassignment, ScramChange, ScramCredentials, TransactionFilter, UpgradeType,
 };
 pub use batches::{
-    Acknowledged, BatchFetcher, BatchProducer, FetchFailure, FetchPosition, IdempotentProducer,
-    OpenTransaction,
+    Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,
+    OpenTransaction, TransactionalProducer,
 };
 pub use client::{Client, Lane};
 pub use config::ClientConfig;

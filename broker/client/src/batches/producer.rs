@@ -1,5 +1,5 @@
-//! Writes ready-made batches in order, with several requests in flight: by idempotent Produce, or by MirrorAppend at
-//! their own offsets.
+//! Writes ready-made batches in order, with several requests in flight: by idempotent or transactional Produce, or by
+//! MirrorAppend at their own offsets.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -12,16 +12,19 @@ use futures::stream::FuturesUnordered;
 use model::{
     ErrorCode, Instant, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition, Uuid,
 };
-use records::BatchHeader;
+use records::{BATCH_HEADER_SIZE_BYTES, BatchAttributes, BatchHeader, Compression, TimestampType};
 use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendRequest, MirrorAppendTopic};
 use wire::produce_request::{PartitionProduceData, TopicProduceData};
 use wire::{ProduceRequest, ProduceResponse};
 
+use super::TransactionalProducer;
 use super::routing::{self, by_topic};
 use crate::{Client, ClientError, Connection, Lane, RetryClass};
 
 /// The last version of Produce that names topics.
 pub(super) const NAMED_PRODUCE_VERSION: i16 = 12;
+/// The last version of Produce in which the client adds the partition to its transaction.
+const TRANSACTIONAL_PRODUCE_VERSION: i16 = 11;
 /// A broker recognises the duplicates of a producer's last five batches.
 const IN_FLIGHT_MAX: usize = 5;
 const REQUEST_BYTES: usize = 2 << 20;
@@ -98,6 +101,7 @@ pub struct BatchProducer<E: Env, T> {
     client: Client<E>,
     /// The mirror link in whose name it appends; without one it produces.
     link: Option<String>,
+    transactional_id: Option<String>,
     retry_limit: Duration,
     queues: BTreeMap<TopicPartition, Queue<T>>,
     queue_count: u64,
@@ -113,6 +117,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
         Self {
             client,
             link,
+            transactional_id: None,
             retry_limit,
             queues: BTreeMap::new(),
             queue_count: 0,
@@ -121,6 +126,20 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
             is_refreshing: false,
             steps: FuturesUnordered::new(),
         }
+    }
+
+    /// A producer for one epoch of a transactional id. The caller adds each partition to the transaction before it
+    /// writes there, and ends the transaction once all writes are acknowledged.
+    pub fn transactional(client: Client<E>, producer: &TransactionalProducer, retry_limit: Duration) -> Self {
+        Self {
+            transactional_id: Some(producer.transactional_id.clone()),
+            ..Self::new(client, None, retry_limit)
+        }
+    }
+
+    /// The id of the topic for which a partition is open.
+    pub fn topic_id(&self, partition: &TopicPartition) -> Option<Uuid> {
+        self.queues.get(partition).map(|queue| queue.topic_id)
     }
 
     /// Opens a partition. For Produce, `producer` must not have written to it before.
@@ -156,6 +175,12 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
     pub fn produce(&mut self, partition: &TopicPartition, mut batch: Vec<u8>, tag: T) {
         let producer = self.queues.get_mut(partition).and_then(|queue| queue.producer.as_mut());
         if let (Some((producer, sequence)), Ok(header)) = (producer, BatchHeader::parse(&batch)) {
+            if self.transactional_id.is_some() {
+                let flag = BatchAttributes::new(Compression::None, TimestampType::CreateTime, true, false);
+                let header =
+                    BatchHeader { attributes: BatchAttributes(header.attributes.0 | flag.0), ..header };
+                batch[..BATCH_HEADER_SIZE_BYTES].copy_from_slice(&header.to_bytes());
+            }
             records::set_producer(&mut batch, producer.id, producer.epoch, *sequence);
             *sequence = records::increment_sequence(*sequence, header.record_count);
         }
@@ -334,7 +359,9 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     let limit = self.client.config().request_timeout;
                     let response = match &self.link {
                         Some(link) => send_append(connection.clone(), link, &parts, limit),
-                        None => send_produce(connection.clone(), &parts, limit),
+                        None => {
+                            send_produce(connection.clone(), self.transactional_id.clone(), &parts, limit)
+                        }
                     };
                     let sent = parts.into_iter().map(|(partition, part)| (partition, part.number)).collect();
                     self.steps.push(Box::pin(async move { Step::Responded(id, sent, response.await) }));
@@ -417,10 +444,17 @@ pub(super) fn produce_results(response: &ProduceResponse) -> Results {
     results
 }
 
-fn send_produce<E: Env>(connection: Connection<E>, parts: &Parts, limit: Duration) -> Responding {
-    let request =
-        produce_request(parts.iter().map(|(partition, part)| (partition, part.bytes.clone())), limit);
-    let version = connection.version_of::<ProduceRequest>(NAMED_PRODUCE_VERSION);
+fn send_produce<E: Env>(
+    connection: Connection<E>,
+    transactional_id: Option<String>,
+    parts: &Parts,
+    limit: Duration,
+) -> Responding {
+    let version_max =
+        if transactional_id.is_some() { TRANSACTIONAL_PRODUCE_VERSION } else { NAMED_PRODUCE_VERSION };
+    let batches = parts.iter().map(|(partition, part)| (partition, part.bytes.clone()));
+    let request = ProduceRequest { transactional_id, ..produce_request(batches, limit) };
+    let version = connection.version_of::<ProduceRequest>(version_max);
     let response = version.and_then(|version| connection.send(&request, version));
     Box::pin(async move { Ok(produce_results(&connection.wait(response?, limit).await?)) })
 }

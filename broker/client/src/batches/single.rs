@@ -72,6 +72,16 @@ impl<E: Env> Client<E> {
         partition: &TopicPartition,
         offset: Offset,
     ) -> Result<FetchedPartition, ClientError> {
+        self.fetch_batches_at(IsolationLevel::ReadCommitted, partition, offset).await
+    }
+
+    /// [`Client::fetch_batches`] at any isolation level.
+    pub async fn fetch_batches_at(
+        &self,
+        isolation: IsolationLevel,
+        partition: &TopicPartition,
+        offset: Offset,
+    ) -> Result<FetchedPartition, ClientError> {
         let outcomes =
             self.each_by_leader("Fetch", vec![partition.clone()], |connection, _, limit| async move {
                 let leader = self.metadata().leader(&partition.topic, partition.partition);
@@ -83,7 +93,7 @@ impl<E: Env> Client<E> {
                     ..Default::default()
                 }];
                 let request = FetchRequest {
-                    isolation_level: IsolationLevel::ReadCommitted as i8,
+                    isolation_level: isolation as i8,
                     topics: vec![FetchTopic {
                         topic: partition.topic.clone(),
                         topic_id: Uuid::ZERO,
