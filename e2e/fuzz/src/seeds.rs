@@ -5,7 +5,7 @@ use std::io::Result;
 use std::path::{Path, PathBuf};
 
 use bytes::{BufMut, Bytes, BytesMut};
-use coordinator::GroupRecord;
+use coordinator::{GroupRecord, LogRecord};
 use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs, Uuid};
 use records::{Batch, BatchBuilder, Compression};
 use storage::{LeaderEpochs, ProducerState};
@@ -320,6 +320,7 @@ pub fn group_log() {
         ("members", vec![group(1, members()), offset(Some(5)), group(2, vec![member("a", None)])]),
         ("empty", vec![offset(Some(5)), group(3, Vec::new()), offset(None)]),
         ("deleted", vec![group(1, members()), offset(Some(5)), offset(None), deleted()]),
+        ("consumer", consumer_group()),
     ];
     for (name, records) in logs {
         for flags in [0, 2, 6, 14] {
@@ -336,6 +337,53 @@ pub fn group_log() {
             write(&dir, &format!("{name}-{flags}"), &input);
         }
     }
+}
+
+/// A consumer group whose only member must revoke a partition.
+fn consumer_group() -> Vec<GroupRecord> {
+    use wire::consumer_group_current_member_assignment_value::TopicPartitions;
+    use wire::{GroupRecordKey as Key, GroupRecordValue as Value};
+    let (group_id, member_id) = (|| "g".to_owned(), || "a".to_owned());
+    let held = |index| {
+        vec![TopicPartitions {
+            topic_id: Uuid([1; 16]),
+            partitions: vec![index],
+            assignment_epochs: Some(vec![2]),
+        }]
+    };
+    let records: [(Key, Value); 3] = [
+        (
+            wire::ConsumerGroupMetadataKey { group_id: group_id() }.into(),
+            Value::ConsumerGroupMetadata(wire::ConsumerGroupMetadataValue { epoch: 3, metadata_hash: 1 }),
+        ),
+        (
+            wire::ConsumerGroupMemberMetadataKey { group_id: group_id(), member_id: member_id() }.into(),
+            Value::ConsumerGroupMemberMetadata(wire::ConsumerGroupMemberMetadataValue {
+                subscribed_topic_names: vec!["t".to_owned()],
+                subscribed_topic_regex: Some("t.*".to_owned()),
+                ..Default::default()
+            }),
+        ),
+        (
+            wire::ConsumerGroupCurrentMemberAssignmentKey { group_id: group_id(), member_id: member_id() }
+                .into(),
+            Value::ConsumerGroupCurrentMemberAssignment(wire::ConsumerGroupCurrentMemberAssignmentValue {
+                member_epoch: 2,
+                previous_member_epoch: 2,
+                state: 1,
+                assigned_partitions: held(0),
+                partitions_pending_revocation: held(1),
+            }),
+        ),
+    ];
+    let record = |(key, value): (Key, Value)| {
+        let (key, value) = (key.encode().expect("a seed's key"), value.encode(0).expect("a seed's value"));
+        match LogRecord::decode(key, Some(value)) {
+            Ok(LogRecord::Supported(record)) => record,
+            other => panic!("a seed is not a record of a consumer group: {other:?}"),
+        }
+    };
+    records.map(record).into()
 }
 
 /// Producer snapshots and leader epochs.
