@@ -1,5 +1,6 @@
 //! Image changes of the operator and of the large cluster: upgrades, broken images, reverts and downgrades.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Instant;
 
@@ -58,21 +59,25 @@ pub fn reverted(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
-/// All nodes are downgraded to the previous build, with a feature off, and upgraded again. The feature stays off until
-/// the spec enables it.
+/// All nodes are downgraded to the previous build, with the features that it lacks off, and upgraded again. The features
+/// stay off until the spec enables them.
 pub fn downgraded(lab: &Lab) -> Result<()> {
-    const FEATURE: &str = "eligible.leader.replicas.version";
+    const FEATURES: [(&str, i32); 3] =
+        [("eligible.leader.replicas.version", 1), ("group.version", 1), ("transaction.version", 2)];
     load(lab, &previous::programs(lab.context)?, PREVIOUS)?;
     let this = image::reference();
     while_writing(lab, || {
-        for (image, requested, expected) in [(PREVIOUS, Some(0), 0), (&this, None, 0), (&this, Some(1), 1)] {
+        for (image, is_enabled) in [(PREVIOUS, Some(false)), (&this, None), (&this, Some(true))] {
             let started = Instant::now();
-            change(lab, json!({"image": image, "features": {FEATURE: requested}}))?;
+            let requested = FEATURES.map(|(name, max)| (name, is_enabled.map(|on| if on { max } else { 0 })));
+            change(lab, json!({"image": image, "features": BTreeMap::from(requested)}))?;
             wait_image(lab, image)?;
-            let level =
-                lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"]["features"][FEATURE]["level"].take();
-            ensure!(level == expected, "with {image} the level is {level}");
-            println!("         {image} at level {level} after {:.1} s", started.elapsed().as_secs_f64());
+            let cluster = lab.get(&format!("kafkacluster/{CLUSTER}"))?;
+            for (name, expected) in requested {
+                let level = cluster["status"]["features"][name]["level"].as_i64().unwrap_or(0);
+                ensure!(level == i64::from(expected.unwrap_or(0)), "with {image}, {name} has level {level}");
+            }
+            println!("         {image} with {requested:?} after {:.1} s", started.elapsed().as_secs_f64());
         }
         change(lab, json!({"image": null, "features": null}))
     })
