@@ -9,7 +9,7 @@ use model::NodeId;
 use super::{
     ConfigKey, ConfigType, ConfigValue, UpdateMode, broker_key, broker_key_of_name, topic_key, topic_keys,
 };
-use super::{broker_keys, client_metrics_keys, group_keys};
+use super::{broker_keys, client_metrics_keys, group_keys, group_limits};
 
 /// Where a value comes from; the numbers are those of DescribeConfigs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -184,12 +184,15 @@ impl<'a> NodeConfigs<'a> {
         own.or_else(|| key.parse(&self.inherited(key)?.0).ok())
     }
 
-    /// The effective value of one group key; `None` if the key is unknown or has no value.
+    /// The effective value of one group key; `None` if the key is unknown or has no value. A group's own value is limited
+    /// to this broker's bounds, which may have changed since it was set.
     pub fn group_value(&self, group: &str, name: &str) -> Option<ConfigValue> {
         let key = super::group_key(name)?;
         let resource = ConfigResource::new(ConfigResourceType::Group, group);
-        let own = self.dynamic(&resource, name).and_then(|text| key.parse(text).ok());
-        own.or_else(|| key.parse(&self.inherited(key)?.0).ok())
+        match self.dynamic(&resource, name).and_then(|text| key.parse(text).ok()) {
+            Some(ConfigValue::Int(own)) => Some(ConfigValue::Int(group_limits::clamp(name, own, self))),
+            own => own.or_else(|| key.parse(&self.inherited(key)?.0).ok()),
+        }
     }
 
     /// The effective values of a topic.

@@ -65,6 +65,16 @@ const LIMITS: &[(&str, &str, &str)] = &[
     ),
 ];
 
+/// The nearest value of a group key that the broker's bounds allow.
+pub(super) fn clamp(name: &str, value: i32, node: &NodeConfigs<'_>) -> i32 {
+    let Some((_, min_key, max_key)) = LIMITS.iter().find(|(key, ..)| *key == name) else { return value };
+    let limit = |key: &str, unbounded| match node.effective_broker(key) {
+        Some(ConfigValue::Int(limit)) => limit,
+        _ => unbounded,
+    };
+    value.min(limit(max_key, i32::MAX)).max(limit(min_key, i32::MIN))
+}
+
 /// Validates a group's complete dynamic configuration.
 ///
 /// # Errors

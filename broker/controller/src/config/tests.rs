@@ -269,6 +269,17 @@ fn listener_prefixed_names_resolve_to_their_key() {
 }
 
 #[test]
+fn a_stored_group_config_is_limited_to_the_current_bounds() {
+    let file = BTreeMap::new();
+    let mut image = MetadataImage::default();
+    image.apply(&config(32, "g", "consumer.session.timeout.ms", Some("90000")));
+    image.apply(&config(32, "g", "consumer.heartbeat.interval.ms", Some("100")));
+    let node = NodeConfigs { node: NodeId(1), file: &file, image: &image };
+    assert_eq!(node.group_value("g", "consumer.session.timeout.ms"), Some(ConfigValue::Int(60_000)));
+    assert_eq!(node.group_value("g", "consumer.heartbeat.interval.ms"), Some(ConfigValue::Int(5_000)));
+}
+
+#[test]
 fn groups_stay_within_the_brokers_bounds() {
     let (file, image) = (BTreeMap::new(), MetadataImage::default());
     let node = NodeConfigs { node: NodeId(1), file: &file, image: &image };

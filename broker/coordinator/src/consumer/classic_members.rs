@@ -55,7 +55,9 @@ impl ConsumerTransition<'_> {
         request: &JoinGroupRequest,
     ) -> Result<Decision, ErrorCode> {
         join::validate(self.config, request)?;
-        let is_supported = request.protocol_type == PROTOCOL_TYPE
+        let consumer = &self.config.consumer;
+        let is_supported = (consumer.allows_upgrade || consumer.allows_downgrade)
+            && request.protocol_type == PROTOCOL_TYPE
             && request.protocols.iter().any(|protocol| self.group.supports_classic_protocol(&protocol.name));
         let protocol = request.protocols.first().filter(|_| is_supported);
         let protocol = protocol.ok_or(ErrorCode::InconsistentGroupProtocol)?;

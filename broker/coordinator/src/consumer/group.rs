@@ -361,6 +361,11 @@ impl ConsumerGroup {
         self.regexes.get(regex).map(|topics| &**topics)
     }
 
+    /// Whether the topics of a subscription are known.
+    pub(super) fn is_resolved(&self, subscription: &Subscription) -> bool {
+        subscription.regex.as_ref().is_none_or(|regex| self.regexes.contains_key(regex))
+    }
+
     pub(super) fn is_regex_in_use(&self, regex: &str) -> bool {
         self.subscribed_regexes.0.contains_key(regex)
     }

@@ -15,7 +15,7 @@ use super::member::{
 use super::pattern::TopicPattern;
 use super::record::ConsumerRecord;
 use super::transition::{ConsumerTransition, MemberTimer};
-use super::{Rejection, reject};
+use super::{ConsumerGroupSettings, Rejection, reject};
 use crate::config::GroupCoordinatorConfig;
 use crate::coordinator::GroupCoordinator;
 use crate::decision::Decision;
@@ -23,8 +23,9 @@ use crate::request::{GroupResponse, Now, RequestContext};
 
 /// From this version the client chooses its member id (KIP-1082).
 const CLIENT_CHOOSES_MEMBER_ID: i16 = 1;
-/// The longest heartbeat interval of a member that waits for an assignment or for partitions.
-const WAITING_HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
+/// The bounds of the heartbeat interval of a member that waits for an assignment or for partitions.
+const WAITING_INTERVAL_MIN: Duration = Duration::from_millis(100);
+const WAITING_INTERVAL_MAX: Duration = Duration::from_millis(500);
 /// The longest id: ids are part of record keys and of classic groups' records, whose strings have a 16-bit length.
 const ID_BYTES_MAX: usize = i16::MAX as usize;
 
@@ -44,7 +45,8 @@ pub fn validate_consumer_heartbeat(
 
 fn validate(config: &GroupCoordinatorConfig, request: &Request, version: i16) -> Result<(), Rejection> {
     let invalid = |message: &str| reject(ErrorCode::InvalidRequest, message);
-    let needs_member_id = version >= CLIENT_CHOOSES_MEMBER_ID || request.member_epoch != JOIN_EPOCH;
+    let needs_member_id = version >= CLIENT_CHOOSES_MEMBER_ID
+        || !matches!(request.member_epoch, JOIN_EPOCH | STATIC_LEAVE_EPOCH);
     for (field, id, is_required) in [
         ("MemberId", Some(&request.member_id), needs_member_id),
         ("GroupId", Some(&request.group_id), true),
@@ -183,12 +185,7 @@ impl ConsumerTransition<'_> {
                 .map(|(topic_id, partitions)| TopicPartitions { topic_id, partitions })
                 .collect(),
         });
-        let is_waiting =
-            self.group.needs_assignment() || member.current.state == MemberState::UnreleasedPartitions;
-        let interval = match is_waiting {
-            true => settings.heartbeat_interval.min(WAITING_HEARTBEAT_INTERVAL),
-            false => settings.heartbeat_interval,
-        };
+        let interval = self.heartbeat_interval(&member, &settings);
         Ok(Response {
             member_id: Some(member.id.to_string()),
             member_epoch: member.current.epoch,
@@ -196,6 +193,23 @@ impl ConsumerTransition<'_> {
             assignment,
             ..Response::default()
         })
+    }
+
+    /// A member that waits is asked to return when the next assignment is due. Otherwise it backs off: the longer it has
+    /// waited for a job or for another member, the longer its interval.
+    fn heartbeat_interval(&self, member: &Member, settings: &ConsumerGroupSettings) -> Duration {
+        let wait = if let Some(since) = self.group.soft.assigning_since {
+            self.now.instant.saturating_since(since)
+        } else if self.group.needs_assignment() {
+            settings.assignment_interval.saturating_sub(self.assignment_age())
+        } else if member.current.state == MemberState::UnreleasedPartitions {
+            self.assignment_age()
+        } else if !self.group.is_resolved(&member.metadata.subscription) {
+            Duration::ZERO
+        } else {
+            return settings.heartbeat_interval;
+        };
+        wait.clamp(WAITING_INTERVAL_MIN, WAITING_INTERVAL_MAX).min(settings.heartbeat_interval)
     }
 
     fn join(&mut self, context: &RequestContext<'_>, request: &Request) -> Result<Member, Rejection> {

@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use image::TopicsImage;
-use imbl::OrdMap;
 use model::{Instant, Uuid};
 
 use super::assignor::{Assignor, Input};
@@ -49,13 +48,14 @@ enum Work {
 pub struct JobResult {
     group_id: Arc<str>,
     started: Instant,
+    topics: TopicsImage,
     outcome: Outcome,
 }
 
 #[derive(Debug)]
 enum Outcome {
     Assigned { epoch: i32, targets: Vec<(Member, Partitions)> },
-    Resolved { regex: Arc<str>, matched: BTreeSet<Arc<str>>, names: OrdMap<Arc<str>, Uuid> },
+    Resolved { regex: Arc<str>, matched: BTreeSet<Arc<str>> },
 }
 
 impl Job {
@@ -66,7 +66,7 @@ impl Job {
                 Outcome::Assigned { epoch: group.epoch, targets: assign(assignor, &group, &self.topics) }
             }
             Work::Resolve(regex) => {
-                let names = self.topics.by_name;
+                let names = &self.topics.by_name;
                 let matched = match TopicPattern::new(&regex) {
                     Ok(pattern) => names
                         .keys()
@@ -84,10 +84,10 @@ impl Job {
                         BTreeSet::new()
                     }
                 };
-                Outcome::Resolved { regex, matched, names }
+                Outcome::Resolved { regex, matched }
             }
         };
-        JobResult { group_id: self.group_id, started: self.started, outcome }
+        JobResult { group_id: self.group_id, started: self.started, topics: self.topics, outcome }
     }
 }
 
@@ -127,9 +127,7 @@ impl ConsumerTransition<'_> {
     /// Computes a new target assignment or starts a job for it, if one is needed and `interval` has passed since the last.
     pub(super) fn update_target(&mut self, topics: &TopicsImage, interval: Duration) {
         let (group, now) = (&self.group, self.now);
-        // A timestamp in the future comes from another broker's clock, and must not delay the assignment.
-        let age = u64::try_from(now.wall.0.saturating_sub(group.assignment_timestamp));
-        let is_recent = age.is_ok_and(|age| Duration::from_millis(age) < interval);
+        let is_recent = self.assignment_age() < interval;
         let is_running =
             group.soft.assigning_since.is_some_and(|since| now.instant < since + ASSIGNMENT_JOB_TIMEOUT);
         if !group.needs_assignment() || is_recent || is_running {
@@ -144,6 +142,13 @@ impl ConsumerTransition<'_> {
             self.start_job(topics, Work::Assign(assignor, Box::new(self.group.clone())));
             self.group.soft.assigning_since = Some(now.instant);
         }
+    }
+
+    /// The time since the target assignment was computed. A timestamp in the future comes from another broker's clock, and
+    /// counts as long ago so that it does not delay the next assignment.
+    pub(super) fn assignment_age(&self) -> Duration {
+        let age = self.now.wall.0.saturating_sub(self.group.assignment_timestamp);
+        u64::try_from(age).map_or(Duration::MAX, Duration::from_millis)
     }
 
     /// Starts a job that resolves a regular expression, if it is new, topics were created or deleted, or it is time to take
@@ -195,12 +200,12 @@ impl ConsumerTransition<'_> {
                     self.set_targets(*epoch, targets);
                 }
             }
-            Outcome::Resolved { regex, matched, names } => {
+            Outcome::Resolved { regex, matched } => {
                 let check = self.group.soft.regex_checks.get_mut(regex);
                 // A slow result may be the only one so far, but it must not replace that of a later job.
                 let Some(check) = check else { return };
                 if check.started == result.started {
-                    check.names = Some(names.clone());
+                    check.names = Some(result.topics.by_name.clone());
                 } else if self.group.regex_topics(regex).is_some() {
                     return;
                 }
@@ -212,7 +217,7 @@ impl ConsumerTransition<'_> {
                         timestamp: self.now.wall.0,
                     };
                     self.write(ConsumerRecord::regex(&self.group_id, regex, Some(value)));
-                    self.bump_epoch(self.group.metadata_hash);
+                    self.update_epoch(&result.topics, true);
                 }
             }
         }

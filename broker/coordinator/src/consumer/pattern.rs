@@ -20,7 +20,7 @@ impl TopicPattern {
         if pattern.len() > PATTERN_BYTES_MAX {
             return Err(format!("it is longer than {PATTERN_BYTES_MAX} bytes"));
         }
-        let pattern = expand_quotes(pattern);
+        let pattern = translate(pattern);
         // Compiled alone first, because the anchors would balance the parentheses of `a)(b`.
         let compiled = compile(&pattern).and_then(|_| compile(&format!("^(?:{pattern})$")));
         compiled.map(Self).map_err(|error| {
@@ -41,24 +41,83 @@ fn compile(pattern: &str) -> Result<Regex, regex::Error> {
     build(false).or_else(|_| build(true))
 }
 
-/// Replaces `\Q...\E`, which Java's `Pattern.quote` produces, with escaped text.
-fn expand_quotes(pattern: &str) -> String {
-    let mut expanded = String::with_capacity(pattern.len());
-    let mut rest = pattern;
-    while let Some((before, after)) = rest.split_once('\\') {
-        expanded.push_str(before);
-        if let Some(quoted) = after.strip_prefix('Q') {
+/// Rewrites what RE2 and the `regex` crate read differently. Malformed input stays malformed.
+fn translate(mut rest: &str) -> String {
+    let mut translated = String::with_capacity(rest.len());
+    while !rest.is_empty() {
+        if let Some(quoted) = rest.strip_prefix("\\Q") {
+            // Java's `Pattern.quote` produces this.
             let (literal, after) = quoted.split_once("\\E").unwrap_or((quoted, ""));
-            expanded.push_str(&regex::escape(literal));
+            translated.push_str(&regex::escape(literal));
             rest = after;
-        } else {
-            let mut chars = after.chars();
-            expanded.push('\\');
-            expanded.extend(chars.next());
-            rest = chars.as_str();
+            continue;
+        }
+        match next_token(&mut rest) {
+            "[" => translate_class(&mut rest, &mut translated),
+            "{" if !starts_with_repetition(rest) => translated.push_str("\\{"),
+            token => translated.push_str(token),
         }
     }
-    expanded + rest
+    translated
+}
+
+/// Translates a character class after its `[`. RE2 has no nested classes or set operations, and a `-` that forms no range
+/// is a literal, as in `[\w-.]`.
+fn translate_class(rest: &mut &str, translated: &mut String) {
+    let push = |translated: &mut String, token: &str| match token.starts_with('\\') {
+        true => translated.push_str(token),
+        false => translated.push_str(&regex::escape(token)),
+    };
+    translated.push('[');
+    if rest.starts_with('^') {
+        translated.push_str(next_token(rest));
+    }
+    let mut is_first = true;
+    while !rest.is_empty() {
+        if !std::mem::take(&mut is_first) && rest.starts_with(']') {
+            translated.push_str(next_token(rest));
+            return;
+        }
+        if let Some(named) = rest.strip_prefix("[:") {
+            let name = named.bytes().take_while(|byte| byte.is_ascii_lowercase() || *byte == b'^').count();
+            if let Some(after) = named[name..].strip_prefix(":]") {
+                translated.push_str(&rest[..rest.len() - after.len()]);
+                *rest = after;
+                continue;
+            }
+        }
+        let first = next_token(rest);
+        push(translated, first);
+        let is_class = matches!(first.as_bytes(), [b'\\', letter, ..] if b"dDsSwWpP".contains(letter));
+        if !is_class && rest.starts_with('-') && !rest.starts_with("-]") {
+            translated.push_str(next_token(rest));
+            push(translated, next_token(rest));
+        }
+    }
+}
+
+/// Takes one character or one escape sequence.
+fn next_token<'a>(rest: &mut &'a str) -> &'a str {
+    let text = *rest;
+    let length = match text.as_bytes() {
+        [b'\\', b'p' | b'P' | b'x', b'{', ..] => text.find('}').map_or(text.len(), |end| end + 1),
+        [b'\\', b'x', ..] => 4,
+        [b'\\', b'p' | b'P', ..] => 3,
+        [b'\\', ..] => 2,
+        _ => 1,
+    };
+    let (token, after) = text.split_at(text.ceil_char_boundary(length));
+    *rest = after;
+    // The crate reads these two as word boundaries.
+    if matches!(token, "\\<" | "\\>") { &token[1..] } else { token }
+}
+
+/// Whether the text after a `{` is `n}`, `n,}` or `n,m}`. Any other brace is a literal.
+fn starts_with_repetition(text: &str) -> bool {
+    let is_digit = |character: char| character.is_ascii_digit();
+    let after = text.trim_start_matches(is_digit);
+    let after = after.strip_prefix(',').map_or(after, |max| max.trim_start_matches(is_digit));
+    text.starts_with(is_digit) && after.starts_with('}')
 }
 
 #[cfg(test)]
@@ -76,6 +135,18 @@ mod tests {
             (r"\Qa.b", "axb", false),
             (r"\\Q|x", "x", true),
             (r"\w{1,249}", "orders", true),
+            (r"[\w-.]+", "orders-eu.1", true),
+            (r"[a-c-x]+", "b-x", true),
+            (r"[a-c-x]", "d", false),
+            (r"[\x61-\x63_-]+", "b_-", true),
+            ("[a&&b]", "a", true),
+            ("[[a]b", "ab", true),
+            ("[]a][^]a]", "ab", true),
+            ("[[:alpha:]-]+", "a-b", true),
+            ("a{2}b{1,}c{0,1}", "aab", true),
+            ("{tenant}|a", "a", true),
+            (r"\<a", "a", false),
+            (r"\p{Ll}{2}", "ab", true),
             (r"(?i)\pL+", "Orders", true),
         ] {
             assert_eq!(TopicPattern::new(pattern).unwrap().matches(topic), is_match, "{pattern} on {topic}");
@@ -84,9 +155,19 @@ mod tests {
 
     #[test]
     fn invalid_expressions_are_rejected_in_one_line() {
-        for pattern in
-            ["[", "a)(b", "*", "(?=a)", r"(a)\1", "a\\", "((a{1000}){1000}){1000}", &"a".repeat(40_000)]
-        {
+        for pattern in [
+            "[",
+            "[a-",
+            "[b-a]",
+            "\\p{",
+            "a)(b",
+            "*",
+            "(?=a)",
+            r"(a)\1",
+            "a\\",
+            "((a{1000}){1000}){1000}",
+            &"a".repeat(40_000),
+        ] {
             let error = TopicPattern::new(pattern).unwrap_err();
             assert!(!error.is_empty() && !error.contains('\n'), "{error}");
         }

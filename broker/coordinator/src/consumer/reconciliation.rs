@@ -21,16 +21,31 @@ impl ConsumerGroup {
                 && owned.is_none_or(|owned| held.keys().any(|partition| owned.contains(partition)))
         };
         let is_reconciled = current.state == MemberState::Stable && current.epoch == self.assignment_epoch;
-        if is_reconciled && !is_resubscribed || may_own_any(&current.revoking) {
+        let is_revoking = may_own_any(&current.revoking);
+        if (is_reconciled || is_revoking) && !is_resubscribed {
             return None;
         }
 
         let wanted = self.wanted(member, topics);
-        let (mut assigned, revoking): (HeldPartitions, HeldPartitions) =
+        let (mut assigned, mut revoking): (HeldPartitions, HeldPartitions) =
             current.assigned.clone().into_iter().partition(|(partition, _)| wanted.contains(partition));
+        if is_revoking {
+            if revoking.is_empty() {
+                return None;
+            }
+            revoking.extend(&current.revoking);
+        }
+        // The member can only have missed the last response, also if that left its epoch as it was.
+        let previous_epoch = current.epoch;
         if may_own_any(&revoking) {
             let state = MemberState::UnrevokedPartitions;
-            return Some(CurrentAssignment { state, assigned, revoking, ..*current });
+            return Some(CurrentAssignment {
+                epoch: current.epoch,
+                previous_epoch,
+                state,
+                assigned,
+                revoking,
+            });
         }
 
         let epoch = self.assignment_epoch;
@@ -40,12 +55,12 @@ impl ConsumerGroup {
         let is_complete = assigned.len() == wanted.len();
         let next = CurrentAssignment {
             epoch,
-            previous_epoch: if epoch == current.epoch { current.previous_epoch } else { current.epoch },
+            previous_epoch: current.previous_epoch,
             state: if is_complete { MemberState::Stable } else { MemberState::UnreleasedPartitions },
             assigned,
             revoking: HeldPartitions::new(),
         };
-        (next != *current).then_some(next)
+        (next != *current).then_some(CurrentAssignment { previous_epoch, ..next })
     }
 
     /// Whether the member still waits for a partition that another member holds.

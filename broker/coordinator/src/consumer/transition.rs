@@ -168,8 +168,10 @@ impl<'a> ConsumerTransition<'a> {
         settings: &ConsumerGroupSettings,
     ) -> Member {
         let is_resubscribed = metadata.subscription != member.metadata.subscription;
-        // A new member needs a target, even an empty one.
-        let mut is_changed = is_resubscribed || self.group.member(&member.id).is_none();
+        // A new regular expression changes the group once it has been resolved.
+        let mut is_changed = is_resubscribed
+            && (metadata.subscription.names != member.metadata.subscription.names
+                || self.group.is_resolved(&metadata.subscription));
         if metadata != *member.metadata || self.group.member(&member.id).is_none() {
             let assignors = &self.config.consumer.assignors;
             let assignor = self.group.assignor(assignors);
@@ -179,12 +181,11 @@ impl<'a> ConsumerTransition<'a> {
             member.metadata = Arc::new(metadata);
         }
         self.update_epoch(topics, is_changed);
-        let regex = member.metadata.subscription.regex.as_ref();
-        if let Some(regex) = regex {
+        if let Some(regex) = &member.metadata.subscription.regex {
             self.update_regex(topics, regex);
         }
         // An assignment now would lack the expression's topics, and delay the one that has them.
-        if regex.is_none_or(|regex| self.group.regex_topics(regex).is_some()) {
+        if self.group.is_resolved(&member.metadata.subscription) {
             self.update_target(topics, settings.assignment_interval);
         }
 
@@ -246,7 +247,9 @@ impl<'a> ConsumerTransition<'a> {
     pub(super) fn after_removals(&mut self, topics: Option<&TopicsImage>) {
         if self.group.is_empty() {
             self.bump_epoch(0);
-            self.write(ConsumerRecord::assignment_epoch(&self.group_id, Some((self.group.epoch, 0))));
+            // Without a timestamp, the next member does not wait for the assignment interval.
+            let assignment_epoch = Some((self.group.assignment_epoch, 0));
+            self.write(ConsumerRecord::assignment_epoch(&self.group_id, assignment_epoch));
             self.group.soft = SoftState::default();
         } else if let Some(topics) = topics {
             self.update_epoch(topics, true);

@@ -123,7 +123,9 @@ fn a_partition_moves_only_after_its_owner_has_revoked_it() {
     a.beat(&mut harness);
     assert_eq!((a.epoch, a.owned.len()), (2, 2));
     let waiting = harness.consumer_heartbeat(b.request());
-    assert_eq!((waiting.member_epoch, waiting.heartbeat_interval_ms), (3, 500));
+    assert_eq!((waiting.member_epoch, waiting.heartbeat_interval_ms), (3, 100));
+    harness.advance_ms(2_000);
+    assert_eq!(harness.consumer_heartbeat(b.request()).heartbeat_interval_ms, 500);
     a.beat(&mut harness);
     b.beat(&mut harness);
     assert_eq!((a.epoch, a.owned.len(), b.owned.len()), (2, 1, 0), "a has not confirmed");
@@ -324,4 +326,52 @@ fn a_large_group_is_assigned_by_jobs() {
     harness.advance_ms(10_000);
     harness.converge(&mut consumers.iter_mut().collect::<Vec<_>>());
     assert!(consumers.iter().all(|consumer| consumer.owned.len() == 10));
+}
+
+#[test]
+fn a_heartbeat_from_the_previous_epoch_does_not_confirm_a_revocation() {
+    let mut harness = Harness::new();
+    let mut a = Consumer::new("a", &["t"]);
+    a.beat(&mut harness);
+    let mut delayed = a.clone();
+    harness.cluster.put_topic("t", 4);
+    a.beat(&mut harness);
+    Consumer::new("b", &["t"]).beat(&mut harness);
+    a.beat(&mut harness);
+    assert_eq!((a.epoch, &a.owned), (delayed.epoch + 1, &delayed.owned));
+    assert_eq!(delayed.beat(&mut harness), ErrorCode::FencedMemberEpoch);
+}
+
+#[test]
+fn a_member_loses_an_unsubscribed_topic_while_it_still_revokes_another_partition() {
+    let mut harness = Harness::new();
+    let (mut a, mut b) = (Consumer::new("a", &["t", "u"]), Consumer::new("b", &["t", "u"]));
+    a.beat(&mut harness);
+    b.beat(&mut harness);
+    harness.consumer_heartbeat(a.request());
+    a.names.clear();
+    a.beat(&mut harness);
+    b.beat(&mut harness);
+    assert!(a.owned.is_empty() && b.owned.is_empty(), "a has confirmed nothing");
+    harness.converge(&mut [&mut a, &mut b]);
+    assert_eq!(b.owned.len(), 6);
+}
+
+#[test]
+fn a_new_regular_expression_costs_one_group_epoch() {
+    let mut harness = Harness::new();
+    let mut a = Consumer { regex: Some("t".to_owned()), ..Consumer::new("a", &[]) };
+    let joined = harness.consumer_heartbeat(a.request());
+    assert_eq!((joined.member_epoch, joined.heartbeat_interval_ms), (1, 100));
+    harness.converge(&mut [&mut a]);
+    assert_eq!((a.epoch, a.owned.len()), (2, 2));
+}
+
+#[test]
+fn a_classic_member_cannot_join_if_migration_is_disabled() {
+    let consumer =
+        ConsumerGroupConfig { allows_upgrade: false, allows_downgrade: false, ..Default::default() };
+    let mut harness = Harness::with_config(GroupCoordinatorConfig { consumer, ..Default::default() });
+    Consumer::new("a", &["t"]).beat(&mut harness);
+    assert_eq!(harness.join(Join::new("g")).error_code, ErrorCode::InconsistentGroupProtocol.code());
 }
