@@ -85,6 +85,11 @@ impl Context {
         }
     }
 
+    /// How our programs are built.
+    pub fn build(&self) -> Build {
+        self.build
+    }
+
     /// The broker under test: Ottla, or Apache Kafka to validate a check.
     pub fn broker_kind(&self) -> Kind {
         self.broker_kind

@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::harness::context::Context;
 use crate::harness::oci::{Image, Written};
+use crate::harness::programs::Build;
 use crate::harness::{process, require};
 
 /// The namespace of Docker's official images: no third party can publish under this name, and `docker load` shows it as
@@ -15,6 +16,8 @@ use crate::harness::{process, require};
 const REPOSITORY: &str = "docker.io/library/ottla";
 /// The limit on what a node must pull: 10 MiB for each of the five programs.
 const COMPRESSED_BYTES_MAX: usize = 50 << 20;
+/// The limit for the programs that the stages test, which have assertions and no link-time optimisation.
+const TEST_COMPRESSED_BYTES_MAX: usize = 64 << 20;
 
 /// The image that the chart installs by default.
 pub fn reference() -> String {
@@ -45,9 +48,11 @@ pub fn write_with(context: &Context, built: &[PathBuf], reference: &str, to: &Pa
         programs: &programs,
     };
     let written = image.write(to)?;
+    let limit =
+        if context.build() == Build::Release { COMPRESSED_BYTES_MAX } else { TEST_COMPRESSED_BYTES_MAX };
     ensure!(
-        written.compressed_bytes <= COMPRESSED_BYTES_MAX,
-        "the image has {} compressed bytes, more than {COMPRESSED_BYTES_MAX}",
+        written.compressed_bytes <= limit,
+        "the image has {} compressed bytes, more than {limit}",
         written.compressed_bytes
     );
     Ok(written)
