@@ -1,5 +1,6 @@
 //! The transaction coordinator on the shared runtime: one state machine for each partition of `__transaction_state`.
 
+mod batcher;
 mod brokers;
 mod completion;
 mod registration;
@@ -14,12 +15,14 @@ use model::{ErrorCode, PartitionIndex};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use transactions::{Context, ListFilter, Outcome, Request, Response, TransactionCounts};
+use wire::add_partitions_to_txn_request::AddPartitionsToTxnTransaction;
+use wire::write_txn_markers_request::WritableTxnMarker;
 use wire::{describe_transactions_response, list_transactions_response};
 
 use super::producer_ids::ProducerIds;
 use super::runtime::{CoordinatorRuntime, Shard, WriteError};
 use crate::replicas::ReplicaManager;
-use brokers::BrokerConnections;
+use batcher::RequestBatcher;
 use state_machine::{Completion, ShardContext, TransactionShard, write_error};
 
 pub(crate) use registration::TransactionPartitions;
@@ -35,8 +38,8 @@ pub(crate) struct Transactions<E: Env> {
     /// The transactions that need markers; taken by the task that sends them.
     prepared: Mutex<Option<mpsc::UnboundedReceiver<Arc<Completion>>>>,
     /// Markers have their own connections: a broker responds in order, and adding a partition may wait for a marker.
-    to_leaders: BrokerConnections<E>,
-    to_coordinators: BrokerConnections<E>,
+    to_leaders: Arc<RequestBatcher<E, WritableTxnMarker>>,
+    to_coordinators: Arc<RequestBatcher<E, AddPartitionsToTxnTransaction>>,
 }
 
 impl<E: Env> Transactions<E> {
@@ -53,8 +56,8 @@ impl<E: Env> Transactions<E> {
             producer_ids: Arc::clone(producer_ids),
             runtime: Arc::new(CoordinatorRuntime::new(node, logs, context)),
             prepared: Mutex::new(Some(receiver)),
-            to_leaders: BrokerConnections::new(node, metadata, "txn-marker-sender"),
-            to_coordinators: BrokerConnections::new(node, metadata, "add-partitions-to-txn"),
+            to_leaders: RequestBatcher::new(node, metadata, "txn-marker-sender"),
+            to_coordinators: RequestBatcher::new(node, metadata, "add-partitions-to-txn"),
         }
     }
 

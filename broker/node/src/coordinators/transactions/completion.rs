@@ -12,6 +12,7 @@ use transactions::Markers;
 use wire::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 use wire::{WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 
+use super::batcher::Entry;
 use super::state_machine::Completion;
 use super::{Transactions, registration_of};
 use crate::coordinators::{Coordinators, Groups, write_markers};
@@ -126,13 +127,14 @@ impl<E: Env> Transactions<E> {
         epoch: LeaderEpoch,
         topics: Topics,
     ) -> Result<(), (Topics, String)> {
-        let request = |version| request(markers, epoch, &topics, version);
+        let marker = entry(markers, epoch, &topics);
         let response = if leader == self.replicas.node.config.node_id {
-            Ok(write_markers(&self.replicas, groups, &request(TRANSACTION_VERSION_VERSION)).await)
+            let request = WriteTxnMarkersRequest { markers: vec![marker] };
+            Ok(Arc::new(write_markers(&self.replicas, groups, &request).await))
         } else if leader == NodeId::NONE {
             Err(format!("{}-{} has no leader", topics[0].0, topics[0].1[0]))
         } else {
-            let response = self.to_leaders.request(leader, request).await;
+            let response = self.to_leaders.send(leader, marker).await;
             response.map_err(|error| format!("failed to send markers to broker {leader}: {error}"))
         };
         match response {
@@ -142,20 +144,38 @@ impl<E: Env> Transactions<E> {
     }
 }
 
-fn request(markers: &Markers, epoch: LeaderEpoch, topics: &Topics, version: i16) -> WriteTxnMarkersRequest {
+impl Entry for WritableTxnMarker {
+    type Request = WriteTxnMarkersRequest;
+
+    fn has_same_key(&self, other: &Self) -> bool {
+        self.producer_id == other.producer_id
+    }
+
+    fn partition_count(&self) -> usize {
+        self.topics.iter().map(|topic| topic.partition_indexes.len()).sum()
+    }
+
+    fn request(mut markers: Vec<Self>, version: i16) -> WriteTxnMarkersRequest {
+        if version < TRANSACTION_VERSION_VERSION {
+            markers.iter_mut().for_each(|marker| marker.transaction_version = 0);
+        }
+        WriteTxnMarkersRequest { markers }
+    }
+}
+
+fn entry(markers: &Markers, epoch: LeaderEpoch, topics: &Topics) -> WritableTxnMarker {
     let topics = topics.iter().map(|(name, indexes)| WritableTxnMarkerTopic {
         name: name.clone(),
         partition_indexes: indexes.clone(),
     });
-    let marker = WritableTxnMarker {
+    WritableTxnMarker {
         producer_id: markers.producer.id.0,
         producer_epoch: markers.producer.epoch.0,
         transaction_result: markers.is_commit,
         topics: topics.collect(),
         coordinator_epoch: epoch.0,
-        transaction_version: if version >= TRANSACTION_VERSION_VERSION { markers.version.0 as i8 } else { 0 },
-    };
-    WriteTxnMarkersRequest { markers: vec![marker] }
+        transaction_version: markers.version.0 as i8,
+    }
 }
 
 /// Keeps the partitions for which `response` does not confirm the marker.
@@ -165,7 +185,8 @@ fn unwritten(
     response: &WriteTxnMarkersResponse,
 ) -> Result<(), (Topics, String)> {
     let mut errors = BTreeMap::new();
-    for topic in response.markers.iter().flat_map(|marker| &marker.topics) {
+    let own = response.markers.iter().filter(|marker| marker.producer_id == markers.producer.id.0);
+    for topic in own.flat_map(|marker| &marker.topics) {
         let results = topic.partitions.iter();
         errors
             .extend(results.map(|result| ((topic.name.as_str(), result.partition_index), result.error_code)));

@@ -9,6 +9,7 @@ use transactions::{Producer, Request, TransactionVersion};
 use wire::AddPartitionsToTxnRequest;
 use wire::add_partitions_to_txn_request::{AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction};
 
+use super::batcher::Entry;
 use super::{TRANSACTIONS_TOPIC, Transactions, partition_of, registration_of};
 
 /// The partitions that a producer writes to in its current transaction.
@@ -52,7 +53,7 @@ impl<E: Env> Transactions<E> {
     }
 
     /// Adds or verifies partitions as their leader, wherever the coordinator is. Returns one error code for each, in the
-    /// terms of a Produce response. The future must not be cancelled, because it may append to a coordinator's log.
+    /// terms of a Produce response.
     pub(crate) async fn register_partitions(
         &self,
         transactional_id: &str,
@@ -101,7 +102,7 @@ impl<E: Env> Transactions<E> {
         registration: TransactionPartitions<'_>,
     ) -> Vec<ErrorCode> {
         let for_all = |error| vec![error; registration.partitions.len()];
-        let response = match self.to_coordinators.request(coordinator, |_| request(registration)).await {
+        let response = match self.to_coordinators.send(coordinator, entry(registration)).await {
             Ok(response) => response,
             Err(error) => {
                 tracing::debug!(%coordinator, %error, "failed to reach a transaction coordinator; the producer retries");
@@ -117,7 +118,9 @@ impl<E: Env> Transactions<E> {
             }
         }
         let mut errors = HashMap::new();
-        for topic in response.results_by_transaction.iter().flat_map(|result| &result.topic_results) {
+        let results = response.results_by_transaction.iter();
+        let own = results.filter(|result| result.transactional_id == registration.transactional_id);
+        for topic in own.flat_map(|result| &result.topic_results) {
             for result in &topic.results_by_partition {
                 errors.insert((topic.name.as_str(), result.partition_index), result.partition_error_code);
             }
@@ -128,7 +131,23 @@ impl<E: Env> Transactions<E> {
     }
 }
 
-fn request(registration: TransactionPartitions<'_>) -> AddPartitionsToTxnRequest {
+impl Entry for AddPartitionsToTxnTransaction {
+    type Request = AddPartitionsToTxnRequest;
+
+    fn has_same_key(&self, other: &Self) -> bool {
+        self.transactional_id == other.transactional_id
+    }
+
+    fn partition_count(&self) -> usize {
+        self.topics.iter().map(|topic| topic.partitions.len()).sum()
+    }
+
+    fn request(transactions: Vec<Self>, _: i16) -> AddPartitionsToTxnRequest {
+        AddPartitionsToTxnRequest { transactions, ..Default::default() }
+    }
+}
+
+fn entry(registration: TransactionPartitions<'_>) -> AddPartitionsToTxnTransaction {
     // Apache Kafka requires each topic to appear once.
     let mut topics = BTreeMap::<&str, Vec<i32>>::new();
     for at in registration.partitions {
@@ -137,12 +156,11 @@ fn request(registration: TransactionPartitions<'_>) -> AddPartitionsToTxnRequest
     let topics = topics
         .into_iter()
         .map(|(name, partitions)| AddPartitionsToTxnTopic { name: name.to_owned(), partitions });
-    let transaction = AddPartitionsToTxnTransaction {
+    AddPartitionsToTxnTransaction {
         transactional_id: registration.transactional_id.to_owned(),
         producer_id: registration.producer.id.0,
         producer_epoch: registration.producer.epoch.0,
         verify_only: registration.verify_only,
         topics: topics.collect(),
-    };
-    AddPartitionsToTxnRequest { transactions: vec![transaction], ..Default::default() }
+    }
 }
