@@ -195,7 +195,9 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         producer: Option<TransactionalProducer>,
     ) -> Result<(Option<S::Held>, LogEnd), ErrorCode> {
         let deadline_before = state.deadline();
-        let appended = match S::encode(&decision) {
+        let encoded = S::encode(&decision);
+        let has_records = encoded.as_ref().is_ok_and(|records| !records.is_empty());
+        let appended = match encoded {
             Ok(records) if records.is_empty() => log_end(partition).map(|end| (Offset(0), end)),
             Ok(records) => self.append(partition, records, producer).await,
             Err(_) => Err(ErrorCode::UnknownServerError),
@@ -210,6 +212,11 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         // Most heartbeats postpone the earliest deadline. The timer task notices that when it wakes for the old one.
         if state.deadline().is_some_and(|deadline| deadline_before.is_none_or(|before| deadline < before)) {
             self.deadlines_changed.notify_one();
+        }
+        // In the simulator, an inline append takes its time before any client hears of it. The caller may be cancelled
+        // here, so the state must already match the log.
+        if has_records {
+            self.node.env.settle().await;
         }
         result
     }
@@ -250,8 +257,6 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             }
             error.code()
         })?;
-        // In the simulator, an inline append takes its time before any client hears of it.
-        env.settle().await;
         let end = LogEnd { epoch: written.epoch, offset: written.info.last_offset.plus(1) };
         Ok((written.info.first_offset, end))
     }
