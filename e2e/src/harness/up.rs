@@ -5,6 +5,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use client::{Client, ClientConfig};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
@@ -57,6 +58,17 @@ impl Up {
         command.args(arguments).env("OTTLA_BOOTSTRAP", self.text("/bootstrap")?);
         let name = arguments.join(" ");
         process::run_with_input(&name, &mut command, std::fs::File::open(file)?.into(), LIMIT)?.success(&name)
+    }
+
+    /// The finalized levels of `transaction.version` and `group.version`.
+    pub fn coordinator_feature_levels(&self) -> Result<[i16; 2]> {
+        let bootstrap = self.text("/bootstrap")?.split(',').map(str::to_owned).collect();
+        let config = ClientConfig { bootstrap, ..ClientConfig::default() };
+        let features = env::machine::run(1, |machine| async move {
+            Client::new(machine, config)?.describe_features().await
+        })??;
+        Ok(["transaction.version", "group.version"]
+            .map(|name| features.get(name).map_or(0, |it| it.finalized)))
     }
 
     /// Kills a node with SIGKILL. `ottla up` restarts it.

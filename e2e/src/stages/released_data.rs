@@ -55,6 +55,8 @@ fn read_back(context: &Context, sample: &Path) -> Result<()> {
     let up = Up::spawn(context, &mut command)?;
     ensure!(stored["clusterId"] == up.text("/clusterId")?, "the cluster id has changed");
     up.wait_until_in_sync(context)?;
+    let levels = up.coordinator_feature_levels()?;
+    ensure!(levels == [0, 0], "transaction.version and group.version were raised to {levels:?}");
 
     let mut topics = Vec::new();
     for file in entries(sample)? {

@@ -33,6 +33,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     checks.check("the mirror example copies and is promoted", mirror::promotes(context));
     checks.check("a link between secured clusters copies and fails over", mirror::fails_over(context));
     checks.check("a config without effect causes a warning at its field", warns(context));
+    checks.check("feature levels change only with spec.features", follows_features(context));
     for refusal in REFUSALS {
         checks.check(format_args!("refused: {}", refusal.what), refuse(context, refusal));
     }
@@ -169,6 +170,32 @@ fn warns(context: &Context) -> Result<()> {
     let is_printed = output.lines().any(|line| line.contains("cluster.yaml:") && line.contains(warning));
     ensure!(is_printed, "the output lacks '{warning}': {output}");
     up.stop(Signal::INT)
+}
+
+/// Each run on one directory has its `spec.features`, and then these levels of `transaction.version` and `group.version`.
+fn follows_features(context: &Context) -> Result<()> {
+    let dir = context.scratch("features")?;
+    let (file, data) = (dir.join("cluster.yaml"), dir.join("data"));
+    let write = |features: &str| -> Result<()> {
+        let text =
+            quickstart(context)?.replace("  pools: ", &format!("  features: {{{features}}}\n  pools: "));
+        Ok(std::fs::write(&file, text)?)
+    };
+    let runs =
+        [("", [2, 1]), ("transaction.version: 0", [0, 1]), ("", [0, 1]), ("transaction.version: 2", [2, 1])];
+    for (features, expected) in runs {
+        write(features)?;
+        let up = Up::start(context, &file, &data)?;
+        process::wait_for(&format!("the levels {expected:?} after features: {{{features}}}"), LIMIT, || {
+            Ok((up.coordinator_feature_levels()? == expected).then_some(()))
+        })?;
+        up.stop(Signal::INT)?;
+    }
+    write("transaction.version: 3")?;
+    let refused = process::run("up", up(context, &file, &data)?.arg("--free-ports"), LIMIT)?;
+    let says = ": spec.features: no feature was changed; failed to update transaction.version";
+    ensure!(refused.status.code() == Some(1) && refused.stderr.contains(says), "level 3: {}", refused.text());
+    Ok(())
 }
 
 /// An error in a manifest.

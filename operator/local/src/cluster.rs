@@ -23,7 +23,7 @@ use crate::ports::{HOST, Ports};
 use crate::resources::Resources;
 use crate::security::{self, Security};
 use crate::up::{Event, Ready, ReadyListener, ReadyNode, ReadyTopic, UpOptions, millis};
-use crate::{UpError, topics, users};
+use crate::{UpError, features, topics, users};
 
 /// The bounds of the interval at which a starting broker is polled.
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(2);
@@ -214,6 +214,7 @@ impl LocalCluster {
             warnings.extend(child::start_warnings(env, &node.dir.log(), deadline).await);
         }
         warnings.iter().flat_map(|warning| self.locate_warning(warning)).for_each(note);
+        features::reconcile(&client, &self.resources, note).await?;
         let topics = topics::reconcile(&client, &self.resources.topics, &data_dir.state.topics, note).await?;
         data_dir.record_topics(topics)?;
         let context = users::Context {

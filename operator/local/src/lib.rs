@@ -12,6 +12,7 @@ mod child;
 mod cluster;
 mod data_dir;
 mod error;
+mod features;
 mod layout;
 mod links;
 mod ports;

@@ -272,7 +272,6 @@ impl Resources {
         let of_cluster = [
             ("image", spec.image.is_some()),
             ("networkPolicy", spec.network_policy.is_some()),
-            ("features", !spec.features.is_empty()),
             ("fencedBroker", spec.fenced_broker.is_some()),
             ("topicNamespaces", !spec.topic_namespaces.is_empty()),
             ("changes", spec.changes != Changes::default()),
