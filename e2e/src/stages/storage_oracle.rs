@@ -5,6 +5,7 @@
 //! produce is a failure. Damaged copies verify that this detects corruption.
 
 mod mirror;
+mod transactions;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -18,6 +19,7 @@ use crate::harness::context::Context;
 use crate::harness::kafka::Kafka;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{batch, process};
+use transactions::OpenTransactions;
 
 const TOPIC: &str = "orders";
 const GROUP: &str = "billing";
@@ -132,12 +134,14 @@ fn unimplemented_features(context: &Context, volume: Volume) -> Result<()> {
     volume.start(context, Kind::Ottla)?.kill().map(drop)
 }
 
-/// `first` formats and uses a volume, `second` opens it, serves the same and adds to it, and `first` opens it again.
+/// `first` formats and uses a volume, `second` opens it, serves the same and adds to it, and `first` opens it again. Each
+/// leaves open transactions to the next.
 fn open_by_both(context: &Context, checks: &mut Checks, first: Kind, second: Kind) -> Result<Volume> {
     let name = |what: &str| format!("{first} then {second}: {what}");
     let kafka = context.kafka()?;
     // The smallest segments that Kafka allows, so that several are rolled.
-    let volume = Volume::formatted(context, first, &[("log.segment.bytes", "1048576")])?;
+    let settings = [("log.segment.bytes", "1048576"), ("transaction.state.log.num.partitions", "2")];
+    let volume = Volume::formatted(context, first, &settings)?;
     let broker = volume.start(context, first)?;
     broker.create_topic(TOPIC, PARTITIONS, &[])?;
     for codec in CODECS {
@@ -151,12 +155,14 @@ fn open_by_both(context: &Context, checks: &mut Checks, first: Kind, second: Kin
         records == CODECS.len() as i64 * RECORDS as i64,
         format_args!("{records} records"),
     );
+    let open = OpenTransactions::begin(&broker, "begun-by-first")?;
     let (volume, ..) = broker.stop(&[])?;
     check_files(kafka, checks, &name("after the first"), &volume)?;
 
     let broker = volume.start(context, second)?;
     let served = View::of(kafka, &broker)?;
     checks.check(name("the same is served"), written.same(&served));
+    checks.check(name("the second ends open transactions"), open.finish(&broker));
     broker.create_topic("later", 1, &[])?;
     produce(kafka, &broker, TOPIC, "zstd")?;
     produce(kafka, &broker, "later", "none")?;
@@ -168,9 +174,11 @@ fn open_by_both(context: &Context, checks: &mut Checks, first: Kind, second: Kin
         added.end_offsets.iter().sum::<i64>() == records + RECORDS as i64,
         format_args!("{:?}", added.end_offsets),
     );
+    let open = OpenTransactions::begin(&broker, "begun-by-second")?;
     let (volume, ..) = broker.stop(&[])?;
 
     let broker = volume.start(context, first)?;
+    checks.check(name("the first ends open transactions"), open.finish(&broker));
     let back = View::of(kafka, &broker)?;
     checks.check(name("the same is served by the first again"), added.same(&back));
     let later = broker.probe()?.list_offset("later", 0, -1)?;
@@ -321,15 +329,17 @@ fn committed(kafka: &Kafka, broker: &Broker) -> Result<Vec<String>> {
 fn check_files(kafka: &Kafka, checks: &mut Checks, name: &str, volume: &Volume) -> Result<()> {
     let mut plain = Vec::new();
     let mut offsets = Vec::new();
+    let mut transactions = Vec::new();
     let mut metadata = Vec::new();
     for entry in std::fs::read_dir(volume.log_dir())? {
         let dir = entry?.path();
         let partition = dir.file_name().unwrap_or_default().to_string_lossy().into_owned();
         if dir.is_dir() {
-            let files = files(&dir, &["log", "index", "timeindex", "snapshot", "checkpoint"])?;
+            let files = files(&dir, &["log", "index", "timeindex", "txnindex", "snapshot", "checkpoint"])?;
             match partition.as_str() {
                 "__cluster_metadata-0" => metadata.extend(files),
                 _ if partition.starts_with("__consumer_offsets-") => offsets.extend(files),
+                _ if partition.starts_with("__transaction_state-") => transactions.extend(files),
                 _ => plain.extend(files),
             }
         }
@@ -337,6 +347,7 @@ fn check_files(kafka: &Kafka, checks: &mut Checks, name: &str, volume: &Volume) 
     for (what, files, decoder) in [
         ("topics", plain, None),
         ("offsets", offsets, Some("--offsets-decoder")),
+        ("transactions", transactions, Some("--transaction-log-decoder")),
         ("metadata", metadata, Some("--cluster-metadata-decoder")),
     ] {
         let kinds = |extension: &str| files.iter().filter(|file| has_extension(file, extension)).count();
@@ -349,7 +360,9 @@ fn check_files(kafka: &Kafka, checks: &mut Checks, name: &str, volume: &Volume) 
             checks.that(
                 format_args!("{name}: several segments with all their files"),
                 kinds("log") > PARTITIONS as usize
-                    && ["index", "timeindex", "snapshot"].iter().all(|extension| kinds(extension) > 0),
+                    && ["index", "timeindex", "txnindex", "snapshot"]
+                        .iter()
+                        .all(|extension| kinds(extension) > 0),
                 format_args!("only {files:?}"),
             );
         }
@@ -464,6 +477,7 @@ fn parse_dump(text: &str, files: usize) -> Result<Dump> {
                 "offset: ",
                 "timestamp: ",
                 "producerId: ",
+                "version: ",
                 "Non-consecutive offsets in ",
                 "  -1 is followed by ",
             ];
