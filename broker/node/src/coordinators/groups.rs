@@ -194,6 +194,10 @@ impl StateMachine for GroupCoordinator {
     }
 
     fn on_loaded(&mut self, now: Now) {
+        if let Some((group, kind)) = self.foreign_groups().next() {
+            tracing::warn!(group = &**group, kind = kind.name(), count = self.foreign_groups().count(),
+                "loaded share or streams groups, which Ottla does not serve; their records are kept, but their members cannot join");
+        }
         self.start(now);
     }
 
