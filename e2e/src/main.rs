@@ -100,6 +100,11 @@ enum Command {
         /// Write the results to `e2e/compat/SCORES.md`
         #[arg(long)]
         write_scores: bool,
+        /// Run the complete suites, with both group protocols, SASL and TLS
+        #[arg(long)]
+        soak: bool,
+        #[command(flatten)]
+        selection: compat::Selection,
     },
     /// Write the container image with all of Ottla's programs, for `docker load`, `skopeo copy` and `ctr images import`
     Image {
@@ -214,8 +219,10 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             kubernetes::command(command, || Context::new(Build::Verify, programs))?;
             Ok(true)
         }
-        Command::Compat { suites, broker, write_scores } => {
-            compat::run(&Context::new(Build::Verify, programs)?.with_broker(broker), &suites, write_scores)
+        Command::Compat { suites, broker, write_scores, soak, selection } => {
+            let depth = if soak { Depth::Soak } else { Depth::Standard };
+            let context = Context::new(Build::Verify, programs)?.with_broker(broker).with_depth(depth);
+            compat::run(&context, &suites, &selection, write_scores)
         }
     }
 }

@@ -1,7 +1,5 @@
 version: franz-go 1.22.2
-about: >-
-  The tests of its client package `kgo` that talk to a broker and need no transactions, no KIP-848 groups, no share
-  groups and no SASL.
+about: A quick selection of the tests of its client package `kgo` that use a broker, with both group protocols.
 tests:
   - TestAddRemovePartitions
   - TestClient_Produce
@@ -26,3 +24,4 @@ tests:
   - TestPauseIssueOct2023
   - TestPing
   - TestPooling
+  - TestTxnEtl

@@ -3,24 +3,27 @@
 //! `e2e/compat/<suite>/suite.yaml` lists a suite's tests, and its exclusions with their reasons. A test that neither
 //! passes nor is excluded fails, including one that times out, skips itself, or is listed but did not run. At most a
 //! tenth may be excluded. The suites' sources are fetched from package registries into the cache.
+//!
+//! Under `--soak`, a suite that has a `complete.yaml` runs that instead, and has a second section in `SCORES.md`.
 
+mod brokers;
+mod complete;
 pub mod franz_go;
 pub mod kafka_python;
 pub mod kafka_tools;
 pub mod librdkafka;
 mod scores;
 
-use std::ffi::OsStr;
-use std::process::Command;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail, ensure};
-use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
+use self::brokers::{Brokers, Options, Target};
+use self::complete::Complete;
 use self::scores::Score;
-use super::broker::{Broker, Kind};
-use super::cluster::host::Network;
-use super::cluster::nodes::{Cluster, Plan, Voters};
-use super::cluster::{self, DISK_BYTES};
+use super::broker::Kind;
 use super::context::Context;
 use super::tally::{Checks, Tally};
 
@@ -37,28 +40,33 @@ struct Suite {
     run: fn(&Context, &Target<'_>, &List) -> Result<Vec<Case>>,
 }
 
-/// What a suite is run against.
-struct Target<'a> {
-    /// The bootstrap addresses.
-    bootstrap: String,
-    /// The brokers' network, unless they run on this host.
-    network: Option<&'a Network>,
+/// Which tests of a complete suite run.
+#[derive(Debug, Default, clap::Args)]
+pub struct Selection {
+    /// Keep each test's result and output in this directory, and do not repeat a test that has passed there
+    #[arg(long, value_name = "DIR", requires = "soak")]
+    results: Option<PathBuf>,
+    /// Run only the tests whose name, such as `consumer: 0113`, contains one of these texts
+    #[arg(
+        long,
+        value_name = "TEXT",
+        value_delimiter = ',',
+        requires = "soak",
+        conflicts_with = "write_scores"
+    )]
+    only: Vec<String>,
 }
 
-impl Target<'_> {
-    /// A command that runs where it can reach the brokers.
-    fn command(&self, program: impl AsRef<OsStr>) -> Command {
-        match self.network {
-            Some(network) => network.command(program),
-            None => Command::new(program),
-        }
+impl Selection {
+    fn includes(&self, test: &str) -> bool {
+        self.only.is_empty() || self.only.iter().any(|text| test.contains(text))
     }
 }
 
 const SUITES: &[Suite] = &[librdkafka::SUITE, franz_go::SUITE, kafka_python::SUITE, kafka_tools::SUITE];
 
 /// The list of one suite, `suite.yaml`.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct List {
     /// The pinned release.
@@ -75,7 +83,7 @@ struct List {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Exclusion {
-    /// A test's full name.
+    /// A test's full name. In `complete.yaml` it may start with the name of one run, as in `consumer: 0113_x`.
     test: String,
     reason: String,
 }
@@ -87,13 +95,13 @@ impl List {
 }
 
 /// One test of a suite, or one of its subtests.
-#[derive(Debug)]
+#[derive(Debug, Deserialize, Serialize)]
 struct Case {
     name: String,
     outcome: Outcome,
 }
 
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq, Deserialize, Serialize)]
 enum Outcome {
     Passed,
     /// Holds the tail of its output.
@@ -114,13 +122,17 @@ impl Case {
     fn skipped(name: impl Into<String>, why: impl Into<String>) -> Case {
         Case { name: name.into(), outcome: Outcome::Skipped(why.into()) }
     }
+
+    fn is_failed(&self) -> bool {
+        matches!(self.outcome, Outcome::Failed(_))
+    }
 }
 
 /// Runs one suite as a stage, and checks that `SCORES.md` matches the results.
 pub fn check_suite(context: &Context, name: &str) -> Result<Tally> {
     let suite = find(name)?;
     let mut checks = Checks::new();
-    let score = score(context, suite, &mut checks)?;
+    let score = score(context, suite, &Selection::default(), &mut checks)?;
     if context.broker_kind() == Kind::Ottla {
         checks.check("e2e/compat/SCORES.md is up to date", scores::compare(context, &score));
     }
@@ -128,7 +140,7 @@ pub fn check_suite(context: &Context, name: &str) -> Result<Tally> {
 }
 
 /// Runs the named suites, or all. With `write_scores`, rewrites their sections of `SCORES.md`.
-pub fn run(context: &Context, names: &[String], write_scores: bool) -> Result<bool> {
+pub fn run(context: &Context, names: &[String], selection: &Selection, write_scores: bool) -> Result<bool> {
     ensure!(
         !write_scores || context.broker_kind() == Kind::Ottla,
         "--write-scores records Ottla's scores and cannot be used with --broker kafka"
@@ -140,7 +152,7 @@ pub fn run(context: &Context, names: &[String], write_scores: bool) -> Result<bo
     let mut checks = Checks::new();
     for suite in suites {
         println!("== {}", suite.name);
-        match score(context, suite, &mut checks) {
+        match score(context, suite, selection, &mut checks) {
             Ok(score) if write_scores => scores::write(context, &score)?,
             Ok(_) => {}
             Err(error) => drop(checks.check(suite.name, Err(error))),
@@ -159,36 +171,34 @@ fn find(name: &str) -> Result<&'static Suite> {
 }
 
 /// Runs a suite on new brokers and counts its tests.
-fn score(context: &Context, suite: &Suite, checks: &mut Checks) -> Result<Score> {
-    let path = context.root().join("e2e/compat").join(suite.name).join("suite.yaml");
-    let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
-    let list: List = serde_yaml::from_str(&text).with_context(|| path.display().to_string())?;
-    let kind = context.broker_kind();
-    let cases = if suite.is_replicated {
-        let settings = suite.settings.iter().map(|(key, value)| format!("{key}={value}\n"));
-        let settings = cluster::SETTINGS.to_owned() + &settings.collect::<String>();
-        let mut brokers = Cluster::start(
-            context,
-            &Plan {
-                kind,
-                settings: &settings,
-                voters: Voters::Dynamic,
-                has_node_tls: false,
-                disk_bytes: DISK_BYTES,
-            },
-        )?;
-        let target = Target { bootstrap: brokers.bootstrap(), network: Some(&brokers.network) };
-        let cases = (suite.run)(context, &target, &list)?;
-        checks.check("all replicas are in sync afterwards", brokers.wait_until_in_sync());
-        cases
+fn score(context: &Context, suite: &Suite, selection: &Selection, checks: &mut Checks) -> Result<Score> {
+    let dir = context.root().join("e2e/compat").join(suite.name);
+    let mut list: List = read_yaml(&dir.join("suite.yaml"))?;
+    let complete = dir.join("complete.yaml");
+    let (name, cases) = if context.by_depth(false, false, true) && complete.exists() {
+        let complete: Complete = read_yaml(&complete)?;
+        let cases = complete::run(context, suite, &complete, selection, checks)?;
+        list = List { about: complete.about, tests: Vec::new(), exclusions: complete.exclusions, ..list };
+        (format!("{}, complete", suite.name), cases)
     } else {
-        let mut broker = Broker::start(context, kind, suite.settings)?;
-        let cases = (suite.run)(context, &Target { bootstrap: broker.bootstrap(), network: None }, &list)?;
-        checks.check("the broker is alive", broker.alive());
-        checks.check("the broker's log", broker.stop(&[]).map(drop));
-        cases
+        let brokers = Brokers::start(context, suite)?;
+        let log = context.scratch(suite.name)?.join("log");
+        let cases = (suite.run)(context, &brokers.target(&Options::default(), log), &list)?;
+        checks.check("the brokers are healthy afterwards", brokers.stop());
+        (suite.name.to_owned(), cases)
     };
-    Ok(check_cases(suite.name, &list, cases, checks))
+    let score = check_cases(&name, &list, cases, checks);
+    if selection.only.is_empty() {
+        check_exclusions(&list, &score, checks);
+    } else {
+        ensure!(score.passed + score.failed > 0, "--only matches no test of {name} that is counted");
+    }
+    Ok(score)
+}
+
+fn read_yaml<T: DeserializeOwned>(path: &Path) -> Result<T> {
+    let text = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
+    serde_yaml::from_str(&text).with_context(|| path.display().to_string())
 }
 
 fn check_cases(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -> Score {
@@ -213,14 +223,18 @@ fn check_cases(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -
             false => score.failed += 1,
         }
     }
+    let excluded = list.exclusions.len();
+    println!("  {}: {} passed, {} failed, {excluded} excluded", score.name, score.passed, score.failed);
+    score
+}
+
+fn check_exclusions(list: &List, score: &Score, checks: &mut Checks) {
     let (excluded, all) = (list.exclusions.len(), list.exclusions.len() + score.passed + score.failed);
     checks.that(
         "at most a tenth is excluded",
         excluded * 100 <= all * EXCLUDED_PERCENT_MAX,
         format_args!("{excluded} of {all} are"),
     );
-    println!("  {}: {} passed, {} failed, {excluded} excluded", score.name, score.passed, score.failed);
-    score
 }
 
 /// Whether a case is the listed test, one of its subtests (`test/sub`, `test[parameter]`), or in the listed file.
@@ -255,7 +269,8 @@ mod tests {
 
     fn failed(list: &List, cases: Vec<Case>) -> u64 {
         let mut checks = Checks::new();
-        check_cases("suite", list, cases, &mut checks);
+        let score = check_cases("suite", list, cases, &mut checks);
+        check_exclusions(list, &score, &mut checks);
         checks.tally().failed
     }
 

@@ -74,7 +74,7 @@ impl Member {
              controller.listener.names=CONTROLLER\n{quorum}\nlog.dirs={}\n{settings}",
             member.host.disk().join("data").display(),
         );
-        std::fs::write(member.properties(), text)?;
+        std::fs::write(member.properties(), text.replace("{id}", &id.to_string()))?;
         match voters {
             Voters::Dynamic => {
                 let first = all(|id| format!("{id}@10.0.0.{id}:9093:{}", directory_id(id)));

@@ -11,7 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::{go, process};
 
 const MODULE: &str = "e2e/compat/franz-go";
-const LIMIT: Duration = Duration::from_secs(600);
+const LIMIT: Duration = Duration::from_secs(1800);
 /// The number of records in its larger tests. Its default is 500,000.
 const RECORDS: &str = "10000";
 
@@ -34,25 +34,22 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
     let program = prepare(context)?;
     let wanted: Vec<&str> =
         list.tests.iter().map(String::as_str).filter(|test| !list.excludes(test)).collect();
-    // Skip the KIP-848 subtests, which run automatically if the broker supports that protocol.
-    let mut skipped = vec![".*/848".to_owned(), ".*/.*/848".to_owned()];
-    skipped
-        .extend(list.exclusions.iter().map(|exclusion| format!("^{}$", exclusion.test.replace('/', "$/^"))));
+    let skipped: Vec<String> =
+        list.exclusions.iter().map(|exclusion| format!("^{}$", exclusion.test.replace('/', "$/^"))).collect();
     let mut command = target.command(program);
     command
         .current_dir(context.scratch("franz-go")?)
-        .args(["-test.v", "-test.timeout", "580s"])
+        .args(["-test.v", "-test.timeout", "1780s"])
         .args(["-test.run", &format!("^({})$", wanted.join("|"))])
         .args(["-test.skip", &skipped.join("|")])
         .env("KGO_SEEDS", &target.bootstrap)
         .env("KGO_TEST_RF", "3")
         .env("KGO_TEST_RECORDS", RECORDS);
-    let output = process::run("kgo.test", &mut command, LIMIT)?;
-    let mut cases = parse(&output.stdout);
+    let (output, success) = target.run("kgo.test", &mut command, LIMIT)?;
+    let mut cases = parse(&output);
     // After a panic or its own timeout, the program exits without a result for the running test.
-    if !output.status.success() && !cases.iter().any(|case| matches!(case.outcome, super::Outcome::Failed(_)))
-    {
-        cases.push(Case::failed("kgo.test", process::tail(&output.text(), 30)));
+    if !success && !cases.iter().any(Case::is_failed) {
+        cases.push(Case::failed("kgo.test", process::tail(&output, 30)));
     }
     Ok(cases)
 }

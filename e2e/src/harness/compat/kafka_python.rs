@@ -29,8 +29,14 @@ const LIMIT: Duration = Duration::from_secs(600);
 pub(super) const SUITE: Suite = Suite {
     name: "kafka-python",
     is_replicated: false,
-    // Its tests place partitions on broker 0, expect four of them, and use sessions of three seconds.
-    settings: &[("node.id", "0"), ("num.partitions", "4"), ("group.min.session.timeout.ms", "1000")],
+    // Its tests place partitions on broker 0, expect four of them, use sessions of three seconds, and set ACLs.
+    settings: &[
+        ("node.id", "0"),
+        ("num.partitions", "4"),
+        ("group.min.session.timeout.ms", "1000"),
+        ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+        ("allow.everyone.if.no.acl.found", "true"),
+    ],
     run,
 };
 
@@ -90,7 +96,7 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
     pytest
         .current_dir(source(&dir))
         .args(["-m", "pytest", "-q", "-rA", "--timeout=90", "-p", "no:cacheprovider"])
-        .args(["-o", "addopts=", "-o", "log_level=ERROR", "--color=no"])
+        .args(["-o", "addopts=", "-o", "log_level=ERROR", "--color=no", "--no-fold-skipped"])
         .args(&list.tests)
         .env("PYTHONDONTWRITEBYTECODE", "1")
         .env("KAFKA_URI", format!("kafka://{}", target.bootstrap))
@@ -100,10 +106,10 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
     for exclusion in &list.exclusions {
         pytest.args(["--deselect", &exclusion.test]);
     }
-    let output = process::run("pytest", &mut pytest, LIMIT)?;
-    let mut cases = parse(&output.stdout);
-    if cases.is_empty() {
-        cases.push(Case::failed("pytest", process::tail(&output.text(), 30)));
+    let (output, success) = target.run("pytest", &mut pytest, LIMIT)?;
+    let mut cases = parse(&output);
+    if !success && !cases.iter().any(Case::is_failed) {
+        cases.push(Case::failed("pytest", process::tail(&output, 30)));
     }
     Ok(cases)
 }
@@ -111,7 +117,8 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
 /// The lines of pytest's short summary.
 fn parse(output: &str) -> Vec<Case> {
     let mut cases: Vec<Case> = Vec::new();
-    for line in output.lines() {
+    // The captured logs above the summary also have lines that start with ERROR.
+    for line in output.rsplit("short test summary info").next().unwrap_or(output).lines() {
         let Some((word, rest)) = line.split_once(' ') else { continue };
         let case = match word {
             "PASSED" => Case::passed(rest.trim()),
@@ -119,7 +126,10 @@ fn parse(output: &str) -> Vec<Case> {
                 let (name, why) = rest.split_once(" - ").unwrap_or((rest, "see pytest's output"));
                 Case::failed(name.trim(), why)
             }
-            "SKIPPED" => Case::skipped(rest, rest),
+            "SKIPPED" => {
+                let (name, why) = rest.split_once(" - ").unwrap_or((rest, "see pytest's output"));
+                Case::skipped(name.trim(), why)
+            }
             _ => continue,
         };
         // A test whose teardown fails too is reported twice.
@@ -139,7 +149,7 @@ mod tests {
     fn the_summary_is_read() {
         let cases = parse(
             "..F\nPASSED test/a.py::one[None]\nFAILED test/a.py::two - AssertionError: x\n\
-             SKIPPED [1] test/a.py:300: too new\nERROR test/a.py::two - again\n1 failed, 1 passed",
+             SKIPPED test/a.py::three - Skipped: too new\nERROR test/a.py::two - again\n1 failed, 1 passed",
         );
         assert_eq!(cases.len(), 3);
         assert_eq!(cases[0].name, "test/a.py::one[None]");

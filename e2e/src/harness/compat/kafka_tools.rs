@@ -17,8 +17,11 @@ use crate::harness::steps::Step;
 /// The time limit for one tool.
 const LIMIT: Duration = Duration::from_secs(180);
 
-pub(super) const SUITE: Suite =
-    Suite { name: "kafka-tools", is_replicated: false, settings: &[("num.partitions", "2")], run };
+/// A static member that has stopped must stay in its group for the steps that describe it.
+const SETTINGS: [(&str, &str); 2] =
+    [("num.partitions", "2"), ("group.consumer.max.session.timeout.ms", "600000")];
+
+pub(super) const SUITE: Suite = Suite { name: "kafka-tools", is_replicated: false, settings: &SETTINGS, run };
 
 /// The tool whose commands come before their options.
 const CLUSTER: &str = "cluster";

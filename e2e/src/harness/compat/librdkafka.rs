@@ -1,6 +1,9 @@
 //! librdkafka's own tests. Its whole source is inside the crate `rdkafka-sys`, which cargo fetches; it is built with
-//! cmake into the cache, together with `rdkafka_performance`, which the benchmarks use.
+//! cmake into the cache: optimised for `rdkafka_performance`, which the benchmarks use, and with all features for the
+//! tests.
 
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -15,11 +18,12 @@ use crate::harness::{cache, process, require};
 const CRATE: &str = "4.10.0+2.12.1";
 /// The time limit for one test. Each runs in its own process, so that a hang affects no other.
 const LIMIT: Duration = Duration::from_secs(180);
+const COMPLETE_LIMIT: Duration = Duration::from_secs(3600);
 
 pub(super) const SUITE: Suite =
     Suite { name: "librdkafka", is_replicated: true, settings: &[("num.partitions", "4")], run };
 
-/// The built programs.
+/// The optimised build.
 #[derive(Debug)]
 pub struct Librdkafka {
     dir: PathBuf,
@@ -28,21 +32,13 @@ pub struct Librdkafka {
 impl Librdkafka {
     /// Fetches and builds it when it is not in the cache.
     pub fn prepare() -> Result<Librdkafka> {
-        let dir = cache::product("librdkafka", &[CRATE, OPTIONS.join(" ").as_str()], build)?;
+        let dir = cache::product("librdkafka", &[CRATE, OPTIONS.join(" ").as_str()], build_performance)?;
         Ok(Librdkafka { dir })
     }
 
     /// The load generator.
     pub fn performance(&self) -> PathBuf {
         self.dir.join("build/examples/rdkafka_performance")
-    }
-
-    fn test_runner(&self) -> PathBuf {
-        self.dir.join("build/tests/test-runner")
-    }
-
-    fn tests(&self) -> PathBuf {
-        source(&self.dir).join("tests")
     }
 }
 
@@ -56,11 +52,43 @@ const OPTIONS: [&str; 7] = [
     "-DCMAKE_CXX_FLAGS=-w",
 ];
 
+/// Without optimisation, the build takes a fraction of the time. Tests 0098, 0101 and 0110 need RapidJSON.
+const TEST_OPTIONS: [&str; 8] = [
+    "-DCMAKE_BUILD_TYPE=None",
+    "-DRDKAFKA_BUILD_TESTS=ON",
+    "-DRDKAFKA_BUILD_EXAMPLES=OFF",
+    "-DWITH_SASL=ON",
+    "-DWITH_CURL=ON",
+    "-DENABLE_LZ4_EXT=OFF",
+    "-DCMAKE_CXX_FLAGS=-w -DWITH_RAPIDJSON=1",
+    "-DCMAKE_C_FLAGS=-w",
+];
+
 fn source(dir: &Path) -> PathBuf {
     dir.join("vendor").join(format!("rdkafka-sys-{CRATE}")).join("librdkafka")
 }
 
-fn build(dir: &Path) -> Result<()> {
+fn build_performance(dir: &Path) -> Result<()> {
+    // Without curl, the build still includes the header but uses nothing from it.
+    let include = dir.join("include");
+    std::fs::create_dir_all(include.join("curl"))?;
+    std::fs::write(include.join("curl/curl.h"), "")?;
+    let flags = format!("-DCMAKE_C_FLAGS=-w -I{}", include.display());
+    build(dir, &[&OPTIONS[..], &[flags.as_str()]].concat(), "rdkafka_performance")
+}
+
+fn build_tests(dir: &Path) -> Result<()> {
+    require::debian_packages(&[
+        ("libsasl2-dev", "/usr/include/sasl/sasl.h"),
+        ("libcurl4-openssl-dev", "/usr/bin/curl-config"),
+        ("rapidjson-dev", "/usr/include/rapidjson/document.h"),
+    ])?;
+    build(dir, &TEST_OPTIONS, "test-runner")?;
+    // The tests call `make java`, which would need librdkafka's other build system. `kafka_home` compiles their classes.
+    Ok(std::fs::remove_file(source(dir).join("tests/Makefile"))?)
+}
+
+fn build(dir: &Path, options: &[&str], program: &str) -> Result<()> {
     require::cmake()?;
     require::librdkafka_headers()?;
     let manifest = format!(
@@ -75,50 +103,73 @@ fn build(dir: &Path) -> Result<()> {
     vendor.current_dir(dir).args(["vendor", "--quiet", "--versioned-dirs", "vendor"]);
     process::run("cargo vendor", &mut vendor, Duration::from_secs(600))?.success("cargo vendor")?;
 
-    // Without curl, the build still includes the header but uses nothing from it.
-    let include = dir.join("include");
-    std::fs::create_dir_all(include.join("curl"))?;
-    std::fs::write(include.join("curl/curl.h"), "")?;
     let mut configure = Command::new("cmake");
-    configure.arg("-S").arg(source(dir)).arg("-B").arg(dir.join("build")).args(OPTIONS);
-    configure.arg(format!("-DCMAKE_C_FLAGS=-w -I{}", include.display()));
+    configure.arg("-S").arg(source(dir)).arg("-B").arg(dir.join("build")).args(options);
     process::run("cmake", &mut configure, Duration::from_secs(300))?.success("cmake")?;
     let mut make = Command::new("cmake");
-    make.arg("--build").arg(dir.join("build")).args([
-        "-j2",
-        "--target",
-        "test-runner",
-        "rdkafka_performance",
-    ]);
+    make.arg("--build").arg(dir.join("build")).args(["-j2", "--target", program]);
     process::run("cmake --build", &mut make, Duration::from_secs(1800))?.success("cmake --build")?;
     Ok(())
 }
 
+/// A directory with the scripts of a Kafka distribution that the tests call, and with the tests' own Java classes.
+fn kafka_home(context: &Context, tests: &Path) -> Result<PathBuf> {
+    let jars = context.kafka()?.class_path();
+    let run_class = format!(
+        "exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
+         -cp \"$(dirname \"$0\")/../classes:{jars}\""
+    );
+    cache::product("librdkafka-java", &[CRATE, &run_class], |dir| {
+        std::fs::create_dir(dir.join("bin"))?;
+        for (script, class) in [
+            ("kafka-run-class.sh", ""),
+            ("kafka-topics.sh", "org.apache.kafka.tools.TopicCommand"),
+            ("kafka-acls.sh", "org.apache.kafka.tools.AclCommand"),
+        ] {
+            let script = dir.join("bin").join(script);
+            std::fs::write(&script, format!("#!/bin/sh\n{run_class} {class} \"$@\"\n"))?;
+            std::fs::set_permissions(&script, Permissions::from_mode(0o755))?;
+        }
+        let mut javac = Command::new("javac");
+        javac
+            .current_dir(tests.join("java"))
+            .args(["-proc:none", "-cp", &jars, "-d"])
+            .arg(dir.join("classes"));
+        javac.args(["IncrementalRebalanceCli.java", "TransactionProducerCli.java"]);
+        process::run("javac", &mut javac, Duration::from_secs(300))?.success("javac").map(drop)
+    })
+}
+
 fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>> {
     distinct(&list.tests)?;
-    let librdkafka = Librdkafka::prepare()?;
+    let built = cache::product("librdkafka-tests", &[CRATE, &TEST_OPTIONS.join(" ")], build_tests)?;
+    let tests = source(&built).join("tests");
+    let is_complete = context.by_depth(false, false, true);
     let dir = context.scratch("librdkafka")?;
     let config = dir.join("test.conf");
     std::fs::write(
         &config,
         format!(
-            "metadata.broker.list={}\ntest.topic.random=true\ntest.timeout.multiplier=3\n",
-            target.bootstrap
+            "metadata.broker.list={}\ntest.topic.random=true\ntest.timeout.multiplier=3\n{}",
+            target.bootstrap,
+            target.client_config()
         ),
     )?;
     let mut cases = Vec::new();
     for test in &list.tests {
-        let mut runner = target.command(librdkafka.test_runner());
+        let mut runner = target.command(built.join("build/tests/test-runner"));
         runner
-            .current_dir(librdkafka.tests())
+            .current_dir(&tests)
             .arg("-p1")
             .env("TESTS", test)
             .env("RDKAFKA_TEST_CONF", &config)
             .env("TEST_KAFKA_VERSION", crate::harness::kafka::VERSION);
-        match process::run(test, &mut runner, LIMIT) {
-            Ok(output) => cases.extend(parse(&output.text(), output.status.success())),
-            Err(error) => cases.push(Case::failed(test, format!("{error:#}"))),
+        if is_complete {
+            runner.env("KAFKA_PATH", kafka_home(context, &tests)?).env("BROKERS", &target.bootstrap);
         }
+        let (output, success) =
+            target.run(test, &mut runner, if is_complete { COMPLETE_LIMIT } else { LIMIT })?;
+        cases.extend(parse(&output, success));
     }
     Ok(cases)
 }
@@ -129,7 +180,8 @@ fn parse(output: &str, success: bool) -> Vec<Case> {
     let mut cases = Vec::new();
     for line in plain.lines() {
         if let Some((name, outcome, detail)) = summary(line) {
-            if name == "<MAIN>" {
+            // Tests with the same number, but for another scenario or without a broker, are filtered out.
+            if name == "<MAIN>" || detail.starts_with("Filtered due to") {
                 continue;
             }
             cases.push(match outcome {
@@ -145,7 +197,7 @@ fn parse(output: &str, success: bool) -> Vec<Case> {
             });
         }
     }
-    if !success && !cases.iter().any(|case| matches!(case.outcome, super::Outcome::Failed(_))) {
+    if !success && !cases.iter().any(Case::is_failed) {
         cases.push(Case::failed("test-runner", process::tail(&plain, 15)));
     }
     cases

@@ -1,0 +1,67 @@
+about: >-
+  All tests of its client package `kgo` that use a broker, with their subtests for both group protocols. The larger ones
+  move 10,000 records.
+# The timeouts are generous, because several tests run at once.
+settings: |
+  broker.session.timeout.ms=30000
+  broker.heartbeat.interval.ms=2000
+  controller.quorum.fetch.timeout.ms=20000
+  controller.quorum.election.timeout.ms=5000
+clusters:
+  - concurrency: 4
+    runs:
+      - name: kgo
+        options:
+          env: {KGO_TEST_SCRAM: "alice:alice-secret", KGO_TEST_SCRAM_SEEDS: "{sasl_bootstrap}"}
+        tests:
+          - TestTxnEtl
+          - TestGroupETL
+          - Test848RegexBrokerResolves
+          - TestAddRemovePartitions
+          - TestClient_Produce
+          - TestClient_ProduceLargeMessages
+          - TestConsumeMaxDecompressBatchBytes
+          - TestConsumeRegex
+          - TestConsumeRegexShareSkipsInternal
+          - TestConsumeTopicRetrieval
+          - TestConsumeTopicRetrieval_Many
+          - TestDirectPartitionPurge
+          - TestGroupSimple
+          - TestHookPollStart
+          - TestIssue1034
+          - TestIssue325
+          - TestIssue337
+          - TestIssue434
+          - TestIssue523
+          - TestIssue648
+          - TestIssue769
+          - TestIssue810
+          - TestIssue831
+          - TestIssue865
+          - TestIssueFetchLargerThanBrokerMaxReadBytes
+          - TestIssueProduceBrokerTooOldFailsRecords
+          - TestIssueProduceSyncManualPartitionNegativeDoesNotPanic
+          - TestPauseIssue489
+          - TestPauseIssueOct2023
+          - TestPing
+          - TestPooling
+          - TestSCRAMAuth
+          - TestSCRAMAuthBadCredentials
+          - TestShareGroup
+          - TestShareGroupAckOnClose
+          - TestShareGroupETL
+          - TestShareGroupOffsetsAdmin
+          - TestUnknownGroupOffsetFetchPinned
+exclusions:
+  - test: TestConsumeRegexShareSkipsInternal
+    reason: Ottla has no share groups (KIP-932)
+  - test: TestShareGroup
+    reason: Ottla has no share groups (KIP-932)
+  - test: TestShareGroupAckOnClose
+    reason: Ottla has no share groups (KIP-932)
+  - test: TestShareGroupETL
+    reason: Ottla has no share groups (KIP-932)
+  - test: TestShareGroupOffsetsAdmin
+    reason: Ottla has no share groups (KIP-932)
+  - test: TestIssueProduceBrokerTooOldFailsRecords
+    reason: it skips itself if ApiVersions lists Produce from version 0, as Apache Kafka 4.3.1 also does
