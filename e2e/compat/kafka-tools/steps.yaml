@@ -344,6 +344,66 @@
   args: --delete --group nobody
   shows: [GroupIdNotFoundException]
 
+- name: "groups: set a session timeout"
+  tool: configs
+  args: --alter --group ledger --add-config consumer.session.timeout.ms=600000
+  shows: [Completed updating config for group ledger.]
+
+- name: "groups: a static member of the consumer protocol consumes"
+  tool: console-consumer
+  args: --topic orders --max-messages 3 --timeout-ms 60000 --command-property group.protocol=consumer --group ledger --from-beginning --command-property group.instance.id=clerk --command-property group.remote.assignor=range
+  shows: [Processed a total of 3 messages]
+
+- name: "groups: list those of the consumer protocol"
+  tool: consumer-groups
+  args: --list --type consumer
+  shows: [ledger Consumer]
+
+- name: "groups: describe a consumer group's lag"
+  tool: consumer-groups
+  args: --describe --group ledger
+  shows: [ledger orders 0, ledger orders 2, console-consumer]
+
+- name: "groups: describe a consumer group's members"
+  tool: consumer-groups
+  args: --describe --group ledger --members --verbose
+  shows: [clerk, "orders:0,1,2"]
+
+- name: "groups: describe a consumer group's state"
+  tool: consumer-groups
+  args: --describe --group ledger --state --verbose
+  shows: [range Reconciling 2 2 1]
+
+- name: "groups: a consumer group with a member is not deleted"
+  tool: consumer-groups
+  args: --delete --group ledger
+  shows: [GroupNotEmptyException]
+
+- name: "groups: its subscribed offsets are not deleted"
+  tool: consumer-groups
+  args: --delete-offsets --group ledger --topic orders:0
+  shows: [actively subscribed]
+
+- name: "groups: a dynamic member of the consumer protocol consumes"
+  tool: console-consumer
+  args: --topic orders --max-messages 3 --timeout-ms 60000 --command-property group.protocol=consumer --group audit --from-beginning
+  shows: [Processed a total of 3 messages]
+
+- name: "groups: reset a consumer group's offsets"
+  tool: consumer-groups
+  args: --reset-offsets --group audit --topic orders --to-earliest --execute
+  shows: [audit orders 0 0]
+
+- name: "groups: the classic protocol continues from them"
+  tool: console-consumer
+  args: --topic orders --group audit --max-messages 3 --timeout-ms 60000
+  shows: [Processed a total of 3 messages]
+
+- name: "groups: the group has become a classic group"
+  tool: consumer-groups
+  args: --list --type
+  shows: [audit Classic, ledger Consumer]
+
 - name: "configs: alter a topic's"
   tool: configs
   args: --alter --entity-type topics --entity-name orders --add-config cleanup.policy=compact,max.message.bytes=2000000
