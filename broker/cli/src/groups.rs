@@ -226,11 +226,14 @@ fn text<T: std::fmt::Display>(value: Option<T>) -> String {
 }
 
 fn offset_rows(group: &DescribedGroup, positions: &BTreeMap<TopicPartition, Position>) -> Vec<Row> {
+    let mut owners = BTreeMap::new();
+    for member in &group.members {
+        for partition in member.assignment.iter().flatten() {
+            owners.entry(partition).or_insert(member);
+        }
+    }
     let row = |(partition, position): (&TopicPartition, &Position)| {
-        let reads = |member: &&client::DescribedMember| {
-            member.assignment.as_ref().is_some_and(|assignment| assignment.contains(partition))
-        };
-        let member = group.members.iter().find(reads);
+        let member = owners.get(partition).copied();
         let committed = position.committed.as_ref();
         Row {
             name: format!("{}/{partition}", group.id),
