@@ -23,8 +23,8 @@ use crate::request::Now;
 
 /// The largest assignment that a heartbeat computes itself, in partitions plus pairs of a member and a topic.
 const INLINE_ASSIGNMENT_SIZE_MAX: usize = 1_000;
-/// How long an assignment job may take before it is presumed lost.
-const ASSIGNMENT_JOB_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a job may take before it is presumed lost.
+const JOB_TIMEOUT: Duration = Duration::from_secs(10);
 /// The minimum time between two resolutions of a regular expression.
 const REGEX_INTERVAL_MIN: Duration = Duration::from_secs(1);
 
@@ -128,8 +128,7 @@ impl ConsumerTransition<'_> {
     pub(super) fn update_target(&mut self, topics: &TopicsImage, interval: Duration) {
         let (group, now) = (&self.group, self.now);
         let is_recent = self.assignment_age() < interval;
-        let is_running =
-            group.soft.assigning_since.is_some_and(|since| now.instant < since + ASSIGNMENT_JOB_TIMEOUT);
+        let is_running = group.soft.assigning_since.is_some_and(|since| now.instant < since + JOB_TIMEOUT);
         if !group.needs_assignment() || is_recent || is_running {
             return;
         }
@@ -155,9 +154,11 @@ impl ConsumerTransition<'_> {
     /// changed ACLs into account.
     pub(super) fn update_regex(&mut self, topics: &TopicsImage, regex: &Arc<str>) {
         let is_due = self.group.soft.regex_checks.get(regex).is_none_or(|check| {
-            let is_current = check.names.as_ref().is_some_and(|names| names.ptr_eq(&topics.by_name));
-            let interval =
-                if is_current { self.config.consumer.regex_refresh_interval } else { REGEX_INTERVAL_MIN };
+            let interval = match &check.names {
+                None => JOB_TIMEOUT,
+                Some(names) if names.ptr_eq(&topics.by_name) => self.config.consumer.regex_refresh_interval,
+                Some(_) => REGEX_INTERVAL_MIN,
+            };
             self.now.instant >= check.started + interval
         });
         if is_due {

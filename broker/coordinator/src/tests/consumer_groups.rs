@@ -363,6 +363,9 @@ fn a_new_regular_expression_costs_one_group_epoch() {
     let mut a = Consumer { regex: Some("t".to_owned()), ..Consumer::new("a", &[]) };
     let joined = harness.consumer_heartbeat(a.request());
     assert_eq!((joined.member_epoch, joined.heartbeat_interval_ms), (1, 100));
+    harness.advance_ms(5_000);
+    a.beat(&mut harness);
+    assert_eq!(harness.jobs.len(), 1, "a slow job is not started again");
     harness.converge(&mut [&mut a]);
     assert_eq!((a.epoch, a.owned.len()), (2, 2));
 }

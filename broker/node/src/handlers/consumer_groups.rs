@@ -30,6 +30,24 @@ fn why_disabled<E: Env>(call: &Call<E>) -> Option<&'static str> {
     }
 }
 
+/// Validates a heartbeat. A regular expression can take long to compile, so that happens on another thread.
+async fn validated<E: Env>(
+    call: &Call<E>,
+    request: ConsumerGroupHeartbeatRequest,
+) -> (ConsumerGroupHeartbeatRequest, Result<(), ConsumerGroupHeartbeatResponse>) {
+    let (config, version) = (&call.node().config.groups, call.version());
+    if request.subscribed_topic_regex.as_ref().is_none_or(String::is_empty) {
+        let result = validate_consumer_heartbeat(config, &request, version);
+        return (request, result);
+    }
+    let config = config.clone();
+    let validate = move || {
+        let result = validate_consumer_heartbeat(&config, &request, version);
+        (request, result)
+    };
+    call.node().env.compute(validate).await
+}
+
 pub(crate) async fn heartbeat<E: Env>(
     coordinators: Arc<Coordinators<E>>,
     call: Call<E>,
@@ -42,9 +60,10 @@ pub(crate) async fn heartbeat<E: Env>(
             ..Default::default()
         };
     }
-    if let Err(response) = validate_consumer_heartbeat(&call.node().config.groups, &request, call.version()) {
-        return response;
-    }
+    let request = match validated(&call, request).await {
+        (request, Ok(())) => request,
+        (_, Err(response)) => return response,
+    };
     let group_id = request.group_id.clone();
     match send_to_coordinator(&coordinators, &call, &group_id, GroupRequest::ConsumerGroupHeartbeat(request))
         .await
