@@ -245,6 +245,8 @@ fn format(plan: &Plan, node_id: NodeId) -> Format {
         feature_levels: [
             ("metadata.version".to_owned(), METADATA_VERSION),
             ("eligible.leader.replicas.version".to_owned(), i16::from(plan.has_elr)),
+            ("transaction.version".to_owned(), plan.transaction_version),
+            ("group.version".to_owned(), plan.group_version),
         ]
         .into(),
         controllers: match plan.controllers().any(|id| id == node_id) && !plan.has_static_voters {

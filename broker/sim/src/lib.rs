@@ -57,7 +57,7 @@ pub use disk::{DiskFault, SimDisk, SimFile, SimLock};
 pub use history::{Bounds, History};
 pub use net::{SimConn, SimListener, SimNet, SimReader, SimWriter};
 #[cfg(feature = "node")]
-pub use plan::{Flush, Plan};
+pub use plan::{Flush, Plan, Workload};
 #[cfg(feature = "node")]
 pub use planted::Planted;
 pub use rng::Rng;

@@ -34,6 +34,28 @@ pub(crate) const RESERVE_BYTES: u64 = 128 << 10;
 /// The choices for [`Plan::pause_factor`].
 const PAUSE_FACTORS: [u32; 12] = [1, 4, 4, 8, 8, 8, 8, 16, 16, 16, 16, 16];
 
+/// The levels of `transaction.version` to choose from.
+const TRANSACTION_VERSIONS: [i16; 5] = [0, 1, 2, 2, 2];
+
+/// One in this many runs has the transactional workload.
+const TRANSACTIONAL_ONE_IN: u64 = 4;
+
+/// The partition counts of `__consumer_offsets` and `__transaction_state`.
+pub(crate) const OFFSETS_PARTITIONS_COUNT: i32 = 4;
+pub(crate) const TRANSACTIONS_PARTITIONS_COUNT: i32 = 2;
+
+/// `group.consumer.session.timeout.ms`.
+pub(crate) const CONSUMER_SESSION_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The set of clients that a run has, beside those that move replicas and change voters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum Workload {
+    /// Plain and idempotent producers, consumers, classic groups and topic administration.
+    Basic,
+    /// Transactional producers, and exactly-once processors in a group of both protocols.
+    Transactional,
+}
+
 /// The flush policy, which determines the faults that must lose no records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flush {
@@ -53,6 +75,12 @@ pub struct Plan {
     pub dedicated_controllers_count: i32,
     /// The flush policy.
     pub flush: Flush,
+    /// The clients.
+    pub workload: Workload,
+    /// The initial level of `transaction.version`.
+    pub(crate) transaction_version: i16,
+    /// The level of `group.version`.
+    pub(crate) group_version: i16,
     /// The replication factor.
     pub(crate) replicas_count: i16,
     /// `min.insync.replicas`.
@@ -88,8 +116,8 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Draws a random plan. `brokers_count` overrides the number of brokers.
-    pub(crate) fn draw(rng: &mut Rng, brokers_count: Option<i32>) -> Self {
+    /// Draws a random plan. `brokers_count` and `workload` override the seed's choices.
+    pub(crate) fn draw(rng: &mut Rng, brokers_count: Option<i32>, workload: Option<Workload>) -> Self {
         let drawn = *rng.choose(&BROKERS_COUNTS);
         let brokers_count = brokers_count.unwrap_or(drawn);
         let replicas_count = brokers_count.min(if rng.one_in(5) { 2 } else { 3 }) as i16;
@@ -115,7 +143,11 @@ impl Plan {
         };
         let latency_max = millis(1..6);
         let flush = if rng.one_in(2) { Flush::EveryRecord } else { Flush::ByOs };
-        let allows_data_loss = flush == Flush::ByOs && replicas_count > 1 && rng.one_in(8);
+        let drawn = if rng.one_in(TRANSACTIONAL_ONE_IN) { Workload::Transactional } else { Workload::Basic };
+        let workload = workload.unwrap_or(drawn);
+        // Transactions guarantee nothing once records are lost.
+        let allows_data_loss =
+            flush == Flush::ByOs && replicas_count > 1 && rng.one_in(6) && workload == Workload::Basic;
         if allows_data_loss {
             faults.extend([Fault::PowerLoss, Fault::PowerLossOfAll]);
         }
@@ -136,6 +168,9 @@ impl Plan {
                 0
             },
             flush,
+            workload,
+            transaction_version: *rng.choose(&TRANSACTION_VERSIONS),
+            group_version: i16::from(!rng.one_in(8)),
             replicas_count,
             isr_min: match rng.below(5) {
                 0 => 1,
@@ -208,6 +243,12 @@ impl Plan {
             // Clock jumps must neither reject new records nor expire old ones.
             ("log.retention.ms".to_owned(), "-1".to_owned()),
             ("log.message.timestamp.after.max.ms".to_owned(), i64::MAX.to_string()),
+            (
+                "group.consumer.session.timeout.ms".to_owned(),
+                CONSUMER_SESSION_TIMEOUT.as_millis().to_string(),
+            ),
+            ("group.consumer.heartbeat.interval.ms".to_owned(), "300".to_owned()),
+            ("group.consumer.assignment.interval.ms".to_owned(), "200".to_owned()),
         ]);
         if self.flush == Flush::EveryRecord {
             static_config.insert("log.flush.interval.messages".to_owned(), "1".to_owned());
@@ -225,7 +266,7 @@ impl Plan {
         let controller = |id| ControllerAddress { host: host_name(id), port: CONTROLLER_PORT };
         let span = |from: u64, to: u64| world.random(|rng| Duration::from_millis(rng.range(from..to)));
         let names = listeners.iter().map(|listener| listener.name.clone());
-        NodeConfig {
+        let mut config = NodeConfig {
             security: if self.is_secured { crate::secured::config(names) } else { Default::default() },
             listeners,
             static_voters: match self.has_static_voters {
@@ -241,7 +282,7 @@ impl Plan {
             log_dir_reserve_bytes: Some(RESERVE_BYTES),
             auto_create_topics: false,
             replication_factor_default: self.replicas_count,
-            offsets_topic_partition_count: 4,
+            offsets_topic_partition_count: OFFSETS_PARTITIONS_COUNT,
             offsets_topic_replication_factor: self.replicas_count,
             groups: coordinator::GroupCoordinatorConfig {
                 group_initial_rebalance_delay: span(0, 3_000),
@@ -268,6 +309,15 @@ impl Plan {
             metadata_idle_max: Some(span(500, 5_000)),
             cluster: self.cluster,
             ..NodeConfig::new(node_id, PathBuf::from(LOG_DIR))
-        }
+        };
+        config.groups.consumer.session_timeout_max = CONSUMER_SESSION_TIMEOUT;
+        let transactions = &mut config.transactions;
+        transactions.topic_partition_count = TRANSACTIONS_PARTITIONS_COUNT;
+        transactions.topic_replication_factor = self.replicas_count;
+        transactions.topic_isr_min = self.isr_min.into();
+        transactions.timeout_check_interval = span(100, 1_000);
+        transactions.id_expiration = span(5_000, 60_000);
+        transactions.id_expiration_check_interval = span(1_000, 10_000);
+        config
     }
 }

@@ -9,7 +9,7 @@ use std::path::Path;
 use bytes::Bytes;
 use env::{Disk, Env};
 use model::{NodeId, Offset, TopicPartition, Uuid};
-use records::{Batches, DECOMPRESSED_BYTES_MAX, RecordIter};
+use records::{BatchHeader, Batches, ControlRecordType, DECOMPRESSED_BYTES_MAX, RecordIter};
 use storage::{LogDir, OffsetCheckpoint, PartitionDirState, read_partition_metadata};
 
 use crate::cluster::Cluster;
@@ -161,16 +161,39 @@ fn newest_values(replica: &Replica, end: Offset) -> BTreeMap<Vec<u8>, Vec<u8>> {
     newest.into_iter().filter_map(|(key, value)| Some((key, value?))).collect()
 }
 
-/// The keys and values of the batches that begin within `offsets`.
+/// The batches without transaction markers and aborted transactions, which a replica may have compacted away.
+fn unaborted(replica: &Replica) -> Vec<&Bytes> {
+    // The producers whose next marker is an abort.
+    let mut aborting = BTreeSet::new();
+    let mut kept = Vec::new();
+    for batch in replica.batches.iter().rev() {
+        let mut records = read_records(batch);
+        let BatchHeader { attributes, producer_id, .. } = *records.header();
+        if attributes.is_control() {
+            let key = records.next().and_then(|marker| marker.ok()?.key).unwrap_or_default();
+            match ControlRecordType::from_key(&key) {
+                Ok(ControlRecordType::Abort) => aborting.insert(producer_id),
+                _ => aborting.remove(&producer_id),
+            };
+        } else if !(attributes.is_transactional() && aborting.contains(&producer_id)) {
+            kept.push(batch);
+        }
+    }
+    kept.reverse();
+    kept
+}
+
+fn read_records(batch: &Bytes) -> RecordIter {
+    RecordIter::new(batch, DECOMPRESSED_BYTES_MAX).unwrap_or_else(|error| panic!("unreadable: {error}"))
+}
+
+/// The keys and values of the unaborted batches that begin within `offsets`.
 fn records(
     replica: &Replica,
     offsets: Range<Offset>,
 ) -> impl Iterator<Item = (Vec<u8>, Option<Vec<u8>>)> + '_ {
-    let batches = replica.batches.iter().filter(move |batch| offsets.contains(&base_offset(batch)));
-    let records = batches.flat_map(|batch| {
-        RecordIter::new(batch, DECOMPRESSED_BYTES_MAX).unwrap_or_else(|error| panic!("unreadable: {error}"))
-    });
-    records.map(|record| {
+    let batches = unaborted(replica).into_iter().filter(move |batch| offsets.contains(&base_offset(batch)));
+    batches.flat_map(read_records).map(|record| {
         let record = record.unwrap_or_else(|error| panic!("unreadable: {error}"));
         (record.key.unwrap_or_default().to_vec(), record.value.map(|value| value.to_vec()))
     })

@@ -16,14 +16,14 @@ use crate::agreement::Agreement;
 use crate::cluster::{Cluster, SYNC_LIMIT};
 use crate::faults::inject_faults;
 use crate::history::History;
-use crate::plan::Plan;
+use crate::plan::{Plan, Workload};
 use crate::planted::Planted;
 use crate::replicas;
 use crate::trace::TraceHash;
 use crate::workload::{
-    Reassignments, SharedTopic, Table, Topics, WorkloadContext, await_empty_group, change_topics,
-    change_voters, check_group_offsets, check_rebalances, check_sequence_gap_is_rejected, commit_and_peek,
-    consume_in_group, delete_old_records, drain, move_logs, poll_log_offsets, read_replicas,
+    Reassignments, SharedTopic, Table, Topics, Transactions, WorkloadContext, await_empty_group,
+    change_topics, change_voters, check_group_offsets, check_rebalances, check_sequence_gap_is_rejected,
+    commit_and_peek, consume_in_group, delete_old_records, drain, move_logs, poll_log_offsets, read_replicas,
     reassign_replicas, relax_isr_min, tail_partitions, write_idempotent, write_plain,
 };
 
@@ -87,14 +87,19 @@ impl RunReport {
     }
 }
 
-/// Runs one simulation in an empty world, whose trace can be inspected afterwards. `brokers_count` overrides the seed's
-/// choice.
+/// Runs one simulation in an empty world, whose trace can be inspected afterwards. `brokers_count` and `workload`
+/// override the seed's choices.
 ///
 /// # Panics
 /// If the cluster violates an invariant or makes no progress, as a planted bug should cause.
-pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted>) -> RunReport {
+pub fn run_in(
+    world: &World,
+    brokers_count: Option<i32>,
+    workload: Option<Workload>,
+    planted: Option<Planted>,
+) -> RunReport {
     world.limit_time(RUN_LIMIT);
-    let plan = world.random(|rng| Plan::draw(rng, brokers_count));
+    let plan = world.random(|rng| Plan::draw(rng, brokers_count, workload));
     tracing::info!(?plan, "starting a run");
     if plan.buggifies {
         world.buggify();
@@ -118,26 +123,39 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
         let compacted = SharedTopic { name: COMPACTED_TOPIC.to_owned(), partitions_count: 1 };
         create(&context, &shared, "delete").await;
         create(&context, std::slice::from_ref(&compacted), "compact").await;
+        let transactions = (plan.workload == Workload::Transactional).then(|| Transactions::new(&context, &plan));
+        if let Some(transactions) = &transactions {
+            create(&context, &transactions.topics(), "delete").await;
+        }
         if let Some(planted) = planted {
             cluster.members().iter().for_each(|member| planted.plant(&member.host));
         }
-        let expected = ExpectedState { topics: Topics::new(&context), tables: compacted.partitions().map(Table::new).collect() };
-        start_producers(&context, &events, &trimmed);
+        let tables = compacted.partitions().map(Table::new).collect();
+        let expected = ExpectedState { topics: Topics::new(&context), tables, transactions: transactions.clone() };
         // If records may be lost, readers have no guarantees to check.
         let checks_reads = !plan.allows_data_loss;
-        if checks_reads {
+        let has_basic_readers = checks_reads && transactions.is_none();
+        if let Some(transactions) = &transactions {
+            transactions.start();
+            context.start("produce-once", write_idempotent(context.clone(), 10, events.clone()));
+        } else {
+            start_producers(&context, &events, &trimmed);
+        }
+        if has_basic_readers {
             start_other_workloads(&context, &expected, &events, &trimmed);
         }
-        if checks_reads && plan.lossy_brokers_max() == 0 {
+        if has_basic_readers && plan.lossy_brokers_max() == 0 {
             context.env.spawn("relax", relax_isr_min(context.clone(), COMPACTED_TOPIC));
         }
         if plan.controllers().count() > 2 && !plan.has_static_voters {
             context.start("change-voters", change_voters(context.clone(), plan.controllers().collect()));
         }
         let reassignments = Reassignments::default();
-        let groups = SharedTopic { name: "__consumer_offsets".to_owned(), partitions_count: 4 };
-        let mut moved = vec![events.clone(), trimmed.clone(), compacted];
-        moved.extend(checks_reads.then_some(groups));
+        let mut moved = match &transactions {
+            Some(transactions) => [&transactions.topics()[..], &[SharedTopic::transaction_state()]].concat(),
+            None => vec![events.clone(), trimmed.clone(), compacted],
+        };
+        moved.extend(checks_reads.then(SharedTopic::group_offsets));
         if plan.log_dirs.len() > 1 {
             let brokers = plan.brokers().collect();
             context.start("move-logs", move_logs(context.clone(), moved.clone(), brokers, plan.log_dirs));
@@ -162,9 +180,12 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
         if let Err(reason) = cluster.in_sync(SYNC_LIMIT).await {
             panic!("not in sync {SYNC_LIMIT:?} after the last fault: {reason}");
         }
+        if let Some(transactions) = &transactions {
+            transactions.check_recovery().await;
+        }
         await_progress(world, &history, healed).await;
         check_sequence_gap_is_rejected(&context, 30, &events).await;
-        let checks_rebalances = checks_reads && world.random(|rng| rng.one_in(4));
+        let checks_rebalances = has_basic_readers && world.random(|rng| rng.one_in(4));
         if checks_rebalances {
             check_rebalances(&context, QUIET_GROUP, &events).await;
         }
@@ -174,6 +195,8 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
 
         if checks_reads {
             read_everything(&context, &shared, &expected).await;
+        }
+        if has_basic_readers {
             await_empty_group(&context, GROUP).await;
         }
         if checks_rebalances {
@@ -209,10 +232,11 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
     report
 }
 
-/// The expected state of the transient topics and of the compacted topic.
+/// The expected state of the transient topics, the compacted topic and the transactions.
 struct ExpectedState {
     topics: Topics,
     tables: Vec<Table>,
+    transactions: Option<Transactions>,
 }
 
 async fn read_everything(context: &WorkloadContext, shared: &[SharedTopic], expected: &ExpectedState) {
@@ -221,7 +245,10 @@ async fn read_everything(context: &WorkloadContext, shared: &[SharedTopic], expe
     for table in &expected.tables {
         table.check_all(context).await;
     }
-    check_group_offsets(context, GROUP, &shared[0]).await;
+    match &expected.transactions {
+        Some(transactions) => transactions.check_all().await,
+        None => check_group_offsets(context, GROUP, &shared[0]).await,
+    }
 }
 
 async fn create(context: &WorkloadContext, topics: &[SharedTopic], cleanup_policy: &str) {

@@ -9,6 +9,7 @@ mod reassign;
 mod rebalance;
 mod table;
 mod topics;
+mod transactions;
 mod voters;
 mod write;
 
@@ -26,13 +27,14 @@ pub(crate) use reassign::{Reassignments, move_logs, reassign_replicas};
 pub(crate) use rebalance::check_rebalances;
 pub(crate) use table::Table;
 pub(crate) use topics::{TRANSIENT_TOPIC_PREFIX, Topics, change_topics, relax_isr_min};
+pub(crate) use transactions::Transactions;
 pub(crate) use voters::change_voters;
 pub(crate) use write::{check_sequence_gap_is_rejected, delete_old_records, write_idempotent, write_plain};
 
 use crate::agreement::{Agreement, InSync};
 use crate::cluster::{self, PORT, host_name};
 use crate::history::History;
-use crate::plan::Plan;
+use crate::plan::{OFFSETS_PARTITIONS_COUNT, Plan, TRANSACTIONS_PARTITIONS_COUNT};
 use crate::planted::Planted;
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
@@ -68,6 +70,16 @@ pub(crate) struct SharedTopic {
 }
 
 impl SharedTopic {
+    /// The topic of the group coordinators.
+    pub(crate) fn group_offsets() -> Self {
+        Self { name: "__consumer_offsets".to_owned(), partitions_count: OFFSETS_PARTITIONS_COUNT }
+    }
+
+    /// The topic of the transaction coordinators.
+    pub(crate) fn transaction_state() -> Self {
+        Self { name: "__transaction_state".to_owned(), partitions_count: TRANSACTIONS_PARTITIONS_COUNT }
+    }
+
     pub(crate) fn partitions(&self) -> impl Iterator<Item = TopicPartition> + '_ {
         (0..self.partitions_count).map(|index| TopicPartition::new(self.name.clone(), PartitionIndex(index)))
     }

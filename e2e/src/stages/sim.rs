@@ -1,5 +1,7 @@
 //! The stage `sim`: runs seeds of `ottla-sim`, which checks the invariants of whole simulated clusters under faults.
 
+use std::collections::BTreeMap;
+
 use anyhow::{Context as _, Result};
 use serde::Deserialize;
 
@@ -15,6 +17,9 @@ const SEEDS_AGAIN_FULL: u64 = 32;
 const OPERATIONS_PER_SECOND_MIN: f64 = 100.0;
 const FAULTS_MIN: f64 = 5.0;
 const SIMULATED_SECONDS_MIN: f64 = 90.0;
+/// Operations of the transactional workload that some seed must have.
+const TRANSACTIONAL_OPERATIONS: [&str; 5] =
+    ["commit-transaction", "abort-transaction", "fence-zombie", "transform", "consumer-heartbeat"];
 
 /// The last line of the program.
 #[derive(Debug, Deserialize)]
@@ -28,6 +33,8 @@ struct Summary {
     simulated_seconds_min: f64,
     operations_per_second_min: f64,
     faults_min: f64,
+    /// The acknowledged operations of all seeds, by kind.
+    operations: BTreeMap<String, u64>,
 }
 
 /// Checks each seed, that each seed did enough, and that seeds are deterministic.
@@ -62,6 +69,11 @@ pub fn run(context: &Context) -> Result<Tally> {
         "every seed lasts long enough",
         summary.simulated_seconds_min >= SIMULATED_SECONDS_MIN,
         format_args!("one lasts {} simulated seconds", summary.simulated_seconds_min),
+    );
+    checks.that(
+        "the transactional workload is run",
+        TRANSACTIONAL_OPERATIONS.iter().all(|kind| summary.operations.contains_key(*kind)),
+        format_args!("the operations are {:?}", summary.operations),
     );
     let (first, again) = (hashes(&output), hashes(&again));
     let differing: Vec<&u64> = again.keys().filter(|seed| first.get(seed) != again.get(seed)).collect();

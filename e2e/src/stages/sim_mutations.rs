@@ -1,6 +1,8 @@
 //! The stage `sim-mutations`: the simulator detects bugs injected around the nodes, and deliberate mistakes in them.
+//!
+//! `OTTLA_WORKLOAD=basic` or `transactional` selects the bugs that one workload detects.
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use mistakes::Mistake;
 
 use crate::harness::context::Context;
@@ -16,7 +18,7 @@ const PLANTED: &[(&str, &[&str])] = &[
     ("lost-commits", &["committed offset: ", "lost: __consumer_offsets"]),
     ("blind-retry", &["duplicate: "]),
 ];
-/// The mistakes of the standard run, one per area: those that a few seeds detect.
+/// The basic workload's mistakes in the standard run, one per area: those that a few seeds detect.
 const MISTAKES: &[Mistake] = &[
     Mistake::ElectionIsWonOneVoteShort,
     Mistake::FastestReplicaCommits,
@@ -24,52 +26,113 @@ const MISTAKES: &[Mistake] = &[
     Mistake::GenerationDoesNotGrow,
     Mistake::UncleanLeaderIsAlwaysAllowed,
 ];
-/// The percentage of mistakes that must be detected.
+/// The transactional workload's mistakes, and the checks of which one must be the first to detect each.
+const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
+    (Mistake::TimedOutTransactionCommits, &["atomicity", "aborted read"]),
+    (Mistake::InitKeepsTheProducerEpoch, &["fencing"]),
+    (Mistake::OpenTransactionsAreRead, &["aborted read", "atomicity"]),
+    (Mistake::PartitionsAreNotVerified, &["hanging transaction"]),
+    (Mistake::PreparedTransactionsAreNotResumed, &["hanging transaction"]),
+    (Mistake::PendingOffsetsAreIgnored, &["exactly once"]),
+    (Mistake::RevocationIsNotAwaited, &["two owners"]),
+    (Mistake::StaleMemberEpochMayCommit, &["exactly once"]),
+];
+/// The percentage of the basic workload's mistakes that must be detected.
 const DETECTED_PERCENT_MIN: usize = 95;
 /// The prefix of the failure of a seed whose clients made too little progress. It does not count as a detection.
 const TOO_LITTLE: &str = "too little activity";
 
 pub fn run(context: &Context) -> Result<Tally> {
+    let (has_basic, has_transactional) = match std::env::var("OTTLA_WORKLOAD").ok().as_deref() {
+        None => (true, true),
+        Some("basic") => (true, false),
+        Some("transactional") => (false, true),
+        Some(other) => {
+            bail!("OTTLA_WORKLOAD is `{other}`; set it to `basic` or `transactional`, or unset it")
+        }
+    };
     let simulator = Simulator::build(context)?;
     let mut checks = Checks::new();
+    let seeds_count = context.by_depth(300, 300, 2_000);
+    if has_basic {
+        check_planted(&simulator, &mut checks)?;
+    }
+    println!("  | area | mistake | first detected | as |");
+    if has_basic {
+        check_basic(
+            &simulator,
+            if context.full() { Mistake::ALL } else { MISTAKES },
+            seeds_count,
+            &mut checks,
+        )?;
+    }
+    if has_transactional {
+        for (mistake, expected) in TRANSACTIONAL_MISTAKES {
+            let found = detect(&simulator, *mistake, "transactional", seeds_count)?;
+            checks.that(
+                format_args!("{mistake} is detected as one of {expected:?}"),
+                found.as_deref().is_some_and(|check| expected.contains(&check)),
+                format_args!("it is detected as {found:?}"),
+            );
+        }
+    }
+    Ok(checks.tally())
+}
+
+fn check_planted(simulator: &Simulator, checks: &mut Checks) -> Result<()> {
     for (bug, expected) in PLANTED {
-        let verdicts = verdicts(&simulator.run(SEEDS_PLANTED, &["--nodes", "1", "--plant", bug])?);
+        let verdicts = verdicts(
+            &simulator.run(SEEDS_PLANTED, &["--workload", "basic", "--nodes", "1", "--plant", bug])?,
+        );
         let is_expected = |verdict: &&String| expected.iter().any(|prefix| verdict.starts_with(prefix));
         let found_count = verdicts.values().filter(is_expected).count();
         println!("  {bug} is found in {found_count} of {SEEDS_PLANTED} seeds");
         checks.that("a planted bug is found", found_count > 0, format_args!("{bug}: {verdicts:?}"));
     }
     // The invariant checker detects `lost-commits` before any client does; only clients can detect this loss.
-    let arguments = ["--until-failure", "--mistake", &Mistake::OneRecordOfEachBatchIsLoaded.to_string()];
+    let mistake = Mistake::OneRecordOfEachBatchIsLoaded.to_string();
+    let arguments = ["--workload", "basic", "--until-failure", "--mistake", &mistake];
     let found = verdicts(&simulator.run(SEEDS_PLANTED, &arguments)?);
     let is_seen = found.values().any(|verdict| verdict.starts_with("committed offset: "));
     checks.that("clients detect a lost committed offset", is_seen, format_args!("{found:?}"));
-    let mistakes = if context.full() { Mistake::ALL } else { MISTAKES };
-    let detected = detect(&simulator, mistakes, context.by_depth(300, 300, 2_000))?;
-    let missed: Vec<_> =
-        detected.iter().filter(|(_, is_detected)| !is_detected).map(|(name, _)| name).collect();
-    checks.that(
-        "deliberate mistakes are detected",
-        (detected.len() - missed.len()) * 100 >= detected.len() * DETECTED_PERCENT_MIN,
-        format_args!("all but {missed:?}"),
-    );
-    Ok(checks.tally())
+    Ok(())
 }
 
-/// Enables each mistake until one of `seeds_count` seeds detects it, and prints a table of the results.
-fn detect(simulator: &Simulator, mistakes: &[Mistake], seeds_count: u64) -> Result<Vec<(Mistake, bool)>> {
-    println!("  | area | mistake | first detected | as |");
-    let mut detected = Vec::new();
-    for mistake in mistakes {
-        let arguments = ["--until-failure", "--mistake", &mistake.to_string()];
-        let verdicts = verdicts(&simulator.run(seeds_count, &arguments)?);
-        let first = verdicts.iter().find(|(_, verdict)| !verdict.starts_with(TOO_LITTLE));
-        let (seed, verdict) = match first {
-            Some((seed, verdict)) => (format!("seed {seed}"), verdict.split(':').next().unwrap_or_default()),
-            None => ("never".to_owned(), ""),
-        };
-        println!("  | {:?} | {} | {seed} | {verdict} |", mistake.area(), mistake.text());
-        detected.push((*mistake, first.is_some()));
+/// Checks that the basic workload detects nearly all of `mistakes` that are not the transactional workload's.
+fn check_basic(
+    simulator: &Simulator,
+    mistakes: &[Mistake],
+    seeds_count: u64,
+    checks: &mut Checks,
+) -> Result<()> {
+    let is_basic = |mistake: &&Mistake| TRANSACTIONAL_MISTAKES.iter().all(|(other, _)| other != *mistake);
+    let (mut count, mut missed) = (0, Vec::new());
+    for mistake in mistakes.iter().filter(is_basic) {
+        count += 1;
+        if detect(simulator, *mistake, "basic", seeds_count)?.is_none() {
+            missed.push(mistake);
+        }
     }
-    Ok(detected)
+    checks.that(
+        "deliberate mistakes are detected",
+        (count - missed.len()) * 100 >= count * DETECTED_PERCENT_MIN,
+        format_args!("all but {missed:?}"),
+    );
+    Ok(())
+}
+
+/// Enables a mistake until one of `seeds_count` seeds detects it. Prints a table row, and returns the failed check's name.
+fn detect(
+    simulator: &Simulator,
+    mistake: Mistake,
+    workload: &str,
+    seeds_count: u64,
+) -> Result<Option<String>> {
+    let arguments = ["--workload", workload, "--until-failure", "--mistake", &mistake.to_string()];
+    let verdicts = verdicts(&simulator.run(seeds_count, &arguments)?);
+    let first = verdicts.iter().find(|(_, verdict)| !verdict.starts_with(TOO_LITTLE));
+    let seed = first.map_or_else(|| "never".to_owned(), |(seed, _)| format!("seed {seed}"));
+    let check = first.and_then(|(_, verdict)| verdict.split(':').next());
+    println!("  | {:?} | {} | {seed} | {} |", mistake.area(), mistake.text(), check.unwrap_or_default());
+    Ok(check.map(str::to_owned))
 }

@@ -10,7 +10,7 @@ use std::time::Instant;
 
 use clap::Parser;
 use mistakes::Mistake;
-use ottla_sim::{Flush, Planted, RunReport, World, run_in};
+use ottla_sim::{Flush, Planted, RunReport, Workload, World, run_in};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -35,6 +35,9 @@ struct Arguments {
     /// The number of brokers in each cluster. By default the seed selects it.
     #[arg(long, value_parser = clap::value_parser!(i32).range(1..=9))]
     nodes: Option<i32>,
+    /// The clients of each cluster. By default the seed selects them.
+    #[arg(long)]
+    workload: Option<Workload>,
     /// How many seeds to run in parallel. Defaults to the number of cores.
     #[arg(long)]
     threads: Option<usize>,
@@ -61,6 +64,9 @@ impl Arguments {
         let mut command = format!("ottla-sim --seeds 1 --first-seed {seed}");
         if let Some(nodes) = self.nodes {
             command += &format!(" --nodes {nodes}");
+        }
+        if let Some(name) = self.workload.and_then(|workload| clap::ValueEnum::to_possible_value(&workload)) {
+            command += &format!(" --workload {}", name.get_name());
         }
         if let Some(name) = self.plant.and_then(|bug| clap::ValueEnum::to_possible_value(&bug)) {
             command += &format!(" --plant {}", name.get_name());
@@ -108,7 +114,7 @@ fn main() -> std::process::ExitCode {
                     if arguments.trace.is_some() {
                         world.keep_trace_lines();
                     }
-                    let run = || run_in(&world, arguments.nodes, arguments.plant);
+                    let run = || run_in(&world, arguments.nodes, arguments.workload, arguments.plant);
                     let result = catch_unwind(AssertUnwindSafe(run));
                     world.end();
                     if let Some(path) = &arguments.trace
@@ -150,8 +156,12 @@ fn line(report: &RunReport) -> String {
         Flush::ByOs if report.plan.allows_data_loss => "flush by the OS, data loss allowed",
         Flush::ByOs => "flush by the OS",
     };
+    let workload = match report.plan.workload {
+        Workload::Basic => "basic",
+        Workload::Transactional => "transactional",
+    };
     format!(
-        "seed {} hash {}: {} nodes, {flush}, {:.1} s simulated, {} operations ({:.0}/s), {} faults, {} steps",
+        "seed {} hash {}: {} nodes, {workload} workload, {flush}, {:.1} s simulated, {} operations ({:.0}/s), {} faults, {} steps",
         report.seed,
         report.hash,
         report.plan.nodes().count(),

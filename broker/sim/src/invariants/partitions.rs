@@ -168,6 +168,11 @@ impl Partitions {
         self.logs.values().any(|logs| logs.replicas.get(&node).is_some_and(|replica| replica.has_just_rolled))
     }
 
+    /// A partition's leader in the newest committed metadata.
+    pub(crate) fn leader(&self, at: &TopicPartition) -> Option<NodeId> {
+        Some(self.metadata.1.topic(&at.topic)?.partitions.get(&at.partition)?.leader)
+    }
+
     /// Whether a node is fenced or is not a registered broker.
     pub(crate) fn is_fenced(&self, node: NodeId) -> bool {
         self.metadata.1.cluster.brokers.get(&node).is_none_or(|broker| broker.fenced)

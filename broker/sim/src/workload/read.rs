@@ -166,11 +166,12 @@ pub(crate) async fn drain(context: &WorkloadContext, topics: &[SharedTopic]) {
         let start = offsets.start;
         let mut positions = BTreeMap::from([(partition.clone(), start)]);
         let mut records = BTreeMap::new();
-        let read = read_to_end(context, &client, &partition, offsets, |fetched| {
-            check_fetched(context, fetched, &mut positions, |offset, value| {
-                records.insert(offset, value);
+        let read =
+            read_to_end(context, &client, &partition, offsets, IsolationLevel::ReadUncommitted, |fetched| {
+                check_fetched(context, fetched, &mut positions, |offset, value| {
+                    records.insert(offset, value);
+                });
             });
-        });
         read.await.unwrap_or_else(|reason| panic!("unreadable: {partition} {reason}"));
         context.history.drained(&partition, start, &records);
     }
@@ -185,9 +186,11 @@ pub(super) async fn read_to_end(
     client: &Client<SimEnv>,
     partition: &TopicPartition,
     offsets: Range<Offset>,
+    isolation: IsolationLevel,
     mut each: impl FnMut(&FetchedPartition),
 ) -> Result<(), String> {
-    let mut fetcher = Fetcher::new(client.clone(), FetcherConfig { reset: None, ..FetcherConfig::default() });
+    let mut fetcher =
+        Fetcher::new(client.clone(), FetcherConfig { isolation, reset: None, ..FetcherConfig::default() });
     fetcher.assign(partition.clone(), offsets.start);
     let mut read_at = context.env.now();
     while fetcher.position(partition).is_some_and(|position| position < offsets.end) {

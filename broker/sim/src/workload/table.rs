@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use client::Client;
+use client::{Client, IsolationLevel};
 use env::Env;
 use model::TopicPartition;
 use parking_lot::Mutex;
@@ -99,13 +99,20 @@ impl Table {
         let known = self.known.lock().clone();
         let mut newest = BTreeMap::new();
         let Some(offsets) = bounds(context, client, &self.partition).await else { return false };
-        let read = read_to_end(context, client, &self.partition, offsets, |fetched| {
-            for record in fetched.records() {
-                let record = record.unwrap_or_else(|error| panic!("changed: {error}"));
-                let key = String::from_utf8_lossy(&record.key.unwrap_or_default()).into_owned();
-                newest.insert(key, record.value.as_deref().and_then(Value::decode));
-            }
-        });
+        let read = read_to_end(
+            context,
+            client,
+            &self.partition,
+            offsets,
+            IsolationLevel::ReadUncommitted,
+            |fetched| {
+                for record in fetched.records() {
+                    let record = record.unwrap_or_else(|error| panic!("changed: {error}"));
+                    let key = String::from_utf8_lossy(&record.key.unwrap_or_default()).into_owned();
+                    newest.insert(key, record.value.as_deref().and_then(Value::decode));
+                }
+            },
+        );
         if read.await.is_err() {
             return false;
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use client::{Client, ClientError, Lane, Producer, ProducerConfig, ProducerRecord};
 use env::Env;
-use model::{ErrorCode, Offset, ProducerEpoch, ProducerId, TimestampMs, TopicPartition, Uuid};
+use model::{Offset, ProducerEpoch, ProducerId, TimestampMs, TopicPartition, Uuid};
 use records::{BatchBuilder, Compression};
 use wire::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 
@@ -81,11 +81,39 @@ pub(super) async fn produce(
     batch: bytes::Bytes,
     acks: i16,
 ) -> Result<Offset, ClientError> {
+    let version_max = if topic_id.is_some() { i16::MAX } else { NAMED_VERSION_MAX };
+    produce_with(
+        client,
+        partition,
+        batch,
+        ProduceOptions { acks, topic_id, transactional_id: None, version_max },
+    )
+    .await
+}
+
+/// The fields and the version of a Produce request.
+#[derive(Clone, Copy)]
+pub(super) struct ProduceOptions<'a> {
+    pub(super) acks: i16,
+    pub(super) topic_id: Option<Uuid>,
+    pub(super) transactional_id: Option<&'a str>,
+    pub(super) version_max: i16,
+}
+
+/// Like [`produce`], with all options.
+pub(super) async fn produce_with(
+    client: &Client<SimEnv>,
+    partition: &TopicPartition,
+    batch: bytes::Bytes,
+    options: ProduceOptions<'_>,
+) -> Result<Offset, ClientError> {
+    let ProduceOptions { acks, topic_id, transactional_id, version_max } = options;
     let topic = client.topic(&partition.topic).await?;
     let leader = topic.partition(partition.partition).map(|partition| partition.leader);
     let leader = leader.ok_or_else(|| ClientError::NotAvailable(format!("no {partition}")))?;
     let connection = client.broker(leader, Lane::Produce).await?;
     let request = ProduceRequest {
+        transactional_id: transactional_id.map(str::to_owned),
         acks,
         timeout_ms: REQUEST_TIMEOUT.as_millis() as i32,
         topic_data: vec![TopicProduceData {
@@ -96,17 +124,12 @@ pub(super) async fn produce(
                 records: Some(wire::Records::Bytes(batch)),
             }],
         }],
-        ..ProduceRequest::default()
     };
-    let version_max = if topic_id.is_some() { i16::MAX } else { NAMED_VERSION_MAX };
     let version = connection.version_of::<ProduceRequest>(version_max)?;
     let response = connection.request_at(&request, version, REQUEST_TIMEOUT).await?;
     let result = response.responses.first().and_then(|topic| topic.partition_responses.first());
     let result = result.expect("a Produce response includes the requested partition");
-    match ErrorCode::from_code(result.error_code) {
-        ErrorCode::None => Ok(Offset(result.base_offset)),
-        code => Err(ClientError::NotAvailable(format!("{partition}: {code:?}"))),
-    }
+    ClientError::check(|| partition.to_string(), result.error_code, None).map(|()| Offset(result.base_offset))
 }
 
 /// Writes with an idempotent producer: every record once, in order.
