@@ -7,6 +7,7 @@
 - {name: a stored SCRAM-SHA-512 credential, api: DescribeAcls, user: ann, mechanism: SCRAM-SHA-512, shows: ["User:everything"], body: {resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, principalFilter: null, hostFilter: null, operation: 1, permissionType: 1}}
 - {name: a stored ACL allows, api: Metadata, user: everything, shows: [partitionIndex], body: {topics: [{name: orders}]}}
 - {name: a stored ACL denies, api: Metadata, user: deny-host, shows: ['"errorCode":29'], body: {topics: [{name: orders}]}}
+- {name: stored topic IDs, api: Metadata, shows: [partitionIndex], body: {allowAutoTopicCreation: false, topics: [{name: orders-eu}, {name: audit}]}}
 - {name: stored consumer groups, api: ConsumerGroupDescribe, awaited: true, shows: ['"memberType":0', '"instanceId":"i"', 'orders-eu'], body: {groupIds: [orders-live, orders-pattern]}}
 - {name: stored downgrades and deletions, api: ListGroups, shows: ['orders-classic'], body: {}}
 - {name: a stored assignment epoch, api: OffsetCommit, versions: [9], shows: ['"errorCode":113'], body: {groupId: orders-live, memberId: m1, generationIdOrMemberEpoch: 1, topics: [{name: orders, partitions: [{partitionIndex: 1, committedOffset: 1}]}]}}
