@@ -140,13 +140,16 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
         rows: plan.iter().map(row).collect(),
     };
     if args.execute {
-        let outcomes = client.commit_offsets(&args.group_id, &plan).await;
-        report_outcomes(
-            outcomes.into_iter().filter(|(_, outcome)| outcome.is_err()).collect(),
-            |_| String::new(),
-            |_, _| None,
-        )
-        .map_err(|failure| explain_commit_failure(&failure, &args.group_id))?;
+        let mut outcomes = client.commit_offsets(&args.group_id, &plan).await;
+        outcomes.retain(|(_, outcome)| outcome.is_err());
+        // A group with members rejects every partition for the same reason.
+        if let Some((_, Err(error))) = outcomes.first()
+            && error.code() == Some(model::ErrorCode::UnknownMemberId)
+        {
+            outcomes.truncate(1);
+        }
+        report_outcomes(outcomes, |_| String::new(), |_, _| None)
+            .map_err(|failure| explain_commit_failure(&failure, &args.group_id))?;
     }
     output::print(&view, args.output)?;
     if !args.execute {
