@@ -381,14 +381,14 @@ fn check_damage(context: &Context, checks: &mut Checks, volume: &Volume) -> Resu
     let topic = volume.partition(TOPIC, 0);
     let metadata = volume.partition("__cluster_metadata", 0);
     let cases: [(&Path, &str, Damage, Option<&str>); 8] = [
-        (&topic, "log", Damage::Flip { at: 1.0 / 3.0 }, None),
+        (&topic, "log", Damage::FlipInBatch, None),
         (&topic, "log", Damage::Truncate { bytes: 11 }, None),
         (&topic, "index", Damage::FlipEntry { size: 8, field: 6 }, None),
         (&topic, "index", Damage::FlipEntry { size: 8, field: 1 }, None),
         (&topic, "timeindex", Damage::FlipEntry { size: 12, field: 6 }, None),
         (&topic, "timeindex", Damage::FlipEntry { size: 12, field: 10 }, None),
         (&topic, "snapshot", Damage::Flip { at: 0.7 }, None),
-        (&metadata, "log", Damage::Flip { at: 0.5 }, Some("--cluster-metadata-decoder")),
+        (&metadata, "log", Damage::FlipInBatch, Some("--cluster-metadata-decoder")),
     ];
     for (dir, extension, damage, decoder) in cases {
         let copy = context.scratch("damaged")?.join(dir.file_name().context("a partition")?);
@@ -413,6 +413,8 @@ fn check_damage(context: &Context, checks: &mut Checks, volume: &Volume) -> Resu
 enum Damage {
     /// One bit flipped at this part of the file.
     Flip { at: f64 },
+    /// One bit flipped at the end of the middle batch. The checksum does not cover the start of a batch.
+    FlipInBatch,
     /// The last bytes are truncated.
     Truncate { bytes: u64 },
     /// One bit flipped in the third entry, `field` bytes into it.
@@ -424,6 +426,11 @@ impl Damage {
         let mut bytes = std::fs::read(file)?;
         let at = match self {
             Damage::Flip { at } => (bytes.len() as f64 * at) as usize,
+            Damage::FlipInBatch => {
+                let batches = batch::split(&bytes);
+                let first_half = batches.iter().take(batches.len() / 2 + 1);
+                first_half.map(|(_, batch)| batch.len()).sum::<usize>().saturating_sub(1)
+            }
             Damage::FlipEntry { size, field } => 2 * size + field,
             Damage::Truncate { bytes: truncated } => {
                 bytes.truncate(bytes.len().saturating_sub(truncated as usize));
