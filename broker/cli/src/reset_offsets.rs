@@ -6,7 +6,7 @@ use clap::Args;
 use client::{Client, IsolationLevel, OffsetCommit, OffsetSpec};
 use env::Env;
 use env::machine::Machine;
-use model::{Offset, TimestampMs, TopicPartition};
+use model::{ErrorCode, Offset, TimestampMs, TopicPartition};
 use serde_json::json;
 
 use crate::connect::Connect;
@@ -144,7 +144,7 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
         outcomes.retain(|(_, outcome)| outcome.is_err());
         // A group with members rejects every partition for the same reason.
         if let Some((_, Err(error))) = outcomes.first()
-            && error.code() == Some(model::ErrorCode::UnknownMemberId)
+            && error.code() == Some(ErrorCode::UnknownMemberId)
         {
             outcomes.truncate(1);
         }
