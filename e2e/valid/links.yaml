@@ -32,5 +32,6 @@ spec:
     separator: _
     offsetSyncs: Source
     heartbeats: false
+    exactlyOnce: true
     takeOver: {offsetsTopic: connect-offsets, connector: old->new.MirrorSourceConnector}
   workers: {replicas: 3, maxBytesPerSecond: 50Mi, resources: {limits: {memory: 256Mi}}}

@@ -14,6 +14,7 @@ use crate::schema::schema_of;
 use crate::{Quantity, Violation};
 pub use names::{
     HEARTBEATS_TOPIC, MirrorMaker2Names, ORIGINS_PREFIX, STATE_PREFIX, origins_topic, state_topic,
+    transactional_id_prefix,
 };
 pub use report::{PROBLEMS_MAX, Problem, Reason, Recopy, Report, TopicReport, TopicState};
 

@@ -1,8 +1,10 @@
 //! Moves batches from the source to the target, for the partitions that this worker owns.
 //!
 //! A partition is started (`start`), then fetched, converted (`convert`) and written (`flow`). On any failure its buffered
-//! batches are dropped and it is started again later, so a partition that is stuck holds no memory.
+//! batches are dropped and it is started again later, so a partition that is stuck holds no memory. With
+//! `mirrorMaker2.exactlyOnce` the writes go through transactions (`commit`).
 
+mod commit;
 mod convert;
 mod flow;
 mod problems;
@@ -26,6 +28,8 @@ use crate::link::{Route, Routes, Session};
 use crate::partition::{PartitionState, Progress};
 use crate::problem::Side;
 use crate::store::{Pair, Store};
+use crate::transaction::Writer;
+use commit::{Outcome, Stored, Transactions};
 use convert::Contents;
 pub(crate) use convert::fuzz;
 use start::Started;
@@ -72,6 +76,10 @@ struct Copying {
     held: Option<FetchedPartition>,
     /// What stops the partition once the batches before it are written.
     obstacle: Option<Problem>,
+    /// The writes that wait for the next transaction.
+    unsent: Vec<(Vec<u8>, Tag)>,
+    /// What transactions have stored.
+    stored: Option<Stored>,
 }
 
 enum Phase {
@@ -98,19 +106,22 @@ struct Tag {
 
 type Attempt = (TopicPartition, u64);
 
-enum Done {
+enum Done<E: Env> {
     Started(Vec<(Attempt, Result<Started, Problem>)>),
     Stored(Vec<Attempt>, Result<(), ClientError>),
+    Transacted(Writer<E>, Outcome),
 }
 
 struct Copier<'a, E: Env> {
     session: &'a Session<'a, E>,
     fetcher: BatchFetcher<E>,
     producer: BatchProducer<E, Tag>,
+    /// In place of `producer`, if the link writes in transactions.
+    transactions: Option<Transactions<E>>,
     slots: BTreeMap<TopicPartition, Slot>,
     /// The source's partition for each of the target's.
     sources: BTreeMap<TopicPartition, TopicPartition>,
-    tasks: FuturesUnordered<BoxFuture<'a, Done>>,
+    tasks: FuturesUnordered<BoxFuture<'a, Done<E>>>,
     attempts: u64,
     buffered_bytes: usize,
     stalled_bytes: usize,
@@ -119,7 +130,8 @@ struct Copier<'a, E: Env> {
     fetch_at: Instant,
 }
 
-/// Copies until `is_draining` is raised and the buffered batches are written.
+/// Copies until `is_draining` is raised and the buffered batches are written, or until a transaction ends the
+/// generation.
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch::Receiver<bool>) {
     let (link, env) = (session.link, session.link.env());
     let limit = link.config.max_bytes_per_second.as_ref();
@@ -132,6 +144,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
         session,
         fetcher: BatchFetcher::new(link.source.clone(), fetch_bytes),
         producer: BatchProducer::new(link.target.clone(), appends_as, RETRY_LIMIT),
+        transactions: link.is_transactional().then(Transactions::new),
         slots: BTreeMap::new(),
         sources: BTreeMap::new(),
         tasks: FuturesUnordered::new(),
@@ -144,7 +157,9 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
     let mut routes = session.routes.subscribe();
     let mut tick = Box::pin(env.sleep_until(env.now() + TICK));
     let mut drained = Box::pin(is_draining.changed());
-    loop {
+    while !copier.transactions.as_ref().is_some_and(|transactions| transactions.has_ended) {
+        copier.begin_if_due();
+        let begin_at = copier.transactions.as_ref().and_then(Transactions::due_at);
         let (fetch_at, is_limited) = (copier.fetch_at, copier.fetch_at > env.now());
         let may_fetch =
             copier.buffered_bytes < buffer_bytes + copier.stalled_bytes.min(buffer_bytes) && !is_limited;
@@ -165,7 +180,11 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
             events = copier.producer.next() => copier.on_written(events),
             fetched = copier.fetcher.next(may_fetch) => copier.on_fetched(fetched),
             () = async { env.sleep_until(fetch_at).await }, if is_limited => {}
+            () = async { env.sleep_until(begin_at.unwrap_or_default()).await }, if begin_at.is_some() => {}
         }
+    }
+    if copier.transactions.is_some() {
+        return copier.drain_transactions().await;
     }
     while copier
         .slots
@@ -231,7 +250,9 @@ impl<'a, E: Env> Copier<'a, E> {
         // Those that have failed repeatedly start by themselves, because a call takes as long as its slowest partition.
         let mut due: [Vec<(Attempt, Arc<Route>)>; 2] = Default::default();
         for (at, slot) in &mut self.slots {
-            if matches!(slot.phase, Phase::Waiting(until) if until <= now) {
+            if matches!(slot.phase, Phase::Waiting(until) if until <= now)
+                && !self.transactions.as_ref().is_some_and(|transactions| transactions.has(at))
+            {
                 self.attempts += 1;
                 (slot.phase, slot.attempt) = (Phase::Starting, self.attempts);
                 due[usize::from(slot.failures > 1)]
@@ -297,8 +318,9 @@ impl<'a, E: Env> Copier<'a, E> {
         }
     }
 
-    fn on_done(&mut self, done: Done) {
+    fn on_done(&mut self, done: Done<E>) {
         match done {
+            Done::Transacted(writer, outcome) => self.on_transacted(writer, outcome),
             Done::Started(results) => {
                 for (attempt, result) in results {
                     match result {
@@ -346,6 +368,8 @@ impl<'a, E: Env> Copier<'a, E> {
                 written_at: Instant::default(),
                 held: None,
                 obstacle: None,
+                unsent: Vec::new(),
+                stored: None,
             })),
         };
         self.update(at, |partition| {
@@ -359,7 +383,9 @@ impl<'a, E: Env> Copier<'a, E> {
         }
         self.sources.insert(target.clone(), at.clone());
         self.fetcher.assign(at, route.source_id, position);
-        self.producer.assign(&target, route.target_id, started.producer);
+        if self.transactions.is_none() {
+            self.producer.assign(&target, route.target_id, started.producer);
+        }
         // The copy starts later than the target ends. An empty copy then also starts there.
         if self.session.link.keeps_offsets() && started.target_end < next {
             let log_start = if started.target_end == 0 { Offset(next) } else { Offset::UNKNOWN };

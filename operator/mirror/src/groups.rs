@@ -9,14 +9,14 @@ use std::time::Duration;
 
 use api::kafka_mirror_link::LinkState;
 use api::mirror_worker::{Problem, Reason};
-use client::{ClientError, ListedGroup, OffsetCommit};
+use client::{ClientError, ListedGroup, OffsetCommit, OffsetSpec};
 use env::Env;
 use futures::{FutureExt, StreamExt, stream};
 use model::{ErrorCode, LeaderEpoch, Offset, TopicPartition};
 
 use crate::link::{Route, Session};
 use crate::problem::{Side, cause, is_denied, of_link, some_of};
-use crate::{mm2, worker};
+use crate::{lag, mm2, worker};
 
 const CONCURRENT_GROUPS: usize = 8;
 
@@ -231,6 +231,18 @@ async fn translate<'a, E: Env>(
             }
         }
     }
+    // A map counts the marker of the last transaction, which may not be written yet.
+    if link.is_transactional() {
+        let sources = committed.iter().flat_map(|(_, offsets)| offsets.keys());
+        let copies: BTreeSet<TopicPartition> =
+            sources.filter_map(|at| Some(routes.get(&at.topic)?.target_of(at))).collect();
+        for (at, end) in lag::offsets(&link.target, &Vec::from_iter(copies), OffsetSpec::Latest).await {
+            match end {
+                Ok(end) => drop(ends.insert(at, end)),
+                Err(error) => synced.problems.push(failure(Side::Target, "find the log end", &error)),
+            }
+        }
+    }
     let state = link.monitor.lock();
     let translate = |group: &String, at: TopicPartition, commit: OffsetCommit| {
         let (route, source_offset) = (routes.get(&at.topic)?, commit.offset.0);
@@ -243,6 +255,9 @@ async fn translate<'a, E: Env>(
         };
         let (key, target) =
             (format!("group/{}/{}/{group}", route.copy_id, at.partition), route.target_of(&at));
+        if link.is_transactional() {
+            offset = offset.min(*ends.get(&target)?);
+        }
         let stored: Option<(i64, i64)> = session.store.get(&key);
         let previous = stored.or_else(|| match link.keeps_offsets() {
             // What an adopted topic has is from before the switch, so the first copy replaces it as a rewind would.

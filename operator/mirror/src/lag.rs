@@ -27,8 +27,22 @@ pub(crate) async fn offsets<E: Env>(
     partitions: &[TopicPartition],
     spec: OffsetSpec,
 ) -> Offsets {
+    list(client, partitions, spec, IsolationLevel::ReadUncommitted).await
+}
+
+/// The last stable offsets of partitions.
+pub(crate) async fn stable_offsets<E: Env>(client: &Client<E>, partitions: &[TopicPartition]) -> Offsets {
+    list(client, partitions, OffsetSpec::Latest, IsolationLevel::ReadCommitted).await
+}
+
+async fn list<E: Env>(
+    client: &Client<E>,
+    partitions: &[TopicPartition],
+    spec: OffsetSpec,
+    isolation: IsolationLevel,
+) -> Offsets {
     let wanted = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
-    let listed = client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await;
+    let listed = client.list_offsets(&wanted, isolation).await;
     listed
         .into_iter()
         .map(|(at, listed)| (at, listed.map(|listed| listed.offset.unwrap_or_default().0)))

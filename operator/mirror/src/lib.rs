@@ -25,6 +25,7 @@ mod promotion;
 mod store;
 mod switch;
 mod topics;
+mod transaction;
 mod worker;
 
 pub use buffers::Buffers;
@@ -41,9 +42,11 @@ pub fn fuzz(data: &[u8]) {
     let key = key.get(1..).unwrap_or_default();
     let _ = (mm2::formats::parse_sync(key, value), mm2::formats::parse_checkpoint(key, value));
     let _ = mm2::formats::parse_progress("MirrorSourceConnector", "a", key, value);
+    let _ = store::parse_claim(key);
     let _ = mark::Info::parse(&String::from_utf8_lossy(data));
     if let Ok(progress) = serde_json::from_slice::<partition::Progress>(data) {
         let _ = (progress.map.translate(progress.next), progress.epoch_before(progress.next));
+        let _ = partition::Progress::default().followed_by(Some(progress.since(progress.next)));
     }
     let _ = serde_json::from_slice(data).map(|report| api::mirror_worker::Report::merge([report]));
     copier::fuzz(data);

@@ -58,6 +58,10 @@ impl<E: Env> Link<E> {
     pub(crate) fn keeps_offsets(&self) -> bool {
         self.config.settings.mode == MirrorMode::OffsetPreserving
     }
+
+    pub(crate) fn is_transactional(&self) -> bool {
+        self.config.settings.is_transactional()
+    }
 }
 
 /// A source topic whose copy is ready to take records.

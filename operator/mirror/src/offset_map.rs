@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Beyond this, every second run of the older half is forgotten.
+/// Beyond this, some runs of the older half are forgotten.
 const RUNS_MAX: usize = 512;
 
 /// `length` records with consecutive offsets on both sides.
@@ -35,12 +35,57 @@ impl OffsetMap {
         }
         self.runs.push(Run { source, target, length });
         if self.runs.len() > RUNS_MAX {
-            let mut index = 0;
-            self.runs.retain(|_| {
-                index += 1;
-                index % 2 == 1 || index > RUNS_MAX / 2
-            });
+            self.thin(source);
         }
+    }
+
+    /// Forgets the runs that cover the fewest offsets for their distance from `end`, so that the error of a translation
+    /// stays a small share of the group's lag.
+    fn thin(&mut self, end: i64) {
+        let cost =
+            |around: &[Run]| (around[2].source - around[0].source) as f64 / (end - around[2].source) as f64;
+        let costs: Vec<f64> = self.runs[..=RUNS_MAX / 2].windows(3).map(cost).collect();
+        let mut sorted = costs.clone();
+        let limit = *sorted.select_nth_unstable_by(RUNS_MAX / 8, f64::total_cmp).1;
+        let (mut kept, mut has_forgotten) = (Vec::<Run>::with_capacity(RUNS_MAX + 1), false);
+        for (index, run) in self.runs.iter().enumerate() {
+            let is_cheap = index > 0 && costs.get(index - 1).is_some_and(|cost| *cost <= limit);
+            has_forgotten = is_cheap && !has_forgotten;
+            match kept.last_mut().filter(|_| has_forgotten) {
+                None => kept.push(*run),
+                // With a gap only in the copy, as a marker causes, one longer run is too low by just that gap.
+                Some(last) if last.source + last.length == run.source => last.length += run.length,
+                Some(_) => {}
+            }
+        }
+        self.runs = kept;
+    }
+
+    /// Notes a batch that was written at `target`, with the first offsets and lengths of its records on the source.
+    pub(crate) fn add_batch(&mut self, runs: &[(i64, i64)], mut target: i64) {
+        for (source, length) in runs {
+            self.add(*source, target, *length);
+            target += length;
+        }
+    }
+
+    /// Notes that a transaction's marker comes between the last record and the next, so that a group that has read
+    /// everything has no lag on the target. The marker may not be written yet.
+    pub(crate) fn add_marker(&mut self) {
+        if let Some((source, target)) = self.last_record() {
+            self.add(source + 1, target + 2, 0);
+        }
+    }
+
+    /// The runs that [`OffsetMap::extend`] needs to continue a copy of this map that was complete up to `source`.
+    pub(crate) fn since(&self, source: i64) -> OffsetMap {
+        let first = self.runs.partition_point(|run| run.source < source).saturating_sub(1);
+        OffsetMap { runs: self.runs[first..].to_vec() }
+    }
+
+    /// Continues the map with the end of a later one.
+    pub(crate) fn extend(&mut self, later: &OffsetMap) {
+        later.runs.iter().for_each(|run| self.add(run.source, run.target, run.length));
     }
 
     /// The target offset from which a group that committed `offset` misses no record.
@@ -103,6 +148,42 @@ mod tests {
         let translated = [0, 10, 17, 20, 25, 30, 32, 99].map(|offset| map.translate(offset).unwrap());
         assert_eq!(translated, [100, 100, 107, 110, 110, 110, 112, 112]);
         assert_eq!(map.last_record(), Some((31, 111)));
+    }
+
+    /// Transactions of 10 records, with a gap of `source_gap` after each on the source.
+    fn transactions(map: &mut OffsetMap, numbers: std::ops::Range<i64>, source_gap: i64) {
+        for number in numbers {
+            map.add_batch(&[(number * (10 + source_gap), 10)], number * 11);
+            map.add_marker();
+        }
+    }
+
+    #[test]
+    fn the_error_of_a_translation_is_a_small_share_of_the_lag() {
+        const COUNT: i64 = 20_000;
+        for (source_gap, percent) in [(0, 1), (3, 10)] {
+            let mut map = OffsetMap::default();
+            transactions(&mut map, 0..COUNT, source_gap);
+            assert_eq!(map.translate(i64::MAX), Some(COUNT * 11));
+            for number in 0..COUNT {
+                let error = number * 11 + 5 - map.translate(number * (10 + source_gap) + 5).unwrap();
+                assert!((0..=(COUNT - number) * 11 * percent / 100).contains(&error), "{error} at {number}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_end_of_a_map_continues_an_earlier_copy() {
+        for source_gap in [0, 3] {
+            let mut earlier = OffsetMap::default();
+            transactions(&mut earlier, 0..50, source_gap);
+            let mut later = earlier.clone();
+            transactions(&mut later, 50..55, source_gap);
+            let end = later.since(50 * (10 + source_gap));
+            assert!(end.runs.len() <= 12, "{end:?}");
+            earlier.extend(&end);
+            assert_eq!(earlier, later);
+        }
     }
 
     proptest! {

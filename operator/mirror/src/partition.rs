@@ -35,6 +35,23 @@ impl Progress {
         format!("progress/{}/{partition}", route.copy_id)
     }
 
+    /// The key of what [`Progress::since`] returns.
+    pub(crate) fn recent_key(route: &Route, partition: i32) -> String {
+        format!("recent/{}/{partition}", route.copy_id)
+    }
+
+    /// This progress with only the part of its map from the source's `offset` on.
+    pub(crate) fn since(&self, offset: i64) -> Progress {
+        Progress { map: self.map.since(offset), epochs: self.epochs.clone(), ..*self }
+    }
+
+    /// This progress, continued by the `recent` part of a later one.
+    pub(crate) fn followed_by(mut self, recent: Option<Progress>) -> Progress {
+        let Some(recent) = recent.filter(|recent| recent.next > self.next) else { return self };
+        self.map.extend(&recent.map);
+        Progress { map: self.map, ..recent }
+    }
+
     /// The source's leader epoch of the batch before `offset`.
     pub(crate) fn epoch_before(&self, offset: i64) -> LeaderEpoch {
         let entry = self.epochs.iter().rfind(|(_, first)| *first < offset);

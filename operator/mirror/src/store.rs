@@ -2,14 +2,15 @@
 //!
 //! Keys are text, and values are JSON with a version. A worker that has lost its place in the group may still write, so
 //! the highest version of a key counts, not the last record. A version starts with the offset of the record with which
-//! its writer began the generation.
+//! its writer began the generation: its claim, whose key has the writer's rank.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::{AtomicI64, AtomicU32, Ordering};
+use std::time::Duration;
 
 use api::mirror_worker::{Report, STATE_PREFIX, state_topic};
 use bytes::Bytes;
-use client::{Client, ClientError, CreateTopic, IsolationLevel, OffsetSpec};
+use client::{Client, ClientError, CreateTopic, IsolationLevel, OffsetSpec, Rank};
 use env::Env;
 use model::{ErrorCode, Offset, PartitionIndex, TopicPartition};
 use parking_lot::Mutex;
@@ -19,6 +20,11 @@ use serde::{Deserialize, Serialize};
 
 const BATCH_BYTES: usize = 256 << 10;
 pub(crate) const REPORT_PREFIX: &str = "report/";
+const CLAIM: &str = "claim";
+/// How often, and at what interval, a new writer reads again to get past the transactions before its claim.
+const COMPLETION_WAIT: (u32, Duration) = (100, Duration::from_millis(50));
+/// More workers than a link can have.
+const WORKERS_MAX: u32 = 1024;
 
 /// A key and a value.
 pub(crate) type Pair = (Vec<u8>, Vec<u8>);
@@ -65,6 +71,19 @@ pub(crate) async fn ensure_topic<E: Env>(client: &Client<E>, name: &str) -> Resu
     Ok(())
 }
 
+/// The records as batches.
+pub(crate) fn to_batches<E: Env>(env: &E, pairs: &[Pair]) -> Vec<Bytes> {
+    let (mut batches, mut rest) = (Vec::new(), pairs.iter().peekable());
+    while rest.peek().is_some() {
+        let mut builder = BatchBuilder::new().compression(Compression::Lz4, None);
+        while let Some((key, value)) = rest.next_if(|_| builder.size_bytes() < BATCH_BYTES) {
+            builder.push(env.wall_clock(), Some(key), Some(value), &[]);
+        }
+        batches.push(builder.build());
+    }
+    batches
+}
+
 /// Appends records, and returns the offset of the last batch.
 pub(crate) async fn append<E: Env>(
     client: &Client<E>,
@@ -72,15 +91,8 @@ pub(crate) async fn append<E: Env>(
     pairs: &[Pair],
 ) -> Result<Offset, ClientError> {
     let mut offset = Offset::UNKNOWN;
-    let mut rest = pairs.iter().peekable();
-    while rest.peek().is_some() {
-        let mut builder = BatchBuilder::new().compression(Compression::Lz4, None);
-        while let Some((key, value)) = rest.next_if(|_| builder.size_bytes() < BATCH_BYTES) {
-            builder.push(client.env().wall_clock(), Some(key), Some(value), &[]);
-        }
-        for (_, written) in
-            client.produce_batches(&BTreeMap::from([(partition.clone(), builder.build())])).await
-        {
+    for batch in to_batches(client.env(), pairs) {
+        for (_, written) in client.produce_batches(&BTreeMap::from([(partition.clone(), batch)])).await {
             offset = written?;
         }
     }
@@ -120,6 +132,12 @@ pub(crate) async fn read_to_end<E: Env>(
     }
 }
 
+/// The rank and the number of workers in the key of a claim. Claims of the first release have neither.
+pub(crate) fn parse_claim(key: &[u8]) -> Option<(u32, u32)> {
+    let (index, count) = str::from_utf8(key).ok()?.strip_prefix(CLAIM)?.strip_prefix('/')?.split_once('/')?;
+    index.parse().ok().zip(count.parse().ok())
+}
+
 type Version = (i64, i64);
 
 #[derive(Serialize, Deserialize)]
@@ -132,7 +150,12 @@ struct Stored<T> {
 pub(crate) struct Store<E: Env> {
     client: Client<E>,
     partition: TopicPartition,
+    rank: Rank,
     claim: i64,
+    /// The most workers that any claim has named.
+    workers_max: AtomicU32,
+    /// No claim between this writer's and this offset conflicts with it.
+    uncontested_until: tokio::sync::Mutex<Offset>,
     writes: AtomicI64,
     position: tokio::sync::Mutex<Offset>,
     entries: Mutex<BTreeMap<String, (Version, Bytes)>>,
@@ -140,20 +163,81 @@ pub(crate) struct Store<E: Env> {
 
 impl<E: Env> Store<E> {
     /// Reads the topic as a writer whose records supersede those of all earlier writers.
-    pub(crate) async fn claim(client: &Client<E>, link: &str) -> Result<Self, ClientError> {
+    /// What it has read counts only after [`Store::complete`].
+    pub(crate) async fn claim(client: &Client<E>, link: &str, rank: Rank) -> Result<Self, ClientError> {
         let partition = first_partition(&state_topic(link));
-        let claim = append(client, &partition, &[(b"claim".to_vec(), b"{}".to_vec())]).await?.0;
-        let (writes, position, entries) = Default::default();
-        let store = Self { client: client.clone(), partition, claim, writes, position, entries };
+        // With a key for each rank, compaction replaces a claim only by one to the same partitions.
+        let key = format!("{CLAIM}/{}/{}", rank.index, rank.count);
+        let claim = append(client, &partition, &[(key.into_bytes(), b"{}".to_vec())]).await?.0;
+        let (workers_max, writes, position, entries) = Default::default();
+        let (client, uncontested_until) = (client.clone(), Offset(claim + 1).into());
+        let store = Self {
+            client,
+            partition,
+            rank,
+            claim,
+            workers_max,
+            uncontested_until,
+            writes,
+            position,
+            entries,
+        };
         store.catch_up().await?;
-        // A new leader serves a lower high watermark at first.
-        if store.position.lock().await.0 <= claim {
-            return Err(ClientError::NotAvailable(format!(
-                "{} is not readable to its end yet",
-                store.partition
-            )));
-        }
         Ok(store)
+    }
+
+    /// Whether everything before the claim was read. An open transaction prevents that, and so does a new leader, which
+    /// serves a lower high watermark at first.
+    pub(crate) async fn is_complete(&self) -> bool {
+        self.position.lock().await.0 > self.claim
+    }
+
+    /// Reads until everything before the claim was read.
+    pub(crate) async fn complete(&self) -> Result<(), ClientError> {
+        for _ in 0..COMPLETION_WAIT.0 {
+            if self.is_complete().await {
+                return Ok(());
+            }
+            self.client.env().sleep(COMPLETION_WAIT.1).await;
+            self.catch_up().await?;
+        }
+        Err(ClientError::NotAvailable(format!(
+            "{} is not readable to its end yet; an open transaction of a previous worker ends with its timeout",
+            self.partition
+        )))
+    }
+
+    /// Whether a later writer has claimed any of this one's partitions. It reads to the end, which must be past `until`.
+    pub(crate) async fn is_superseded(&self, until: Offset) -> Result<bool, ClientError> {
+        let is_peer = |(index, count)| count == self.rank.count && index != self.rank.index;
+        let mut position = self.uncontested_until.lock().await;
+        loop {
+            let fetched = self
+                .client
+                .fetch_batches_at(IsolationLevel::ReadUncommitted, &self.partition, *position)
+                .await?;
+            for record in fetched.records() {
+                let key = record?.key.unwrap_or_default();
+                if key.starts_with(CLAIM.as_bytes()) && !parse_claim(&key).is_some_and(is_peer) {
+                    return Ok(true);
+                }
+            }
+            *position = fetched.next_offset;
+            if fetched.next_offset == fetched.first_offset || fetched.next_offset >= fetched.high_watermark {
+                let behind = || {
+                    ClientError::NotAvailable(format!("{} is not readable to its end yet", self.partition))
+                };
+                return if *position > until { Ok(false) } else { Err(behind()) };
+            }
+        }
+    }
+
+    pub(crate) fn partition(&self) -> &TopicPartition {
+        &self.partition
+    }
+
+    pub(crate) fn workers_max(&self) -> u32 {
+        self.workers_max.load(Ordering::Relaxed)
     }
 
     /// Reads what other workers have written.
@@ -163,6 +247,9 @@ impl<E: Env> Store<E> {
     }
 
     fn apply(&self, key: &[u8], value: &[u8]) {
+        if let Some((_, count)) = parse_claim(key) {
+            self.workers_max.fetch_max(count.min(WORKERS_MAX), Ordering::Relaxed);
+        }
         let (Ok(key), Ok(stored)) =
             (str::from_utf8(key), serde_json::from_slice::<Stored<IgnoredAny>>(value))
         else {
@@ -193,8 +280,13 @@ impl<E: Env> Store<E> {
 
     pub(crate) async fn put(&self, records: &[Pair]) -> Result<(), ClientError> {
         append(&self.client, &self.partition, records).await?;
-        records.iter().for_each(|(key, value)| self.apply(key, value));
+        self.remember(records);
         Ok(())
+    }
+
+    /// Notes records that this worker has stored.
+    pub(crate) fn remember(&self, records: &[Pair]) {
+        records.iter().for_each(|(key, value)| self.apply(key, value));
     }
 }
 

@@ -8,7 +8,7 @@ use api::mirror_worker::{Problem, Reason, Report, TopicReport, WorkerConfig, ori
 use client::{Client, ClientError, Rank, RankedMember};
 use env::Env;
 use futures::FutureExt;
-use futures::future::{BoxFuture, join_all};
+use futures::future::{BoxFuture, join_all, maybe_done};
 use model::ErrorCode;
 use tokio::sync::watch;
 
@@ -18,7 +18,7 @@ use crate::link::{Link, Session};
 use crate::monitor::{Monitor, State};
 use crate::problem::{Side, of_link};
 use crate::store::{REPORT_PREFIX, Store, ensure_topic};
-use crate::{acls, configs, copier, groups, lag, mm2, switch, topics};
+use crate::{acls, configs, copier, groups, lag, mm2, switch, topics, transaction};
 
 const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
@@ -164,13 +164,25 @@ async fn join<E: Env>(link: &Link<E>) -> Result<Session<'_, E>, (&'static str, C
     let rank = link.member.join().await.map_err(during("join the workers' group"))?;
     let store = tokio::select! {
         biased;
-        store = Store::claim(&link.target, link.id()).boxed() => store.map_err(during("read the state topic"))?,
+        store = claim(link, rank).boxed() => store.map_err(during("read the state topic"))?,
         error = heartbeat(link, rank).boxed() => return Err(("stay in the workers' group", error)),
     };
     // Only a claim that was written within the generation is ordered correctly against those of later owners.
     link.member.heartbeat(rank).await.map_err(during("stay in the workers' group"))?;
     let (routes, group_sync, flushing, mm2_state) = Default::default();
     Ok(Session { link, rank, store, routes, group_sync, flushing, mm2_state })
+}
+
+async fn claim<E: Env>(link: &Link<E>, rank: Rank) -> Result<Store<E>, ClientError> {
+    let store = Store::claim(&link.target, link.id(), rank).await?;
+    if link.is_transactional()
+        && !store.is_complete().await
+        && let Err(error) = transaction::fence(link, &store, rank).await
+    {
+        tracing::info!(%error, "failed to fence the previous workers; waiting for their transactions to end");
+    }
+    store.complete().await?;
+    Ok(store)
 }
 
 /// Sends heartbeats until the generation is over, and returns why.
@@ -202,7 +214,7 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
         state.partitions.retain(|partition, _| session.owns(partition));
     }
     let (draining, is_draining) = watch::channel(false);
-    let mut copying = pin!(copier::run(session, is_draining).boxed());
+    let mut copying = pin!(maybe_done(copier::run(session, is_draining).boxed()));
     let mut activities: Vec<BoxFuture<'_, ()>> =
         vec![topics::run(session).boxed(), lag::run(session).boxed(), groups::run(session).boxed()];
     if session.leads() {
@@ -266,7 +278,10 @@ pub(crate) async fn flush<E: Env>(session: &Session<'_, E>) -> Result<(), Client
         session.link.monitor.lock().partitions.iter().filter(|(_, partition)| partition.is_dirty)
     {
         if let Some(progress) = &partition.progress {
-            records.push(copier::progress_record(session, &partition.route, at, progress));
+            // Transactions store the progress themselves.
+            if !session.link.is_transactional() {
+                records.push(copier::progress_record(session, &partition.route, at, progress));
+            }
             changed.push(mm2::Copied {
                 partition: at.clone(),
                 next: progress.next,

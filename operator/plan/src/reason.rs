@@ -81,8 +81,8 @@ reasons! {
     SecretNotLabelled, SourceAuthenticationFailed, SourceAuthorizationFailed, SourceChanged,
     SourceMayAcceptWrites, SourceTruncated, SourceUnavailable, SourceUnsupported, TargetAuthenticationFailed,
     TargetAuthorizationFailed, TargetRefused, TargetUnavailable, TargetUnsupported, TopicHasAnotherOrigin,
-    TopicNotSelected, TopicsPending, UnsupportedMessageFormat, WorkerProblem, WorkersFailing, WorkersStarting,
-    WritersNotStopped,
+    TopicNotSelected, TopicsPending, TransactionsUnavailable, UnsupportedMessageFormat, WorkerProblem,
+    WorkersFailing, WorkersStarting, WritersNotStopped,
 }
 
 impl fmt::Display for Reason {

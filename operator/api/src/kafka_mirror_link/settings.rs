@@ -60,6 +60,12 @@ impl LinkSettings {
             || self.topics.overrides.iter().any(|entry| entry.name == topic && entry.writers_stopped)
     }
 
+    /// Whether the workers write in transactions.
+    pub fn is_transactional(&self) -> bool {
+        self.mode == MirrorMode::MirrorMaker2
+            && self.mirror_maker2.as_ref().is_some_and(|mode| mode.exactly_once)
+    }
+
     /// Whether the link or one of its topics is to be in `state`.
     pub fn wants(&self, state: LinkState) -> bool {
         self.state == state || self.topics.overrides.iter().any(|entry| self.state_of(&entry.name) == state)
@@ -69,7 +75,7 @@ impl LinkSettings {
 /// How records are written to the target.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum MirrorMode {
-    /// As MirrorMaker 2 does: to any Kafka, at new offsets, at least once.
+    /// As MirrorMaker 2 does: to any Kafka, at new offsets, at least once or with `mirrorMaker2.exactlyOnce`.
     #[default]
     MirrorMaker2,
     /// To read-only topics of an Ottla cluster, at the source's offsets, exactly once.
@@ -235,6 +241,10 @@ pub struct MirrorMaker2 {
     /// If true, the link writes heartbeats and copies the source's.
     #[serde(default = "yes")]
     pub heartbeats: bool,
+    /// If true, records and their source offsets are written in transactions, so that a consumer with
+    /// `isolation.level=read_committed` reads each record once. The target must support transactions.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub exactly_once: bool,
     /// Continues where a stopped MirrorMaker 2 ended, and keeps its progress current so that it can resume.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub take_over: Option<TakeOver>,
@@ -257,6 +267,7 @@ impl Default for MirrorMaker2 {
             separator: dot(),
             offset_syncs: OffsetSyncs::default(),
             heartbeats: yes(),
+            exactly_once: false,
             take_over: None,
         }
     }

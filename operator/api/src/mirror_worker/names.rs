@@ -14,6 +14,11 @@ pub fn state_topic(link: &str) -> String {
     format!("{STATE_PREFIX}{link}")
 }
 
+/// The start of the transactional ids of the link's workers. No link's id has a slash, so none covers another's.
+pub fn transactional_id_prefix(link: &str) -> String {
+    format!("{STATE_PREFIX}{link}/")
+}
+
 /// The topic on the target that says which clusters the link's copies come from.
 pub fn origins_topic(link: &str) -> String {
     format!("{ORIGINS_PREFIX}{link}")

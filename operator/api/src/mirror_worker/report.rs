@@ -118,6 +118,8 @@ pub enum Reason {
     SourceAuthorizationFailed,
     /// The target cannot keep offsets: it is not Ottla, or its image is too old.
     TargetUnsupported,
+    /// The target cannot run the transactions that `exactlyOnce` needs.
+    TransactionsUnavailable,
     /// The source's Kafka version is too old.
     SourceUnsupported,
     /// Source and target are the same cluster.

@@ -138,6 +138,7 @@ impl<E: Env> Copier<'_, E> {
         self.buffered_bytes += tag.size_bytes;
         match offsets {
             Some(offsets) => self.producer.append(&copying.target, bytes, offsets, tag),
+            None if self.transactions.is_some() => copying.unsent.push((bytes, tag)),
             None => self.producer.produce(&copying.target, bytes, tag),
         }
     }
@@ -186,13 +187,8 @@ impl<E: Env> Copier<'_, E> {
             let next = if copying.writes == 0 { copying.queued_end } else { contents.next };
             let obstacle = if copying.writes == 0 { copying.obstacle.take() } else { None };
             self.advance(&at, next, |partition| {
-                let mut target = offset.0;
-                for (source, length) in contents.runs {
-                    partition
-                        .progress
-                        .iter_mut()
-                        .for_each(|progress| progress.map.add(source, target, length));
-                    target += length;
+                if let Some(progress) = &mut partition.progress {
+                    progress.map.add_batch(&contents.runs, offset.0);
                 }
                 partition.record_count += contents.record_count;
                 partition.byte_count += size_bytes as u64;

@@ -11,7 +11,7 @@ use model::{ErrorCode, TopicPartition};
 
 use super::problems::{START_AFRESH, truncated};
 use super::{Attempt, progress_record};
-use crate::lag::{Offsets, offsets};
+use crate::lag::{Offsets, offsets, stable_offsets};
 use crate::link::{Route, Session};
 use crate::mm2;
 use crate::partition::Progress;
@@ -87,7 +87,9 @@ async fn try_start<E: Env>(
         ends.into_iter().map(|(at, end)| (at, end.map(|end| end.0))).collect()
     } else {
         let failed = |error| Side::Target.failed("start an idempotent producer", &error);
-        producer = Some(link.target.init_producer().await.map_err(failed)?);
+        if !link.is_transactional() {
+            producer = Some(link.target.init_producer().await.map_err(failed)?);
+        }
         target_configs = configs(&link.target, &targets, &["max.message.bytes"]).await;
         taken_over = mm2::taken_over(session).await?;
         offsets(&link.target, &targets, OffsetSpec::Latest).await
@@ -98,6 +100,10 @@ async fn try_start<E: Env>(
         offsets(&link.source, &sources, OffsetSpec::Latest),
         configs(&link.source, &sources, &["cleanup.policy", "delete.retention.ms"]),
     );
+    // A copy that started inside an open transaction would have only its last part.
+    let from_latest = due.iter().filter(|((at, _), route)| at.partition.0 < route.latest);
+    let from_latest: Vec<TopicPartition> = from_latest.map(|((at, _), _)| at.clone()).collect();
+    let stable_ends = stable_offsets(&link.source, &from_latest).await;
     let settings = &link.config.settings;
     let is_own = |key: &&str| settings.configs.set.contains_key(*key) || link.filters.excludes_config(key);
     let follows_log_start = link.keeps_offsets() && !["retention.ms", "retention.bytes"].iter().any(is_own);
@@ -108,13 +114,18 @@ async fn try_start<E: Env>(
         let start = found(&starts, at, (Side::Source, "list offsets"))?;
         let end = found(&ends, at, (Side::Source, "list offsets"))?;
         let stored = session.store.get::<Progress>(&Progress::key(route, at.partition.0));
+        let stored = stored
+            .map(|whole| whole.followed_by(session.store.get(&Progress::recent_key(route, at.partition.0))));
         let own = link.monitor.lock().partitions.get_mut(at).and_then(|partition| {
             partition.lag.source_start = start;
             partition.lag.observe(end, now);
             partition.progress.clone()
         });
         let target_end = found(&target_ends, &target, (Side::Target, "find the log end"))?;
-        let first = if at.partition.0 < route.latest { end } else { start };
+        let first = match at.partition.0 < route.latest {
+            true => found(&stable_ends, at, (Side::Source, "list offsets"))?.min(end).max(start),
+            false => start,
+        };
         let mut progress = match link.keeps_offsets() {
             true => resume_at_log_end(stored.clone(), target_end, first),
             false => {
@@ -149,8 +160,11 @@ async fn try_start<E: Env>(
             tracing::warn!(partition = %at, from, to, "skipping offsets that the source deleted before they were copied");
             (progress.next, progress.skipped) = (start, Some((from, to, now)));
         }
-        // Without it, a restart would choose another start and not notice what it has missed.
-        if stored.is_none_or(|stored| stored.skipped != progress.skipped) && route.state != LinkState::Paused
+        // Without it, a restart would choose another start and not notice what it has missed. With transactions the
+        // first one stores it: this write would not be fenced, and compaction keeps the last record of a key.
+        if stored.is_none_or(|stored| stored.skipped != progress.skipped)
+            && route.state != LinkState::Paused
+            && !link.is_transactional()
         {
             records.push(progress_record(session, route, at, &progress));
         }

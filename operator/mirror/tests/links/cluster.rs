@@ -1,11 +1,13 @@
 //! A simulated cluster, and what its applications and administrators do.
 
+use std::cell::Cell;
 use std::ops::Range;
 use std::path::Path;
 
 use client::{
     AlterConfig, AlterConfigOp, Client, ClientConfig, ClientError, ConfigResource, CreateTopic, Fetcher,
-    FetcherConfig, IsolationLevel, OffsetCommit, OffsetSpec, Producer, ProducerConfig, ProducerRecord,
+    FetcherConfig, IsolationLevel, OffsetCommit, OffsetSpec, OpenTransaction, Producer, ProducerConfig,
+    ProducerRecord,
 };
 use model::{NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
 use node::{ListenerConfig, ListenerRole, Node, NodeConfig, SecurityProtocol};
@@ -30,6 +32,8 @@ pub struct Cluster {
     pub name: &'static str,
     pub hosts: Vec<Host>,
     pub client: Client<SimEnv>,
+    /// `transaction.state.log.replication.factor` of the nodes that start from now on.
+    pub transaction_log_replicas: Cell<i16>,
 }
 
 pub fn at(topic: &str, partition: i32) -> TopicPartition {
@@ -65,16 +69,26 @@ impl Cluster {
         let bootstrap = hosts.iter().map(|host| format!("{}:9092", host.name())).collect();
         let config = ClientConfig { bootstrap, ..ClientConfig::default() };
         let client = Client::new(world.host("applications").boot(), config).unwrap();
-        let cluster = Self { world: world.clone(), name, hosts, client };
+        let cluster = Self {
+            world: world.clone(),
+            name,
+            hosts,
+            client,
+            transaction_log_replicas: Cell::new(size as i16),
+        };
         for (index, host) in cluster.hosts.iter().enumerate() {
             let format = Format {
                 cluster_id: Uuid([name.as_bytes()[0]; 16]).to_string(),
                 node_id: NodeId(index as i32 + 1),
                 log_dirs: vec![LOG_DIR.into()],
                 metadata_log_dir: Path::new(LOG_DIR).to_owned(),
-                feature_levels: [("eligible.leader.replicas.version", 1), ("metadata.version", 30)]
-                    .map(|(name, level)| (name.to_owned(), level))
-                    .into(),
+                feature_levels: [
+                    ("eligible.leader.replicas.version", 1),
+                    ("metadata.version", 30),
+                    ("transaction.version", 2),
+                ]
+                .map(|(name, level)| (name.to_owned(), level))
+                .into(),
                 controllers: InitialControllers::Listed((1..=size).map(controller).collect()),
                 ignore_formatted: false,
             };
@@ -109,6 +123,9 @@ impl Cluster {
             offsets_topic_replication_factor: size,
             ..NodeConfig::new(NodeId(index as i32 + 1), LOG_DIR.into())
         };
+        config.transactions.topic_partition_count = 2;
+        config.transactions.topic_replication_factor = self.transaction_log_replicas.get();
+        config.transactions.topic_isr_min = size.min(2).into();
         for (key, value) in [("default.replication.factor", size), ("min.insync.replicas", size.min(2))] {
             config.static_config.insert(key.to_owned(), value.to_string());
         }
@@ -201,11 +218,22 @@ impl Cluster {
         Some(list(OffsetSpec::Earliest).await?..list(OffsetSpec::Latest).await?)
     }
 
-    /// All records of a partition; none if it does not exist.
+    /// The open transactions of all partitions of a topic, by partition.
+    pub async fn open_transactions(&self, topic: &str) -> Vec<(i32, OpenTransaction)> {
+        let mut open = Vec::new();
+        for index in 0..self.topics().await.get(topic).map_or(0, |count| *count as i32) {
+            let transactions = self.client.open_transactions(&at(topic, index)).await.unwrap();
+            open.extend(transactions.into_iter().map(|transaction| (index, transaction)));
+        }
+        open
+    }
+
+    /// The committed records of a partition, once its open transactions have ended; none if it does not exist.
     pub async fn read(&self, topic: &str, partition: i32) -> Vec<Row> {
         let Some(offsets) = self.offsets(topic, partition).await else { return Vec::new() };
         let (at, mut rows) = (at(topic, partition), Vec::new());
-        let mut fetcher = Fetcher::new(self.client.clone(), FetcherConfig::default());
+        let config = FetcherConfig { isolation: IsolationLevel::ReadCommitted, ..FetcherConfig::default() };
+        let mut fetcher = Fetcher::new(self.client.clone(), config);
         fetcher.assign(at.clone(), Offset(offsets.start));
         let deadline = self.world.now() + LIMIT;
         while fetcher.position(&at) < Some(Offset(offsets.end)) {

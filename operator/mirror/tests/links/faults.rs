@@ -1,7 +1,7 @@
 //! Two clusters and three workers, under load and random faults.
 //!
 //! The source's final log is the truth. The copy must lose, duplicate and reorder none of it (mode MirrorMaker2 may
-//! duplicate), and no offset that a group ever had on the target may skip a record.
+//! duplicate, unless it has `exactlyOnce`), and no offset that a group ever had on the target may skip a record.
 //!
 //! `OTTLA_LINK_SEEDS` selects the seeds: a count, or a range such as `17..18`.
 
@@ -180,9 +180,11 @@ fn first_copies(rows: &[Row]) -> Vec<(u64, i64)> {
     rows.iter().filter(|row| seen.insert(row.number)).map(|row| (row.number, row.timestamp)).collect()
 }
 
-async fn run(a: &Cluster, b: &Cluster, mode: &str, ending: Ending) {
+async fn run(a: &Cluster, b: &Cluster, mode: &str, is_transactional: bool, ending: Ending) {
     a.create(TOPIC, PARTITIONS as i32, &[]).await;
-    let mut link = Link::start(a, b, mode, json!({"groups": {"intervalSeconds": 1}}));
+    let mut settings = if is_transactional { exactly_once::on() } else { json!({}) };
+    settings["groups"] = json!({"intervalSeconds": 1});
+    let mut link = Link::start(a, b, mode, settings);
     (1..WORKERS).for_each(|_| link.add_worker());
     let workload = Workload {
         a,
@@ -236,6 +238,10 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, ending: Ending) {
         }
         let (copy, commit) = (b.read(&workload.copy, index).await, workload.commits.borrow()[partition]);
         workload.check_positions(partition, &source, &copy);
+        if is_transactional {
+            let numbers = |rows: &[Row]| rows.iter().map(|row| row.number).collect::<Vec<_>>();
+            assert_eq!(numbers(&copy), numbers(&source), "partition {partition}");
+        }
         if mode == MM2 {
             let is_synced = async || b.committed(GROUP, &workload.copy, index).await.is_some();
             link.until("the group is synced", async || commit == 0 || is_synced().await).await;
@@ -253,7 +259,7 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, ending: Ending) {
     }
 }
 
-fn run_seeds(mode: &str, ending: Ending) {
+fn run_seeds(mode: &str, is_transactional: bool, ending: Ending) {
     let text = std::env::var("OTTLA_LINK_SEEDS").unwrap_or_else(|_| "1".to_owned());
     let (first, end) = text.split_once("..").unwrap_or(("0", &text));
     let number =
@@ -261,26 +267,31 @@ fn run_seeds(mode: &str, ending: Ending) {
     for seed in number(first)..number(end) {
         // Clusters of one node have no leader changes, but cost much less for each fault of a worker.
         let size = if seed.is_multiple_of(4) { 3 } else { 1 };
-        with_clusters(seed, size, async |a, b| run(a, b, mode, ending).await);
+        with_clusters(seed, size, async |a, b| run(a, b, mode, is_transactional, ending).await);
     }
 }
 
 #[test]
 fn offset_preserving_copies_each_record_exactly_once() {
-    run_seeds(PRESERVING, Ending::CatchUp);
+    run_seeds(PRESERVING, false, Ending::CatchUp);
 }
 
 #[test]
 fn mirror_maker2_copies_each_record_at_least_once_and_in_order() {
-    run_seeds(MM2, Ending::CatchUp);
+    run_seeds(MM2, false, Ending::CatchUp);
+}
+
+#[test]
+fn mirror_maker2_with_transactions_copies_each_record_exactly_once() {
+    run_seeds(MM2, true, Ending::CatchUp);
 }
 
 #[test]
 fn a_promotion_under_load_loses_nothing() {
-    run_seeds(PRESERVING, Ending::Promotion);
+    run_seeds(PRESERVING, false, Ending::Promotion);
 }
 
 #[test]
 fn a_failover_under_load_leaves_a_writable_prefix() {
-    run_seeds(PRESERVING, Ending::Failover);
+    run_seeds(PRESERVING, false, Ending::Failover);
 }

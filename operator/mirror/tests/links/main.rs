@@ -4,12 +4,15 @@
 
 mod cluster;
 mod copying;
+mod exactly_once;
 mod faults;
 mod groups;
 mod link;
 mod loops;
 mod problems;
+mod source_transactions;
 mod switching;
+mod transactor;
 
 use std::time::Duration;
 

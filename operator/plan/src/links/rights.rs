@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 
 use api::AclOperation::{Alter, AlterConfigs, Create, Delete, Describe, DescribeConfigs, Read, Write};
-use api::AclResourceType::{Cluster, Group, Topic};
+use api::AclResourceType::{Cluster, Group, Topic, TransactionalId};
 use api::kafka_mirror_link::{LinkState, MirrorMode, Naming, Side};
-use api::mirror_worker::{HEARTBEATS_TOPIC, ORIGINS_PREFIX, origins_topic, state_topic};
+use api::mirror_worker::{
+    HEARTBEATS_TOPIC, ORIGINS_PREFIX, origins_topic, state_topic, transactional_id_prefix,
+};
 use api::{
     AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, MirrorAccess,
     MirrorNamespace,
@@ -103,6 +105,8 @@ impl KafkaMirrorLink {
                 let own = [state_topic(&self.id())].into_iter().chain(origins);
                 rules.allow(Topic, own.map(Names::Literal), &[Create, Read, Write]);
                 rules.allow(Group, [Names::Literal(state_topic(&self.id()))], &[Read]);
+                let ids = settings.is_transactional().then(|| transactional_id_prefix(&self.id()));
+                rules.allow(TransactionalId, ids.map(Names::Prefix), &[Write]);
                 let recopy = self
                     .status
                     .recopy

@@ -76,6 +76,19 @@ fn a_link_gets_only_the_rights_that_its_filters_need() {
 }
 
 #[test]
+fn only_a_link_with_exactly_once_gets_its_transactional_ids_and_the_field() {
+    for (value, expected) in [(true, &["TransactionalId __ottla-mirror.dr.copy/… [Write]"][..]), (false, &[])]
+    {
+        let link = link(&format!("mode: MirrorMaker2, mirrorMaker2: {{exactlyOnce: {value}}}"));
+        let ids = |side| with("TransactionalId", lines(access(&link, side, SCRAM, ACLS)));
+        assert_eq!(ids(Side::Target), expected);
+        assert!(ids(Side::Source).is_empty());
+        let file = serde_json::to_string(&link.unconnected_config()).unwrap();
+        assert_eq!(file.contains("exactlyOnce"), value, "{file}");
+    }
+}
+
+#[test]
 fn the_source_can_be_altered_only_while_something_is_to_be_promoted() {
     let alters = |fields: &str, cluster: &str| {
         with("Alter", lines(access(&link(fields), Side::Source, SCRAM, cluster)))

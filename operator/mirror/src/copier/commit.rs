@@ -1,0 +1,241 @@
+//! With `mirrorMaker2.exactlyOnce`, gathers the converted batches of all partitions into one transaction at a time.
+//! Fetching continues meanwhile. The copier learns of writes only when they are committed, so what it reports,
+//! translates and publishes never covers an aborted record.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::mirror_worker::Problem;
+use client::Acknowledged;
+use env::Env;
+use futures::{FutureExt, StreamExt};
+use model::{Instant, Offset, TopicPartition};
+
+use super::problems::write_problem;
+use super::{Attempt, Copier, Done, Phase, Tag};
+use crate::partition::Progress;
+use crate::transaction::{Failure, Piece, Share, Writer};
+
+/// The time between two transactions, unless a backlog fills the buffers sooner.
+const INTERVAL: Duration = Duration::from_millis(100);
+const BACKOFF_MAX: Duration = Duration::from_secs(2);
+/// How often a partition's whole offset map is stored. The transactions in between store only its end.
+const WHOLE_INTERVAL: Duration = Duration::from_secs(2);
+
+/// What is stored of a partition's progress since it was started.
+#[derive(Clone, Copy)]
+pub(super) struct Stored {
+    next: i64,
+    /// The source offset of the last record with the whole map, and when that was written.
+    whole: (i64, Instant),
+}
+
+pub(super) struct Transactions<E: Env> {
+    /// `None` while a task has it.
+    writer: Option<Writer<E>>,
+    /// The partitions of the running transaction, in the order of its shares.
+    running: BTreeMap<TopicPartition, Member>,
+    begin_at: Instant,
+    failures: u32,
+    /// Whether the last attempt to start an epoch failed.
+    cannot_prepare: bool,
+    /// Whether the progress has to be read from the state topic again, which takes a new generation.
+    pub(super) has_ended: bool,
+}
+
+struct Member {
+    attempt: u64,
+    tags: Vec<Tag>,
+    stored: Stored,
+}
+
+/// What a task has done with the writer.
+pub(super) enum Outcome {
+    Prepared(Result<(), Failure>),
+    Committed(Result<Vec<Vec<Offset>>, Failure>),
+}
+
+impl<E: Env> Transactions<E> {
+    pub(super) fn new() -> Self {
+        Self {
+            writer: Some(Writer::new()),
+            running: BTreeMap::new(),
+            begin_at: Instant::default(),
+            failures: 0,
+            cannot_prepare: false,
+            has_ended: false,
+        }
+    }
+
+    /// When the next transaction is due; `None` while one runs.
+    pub(super) fn due_at(&self) -> Option<Instant> {
+        self.writer.as_ref().map(|_| self.begin_at)
+    }
+
+    /// Whether the running transaction may still change the partition's progress.
+    pub(super) fn has(&self, at: &TopicPartition) -> bool {
+        self.running.contains_key(at)
+    }
+}
+
+impl<E: Env> Copier<'_, E> {
+    pub(super) fn begin_if_due(&mut self) {
+        let Some(transactions) = &self.transactions else { return };
+        let link = self.session.link;
+        let is_full = transactions.failures == 0 && self.buffered_bytes >= link.buffers.partition_bytes() / 2;
+        if transactions.due_at().is_some_and(|due| is_full || due <= link.env().now()) {
+            self.begin();
+        }
+    }
+
+    fn begin(&mut self) {
+        let (session, now) = (self.session, self.session.link.env().now());
+        let Some(transactions) = &mut self.transactions else { return };
+        let Some(mut writer) = transactions.writer.take() else { return };
+        transactions.begin_at = now + INTERVAL;
+        if !writer.is_ready() {
+            let prepare = async move {
+                let outcome = Outcome::Prepared(writer.prepare(session).await);
+                Done::Transacted(writer, outcome)
+            };
+            return self.tasks.push(prepare.boxed());
+        }
+        let (state, mut shares) = (session.link.monitor.lock(), Vec::new());
+        for (at, slot) in &mut self.slots {
+            let Phase::Copying(copying) = &mut slot.phase else { continue };
+            let next = copying.queued_end;
+            if copying.unsent.is_empty() && copying.stored.is_some_and(|stored| stored.next == next) {
+                continue;
+            }
+            let Some(progress) = state.partitions.get(at).and_then(|state| state.progress.as_ref()) else {
+                continue;
+            };
+            let whole = copying.stored.map(|stored| stored.whole);
+            let (key, progress, whole) =
+                match whole.filter(|(_, at)| now.saturating_since(*at) < WHOLE_INTERVAL) {
+                    Some(whole) => {
+                        (Progress::recent_key(&slot.route, at.partition.0), progress.since(whole.0), whole)
+                    }
+                    None => (Progress::key(&slot.route, at.partition.0), progress.clone(), (next, now)),
+                };
+            let split =
+                |(bytes, tag): (Vec<u8>, Tag)| (Piece { bytes, runs: tag.contents.runs.clone() }, tag);
+            let (batches, tags) = copying.unsent.drain(..).map(split).unzip();
+            let (route, progress) = (Arc::clone(&slot.route), Progress { next, ..progress });
+            shares.push(Share { source: at.clone(), route, key, progress, batches });
+            let member = Member { attempt: slot.attempt, tags, stored: Stored { next, whole } };
+            transactions.running.insert(at.clone(), member);
+        }
+        drop(state);
+        if shares.is_empty() {
+            transactions.writer = Some(writer);
+            return;
+        }
+        let commit = async move {
+            let outcome = Outcome::Committed(writer.commit(session, shares).await);
+            Done::Transacted(writer, outcome)
+        };
+        self.tasks.push(commit.boxed());
+    }
+
+    pub(super) fn on_transacted(&mut self, writer: Writer<E>, outcome: Outcome) {
+        let Some(transactions) = &mut self.transactions else { return };
+        transactions.writer = Some(writer);
+        let members = std::mem::take(&mut transactions.running);
+        let members = members.into_iter().map(|(at, member)| ((at, member.attempt), member));
+        match outcome {
+            Outcome::Prepared(Ok(())) => {
+                if std::mem::take(&mut transactions.cannot_prepare) {
+                    self.note(Ok(()));
+                }
+            }
+            Outcome::Prepared(Err(failure)) => {
+                transactions.cannot_prepare = true;
+                self.on_failed(failure, Vec::new());
+            }
+            Outcome::Committed(Ok(offsets)) => {
+                self.note(Ok(()));
+                for ((attempt, member), offsets) in members.zip(offsets) {
+                    self.on_committed(&attempt, member, offsets);
+                }
+            }
+            Outcome::Committed(Err(failure)) => {
+                self.on_failed(failure, members.map(|(attempt, _)| attempt).collect());
+            }
+        }
+    }
+
+    fn on_committed(&mut self, attempt: &Attempt, member: Member, offsets: Vec<Offset>) {
+        let (at, is_current) = (&attempt.0, self.is_current(attempt));
+        let Some(copying) = self.copying(at).filter(|_| is_current) else { return };
+        copying.stored = Some(member.stored);
+        if !offsets.is_empty() {
+            let target = copying.target.clone();
+            let written = |(tag, offset)| (target.clone(), Ok(Acknowledged { tag, offset }));
+            self.on_written(member.tags.into_iter().zip(offsets).map(written).collect());
+            self.update(at, |partition| partition.progress.iter_mut().for_each(|it| it.map.add_marker()));
+        }
+    }
+
+    /// Starts the partitions of a failed transaction again from their committed progress.
+    fn on_failed(&mut self, failure: Failure, members: Vec<Attempt>) {
+        let mut refused = BTreeMap::new();
+        match failure {
+            Failure::Partitions(partitions) => refused = partitions,
+            Failure::Aborted(problem) => self.note(Err(problem)),
+            Failure::Superseded => {
+                tracing::info!(
+                    "another worker has claimed this worker's partitions; joining the link's group again"
+                );
+                self.transactions.iter_mut().for_each(|transactions| transactions.has_ended = true);
+            }
+            Failure::InDoubt(error) => {
+                tracing::warn!(%error, "failed to confirm a commit on the target; joining the link's group again to read its result");
+                self.transactions.iter_mut().for_each(|transactions| transactions.has_ended = true);
+            }
+        }
+        let now = self.session.link.env().now();
+        for attempt in members {
+            let at = &attempt.0;
+            match refused.get(at) {
+                _ if !self.is_current(&attempt) || self.copying(at).is_none() => {}
+                Some(error) => self.fail(at, write_problem(error)),
+                None => self.halt(at, Phase::Waiting(now)),
+            }
+        }
+    }
+
+    /// Backs off after a failure. What may be a change of coordinator is reported only if it repeats.
+    fn note(&mut self, outcome: Result<(), Problem>) {
+        let (link, Some(transactions)) = (self.session.link, &mut self.transactions) else { return };
+        let had_failed = transactions.failures > 0;
+        transactions.failures = if outcome.is_ok() { 0 } else { transactions.failures + 1 };
+        if let Err(problem) = &outcome {
+            let backoff = (INTERVAL * (1 << transactions.failures.min(8))).min(BACKOFF_MAX);
+            transactions.begin_at = link.env().now() + backoff;
+            if transactions.failures <= 2 {
+                return tracing::info!("{}", problem.message);
+            }
+        }
+        if had_failed {
+            link.monitor.set_outcome("commit", outcome);
+        }
+    }
+
+    /// Completes the running transaction, and then commits what is buffered, or aborts what has failed.
+    pub(super) async fn drain_transactions(&mut self) {
+        self.await_writer().await;
+        if self.transactions.as_ref().is_some_and(|state| !state.has_ended && !state.cannot_prepare) {
+            self.begin();
+            self.await_writer().await;
+        }
+    }
+
+    async fn await_writer(&mut self) {
+        while self.transactions.as_ref().is_some_and(|transactions| transactions.writer.is_none()) {
+            let Some(done) = self.tasks.next().await else { return };
+            self.on_done(done);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! An application that writes in transactions.
+
+use client::{BatchProducer, ClientError, TransactionalProducer};
+use model::TopicPartition;
+use records::BatchBuilder;
+use sim::SimEnv;
+
+use crate::cluster::Cluster;
+use crate::{LIMIT, SECOND};
+
+pub struct Transactor<'a> {
+    cluster: &'a Cluster,
+    id: &'static str,
+    producer: TransactionalProducer,
+    batches: BatchProducer<SimEnv, ()>,
+}
+
+impl<'a> Transactor<'a> {
+    /// Its transactions time out after ten minutes.
+    pub async fn new(cluster: &'a Cluster, id: &'static str) -> Self {
+        let producer = cluster.client.init_transactions(id, 600 * SECOND).await.unwrap();
+        let batches = BatchProducer::transactional(cluster.client.clone(), &producer, LIMIT);
+        Self { cluster, id, producer, batches }
+    }
+
+    /// Writes one batch in the open transaction, or in a new one.
+    pub async fn write(
+        &mut self,
+        at: &TopicPartition,
+        numbers: std::ops::Range<u64>,
+    ) -> Result<(), ClientError> {
+        let client = &self.cluster.client;
+        let refused = client.add_partitions_to_transaction(&self.producer, &[at.clone()].into()).await?;
+        assert!(refused.is_empty(), "{refused:?}");
+        if self.batches.topic_id(at).is_none() {
+            self.batches.assign(at, client.topic(&at.topic).await?.id, Some(self.producer.identity()));
+        }
+        let mut builder = BatchBuilder::new();
+        for number in numbers.map(|number| number.to_string()) {
+            let now = env::Env::wall_clock(client.env());
+            builder.push(now, Some(number.as_bytes()), Some(number.as_bytes()), &[]);
+        }
+        self.batches.produce(at, builder.build().into(), ());
+        self.batches.next().await.remove(0).1.map(drop)
+    }
+
+    /// Commits or aborts, and waits until the markers are written.
+    pub async fn end(&self, commits: bool) {
+        let client = &self.cluster.client;
+        client.end_transaction(&self.producer, commits).await.unwrap();
+        while !client.describe_transaction(self.id).await.unwrap().state.starts_with("Complete") {
+            self.cluster.world.sleep(SECOND / 100).await;
+        }
+    }
+}
