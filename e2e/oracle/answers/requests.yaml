@@ -800,7 +800,7 @@
 - {name: a consumer without topics, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: []}}
 - {name: a subscription to a missing topic, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m1, memberEpoch: 1, subscribedTopicNames: [nowhere, "no/name"]}}
 - {name: a consumer claims partitions that do not exist, api: ConsumerGroupHeartbeat, body: {groupId: c2, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "9QAAAAAAAAAAAAAAAAAAAA", partitions: [-1, 7]}]}}
-- {name: a subscription pattern that only RE2 accepts, api: ConsumerGroupHeartbeat, ignore: [heartbeatIntervalMs], because: a member that waits gets a shorter interval, body: {groupId: c2, memberId: m1, memberEpoch: 2, serverAssignor: range, subscribedTopicRegex: '{x}|\Qass\E[\w-.]gned'}}
+- {name: a subscription pattern that only RE2 accepts, api: ConsumerGroupHeartbeat, ignore: [heartbeatIntervalMs], because: a member that waits gets a shorter interval, body: {groupId: c2, memberId: m1, memberEpoch: 2, subscribedTopicRegex: '{x}|\Qass\E[\w-.]gned'}}
 - {name: the pattern is resolved, api: ConsumerGroupHeartbeat, awaited: true, shows: ['"partitions":[0,1]'], body: {groupId: c2, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], subscribedTopicNames: [nowhere, "no/name"]}}
 - {name: the previous epoch with assigned partitions, api: ConsumerGroupHeartbeat, shows: ['"errorCode":0'], body: {groupId: c2, memberId: m1, memberEpoch: 2, rebalanceTimeoutMs: 60000, subscribedTopicNames: [nowhere, "no/name"], topicPartitions: [{topicId: "{id:assigned}", partitions: [0]}]}}
 - {name: the previous epoch with other partitions, api: ConsumerGroupHeartbeat, shows: ['"errorCode":110'], body: {groupId: c2, memberId: m1, memberEpoch: 2, topicPartitions: [{topicId: "{id:assigned}", partitions: [5]}]}}
@@ -818,7 +818,7 @@
 
 # ---- conversion between the two group protocols
 - {name: a consumer starts a mixed group, api: ConsumerGroupHeartbeat, body: {groupId: c3, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], serverAssignor: range, subscribedTopicNames: [assigned]}}
-- {name: a classic member with a malformed subscription, api: JoinGroup, body: {groupId: c3, memberId: k1, sessionTimeoutMs: 60000, rebalanceTimeoutMs: 60000, protocolType: consumer, protocols: [{name: range, metadata: "AAA="}]}}
+- {name: a classic member with a malformed subscription, api: JoinGroup, differs: Apache Kafka reports an unknown server error, body: {groupId: c3, memberId: k1, sessionTimeoutMs: 60000, rebalanceTimeoutMs: 60000, protocolType: consumer, protocols: [{name: range, metadata: "AAA="}]}}
 - {name: a classic member joins a consumer group, api: JoinGroup, body: {groupId: c3, memberId: k1, sessionTimeoutMs: 60000, rebalanceTimeoutMs: 60000, protocolType: consumer, protocols: [{name: range, metadata: "AAAAAAABAAhhc3NpZ25lZP////8="}]}}
 - {name: its sync with an old generation, api: SyncGroup, body: {groupId: c3, memberId: k1, generationId: 2, protocolType: consumer, protocolName: range}}
 - {name: its first assignment is empty, api: SyncGroup, shows: ['"errorCode":0'], body: {groupId: c3, memberId: k1, generationId: 3, protocolType: consumer, protocolName: range}}
