@@ -73,14 +73,19 @@ impl Group {
         })
     }
 
-    /// The new coordinator must have loaded the same members, epochs and assignments, without a rebalance.
+    /// The new coordinator must have loaded the same members and assignments. Their epoch may grow by one, because Kafka
+    /// and Ottla hash topic metadata differently.
     pub fn check_unchanged(&self, testbed: &mut Testbed, before: &Members, coordinator: u8) -> Result<()> {
         let group = eventually("the new coordinator to describe the group", || {
             let group = describe(testbed)?;
             ensure!(group.coordinator == coordinator, "{group:?}");
             Ok(group)
         })?;
-        ensure!(group.members == *before, "the members were {before:?}, and the group is now {group:?}");
+        let is_unchanged = group.members.keys().eq(before.keys())
+            && group.members.values().zip(before.values()).all(|(new, old)| {
+                new.partitions == old.partitions && (old.epoch..=old.epoch + 1).contains(&new.epoch)
+            });
+        ensure!(is_unchanged, "the members were {before:?}, and the group is now {group:?}");
         Ok(())
     }
 
