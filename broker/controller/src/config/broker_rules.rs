@@ -28,8 +28,10 @@ const METRIC_REPORTER: &str = "org.apache.kafka.common.metrics.JmxReporter";
 const DEDUPE_BUFFER_BYTES_MIN: i64 = 1024 * 1024;
 
 /// Whether `name` is a key of TLS or SASL, with or without a listener's prefix. Only `server.properties` sets those.
+/// Kerberos cannot be enabled, so its keys have no effect and are stored like other such keys.
 pub fn is_security_key(name: &str) -> bool {
     super::broker_key_of_name(name)
+        .filter(|key| !key.name.starts_with("sasl.kerberos."))
         .is_some_and(|key| key.name.starts_with("ssl.") || key.name.starts_with("sasl."))
 }
 

@@ -94,6 +94,7 @@ fn every_operation_is_accepted_or_rejected_as_in_kafka() {
         (BROKER, "1", "listener.name.plaintext.ssl.keystore.location", SET, Some("/nope"), request),
         (BROKER, "1", "listener.name.plaintext.ssl.client.auth", SET, Some("required"), request),
         (BROKER, "1", "sasl.enabled.mechanisms", SET, Some("PLAIN"), request),
+        (BROKER, "1", "sasl.kerberos.min.time.before.relogin", SET, Some("58000"), ok),
         // Eligible leader replicas require one cluster-wide value.
         (BROKER, "1", "min.insync.replicas", SET, Some("1"), config),
         (BROKER, "1", "min.insync.replicas", DELETE, None, config),
