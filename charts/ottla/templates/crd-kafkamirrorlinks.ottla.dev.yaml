@@ -137,6 +137,11 @@ spec:
               mirrorMaker2:
                 description: Settings of mode `MirrorMaker2`.
                 properties:
+                  exactlyOnce:
+                    description: |-
+                      If true, records and their source offsets are written in transactions, so that a consumer with
+                      `isolation.level=read_committed` reads each record once. The target must support transactions.
+                    type: boolean
                   heartbeats:
                     default: true
                     description: If true, the link writes heartbeats and copies the source's.
@@ -207,7 +212,7 @@ spec:
               mode:
                 description: |-
                   How records are written to the target. Immutable.
-                  MirrorMaker2: As MirrorMaker 2 does: to any Kafka, at new offsets, at least once.
+                  MirrorMaker2: As MirrorMaker 2 does: to any Kafka, at new offsets, at least once or with `mirrorMaker2.exactlyOnce`.
                   OffsetPreserving: To read-only topics of an Ottla cluster, at the source's offsets, exactly once.
                 enum:
                 - MirrorMaker2
