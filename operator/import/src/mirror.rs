@@ -23,6 +23,7 @@ pub(crate) fn convert(source: &Source) -> Vec<Value> {
     let connect = by_alias(spec.get("connectCluster")).unwrap_or_else(|| spec.get("target"));
     let offsets = connect.get("offsetStorageTopic").or(connect.get("config").get("offset.storage.topic"));
     let offsets = offsets.text().unwrap_or("mirrormaker2-cluster-offsets");
+    let exactly_once = connect.get("config").get("exactly.once.source.support").text() == Some("enabled");
 
     let links = mirrors.iter().map(|mirror| {
         let from = by_alias(mirror.get("sourceCluster")).unwrap_or_else(|| mirror.get("source"));
@@ -36,6 +37,7 @@ pub(crate) fn convert(source: &Source) -> Vec<Value> {
         let take_over =
             json!({"offsetsTopic": offsets, "connector": format!("{a}->{b}.MirrorSourceConnector")});
         let identity = json!({"sourceAlias": a, "targetAlias": b, "takeOver": take_over});
+        let delivery = object([("exactlyOnce", exactly_once.then_some(true).into())]);
         let is_stopped = spec.get("replicas").integer() == Some(0);
         let acls = connector.get("config").get("sync.topic.acls.enabled").flag().unwrap_or(true);
         let link = object([
@@ -47,7 +49,7 @@ pub(crate) fn convert(source: &Source) -> Vec<Value> {
             ("groups", groups(mirror)),
             ("configs", configs(&connector.get("config"))),
             ("acls", acls.then(|| json!({"sync": true})).into()),
-            ("mirrorMaker2", merged([identity, settings(mirror)])),
+            ("mirrorMaker2", merged([identity, delivery, settings(mirror)])),
             ("workers", workers(&spec, pod::Owner::Link { mirror_maker: source.name(), link: &name })),
         ]);
         mirror.changed(

@@ -120,7 +120,8 @@ fn mirrors_of_the_older_form_become_one_link_each() {
         "{apiVersion: kafka.strimzi.io/v1beta2, kind: KafkaMirrorMaker2, metadata: {name: m}, spec: {
            connectCluster: c,
            clusters: [{alias: a, bootstrapServers: 'a:1'}, {alias: B_2, bootstrapServers: 'b:1', tls: {}},
-                      {alias: c, bootstrapServers: 'c:1', config: {offset.storage.topic: progress}}],
+                      {alias: c, bootstrapServers: 'c:1', config: {
+                        offset.storage.topic: progress, exactly.once.source.support: enabled}}],
            mirrors: [{sourceCluster: a, targetCluster: c, sourceConnector: {}, heartbeatConnector: {config: {}}},
                      {sourceCluster: B_2, targetCluster: c, sourceConnector: {pause: true}}]}}",
     );
@@ -129,6 +130,7 @@ fn mirrors_of_the_older_form_become_one_link_each() {
     assert_eq!([&first["metadata"]["name"], &second["metadata"]["name"]], ["m-a-c", "m-b-2-c"]);
     let take_over = json!({"offsetsTopic": "progress", "connector": "a->c.MirrorSourceConnector"});
     assert_eq!(first["spec"]["mirrorMaker2"]["takeOver"], take_over);
+    assert_eq!(first["spec"]["mirrorMaker2"]["exactlyOnce"], true);
     assert_eq!(first["spec"]["groups"], json!({"include": []}));
     assert_eq!(second["spec"]["source"], json!({"bootstrapServers": "b:1", "tls": {}}));
     assert_eq!(second["spec"]["state"], "Paused");
