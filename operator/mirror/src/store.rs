@@ -54,6 +54,8 @@ pub(crate) async fn ensure_topic<E: Env>(client: &Client<E>, name: &str) -> Resu
     let mut configs = vec![("cleanup.policy", "compact"), ("segment.bytes", "16777216")];
     if name.starts_with(STATE_PREFIX) {
         configs.extend([("segment.ms", "600000"), ("max.message.bytes", "8388608")]);
+        // Compaction keeps transaction markers for this long, and every worker reads them when it starts.
+        configs.push(("delete.retention.ms", "600000"));
     }
     let topic = CreateTopic {
         name: name.to_owned(),
