@@ -28,7 +28,10 @@ public class MirrorClients {
     private static final long FIRST_TIMESTAMP = System.currentTimeMillis() - 3_600_000;
 
     private static final Map<String, Admin> admins = new HashMap<>();
-    private static final Map<String, Producer<byte[], byte[]>> transactional = new HashMap<>();
+    /** By cluster and transactional id. */
+    private static final Map<List<String>, Producer<byte[], byte[]>> transactional = new HashMap<>();
+    /** The producers with an open transaction, by transactional id. */
+    private static final Map<String, Producer<byte[], byte[]>> open = new HashMap<>();
     /** Makes each record's value and timestamp unique. */
     private static long serial = 0;
 
@@ -62,10 +65,10 @@ public class MirrorClients {
             case "begin":
                 return begin(bootstrap, topic, request);
             case "commit-transaction":
-                transactional.get(request.path("id").asText()).commitTransaction();
+                open.remove(request.path("id").asText()).commitTransaction();
                 return null;
             case "abort-transaction":
-                transactional.get(request.path("id").asText()).abortTransaction();
+                open.remove(request.path("id").asText()).abortTransaction();
                 return null;
             case "read":
                 return read(bootstrap, topic, request.path("isolation").asText()).stream().map(MirrorClients::describe).toList();
@@ -128,12 +131,14 @@ public class MirrorClients {
 
     /** Sends records in a transaction, and leaves it open. */
     private static long begin(String bootstrap, String topic, JsonNode request) throws Exception {
-        Producer<byte[], byte[]> producer = transactional.computeIfAbsent(request.path("id").asText(), id -> {
+        String id = request.path("id").asText();
+        Producer<byte[], byte[]> producer = transactional.computeIfAbsent(List.of(bootstrap, id), key -> {
             Producer<byte[], byte[]> created = producer(bootstrap, Map.of("transactional.id", id, "transaction.timeout.ms", "900000"));
             created.initTransactions();
             return created;
         });
         producer.beginTransaction();
+        open.put(id, producer);
         return send(producer, topic, request);
     }
 

@@ -13,6 +13,18 @@ use crate::harness::{http, process};
 
 const CONSUME: [&str; 4] = ["consume", "orders", "--from-beginning", "--exit-at-end"];
 
+/// A second link between the clusters of the example.
+const EXACTLY_ONCE: &str = "---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaMirrorLink
+metadata: {name: once}
+spec:
+  source: {cluster: main}
+  target: {cluster: standby}
+  mode: MirrorMaker2
+  mirrorMaker2: {exactlyOnce: true}
+";
+
 /// A manifest and its data directory.
 struct Site<'a> {
     context: &'a Context,
@@ -120,7 +132,8 @@ fn fail_over_one_topic(site: &Site<'_>, up: &Up) -> Result<()> {
     Ok(())
 }
 
-/// The link copies between clusters with TLS, authentication and ACLs. It fails over after the source has left the file.
+/// Links of both modes copy between clusters with TLS, authentication and ACLs. The example's fails over after the
+/// source has left the file.
 pub fn fails_over(context: &Context) -> Result<()> {
     let site = Site::new(context)?;
     let secure = |port: &str, kind: &str| {
@@ -132,10 +145,20 @@ pub fn fails_over(context: &Context) -> Result<()> {
         .example
         .replace("9092, type: internal}", &secure("9092", "scram-sha-512"))
         .replace("9192, type: internal}", &secure("9192", "tls"));
-    let up = site.start(&secured)?;
+    let up = site.start(&format!("{secured}{EXACTLY_ONCE}"))?;
     up.text("/clusters/1/adminProperties").context("the standby is not secured")?;
     site.produce(&up, MAIN, "1")?;
     site.wait_for(&up, STANDBY, &["1"])?;
+    eventually("the copy of the link with exactlyOnce", || {
+        let consume = ["consume", "main.orders", "--from-beginning", "--exit-at-end", "--read-committed"];
+        let (read, ids) = (
+            site.ottla(&up, STANDBY, &consume, "")?,
+            site.ottla(&up, STANDBY, &["transactions", "list"], "")?,
+        );
+        ensure!(read.trim() == "1", "it has {read:?}");
+        ensure!(ids.contains("__ottla-mirror.default.once/0"), "the transactional ids are:\n{ids}");
+        Ok(())
+    })?;
     up.stop(Signal::INT)?;
 
     let documents: Vec<&str> = secured.split("---\n").collect();
