@@ -13,9 +13,7 @@ use quorum::{RetentionPolicy, SnapshotPolicy};
 use sim::{DiskFault, SimEnv, World};
 use storage::OffsetCheckpoint;
 
-use super::{
-    DIR, HOST, TOPIC, client_of, config, config_without_reserve, format, produce, produce_at, start,
-};
+use super::{DIR, HOST, TOPIC, client_of, config, config_without_reserve, format, produce, produce_at};
 
 /// The partition count in tests with several partitions.
 const PARTITION_COUNT: i32 = 8;
