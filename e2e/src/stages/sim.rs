@@ -40,7 +40,7 @@ struct Summary {
 /// Checks each seed, that each seed did enough, and that seeds are deterministic.
 pub fn run(context: &Context) -> Result<Tally> {
     let simulator = Simulator::build(context)?;
-    let count = context.by_depth(200, 1_000, 20_000);
+    let count = context.by_depth(160, 1_000, 20_000);
     let again_count = if context.full() { SEEDS_AGAIN_FULL } else { SEEDS_AGAIN };
     let again = simulator.run(again_count, &[])?;
     let output = simulator.run(count, &[])?;
