@@ -194,12 +194,12 @@ impl<E: Env> Peers<E> {
         let mut connections = self.connections.lock();
         let Connected { address, connection, is_verified } = connections.get(&(node, kind))?;
         if connection.is_closed() {
-            // The peer has exited, and a long poll on the other connection may never notice.
-            for kind in [ConnectionKind::Quorum, ConnectionKind::Controller] {
-                if let Some(connected) = connections.remove(&(node, kind)) {
-                    connected.connection.close();
-                }
+            // The peer may have exited, and a long poll on the quorum's connection may never notice.
+            if let Some(quorum) = connections.remove(&(node, ConnectionKind::Quorum)) {
+                quorum.connection.close();
             }
+            // The peer may also be only slow, so requests in flight continue. They fail if another leader is elected.
+            connections.remove(&(node, ConnectionKind::Controller));
             return None;
         }
         if addresses.contains(address) && (*is_verified || addresses.len() == 1) {

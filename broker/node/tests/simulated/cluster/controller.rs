@@ -315,3 +315,36 @@ fn a_former_broker_leaves_its_checkpoints_alone() {
         }
     });
 }
+
+/// Goal: a forwarded request survives a stall of the active controller that outlasts a Raft fetch but causes no election.
+#[test]
+fn a_forwarded_request_outlasts_a_raft_fetch_that_times_out() {
+    let (world, hosts) = new_world(5, 120);
+    world.block_on(async {
+        for (host, node) in hosts.iter().zip(NODES) {
+            format(host, node).await;
+            let mut config = config(node);
+            config.cluster.quorum_timeouts.fetch = Duration::from_secs(10);
+            start_with(host, config);
+        }
+        let client = client_of_all(&world, &NODES).await;
+        let active = client.describe_quorum().await.unwrap().leader.0;
+        let other = NODES.into_iter().find(|node| *node != active).unwrap();
+        let config = ConnectionConfig::default();
+        let connection = Connection::connect(client.env(), &name(other), 9092, &config).await.unwrap();
+        let topic = CreatableTopic {
+            name: TOPIC.to_owned(),
+            num_partitions: 1,
+            replication_factor: 1,
+            ..CreatableTopic::default()
+        };
+        let create = CreateTopicsRequest { topics: vec![topic], timeout_ms: 30_000, validate_only: false };
+
+        hosts[active as usize - 1].pause();
+        let response = connection.send(&create, 7).unwrap();
+        world.sleep(Duration::from_secs(4)).await;
+        hosts[active as usize - 1].resume();
+        let response = connection.wait(response, LIMIT).await.unwrap();
+        assert_eq!(response.topics[0].error_code, 0, "{response:?}");
+    });
+}
