@@ -1,39 +1,56 @@
 about: >-
   All its tests that use a broker, with their subtests, once with each group protocol. Those that need SASL, TLS or a
   cluster without topic auto-creation get one. Tests that use only the client or its mock cluster are not counted.
-# The timeouts are generous, because many tests run at once.
+# The timeouts are generous, because many tests run at once. The controllers use mutual TLS: until the ACLs are loaded
+# only super users are authorized, and the tests of ACLs need an anonymous user that is not one.
 settings: |
   broker.session.timeout.ms=30000
   broker.heartbeat.interval.ms=2000
   controller.quorum.fetch.timeout.ms=20000
   controller.quorum.election.timeout.ms=5000
   min.insync.replicas=1
+  listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SSL,SASL:SASL_PLAINTEXT,TLS:SSL
+  ssl.client.auth=required
+  super.users=User:CN=broker
   group.initial.rebalance.delay.ms=0
   authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
   allow.everyone.if.no.acl.found=true
 clusters:
-  - settings: |
+  # Each group protocol has its own clusters, because the tests of regular expressions would match each other's topics.
+  - settings: &racks |
       broker.rack=RACK{id}
       replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
-      ssl.client.auth=required
-    concurrency: 12
+    concurrency: 6
     runs:
       - name: classic
         # -L leaves out the tests without a broker. With CI set, a missed timing is only a warning.
         options: {arguments: [-L], env: &classic {CI: "true"}}
         # The slow tests come first.
         tests: &all [
-          "0113", "0103", "0081", "0102", "0098", "0045", "0089", "0091", "0093", "0118", "0129", "0153", "0018",
+          "0113", "0103", "0081", "0102", "0098", "0045", "0089", "0091", "0093", "0118", "0153", "0018",
           "0033", "0050", "0109", "0132", "0122", "0001", "0002", "0003", "0005", "0007", "0008", "0011", "0012",
-          "0013", "0014", "0015", "0016", "0017", "0019", "0020", "0021", "0022", "0026", "0028", "0029", "0030",
-          "0031", "0034", "0035", "0036", "0038", "0039", "0040", "0041", "0042", "0044", "0047", "0048", "0049",
-          "0051", "0052", "0053", "0054", "0055", "0056", "0057", "0059", "0060", "0061", "0063", "0064", "0065",
-          "0067", "0068", "0069", "0070", "0073", "0075", "0076", "0077", "0082", "0083", "0084", "0085", "0086",
+          "0013", "0014", "0015", "0016", "0017", "0019", "0020", "0021", "0022", "0026", "0029", "0030",
+          "0031", "0034", "0035", "0036", "0038", "0039", "0040", "0041", "0042", "0044", "0048", "0049",
+          "0051", "0052", "0053", "0054", "0056", "0057", "0059", "0060", "0061", "0063", "0064", "0065",
+          "0067", "0068", "0069", "0070", "0073", "0075", "0076", "0082", "0083", "0084", "0085", "0086",
           "0088", "0090", "0092", "0094", "0099", "0101", "0110", "0112", "0114", "0115", "0119", "0123", "0125",
           "0127", "0130", "0137", "0140"]
+
+  - settings: *racks
+    concurrency: 6
+    runs:
       - name: consumer
         options: {arguments: [-L], env: &consumer {CI: "true", TEST_CONSUMER_GROUP_PROTOCOL: consumer}}
         tests: *all
+
+  # With `required`, 0097 expects the TLS 1.2 alert that Java sends for a missing certificate.
+  - settings: |
+      listener.name.tls.ssl.client.auth=requested
+    concurrency: 1
+    runs:
+      - name: latency
+        options: {arguments: [-L], env: {CI: ""}}
+        tests: ["0055"]
       - name: tls
         options:
           arguments: [-L]
@@ -45,6 +62,7 @@ clusters:
             ssl.key.location={secrets}/client-encrypted.key
             ssl.key.password=client-secret
           env:
+            SSL_client_auth: requested
             SSL_password: client-secret
             SSL_pkcs: "{secrets}/client.p12"
             SSL_pub_pem: "{secrets}/client.pem"
@@ -67,9 +85,10 @@ clusters:
         tests: *no-auto-create
 
   # 0081 sets ACLs on the cluster, so the nodes must be super users, and two runs of it cannot share a cluster.
+  # `linger.ms` keeps a backlog of requests from delaying a re-authentication.
   - settings: &sasl |
-      super.users=User:ANONYMOUS
-      connections.max.reauth.ms=10000
+      super.users=User:CN=broker;User:ANONYMOUS
+      connections.max.reauth.ms=15000
       sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER
       listener.name.sasl.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker";
       listener.name.sasl.oauthbearer.sasl.server.callback.handler.class=org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler
@@ -84,6 +103,7 @@ clusters:
             sasl.mechanism=SCRAM-SHA-512
             sasl.username=alice
             sasl.password=alice-secret
+            linger.ms=250
           env: *classic
         tests: &sasl-tests ["0081", "0135", "0142"]
       - name: oauth
@@ -95,6 +115,7 @@ clusters:
             sasl.mechanism=OAUTHBEARER
             enable.sasl.oauthbearer.unsecure.jwt=true
             sasl.oauthbearer.config=principal=alice scope=requiredScope
+            linger.ms=250
           env: *classic
         tests: ["0142"]
 
@@ -128,8 +149,20 @@ clusters:
             OAUTHBEARER_CLIENT_PRIVATE_KEY_PASSWORD: client-secret
         tests: ["0126"]
 exclusions:
+  - test: 0028_long_topicnames
+    reason: it fails on Apache Kafka 4.3.1 too; its topic's name is too long
+  - test: "consumer: 0045_resubscribe_with_regex"
+    reason: it fails on Apache Kafka 4.3.1 too; it expects the topics of a regular expression in a later assignment
+  - test: "no-auto-create-consumer: 0045_subscribe_update_topic_remove"
+    reason: it fails on Apache Kafka 4.3.1 too; it expects an eager rebalance
+  - test: 0047_partial_buf_tmout
+    reason: librdkafka marks it as a known issue and does not run it; it produces until a request times out half sent
+  - test: 0077_compaction
+    reason: it fails on Apache Kafka 4.3.1 too; its `segment.bytes` is below the minimum of 1 MiB
   - test: 0092_mixed_msgver
     reason: it skips itself on every broker since Apache Kafka 4.0, which removed message format 1
+  - test: 0129_fetch_aborted_msgs
+    reason: it fails on Apache Kafka 4.3.1 too; its `segment.bytes` is below the minimum of 1 MiB
   - test: 0139_offset_validation_mock
     reason: it uses only librdkafka's mock cluster
   - test: 0150_telemetry_mock

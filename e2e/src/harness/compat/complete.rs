@@ -65,10 +65,11 @@ impl Job<'_> {
         dir.join(format!("{}-{}.{extension}", self.run.name, self.test.replace('/', "-")))
     }
 
-    /// The cases that an earlier call left in `dir`, unless one of them failed.
-    fn kept_cases(&self, dir: &Path) -> Option<Vec<Case>> {
+    /// The cases that an earlier call left in `dir`, unless one of them failed and is not excluded.
+    fn kept_cases(&self, dir: &Path, exclusions: &[Exclusion]) -> Option<Vec<Case>> {
         let cases: Vec<Case> = serde_json::from_slice(&std::fs::read(self.file(dir, "json")).ok()?).ok()?;
-        (!cases.iter().any(Case::is_failed)).then_some(cases)
+        let is_failed = |case: &Case| case.is_failed() && !is_excluded(&self.run.name, case, exclusions);
+        (!cases.iter().any(is_failed)).then_some(cases)
     }
 }
 
@@ -123,7 +124,7 @@ impl<'a> Runner<'a> {
                 if !self.selection.includes(&job.name()) {
                     continue;
                 }
-                match job.kept_cases(&self.dir) {
+                match job.kept_cases(&self.dir, &self.complete.exclusions) {
                     Some(cases) => self.record(run, cases),
                     None => pending.push((position, job)),
                 }
@@ -173,7 +174,7 @@ impl<'a> Runner<'a> {
     }
 }
 
-/// Names the cases after their runs. A case is left out if it is excluded from all runs, or if it skipped itself in one
+/// Names the cases after their runs. A case is left out if it is excluded, or if it skipped itself in one
 /// run and passed in another, as a test of one group protocol does.
 fn merge(cases: Vec<(&str, Case)>, exclusions: &[Exclusion]) -> Vec<Case> {
     let passed: Vec<String> = cases
@@ -184,11 +185,16 @@ fn merge(cases: Vec<(&str, Case)>, exclusions: &[Exclusion]) -> Vec<Case> {
     let mut merged: Vec<Case> = cases
         .into_iter()
         .filter(|(_, case)| !(matches!(case.outcome, Outcome::Skipped(_)) && passed.contains(&case.name)))
-        .filter(|(_, case)| !exclusions.iter().any(|exclusion| exclusion.test == case.name))
+        .filter(|(run, case)| !is_excluded(run, case, exclusions))
         .map(|(run, case)| Case { name: format!("{run}: {}", case.name), ..case })
         .collect();
     merged.sort_by(|a, b| a.name.cmp(&b.name));
     merged
+}
+
+fn is_excluded(run: &str, case: &Case, exclusions: &[Exclusion]) -> bool {
+    let in_run = format!("{run}: {}", case.name);
+    exclusions.iter().any(|exclusion| exclusion.test == case.name || exclusion.test == in_run)
 }
 
 #[cfg(test)]
@@ -216,9 +222,9 @@ mod tests {
         let is_kept = |cases: &[Case]| {
             let json = serde_json::to_vec(cases).expect("serializable");
             std::fs::write(job.file(dir.path(), "json"), json).expect("written");
-            job.kept_cases(dir.path()).is_some()
+            job.kept_cases(dir.path(), &[]).is_some()
         };
-        assert!(job.kept_cases(dir.path()).is_none());
+        assert!(job.kept_cases(dir.path(), &[]).is_none());
         assert!(is_kept(&[Case::passed("a")]));
         assert!(!is_kept(&[Case::passed("a"), Case::failed("a/b", "broken")]));
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use super::{Case, List, Suite, Target, distinct};
+use super::{Case, List, Suite, Target, covers, distinct};
 use crate::harness::context::Context;
 use crate::harness::{go, process};
 
@@ -14,6 +14,10 @@ const MODULE: &str = "e2e/compat/franz-go";
 const LIMIT: Duration = Duration::from_secs(1800);
 /// The number of records in its larger tests. Its default is 500,000.
 const RECORDS: &str = "10000";
+
+/// `TestGroupSimple` skips KIP-848 unless an earlier test has read the broker's API versions. This one does, and it runs
+/// before the parallel tests.
+const DETECTS_FEATURES: &str = "TestClient_ProduceLargeMessages";
 
 pub(super) const SUITE: Suite = Suite { name: "franz-go", is_replicated: true, settings: &[], run };
 
@@ -32,8 +36,11 @@ pub fn program(context: &Context, source: &Path) -> Result<PathBuf> {
 fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>> {
     distinct(&list.tests)?;
     let program = prepare(context)?;
-    let wanted: Vec<&str> =
+    let mut wanted: Vec<&str> =
         list.tests.iter().map(String::as_str).filter(|test| !list.excludes(test)).collect();
+    if wanted.contains(&"TestGroupSimple") {
+        wanted.push(DETECTS_FEATURES);
+    }
     let skipped: Vec<String> =
         list.exclusions.iter().map(|exclusion| format!("^{}$", exclusion.test.replace('/', "$/^"))).collect();
     let mut command = target.command(program);
@@ -47,6 +54,7 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
         .env("KGO_TEST_RECORDS", RECORDS);
     let (output, success) = target.run("kgo.test", &mut command, LIMIT)?;
     let mut cases = parse(&output);
+    cases.retain(|case| list.tests.iter().any(|test| covers(test, &case.name)));
     // After a panic or its own timeout, the program exits without a result for the running test.
     if !success && !cases.iter().any(Case::is_failed) {
         cases.push(Case::failed("kgo.test", process::tail(&output, 30)));

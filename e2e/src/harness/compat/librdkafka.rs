@@ -52,16 +52,14 @@ const OPTIONS: [&str; 7] = [
     "-DCMAKE_CXX_FLAGS=-w",
 ];
 
-/// Without optimisation, the build takes a fraction of the time. Tests 0098, 0101 and 0110 need RapidJSON.
-const TEST_OPTIONS: [&str; 8] = [
+/// Without optimisation, the build takes a fraction of the time.
+const TEST_OPTIONS: [&str; 6] = [
     "-DCMAKE_BUILD_TYPE=None",
     "-DRDKAFKA_BUILD_TESTS=ON",
     "-DRDKAFKA_BUILD_EXAMPLES=OFF",
     "-DWITH_SASL=ON",
     "-DWITH_CURL=ON",
     "-DENABLE_LZ4_EXT=OFF",
-    "-DCMAKE_CXX_FLAGS=-w -DWITH_RAPIDJSON=1",
-    "-DCMAKE_C_FLAGS=-w",
 ];
 
 fn source(dir: &Path) -> PathBuf {
@@ -83,7 +81,10 @@ fn build_tests(dir: &Path) -> Result<()> {
         ("libcurl4-openssl-dev", "/usr/bin/curl-config"),
         ("rapidjson-dev", "/usr/include/rapidjson/document.h"),
     ])?;
-    build(dir, &TEST_OPTIONS, "test-runner")?;
+    // Some tests name their topics after `__FILE__`, and some need RapidJSON.
+    let flags = format!("-w -DWITH_RAPIDJSON=1 -fmacro-prefix-map={}/tests/=", source(dir).display());
+    let (c, cxx) = (format!("-DCMAKE_C_FLAGS={flags}"), format!("-DCMAKE_CXX_FLAGS={flags}"));
+    build(dir, &[&TEST_OPTIONS[..], &[c.as_str(), cxx.as_str()]].concat(), "test-runner")?;
     // The tests call `make java`, which would need librdkafka's other build system. `kafka_home` compiles their classes.
     Ok(std::fs::remove_file(source(dir).join("tests/Makefile"))?)
 }
@@ -174,12 +175,15 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
     Ok(cases)
 }
 
-/// Parses the tests in the summary table, and the subtests that logged `PASS` or `SKIP`.
+/// Parses the tests' verdicts, and the subtests that logged `PASS` or `SKIP`.
 fn parse(output: &str, success: bool) -> Vec<Case> {
     let plain = without_colours(output);
-    let mut cases = Vec::new();
+    let mut cases = verdicts(&plain);
     for line in plain.lines() {
         if let Some((name, outcome, detail)) = summary(line) {
+            if cases.iter().any(|case| case.name == name) {
+                continue;
+            }
             // Tests with the same number, but for another scenario or without a broker, are filtered out.
             if name == "<MAIN>" || detail.starts_with("Filtered due to") {
                 continue;
@@ -199,6 +203,26 @@ fn parse(output: &str, success: bool) -> Vec<Case> {
     }
     if !success && !cases.iter().any(Case::is_failed) {
         cases.push(Case::failed("test-runner", process::tail(&plain, 15)));
+    }
+    cases
+}
+
+/// The tests that failed or passed, from the lines that they log themselves. After a failure the runner often aborts
+/// without a summary.
+fn verdicts(output: &str) -> Vec<Case> {
+    let failed = output.split("### Test \"").skip(1).filter_map(|report| {
+        let name = report.split([' ', '"']).next()?;
+        Some(Case::failed(name, report.lines().take(2).collect::<Vec<_>>().join("\n")))
+    });
+    let passed = output
+        .split("= Test ")
+        .skip(1)
+        .filter_map(|banner| Some(Case::passed(banner.lines().next()?.split_once(" PASSED =")?.0)));
+    let mut cases: Vec<Case> = Vec::new();
+    for case in failed.chain(passed) {
+        if case.name != "<MAIN>" && !cases.iter().any(|known| known.name == case.name) {
+            cases.push(case);
+        }
     }
     cases
 }
@@ -266,6 +290,16 @@ mod tests {
                 ("0031_x", false)
             ]
         );
+    }
+
+    #[test]
+    fn verdicts_are_read_without_a_summary() {
+        let output = "[0045_a / 1s] ==== Test 0045_a PASSED ====\n\
+                      ### Test \"0045_b (do_test:3: x)\" failed at b.c:4: ###\nwrong count\n\
+                      ### Test \"<MAIN>\" failed at test.c:1: ###\n";
+        let cases = parse(output, false);
+        let outcomes: Vec<(&str, bool)> = cases.iter().map(|case| (&*case.name, case.is_failed())).collect();
+        assert_eq!(outcomes, [("0045_b", true), ("0045_a", false)]);
     }
 
     #[test]
