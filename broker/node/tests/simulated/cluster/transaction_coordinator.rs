@@ -54,11 +54,12 @@ fn the_next_coordinator_writes_the_markers_of_a_prepared_transaction() {
 
 #[test]
 fn a_transaction_that_times_out_is_aborted_and_its_producer_is_fenced() {
-    let (world, hosts) = new_world(6, 900);
+    let (world, hosts) = new_world(6, 120);
     world.block_on(async {
-        let writer = Writer::start(&world, &hosts, &[]).await;
+        let mut writer = Writer::start(&world, &hosts, &[]).await;
+        writer.init(15_000).await;
         assert_eq!(writer.produce(12, 0, 0).await, ErrorCode::None);
-        world.sleep(Duration::from_secs(590)).await;
+        world.sleep(Duration::from_secs(12)).await;
         assert_eq!(summary(&writer.read().await), (0, 1, vec![]));
         wait_for_state(&world, &writer, "CompleteAbort").await;
         assert_eq!(summary(&writer.read().await), (2, 2, vec![0]));

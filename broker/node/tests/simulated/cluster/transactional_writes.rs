@@ -48,16 +48,20 @@ impl Writer {
             .unwrap();
         create(&client, TOPIC, 3).await;
         let mut writer = Writer { client, id: -1, epoch: -1 };
+        writer.init(600_000).await;
+        writer
+    }
+
+    pub(super) async fn init(&mut self, transaction_timeout_ms: i32) {
         let init = InitProducerIdRequest {
             transactional_id: Some(ID.to_owned()),
-            transaction_timeout_ms: 600_000,
+            transaction_timeout_ms,
             ..Default::default()
         };
         let (error, response) =
-            writer.ask(Target::TransactionCoordinator, &init, 5, |response| response.error_code).await;
+            self.ask(Target::TransactionCoordinator, &init, 5, |response| response.error_code).await;
         assert_eq!(error, ErrorCode::None);
-        (writer.id, writer.epoch) = (response.producer_id, response.producer_epoch);
-        writer
+        (self.id, self.epoch) = (response.producer_id, response.producer_epoch);
     }
 
     pub(super) async fn find(&self, target: Target) -> Option<NodeId> {
