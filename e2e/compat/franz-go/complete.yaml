@@ -1,6 +1,6 @@
 about: >-
   All tests of its client package `kgo` that use a broker, with their subtests for both group protocols. The larger ones
-  move 10,000 records.
+  move 10,000 records. A few run again with SCRAM-SHA-512 or TLS.
 # The timeouts are generous, because several tests run at once.
 settings: |
   broker.session.timeout.ms=30000
@@ -52,6 +52,14 @@ clusters:
           - TestShareGroupETL
           - TestShareGroupOffsetsAdmin
           - TestUnknownGroupOffsetFetchPinned
+      - name: scram-512
+        options:
+          env: {KGO_TEST_SCRAM: "alice:alice-secret:512", KGO_TEST_SCRAM_SEEDS: "{sasl_bootstrap}"}
+        tests: [TestSCRAMAuth]
+      - name: tls
+        options:
+          env: {KGO_SEEDS: "{tls_bootstrap}", KGO_TEST_TLS: "ca:{secrets}/ca.pem"}
+        tests: [TestPing, TestIssue865, TestClient_ProduceLargeMessages]
 exclusions:
   - test: TestConsumeRegexShareSkipsInternal
     reason: Ottla has no share groups (KIP-932)
