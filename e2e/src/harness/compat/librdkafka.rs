@@ -185,9 +185,9 @@ fn parse(output: &str, success: bool) -> Vec<Case> {
                 continue;
             }
             // Tests with the same number, but for another scenario or without a broker, are filtered out.
-            if name == "<MAIN>"
-                || ["Filtered due to", "requires test scenario"].iter().any(|why| detail.starts_with(why))
-            {
+            let is_filtered =
+                outcome == "SKIPPED" && (detail.is_empty() || detail.starts_with("Filtered due to"));
+            if name == "<MAIN>" || is_filtered {
                 continue;
             }
             cases.push(match outcome {
