@@ -74,13 +74,15 @@ pub fn check_finalized_features(image: &MetadataImage) -> Result<(), Unsupported
     Ok(())
 }
 
-/// Whether `node` is about to replace an Apache Kafka broker in a cluster whose share groups are enabled and have been
-/// used. Once it has registered as an Ottla broker this is false, so that no client can keep it from restarting.
+/// Whether `node` is about to replace or join Apache Kafka brokers whose share groups are enabled and have been used. Once
+/// it has registered as an Ottla broker this is false, so that no client can keep it from restarting.
 pub fn would_strand_share_groups(image: &MetadataImage, node: model::NodeId) -> bool {
-    let registration = image.cluster.brokers.get(&node);
+    let brokers = &image.cluster.brokers;
+    let is_new = !brokers.contains_key(&node);
+    let mut compared = brokers.iter().filter(|(id, _)| is_new || **id == node);
     image.features.level("share.version") > 0
         && image.topic("__share_group_state").is_some()
-        && registration.is_some_and(|broker| !broker.features.contains_key(crate::MIRROR_FEATURE))
+        && compared.any(|(_, broker)| !broker.features.contains_key(crate::MIRROR_FEATURE))
 }
 
 /// Checks that a node's supported ranges include every finalized level.

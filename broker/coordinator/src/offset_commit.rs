@@ -26,6 +26,15 @@ const OFFSET_COMMIT_KNOWS_MISSING_GROUPS: i16 = 9;
 pub(crate) const OFFSET_COMMIT_TOPIC_IDS: i16 = 10;
 /// The retention time that selects the broker's default.
 const DEFAULT_RETENTION: i64 = -1;
+/// The most memory that the keys of one commit's records may take; far more than a batch can hold.
+const KEY_BYTES_MAX: usize = 64 << 20;
+/// The longest name of a topic that exists.
+const TOPIC_NAME_BYTES_MAX: usize = 249;
+
+/// Whether a commit is too large to build its records, each of which repeats the group id.
+pub(crate) fn is_oversized(group_id: &str, partition_count: usize) -> bool {
+    partition_count.saturating_mul(group_id.len() + TOPIC_NAME_BYTES_MAX) > KEY_BYTES_MAX
+}
 
 impl GroupCoordinator {
     pub(crate) fn decide_offset_commit(
@@ -36,6 +45,9 @@ impl GroupCoordinator {
         topics: &dyn TopicLookup,
     ) -> Decision {
         let reject = |error| self.respond(context, GroupResponse::OffsetCommit(commit_error(request, error)));
+        if is_oversized(&request.group_id, request.topics.iter().map(|topic| topic.partitions.len()).sum()) {
+            return reject(ErrorCode::InvalidCommitOffsetSize);
+        }
         // Partition errors come first: a request without a valid partition is not checked against the group.
         let resolved = request.topics.iter().map(|topic| {
             if context.version >= OFFSET_COMMIT_TOPIC_IDS {

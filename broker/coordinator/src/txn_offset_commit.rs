@@ -12,7 +12,7 @@ use crate::consumer::CommitKind;
 use crate::coordinator::GroupCoordinator;
 use crate::decision::Decision;
 use crate::group::GroupState;
-use crate::offset_commit::committed_partitions;
+use crate::offset_commit::{committed_partitions, is_oversized};
 use crate::record::GroupRecord;
 use crate::request::{GroupResponse, Now, RequestContext, TopicInfo, TopicLookup};
 
@@ -77,6 +77,11 @@ impl GroupCoordinator {
         now: Now,
         topics: &dyn TopicLookup,
     ) -> Decision {
+        let reject =
+            |error| self.respond(context, GroupResponse::TxnOffsetCommit(response(request, topics, error)));
+        if is_oversized(&request.group_id, request.topics.iter().map(|topic| topic.partitions.len()).sum()) {
+            return reject(ErrorCode::InvalidCommitOffsetSize);
+        }
         let mut records = Vec::new();
         let accepted = map_partitions(request, topics, |topic, partition| {
             let metadata = partition.committed_metadata.as_deref().unwrap_or_default();
@@ -100,7 +105,7 @@ impl GroupCoordinator {
             ErrorCode::None
         });
         if let Err(error) = self.validate_transactional_commit(request, &records) {
-            return self.respond(context, GroupResponse::TxnOffsetCommit(response(request, topics, error)));
+            return reject(error);
         }
         // Applying the records creates a missing group.
         Decision {

@@ -29,6 +29,9 @@ pub use tls::{ClientAuth, Tls, TlsError, TlsIdentity, TlsPolicy};
 /// The maximum number of threads for blocking disk calls.
 pub const BLOCKING_THREADS_MAX: usize = 8;
 
+/// How many of those threads may compute at once, so that the others are always free for the disk.
+const COMPUTING_THREADS_MAX: usize = 2;
+
 /// How long an idle blocking thread is kept.
 const BLOCKING_THREAD_KEEP_ALIVE: Duration = Duration::from_secs(5);
 
@@ -108,7 +111,14 @@ impl crate::Env for Machine {
     }
 
     async fn compute<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
-        match disk::blocking(move || Ok(work())).await {
+        static THREADS: tokio::sync::Semaphore = tokio::sync::Semaphore::const_new(COMPUTING_THREADS_MAX);
+        // The thread holds the permit, because it goes on if this future is dropped.
+        let permit = THREADS.acquire().await;
+        let work = move || {
+            let _permit = permit;
+            Ok(work())
+        };
+        match disk::blocking(work).await {
             Ok(output) => output,
             // The process is exiting.
             Err(_) => std::future::pending().await,

@@ -112,6 +112,7 @@ impl Settings {
         let (config, security) = security::read(&entries, &listeners, &mut remarks)?;
         let node = node_config(&entries, node_id, only_role, listeners, config, memory)?;
         remarks.extend(memory.and_then(|budget| budget.check(&entries, &node)));
+        remarks.extend(consumer_group_warnings(&entries));
         let reloads_advertised_listeners = entries.own_boolean(keys::RELOAD_ADVERTISED)?;
         Ok(Self { node, memory, security, http_listener, reloads_advertised_listeners, remarks })
     }
@@ -274,17 +275,31 @@ fn group_config(entries: &Entries<'_>) -> Result<GroupCoordinatorConfig, ConfigE
     })
 }
 
+const ASSIGNORS: &str = "group.consumer.assignors";
+const CONSUMER_SESSION: &str = "group.consumer.session.timeout.ms";
+const CONSUMER_HEARTBEAT: &str = "group.consumer.heartbeat.interval.ms";
+
+/// These are not errors, because a node must keep starting with values that an earlier release ignored.
+fn consumer_group_warnings(entries: &Entries<'_>) -> Vec<Remark> {
+    let mut warnings = Vec::new();
+    for name in entries.list(ASSIGNORS).iter().filter(|name| Assignor::named(name).is_none()) {
+        warnings.push(format!(
+            "{ASSIGNORS} lists the custom assignor {name}, which is ignored; use uniform or range"
+        ));
+    }
+    if entries.int(CONSUMER_SESSION) <= entries.int(CONSUMER_HEARTBEAT) {
+        warnings.push(format!(
+            "{CONSUMER_HEARTBEAT} must be less than {CONSUMER_SESSION}, or a third of the session timeout is used"
+        ));
+    }
+    warnings.into_iter().map(Remark::Warning).collect()
+}
+
 fn consumer_group_config(entries: &Entries<'_>) -> Result<ConsumerGroupConfig, ConfigError> {
-    let key = "group.consumer.assignors";
-    let assignors: Option<Vec<Assignor>> =
-        entries.list(key).iter().map(|name| Assignor::named(name)).collect();
-    let assignors = assignors.filter(|assignors| !assignors.is_empty()).ok_or_else(|| {
-        entries
-            .error(key, format!("{key} must list uniform, range or both; custom assignors are not supported"))
-    })?;
-    let (session, heartbeat) = ("group.consumer.session.timeout.ms", "group.consumer.heartbeat.interval.ms");
-    if entries.int(session) <= entries.int(heartbeat) {
-        return Err(entries.error(session, format!("{session} must be greater than {heartbeat}")));
+    let names = entries.list(ASSIGNORS);
+    let mut assignors: Vec<Assignor> = names.iter().filter_map(|name| Assignor::named(name)).collect();
+    if assignors.is_empty() {
+        assignors = ConsumerGroupConfig::default().assignors;
     }
     let policy = entries.text("group.consumer.migration.policy").unwrap_or_default().to_lowercase();
     Ok(ConsumerGroupConfig {
@@ -296,7 +311,7 @@ fn consumer_group_config(entries: &Entries<'_>) -> Result<ConsumerGroupConfig, C
         max_size: entries.int("group.consumer.max.size") as usize,
         session_timeout_max: entries
             .millis("group.consumer.max.session.timeout.ms")?
-            .max(entries.millis(session)?),
+            .max(entries.millis(CONSUMER_SESSION)?),
         allows_upgrade: matches!(policy.as_str(), "upgrade" | "bidirectional"),
         allows_downgrade: matches!(policy.as_str(), "downgrade" | "bidirectional"),
         regex_refresh_interval: entries.millis("group.consumer.regex.refresh.interval.ms")?,

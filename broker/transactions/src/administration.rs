@@ -14,8 +14,8 @@ use crate::metadata::State;
 const TRANSIENT_STATES: [&str; 2] = ["Dead", "PrepareEpochFence"];
 /// The memory that a client's compiled pattern may use.
 const PATTERN_BYTES_MAX: usize = 1 << 20;
-/// The length of a pattern, which bounds the memory for parsing it.
-const PATTERN_LENGTH_MAX: usize = 32 << 10;
+/// The length of a pattern, which bounds the time for compiling it: one case-insensitive class can take milliseconds.
+const PATTERN_LENGTH_MAX: usize = 512;
 
 /// The filters of a ListTransactions request.
 #[derive(Debug)]

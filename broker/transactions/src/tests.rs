@@ -353,6 +353,8 @@ fn lists_are_filtered_and_counts_find_the_oldest_open_transaction() {
     assert_eq!(list(|request| request.producer_id_filters = vec![1]).unwrap(), "shop-2");
     assert_eq!(list(|request| request.duration_filter = 4999).unwrap(), "shop");
     assert_eq!(list(|request| request.transactional_id_pattern = Some("x|s.op".into())).unwrap(), "shop");
+    let too_long = list(|request| request.transactional_id_pattern = Some("a".repeat(513)));
+    assert_eq!(too_long, Err(ErrorCode::InvalidRegularExpression));
     let malformed = list(|request| request.transactional_id_pattern = Some("a)(b".into()));
     assert_eq!(malformed, Err(ErrorCode::InvalidRegularExpression));
 

@@ -192,10 +192,11 @@ fn follows_features(context: &Context) -> Result<()> {
         up.stop(Signal::INT)?;
     }
     write("transaction.version: 3")?;
-    let refused = process::run("up", up(context, &file, &data)?.arg("--free-ports"), LIMIT)?;
+    let up = Up::start(context, &file, &data)?;
+    let output = std::fs::read_to_string(up.log())?;
     let says = ": spec.features: no feature was changed; failed to update transaction.version";
-    ensure!(refused.status.code() == Some(1) && refused.stderr.contains(says), "level 3: {}", refused.text());
-    Ok(())
+    ensure!(output.contains(says) && up.coordinator_feature_levels()? == [2, 1], "level 3: {output}");
+    up.stop(Signal::INT)
 }
 
 /// An error in a manifest.

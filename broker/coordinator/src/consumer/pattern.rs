@@ -6,6 +6,8 @@ use regex::bytes::{Regex, RegexBuilder};
 const COMPILED_BYTES_MAX: usize = 2 << 20;
 /// The longest expression: it is part of a record key, whose strings have a 16-bit length.
 const PATTERN_BYTES_MAX: usize = i16::MAX as usize;
+/// The longest expression with Unicode, in which one case-insensitive class can take milliseconds to compile.
+const UNICODE_PATTERN_BYTES_MAX: usize = 512;
 
 /// A compiled `SubscribedTopicRegex`.
 #[derive(Clone, Debug)]
@@ -38,7 +40,8 @@ impl TopicPattern {
 /// Topic names are ASCII, and ASCII classes are far smaller. Unicode is only needed to parse classes such as `\pL`.
 fn compile(pattern: &str) -> Result<Regex, regex::Error> {
     let build = |unicode| RegexBuilder::new(pattern).unicode(unicode).size_limit(COMPILED_BYTES_MAX).build();
-    build(false).or_else(|_| build(true))
+    build(false)
+        .or_else(|error| if pattern.len() <= UNICODE_PATTERN_BYTES_MAX { build(true) } else { Err(error) })
 }
 
 /// Rewrites what RE2 and the `regex` crate read differently. Malformed input stays malformed.
@@ -167,6 +170,7 @@ mod tests {
             "a\\",
             "((a{1000}){1000}){1000}",
             &"a".repeat(40_000),
+            &r"(?i)\p{Any}".repeat(50),
         ] {
             let error = TopicPattern::new(pattern).unwrap_err();
             assert!(!error.is_empty() && !error.contains('\n'), "{error}");

@@ -52,6 +52,13 @@ fn an_offset_is_pending_until_all_its_transactions_end() {
 }
 
 #[test]
+fn a_commit_that_would_repeat_a_long_group_id_too_often_is_rejected() {
+    let mut huge = TxnOffsetCommitRequest { group_id: "g".repeat(30_000), ..request(1, 10) };
+    huge.topics[0].partitions = vec![huge.topics[0].partitions[0].clone(); 3_000];
+    assert_eq!(send(&mut Harness::new(), &huge), [ErrorCode::InvalidCommitOffsetSize; 3_000]);
+}
+
+#[test]
 fn a_producer_is_fenced_like_its_consumer() {
     let mut harness = Harness::new();
     let of = |member_id: &str, generation| TxnOffsetCommitRequest {

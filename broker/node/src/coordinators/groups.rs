@@ -195,8 +195,12 @@ impl StateMachine for GroupCoordinator {
 
     fn on_loaded(&mut self, now: Now) {
         if let Some((group, kind)) = self.foreign_groups().next() {
-            tracing::warn!(group = &**group, kind = kind.name(), count = self.foreign_groups().count(),
-                "loaded share or streams groups, which Ottla does not serve; their records are kept, but their members cannot join");
+            tracing::warn!(
+                group = &**group,
+                kind = kind.name(),
+                count = self.foreign_groups().count(),
+                "loaded share or streams groups, which Ottla does not serve; their records are kept, but their members cannot join"
+            );
         }
         self.start(now);
     }
@@ -257,9 +261,15 @@ impl ClusterMetadata for ImageCluster<'_> {
             _ => default,
         };
         let defaults = ConsumerGroupSettings::default();
+        let session_timeout = millis("consumer.session.timeout.ms", defaults.session_timeout);
+        let heartbeat_interval = millis("consumer.heartbeat.interval.ms", defaults.heartbeat_interval);
         ConsumerGroupSettings {
-            session_timeout: millis("consumer.session.timeout.ms", defaults.session_timeout),
-            heartbeat_interval: millis("consumer.heartbeat.interval.ms", defaults.heartbeat_interval),
+            session_timeout,
+            heartbeat_interval: if heartbeat_interval < session_timeout {
+                heartbeat_interval
+            } else {
+                session_timeout / 3
+            },
             assignment_interval: millis("consumer.assignment.interval.ms", defaults.assignment_interval),
         }
     }

@@ -12,7 +12,7 @@ use wire::{
 };
 
 use super::Call;
-use super::groups::{GROUP_OPERATIONS, send_to_coordinator};
+use super::groups::{GROUP_OPERATIONS, at_most_twice, send_to_coordinator};
 use crate::coordinators::Coordinators;
 
 /// The message of UNSUPPORTED_VERSION, if the protocol is disabled.
@@ -80,7 +80,7 @@ pub(crate) async fn describe<E: Env>(
 ) -> ConsumerGroupDescribeResponse {
     let (image, disabled) = (call.image(), why_disabled(&call));
     let mut groups = Vec::with_capacity(request.group_ids.len());
-    for group_id in request.group_ids {
+    for group_id in at_most_twice(request.group_ids, |id| Some(id)) {
         let described = match disabled {
             Some(_) => Err(ErrorCode::UnsupportedVersion),
             None if group_id.is_empty() => Err(ErrorCode::InvalidGroupId),

@@ -88,7 +88,7 @@ pub(crate) async fn describe<E: Env>(
 ) -> DescribeGroupsResponse {
     let image = call.image();
     let mut groups = Vec::with_capacity(request.groups.len());
-    for group_id in request.groups {
+    for group_id in at_most_twice(request.groups, |id| Some(id)) {
         let version = call.version();
         let described = coordinators
             .groups
@@ -107,6 +107,19 @@ pub(crate) async fn describe<E: Env>(
         groups.push(described);
     }
     DescribeGroupsResponse { groups, ..DescribeGroupsResponse::default() }
+}
+
+/// Kafka describes a group as often as a request names it. With a limit, a small request cannot demand a huge response.
+/// `group_id` returns the group of an entry that asks for all of it.
+pub(super) fn at_most_twice<T>(mut entries: Vec<T>, group_id: impl Fn(&T) -> Option<&String>) -> Vec<T> {
+    if entries.len() > 2 {
+        let mut counts = std::collections::HashMap::<String, usize>::new();
+        entries.retain(|entry| {
+            group_id(entry)
+                .is_none_or(|id| *counts.entry(id.clone()).and_modify(|count| *count += 1).or_insert(1) <= 2)
+        });
+    }
+    entries
 }
 
 pub(crate) async fn list<E: Env>(

@@ -7,6 +7,7 @@ use env::Env;
 use wire::{OffsetFetchRequest, OffsetFetchResponse};
 
 use super::Call;
+use super::groups::at_most_twice;
 use crate::coordinators::Coordinators;
 use crate::coordinators::ImageTopics;
 
@@ -19,7 +20,8 @@ pub(crate) async fn handle<E: Env>(
     let require_stable = request.require_stable;
     let image = call.image();
     let mut results = Vec::new();
-    for group in offset_fetch::groups_of(request, version) {
+    let groups = offset_fetch::groups_of(request, version);
+    for group in at_most_twice(groups, |group| group.topics.is_none().then_some(&group.group_id)) {
         let topics = ImageTopics(&image);
         let result = coordinators
             .groups

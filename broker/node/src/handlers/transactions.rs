@@ -1,9 +1,10 @@
 //! AddPartitionsToTxn, AddOffsetsToTxn, EndTxn, DescribeTransactions and ListTransactions.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use env::Env;
+use image::MetadataImage;
 use model::{ErrorCode, PartitionIndex, TopicPartition};
 use transactions::{ListFilter, Producer, Request, TransactionVersion};
 use wire::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
@@ -35,29 +36,64 @@ pub(super) fn error_code(error: ErrorCode, knows_fenced: bool) -> i16 {
     }
 }
 
-/// The results for the partitions of a request, sorted and each once.
-pub(super) fn topic_results(
-    results: impl Iterator<Item = (TopicPartition, i16)>,
-) -> Vec<AddPartitionsToTxnTopicResult> {
-    let mut topics: Vec<AddPartitionsToTxnTopicResult> = Vec::new();
-    for (at, partition_error_code) in results {
-        let result =
-            AddPartitionsToTxnPartitionResult { partition_index: at.partition.0, partition_error_code };
-        match topics.last_mut() {
-            Some(last) if last.name == at.topic => last.results_by_partition.push(result),
-            _ => topics
-                .push(AddPartitionsToTxnTopicResult { name: at.topic, results_by_partition: vec![result] }),
+/// The partitions of a request, sorted and each once. A topic's name can be 32 KiB long, so it is not copied for each of
+/// its partitions until the topic is known to exist.
+pub(super) struct RequestedPartitions<'a>(BTreeMap<&'a str, BTreeSet<i32>>);
+
+impl<'a> RequestedPartitions<'a> {
+    pub(super) fn of(topics: &'a [AddPartitionsToTxnTopic]) -> Self {
+        let mut by_topic = BTreeMap::<_, BTreeSet<_>>::new();
+        for topic in topics.iter().filter(|topic| !topic.partitions.is_empty()) {
+            by_topic.entry(topic.name.as_str()).or_default().extend(&topic.partitions);
         }
+        Self(by_topic)
     }
-    topics
+
+    /// The results if no partition is added. `refusal` returns the error of a whole topic, if it has one.
+    pub(super) fn refused(
+        &self,
+        image: &MetadataImage,
+        refusal: impl Fn(&str) -> Option<ErrorCode>,
+    ) -> Vec<AddPartitionsToTxnTopicResult> {
+        let of_topic = |(name, indexes): (&&str, &BTreeSet<i32>)| {
+            let (refusal, topic) = (refusal(name), image.topic(name));
+            topic_result(name, indexes, |index| {
+                let exists = topic.is_some_and(|topic| topic.partitions.contains_key(&PartitionIndex(index)));
+                let error = if exists {
+                    ErrorCode::OperationNotAttempted
+                } else {
+                    ErrorCode::UnknownTopicOrPartition
+                };
+                refusal.unwrap_or(error).code()
+            })
+        };
+        self.0.iter().map(of_topic).collect()
+    }
+
+    /// All partitions, if they all exist.
+    fn existing(&self, image: &MetadataImage) -> Option<Vec<TopicPartition>> {
+        let mut partitions = Vec::new();
+        for (name, indexes) in &self.0 {
+            let topic = image.topic(name)?;
+            for index in indexes.iter().copied().map(PartitionIndex) {
+                topic.partitions.get(&index)?;
+                partitions.push(TopicPartition::new(*name, index));
+            }
+        }
+        Some(partitions)
+    }
 }
 
-/// The partitions of a request, sorted and each once.
-pub(super) fn partitions_of(topics: &[AddPartitionsToTxnTopic]) -> Vec<TopicPartition> {
-    let partitions =
-        topics.iter().flat_map(|topic| topic.partitions.iter().map(|index| (&topic.name, *index)));
-    let distinct: BTreeSet<_> = partitions.collect();
-    distinct.into_iter().map(|(topic, index)| TopicPartition::new(topic, PartitionIndex(index))).collect()
+fn topic_result(
+    name: &str,
+    indexes: &BTreeSet<i32>,
+    mut code_of: impl FnMut(i32) -> i16,
+) -> AddPartitionsToTxnTopicResult {
+    let results = indexes.iter().map(|index| AddPartitionsToTxnPartitionResult {
+        partition_index: *index,
+        partition_error_code: code_of(*index),
+    });
+    AddPartitionsToTxnTopicResult { name: name.to_owned(), results_by_partition: results.collect() }
 }
 
 pub(crate) async fn add_partitions<E: Env>(
@@ -70,14 +106,13 @@ pub(crate) async fn add_partitions<E: Env>(
         let id = &request.v3_and_below_transactional_id;
         let producer = Producer::new(request.v3_and_below_producer_id, request.v3_and_below_producer_epoch);
         response.results_by_topic_v3_and_below =
-            add(&coordinators, call.version(), id, producer, &request.v3_and_below_topics, false).await;
+            add(&coordinators, &call, id, producer, &request.v3_and_below_topics, false).await;
         return response;
     }
     let added = request.transactions.iter().map(|transaction| async {
         let (id, verify_only) = (&transaction.transactional_id, transaction.verify_only);
         let producer = Producer::new(transaction.producer_id, transaction.producer_epoch);
-        let topic_results =
-            add(&coordinators, call.version(), id, producer, &transaction.topics, verify_only);
+        let topic_results = add(&coordinators, &call, id, producer, &transaction.topics, verify_only);
         AddPartitionsToTxnResult { transactional_id: id.clone(), topic_results: topic_results.await }
     });
     response.results_by_transaction = futures::future::join_all(added).await;
@@ -86,19 +121,23 @@ pub(crate) async fn add_partitions<E: Env>(
 
 async fn add<E: Env>(
     coordinators: &Coordinators<E>,
-    version: i16,
+    call: &Call<E>,
     transactional_id: &str,
     producer: Producer,
     topics: &[AddPartitionsToTxnTopic],
     verify_only: bool,
 ) -> Vec<AddPartitionsToTxnTopicResult> {
-    let partitions = partitions_of(topics);
+    let (requested, image, version) = (RequestedPartitions::of(topics), call.image(), call.version());
+    let Some(partitions) = requested.existing(&image) else { return requested.refused(&image, |_| None) };
     let added = TransactionPartitions { transactional_id, producer, partitions: &partitions, verify_only };
     // A broker adds partitions only for clients of transaction version 2.
     let protocol = if version < BATCHED_VERSION { TransactionVersion::V0 } else { TransactionVersion::V2 };
     let errors = coordinators.transactions.add_partitions(added, protocol).await;
-    let codes = errors.into_iter().map(|error| error_code(error, version >= FENCED_VERSION));
-    topic_results(partitions.into_iter().zip(codes))
+    let mut errors = errors.into_iter();
+    let mut next_code = |_: i32| {
+        error_code(errors.next().unwrap_or(ErrorCode::UnknownServerError), version >= FENCED_VERSION)
+    };
+    requested.0.iter().map(|(name, indexes)| topic_result(name, indexes, &mut next_code)).collect()
 }
 
 pub(crate) async fn add_offsets<E: Env>(
@@ -168,7 +207,14 @@ pub(crate) async fn list<E: Env>(
     call: Call<E>,
     request: ListTransactionsRequest,
 ) -> ListTransactionsResponse {
-    let listed = match ListFilter::new(&request, call.node().env.wall_clock()) {
+    let env = &call.node().env;
+    let now = env.wall_clock();
+    // A pattern can take long to compile.
+    let (filter, request) = match request.transactional_id_pattern {
+        Some(_) => env.compute(move || (ListFilter::new(&request, now), request)).await,
+        None => (ListFilter::new(&request, now), request),
+    };
+    let listed = match filter {
         Ok(filter) => coordinators.transactions.list(&filter).await,
         Err(error) => Err(error),
     };

@@ -42,6 +42,17 @@ fn defaults_are_kafkas() {
 }
 
 #[test]
+fn unusable_consumer_group_configs_cause_warnings() {
+    let settings =
+        with("group.consumer.assignors=com.example.Mine\ngroup.consumer.heartbeat.interval.ms=45000");
+    assert_eq!(settings.node.groups.consumer.assignors, with("").node.groups.consumer.assignors);
+    let [Remark::Warning(assignor), Remark::Warning(heartbeat)] = &settings.remarks[..] else {
+        panic!("{:?}", settings.remarks)
+    };
+    assert!(assignor.contains("com.example.Mine") && heartbeat.contains("must be less than"));
+}
+
+#[test]
 fn names_and_values() {
     assert_rejected(
         "log.retention.hour=1",

@@ -7,7 +7,7 @@ use security::acl::Operation::{ClusterAction, Describe, Read, Write};
 use security::acl::ResourceType::{Group, Topic, TransactionalId};
 
 use super::{Access, RequiredRights, Verdict, remove_denied};
-use crate::handlers::transactions::{BATCHED_VERSION, partitions_of, topic_results, undescribed};
+use crate::handlers::transactions::{BATCHED_VERSION, RequestedPartitions, undescribed};
 
 const ID_DENIED: ErrorCode = ErrorCode::TransactionalIdAuthorizationFailed;
 
@@ -24,25 +24,17 @@ impl RequiredRights for wire::AddPartitionsToTxnRequest {
             });
         }
         let is_id_allowed = access.check(Write, TransactionalId, &self.v3_and_below_transactional_id);
-        let names = self.v3_and_below_topics.iter().map(|topic| &topic.name);
+        let names = self.v3_and_below_topics.iter().map(|topic| topic.name.as_str());
         let denied: BTreeSet<_> =
             names.filter(|name| is_id_allowed && !access.check(Write, Topic, name)).collect();
         Verdict::allow_if(is_id_allowed && denied.is_empty(), || {
-            let results = partitions_of(&self.v3_and_below_topics).into_iter().map(|at| {
-                let topic = access.image.topic(&at.topic);
-                let error = if !is_id_allowed {
-                    ID_DENIED
-                } else if denied.contains(&at.topic) {
-                    ErrorCode::TopicAuthorizationFailed
-                } else if topic.is_some_and(|topic| topic.partitions.contains_key(&at.partition)) {
-                    ErrorCode::OperationNotAttempted
-                } else {
-                    ErrorCode::UnknownTopicOrPartition
-                };
-                (at, error.code())
-            });
+            let refusal = |topic: &str| match is_id_allowed {
+                true => denied.contains(topic).then_some(ErrorCode::TopicAuthorizationFailed),
+                false => Some(ID_DENIED),
+            };
+            let requested = RequestedPartitions::of(&self.v3_and_below_topics);
             wire::AddPartitionsToTxnResponse {
-                results_by_topic_v3_and_below: topic_results(results),
+                results_by_topic_v3_and_below: requested.refused(&access.image, refusal),
                 ..Default::default()
             }
         })

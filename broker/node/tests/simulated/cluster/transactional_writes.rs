@@ -310,3 +310,25 @@ fn a_hanging_transaction_is_found_and_aborted() {
         assert_eq!(writer.produce(11, 1, 1).await, ErrorCode::InvalidProducerEpoch);
     });
 }
+
+#[test]
+fn a_small_request_cannot_demand_gigabytes() {
+    let (world, hosts) = new_world(11, 120);
+    world.block_on(async {
+        let writer = Writer::start(&world, &hosts, &[]).await;
+        let topic = AddPartitionsToTxnTopic { name: "t".repeat(32_000), partitions: (0..100_000).collect() };
+        let add = AddPartitionsToTxnRequest {
+            v3_and_below_transactional_id: ID.to_owned(),
+            v3_and_below_topics: vec![topic],
+            ..Default::default()
+        };
+        let (_, added) = writer.ask(Target::TransactionCoordinator, &add, 3, |_| 0).await;
+        let results = &added.results_by_topic_v3_and_below[0].results_by_partition;
+        assert_eq!(results.len(), 100_000);
+        assert_eq!(results[99_999].partition_error_code, ErrorCode::UnknownTopicOrPartition.code());
+
+        let describe =
+            wire::DescribeGroupsRequest { groups: vec![GROUP.to_owned(); 1_000], ..Default::default() };
+        assert_eq!(writer.ask(Target::GroupCoordinator, &describe, 5, |_| 0).await.1.groups.len(), 2);
+    });
+}
