@@ -163,10 +163,10 @@ impl ConsumerGroup {
                 Key::ConsumerGroupCurrentMemberAssignment(key),
                 Some(Value::ConsumerGroupCurrentMemberAssignment(value)),
             ) => self.set_current(&key.member_id, CurrentAssignment::from_record(value)),
-            (Key::ConsumerGroupCurrentMemberAssignment(key), None) => {
-                if self.members.contains_key(key.member_id.as_str()) {
-                    self.set_current(&key.member_id, CurrentAssignment::default());
-                }
+            (Key::ConsumerGroupCurrentMemberAssignment(key), None)
+                if self.members.contains_key(key.member_id.as_str()) =>
+            {
+                self.set_current(&key.member_id, CurrentAssignment::default());
             }
             (
                 Key::ConsumerGroupTargetAssignmentMember(key),
