@@ -166,6 +166,14 @@ exclusions:
     reason: librdkafka marks it as a known issue and does not run it; it produces until a request times out half sent
   - test: 0077_compaction
     reason: it fails on Apache Kafka 4.3.1 too; its `segment.bytes` is below the minimum of 1 MiB
+  - test: "classic: 0081_admin/do_test_DescribeConsumerGroups_with_authorized_ops 0081_admin#consumer-76 DescribeConsumerGroups with main queue, request_timeout 1500"
+    reason: &needs-sasl it skips itself without SASL; the runs with SCRAM include it
+  - test: "classic: 0081_admin/do_test_DescribeConsumerGroups_with_authorized_ops 0081_admin#consumer-76 DescribeConsumerGroups with temp queue, request_timeout 1500"
+    reason: *needs-sasl
+  - test: "consumer: 0081_admin/do_test_DescribeConsumerGroups_with_authorized_ops 0081_admin#consumer-68 DescribeConsumerGroups with main queue, request_timeout 1500"
+    reason: *needs-sasl
+  - test: "consumer: 0081_admin/do_test_DescribeConsumerGroups_with_authorized_ops 0081_admin#consumer-68 DescribeConsumerGroups with temp queue, request_timeout 1500"
+    reason: *needs-sasl
   - test: 0092_mixed_msgver
     reason: it skips itself on every broker since Apache Kafka 4.0, which removed message format 1
   - test: 0129_fetch_aborted_msgs
