@@ -14,7 +14,8 @@ use super::{Facts, pods};
 use crate::object::ObjectExt;
 
 /// Keys that brokers accept dynamically, but apply only at startup (docs/configuration.md).
-pub(super) const LATE_KEYS: [&str; 25] = [
+pub(super) const LATE_KEYS: [&str; 26] = [
+    "group.consumer.assignment.interval.ms",
     "listener.security.protocol.map",
     "listeners",
     "log.cleaner.backoff.ms",
