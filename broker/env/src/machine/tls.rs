@@ -285,10 +285,10 @@ impl TlsWriter {
         }
         let Writing::Open(writer) = &mut self.0 else { unreachable!("it was opened above") };
         while !slices.is_empty() {
-            let sent = writer.write_vectored(slices).await?;
+            let sent = writer.write_vectored(slices).await.map_err(explain)?;
             io::IoSlice::advance_slices(&mut slices, sent);
         }
-        if is_last { writer.flush().await } else { Ok(()) }
+        if is_last { writer.flush().await.map_err(explain) } else { Ok(()) }
     }
 }
 
