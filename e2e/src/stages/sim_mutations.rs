@@ -34,7 +34,7 @@ const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
     (Mistake::PartitionsAreNotVerified, &["hanging transaction"]),
     (Mistake::PreparedTransactionsAreNotResumed, &["hanging transaction"]),
     (Mistake::PendingOffsetsAreIgnored, &["exactly once"]),
-    (Mistake::RevocationIsNotAwaited, &["two owners"]),
+    (Mistake::RevocationIsNotAwaited, &["two owners", "exactly once"]),
     (Mistake::StaleMemberEpochMayCommit, &["exactly once"]),
 ];
 /// The percentage of the basic workload's mistakes that must be detected.
