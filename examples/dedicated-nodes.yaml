@@ -1,4 +1,4 @@
-# Three brokers on Kubernetes nodes of their own, one broker per node. See docs/pods.md.
+# Three brokers on Kubernetes nodes of their own, one broker per node. See docs/concepts/pods.md.
 #
 # Prepare three nodes, and run it with the operator installed:
 #   kubectl label node NODE dedicated=kafka

@@ -6,7 +6,7 @@
 #   kubectl get secret partner -o jsonpath='{.data.client\.properties}' | base64 -d > client.properties
 #   ottla topics list --command-config client.properties
 #
-# docs/listeners.md describes the other types: cluster-ip, nodeport, gateway and ingress.
+# docs/concepts/listeners.md describes the other types: cluster-ip, nodeport, gateway and ingress.
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata:

@@ -50,7 +50,7 @@ struct Reading {
 }
 
 /// Runs the cases with the given numbers, or all, and prints the results. With `write`, also replaces the blocks of
-/// those cases in `docs/benchmarks.md`.
+/// those cases in `docs/reference/benchmarks.md`.
 pub fn run(context: &Context, names: &[String], scale: Scale, write: bool) -> Result<()> {
     let mut report = Report::new(scale);
     let measured = measure(context, names, &[Kind::Ottla, Kind::Kafka], &mut report);
@@ -58,7 +58,7 @@ pub fn run(context: &Context, names: &[String], scale: Scale, write: bool) -> Re
     println!("{}", report.table());
     measured?;
     if write {
-        let path = context.root().join("docs/benchmarks.md");
+        let path = context.root().join("docs/reference/benchmarks.md");
         std::fs::write(&path, report.update_page(&std::fs::read_to_string(&path)?)?)?;
     }
     Ok(())

@@ -63,7 +63,9 @@ pub fn run(context: &Context, keep: bool) -> Result<()> {
     );
     println!("bootstrap address  {address}");
     println!();
-    println!("This is a lightly optimised build; docs/benchmarks.md has the figures of the release build.");
+    println!(
+        "This is a lightly optimised build; docs/reference/benchmarks.md has the figures of the release build."
+    );
     println!("The same manifest on Kubernetes: cargo demo --kubernetes");
     if keep {
         println!("serving until Ctrl-C");

@@ -81,7 +81,7 @@ enum Command {
         /// Divide the load by this, for a quick run
         #[arg(long, default_value_t = benchmarks::FULL.divisor)]
         divisor: u64,
-        /// Write the results to `docs/benchmarks.md`
+        /// Write the results to `docs/reference/benchmarks.md`
         #[arg(long)]
         write: bool,
         /// Instead of cases, run this stage of `verify` with the released programs and print its timings

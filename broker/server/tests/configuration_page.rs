@@ -1,4 +1,4 @@
-//! Checks that `docs/configuration.md` matches the tables of config keys. The test regenerates the page; if
+//! Checks that `docs/reference/configuration.md` matches the tables of config keys. The test regenerates the page; if
 //! the committed page is stale, the test overwrites it and fails once.
 
 use std::collections::BTreeMap;
@@ -181,11 +181,11 @@ fn list<'a>(page: &mut String, keys: impl Iterator<Item = &'a ConfigKey>) {
 
 #[test]
 fn the_page_is_up_to_date() {
-    let path = Path::new("../../docs/configuration.md");
+    let path = Path::new("../../docs/reference/configuration.md");
     let wanted = page();
     if std::fs::read_to_string(path).ok().as_deref() != Some(&wanted) {
         std::fs::write(path, wanted).unwrap();
-        panic!("docs/configuration.md was stale and has been regenerated: review and commit it");
+        panic!("docs/reference/configuration.md was stale and has been regenerated: review and commit it");
     }
 }
 

@@ -1,4 +1,4 @@
-//! The generated blocks of `docs/benchmarks.md`. The results of case N are between `<!-- case N -->` and
+//! The generated blocks of `docs/reference/benchmarks.md`. The results of case N are between `<!-- case N -->` and
 //! `<!-- end of case N -->`; the text outside these markers is never changed.
 
 use anyhow::{Result, bail};
@@ -13,7 +13,7 @@ pub fn set_block(page: &str, case: &str, body: &str) -> Result<String> {
     match (positions(&start).as_slice(), positions(&end).as_slice()) {
         ([], []) => Ok(format!("{}\n\n{block}\n", page.trim_end())),
         (&[from], &[to]) if from < to => Ok(format!("{}{block}{}", &page[..from], &page[to + end.len()..])),
-        _ => bail!("docs/benchmarks.md must contain `{start}` once, followed by `{end}` once"),
+        _ => bail!("docs/reference/benchmarks.md must contain `{start}` once, followed by `{end}` once"),
     }
 }
 

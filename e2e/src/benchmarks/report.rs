@@ -1,4 +1,4 @@
-//! The results of a run: medians and their targets, as a table and as the blocks of `docs/benchmarks.md`.
+//! The results of a run: medians and their targets, as a table and as the blocks of `docs/reference/benchmarks.md`.
 
 use std::fmt::Write;
 
@@ -135,7 +135,7 @@ impl Report {
         text
     }
 
-    /// Updates `docs/benchmarks.md`, given as `text`: replaces the block of each measured case and keeps the rest.
+    /// Updates `docs/reference/benchmarks.md`, given as `text`: replaces the block of each measured case and keeps the rest.
     pub fn update_page(&self, text: &str) -> Result<String> {
         self.update_page_for(text, &hardware()?)
     }

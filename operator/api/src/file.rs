@@ -1,5 +1,5 @@
 //! The manifest reader that every command shares. It accepts what `kubectl apply -f` accepts, and reports the line and
-//! field of each error. docs/manifests.md describes it for users.
+//! field of each error. docs/reference/manifests.md describes it for users.
 
 use std::io::{self, Read};
 use std::path::Path;

@@ -21,7 +21,7 @@ pub(crate) struct Limits {
     pub(crate) depth: usize,
 }
 
-/// The limits of a manifest file (docs/manifests.md).
+/// The limits of a manifest file (docs/reference/manifests.md).
 pub(crate) const LIMITS: Limits = Limits { bytes: 32 << 20, values: 3_000_000, depth: 100 };
 
 /// Why a file is not readable YAML.

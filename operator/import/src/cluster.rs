@@ -66,7 +66,7 @@ fn log_level(logging: &Field<'_>) -> Value {
             field.mark();
             result = level.into();
         } else {
-            field.dropped("Ottla has other loggers and levels: see docs/logging.md");
+            field.dropped("Ottla has other loggers and levels: see docs/reference/logging.md");
         }
     }
     result

@@ -3,7 +3,7 @@
 use crate::field::Source;
 
 const NO_JVM: &str = "Ottla has no JVM";
-const METRICS: &str = "metrics and consumer lag are always exported: see docs/monitoring.md";
+const METRICS: &str = "metrics and consumer lag are always exported: see docs/start/monitoring.md";
 const PROBES: &str = "the operator sets the probes";
 const IMAGE: &str = "Ottla has its own image and version; spec.image selects another one";
 const CA: &str = "the operator creates new CAs; a listener's certificate.secretName and authentication.ca keep \
@@ -57,7 +57,7 @@ pub(crate) fn note_other_kind(source: &Source) {
     let (kind, name) = (source.kind(), source.name());
     let advice = match source.strimzi_kind() {
         Some("KafkaRebalance") => "the operator reassigns partitions by itself: see spec.rebalance",
-        Some("KafkaMirrorMaker") => "write a KafkaMirrorLink: see docs/mirroring.md",
+        Some("KafkaMirrorMaker") => "write a KafkaMirrorLink: see docs/concepts/mirroring.md",
         Some("KafkaBridge" | "KafkaConnect" | "KafkaConnector") => {
             "Ottla has no equivalent; keep it with Strimzi, and give it the new bootstrap address"
         }

@@ -1,4 +1,4 @@
-//! Converts Strimzi's manifests to Ottla's resources. docs/import-strimzi.md describes the result.
+//! Converts Strimzi's manifests to Ottla's resources. docs/migrate/from-strimzi.md describes the result.
 //!
 //! Invariants: every field of the input is either converted or named in a note, and a converted cluster never admits a
 //! client that the original refuses for lack of credentials or rights.

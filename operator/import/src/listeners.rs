@@ -35,7 +35,7 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
     let Some(authentication) = authentication(&listener.get("authentication")) else {
         listener.needs_edit(
             "the listener is left out, because Ottla cannot check its clients in the same way: add one with the \
-             authentication scram-sha-512, plain, tls or oauth (docs/security.md)",
+             authentication scram-sha-512, plain, tls or oauth (docs/reference/security.md)",
         );
         return None;
     };

@@ -52,9 +52,7 @@ pub(crate) fn convert(source: &Source) -> Vec<Value> {
             ("mirrorMaker2", merged([identity, delivery, settings(mirror)])),
             ("workers", workers(&spec, pod::Owner::Link { mirror_maker: source.name(), link: &name })),
         ]);
-        mirror.changed(
-            "stop MirrorMaker 2 before you apply the link: see docs/operations/replace-mirrormaker2.md",
-        );
+        mirror.changed("stop MirrorMaker 2 before you apply the link: see docs/migrate/from-mirrormaker2.md");
         metadata::resource(source, "KafkaMirrorLink", &name, link)
     });
     links.collect()

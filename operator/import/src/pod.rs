@@ -42,7 +42,7 @@ pub(crate) fn template(pod: &Field<'_>, container: &Field<'_>, owner: Owner<'_>)
     let unless = |name: &'static str, is_refused: fn(&Value) -> bool| {
         let field = pod.get(name);
         if is_refused(field.peek()) {
-            field.dropped("the operator refuses this value: see docs/pods.md");
+            field.dropped("the operator refuses this value: see docs/concepts/pods.md");
             return (name, Value::Null);
         }
         (name, field.take())

@@ -4,7 +4,7 @@
 # strimzi.yaml:21: spec.kafka.listeners[1].configuration.maxConnections: dropped: Ottla has no equivalent
 # strimzi.yaml:29: spec.kafka.config.log.dirs: dropped: this key is set by Ottla: use spec.pools[].storage
 # strimzi.yaml:30: spec.kafka.config.unknown.key: dropped: no such key
-# strimzi.yaml:31: spec.kafka.logging.loggers.logger.controller.level: dropped: Ottla has other loggers and levels: see docs/logging.md
+# strimzi.yaml:31: spec.kafka.logging.loggers.logger.controller.level: dropped: Ottla has other loggers and levels: see docs/reference/logging.md
 # strimzi.yaml:34: spec.kafka.template.pod.tmpDirSizeLimit: dropped: Ottla has no equivalent
 # strimzi.yaml:43: spec.kafka.template.kafkaContainer.env[0]: dropped: KAFKA_OPTS has no effect without the JVM and Strimzi's scripts
 # strimzi.yaml:44: spec.entityOperator: dropped: the operator manages topics and users by itself
@@ -138,7 +138,7 @@ spec:
     consumerByteRate: 1048576
 ---
 # strimzi.yaml:95: spec.target.groupId: dropped: mirror workers do not use Kafka Connect
-# strimzi.yaml:97: spec.mirrors[0]: changed: stop MirrorMaker 2 before you apply the link: see docs/operations/replace-mirrormaker2.md
+# strimzi.yaml:97: spec.mirrors[0]: changed: stop MirrorMaker 2 before you apply the link: see docs/migrate/from-mirrormaker2.md
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaMirrorLink
 metadata:

@@ -1,5 +1,5 @@
 //! `ottla-interleavings` runs the real operator and real nodes on a model of Kubernetes, in virtual time, from a seed.
-//! See `docs/interleavings.md`.
+//! See `docs/internals/interleavings.md`.
 
 mod api_server;
 mod call;

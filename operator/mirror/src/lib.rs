@@ -1,5 +1,5 @@
 //! The worker of a mirror link. It copies topics, their configs and group offsets from a source to a target cluster,
-//! and promotes or fails over the copies. docs/mirroring.md describes it for users.
+//! and promotes or fails over the copies. docs/concepts/mirroring.md describes it for users.
 //!
 //! The workers of a link join one group on the target and divide the partitions by rank (`worker`). Each discovers the
 //! topics (`topics`) and copies its partitions (`copier`). Rank 0 also creates topics, copies configs and ACLs, and

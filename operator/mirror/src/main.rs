@@ -1,4 +1,4 @@
-//! `ottla-mirror`: runs one worker of a mirror link from a YAML file. docs/mirroring.md describes it for users.
+//! `ottla-mirror`: runs one worker of a mirror link from a YAML file. docs/concepts/mirroring.md describes it for users.
 
 mod program;
 

@@ -220,7 +220,7 @@ impl Monitor {
             {
                 let message = format!(
                     "the copy of {at} is further behind than delete.retention.ms ({limit}), so keys that were deleted on \
-                     the source may stay in the copy; raise that config, or see docs/mirroring.md#copying-a-topic-again"
+                     the source may stay in the copy; raise that config, or see docs/concepts/mirroring.md#copying-a-topic-again"
                 );
                 warn(Reason::TombstonesAtRisk, message);
             }

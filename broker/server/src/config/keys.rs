@@ -36,7 +36,7 @@ pub struct OwnKey {
     pub is_per_listener: bool,
     /// Its value when it is not set.
     pub default: &'static str,
-    /// Its description in `docs/configuration.md`.
+    /// Its description in `docs/reference/configuration.md`.
     pub doc: &'static str,
 }
 
@@ -99,7 +99,7 @@ pub const OWN_KEYS: &[OwnKey] = &[
         name: MEMORY_LIMIT,
         is_per_listener: false,
         default: "",
-        doc: "The [memory limit](memory.md) from which the broker derives the sizes of its pools. If empty, the limit \
+        doc: "The [memory limit](../concepts/memory.md) from which the broker derives the sizes of its pools. If empty, the limit \
               of its cgroup; -1 for none.",
     },
     OwnKey {

@@ -1,4 +1,4 @@
-//! Divides the process's memory limit among the broker's pools. docs/memory.md has the table.
+//! Divides the process's memory limit among the broker's pools. docs/concepts/memory.md has the table.
 //!
 //! Each pool gets a fixed share of the limit, and never more than it has without one. The shares add up to 27/32; the
 //! rest is for metadata, groups, stacks and the page cache. A key that is set keeps its value.

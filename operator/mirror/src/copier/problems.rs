@@ -9,7 +9,8 @@ use super::convert::Failure;
 use crate::problem::{Side, of_link};
 
 /// The copy may have the only remaining records, so no message advises deleting it.
-pub(super) const START_AFRESH: &str = "exclude the topic, or see docs/mirroring.md#copying-a-topic-again";
+pub(super) const START_AFRESH: &str =
+    "exclude the topic, or see docs/concepts/mirroring.md#copying-a-topic-again";
 
 pub(super) fn truncated(at: &TopicPartition, offset: i64, end: i64) -> Problem {
     let range = format!("at offsets {offset} to {}", end - 1);

@@ -206,7 +206,7 @@ impl Facts<'_> {
         };
         let message = format!(
             "the copy of topic {} was made from {change}, so none of its records, from offset 0 on, are copied; \
-             exclude the topic, or see docs/mirroring.md#copying-a-topic-again",
+             exclude the topic, or see docs/concepts/mirroring.md#copying-a-topic-again",
             topic.name
         );
         Some(Decision::Refuse(of_topic(Reason::SourceChanged, &topic.name, message)))

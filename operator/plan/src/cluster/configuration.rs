@@ -13,7 +13,7 @@ use super::names::{NODE_SPEC, Names, broker_pools, node_ids};
 use super::{Facts, pods};
 use crate::object::ObjectExt;
 
-/// Keys that brokers accept dynamically, but apply only at startup (docs/configuration.md).
+/// Keys that brokers accept dynamically, but apply only at startup (docs/reference/configuration.md).
 pub(super) const LATE_KEYS: [&str; 26] = [
     "group.consumer.assignment.interval.ms",
     "listener.security.protocol.map",

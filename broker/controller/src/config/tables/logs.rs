@@ -15,7 +15,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("internal.metadata.log.segment.bytes", Int, NULL).internal(),
     key("internal.metadata.max.batch.size.in.bytes", Int, value("8388608")).internal(),
     key("log.cleaner.backoff.ms", Long, value("15000")).min(0).cluster_wide().doc("Time the log cleaner sleeps when there are no logs to compact."),
-    key("log.cleaner.dedupe.buffer.size", Long, value("134217728")).cluster_wide().doc("Memory for the log cleaner's key deduplication map. The default is lower under a [memory limit](memory.md)."),
+    key("log.cleaner.dedupe.buffer.size", Long, value("134217728")).cluster_wide().doc("Memory for the log cleaner's key deduplication map. The default is lower under a [memory limit](../concepts/memory.md)."),
     key("log.cleaner.delete.retention.ms", Long, value("86400000")).min(0).cluster_wide().doc("Default for the topic config `delete.retention.ms`."),
     key("log.cleaner.enable", Boolean, value("true")).doc("Enables log compaction."),
     key("log.cleaner.io.buffer.load.factor", Double, value("0.9")).cluster_wide(),

@@ -194,7 +194,7 @@ fn keys_that_cannot_be_cluster_defaults_restart_the_pod() {
 
 #[test]
 fn late_keys_match_the_documentation() {
-    let page = include_str!("../../../../../docs/configuration.md");
+    let page = include_str!("../../../../../docs/reference/configuration.md");
     let (_, after) = page.split_once("in the file and a restart:\n\n").unwrap();
     let keys: Vec<&str> =
         after.lines().next().unwrap().split(", ").map(|key| key.trim_matches('`')).collect();
