@@ -159,9 +159,8 @@ exclusions:
     reason: it fails on Apache Kafka 4.3.1 too; it expects an eager rebalance
   - test: "consumer: 0045_subscribe_many_updates"
     reason: >-
-      with a rebalance callback it often fails on Ottla, and it passed on Apache Kafka 4.3.1; the client stops its
-      heartbeats or sends an invalid one if the application unsubscribes during a revocation, and Ottla's response
-      arrives within the millisecond between the test's calls
+      it meets a fault of the client, which stays in the join state `steady` after an unsubscribe during a
+      revocation; with 5 ms between the calls it stalls on Apache Kafka 4.3.1 too, in 4 of 4 runs
   - test: 0047_partial_buf_tmout
     reason: librdkafka marks it as a known issue and does not run it; it produces until a request times out half sent
   - test: 0077_compaction
