@@ -1,4 +1,4 @@
-# Generated from the types in operator/api: cargo run -p ottla-api --example generate-crds
+# Generated from the types in operator/api: cargo run --example generate-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

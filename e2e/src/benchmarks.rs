@@ -24,6 +24,7 @@ use self::cases::CASES;
 use self::report::{Metric, Report};
 use crate::harness::broker::{Broker, Kind};
 use crate::harness::context::Context;
+use crate::harness::programs::Build;
 use crate::harness::tally::{Checks, Tally};
 
 /// The size of the load and the number of rounds.
@@ -85,6 +86,7 @@ fn measure(context: &Context, names: &[String], kinds: &[Kind], report: &mut Rep
     for name in names {
         ensure!(known.contains(&name.as_str()), "no case {name}; there are: {}", known.join(", "));
     }
+    build_programs(context)?;
     for case in CASES.iter().filter(|case| names.is_empty() || names.iter().any(|name| name == case.number)) {
         for round in 0..scale.rounds {
             // Alternate the order, so that drift in the machine's speed affects both brokers equally.
@@ -113,6 +115,12 @@ fn measure(context: &Context, names: &[String], kinds: &[Kind], report: &mut Rep
         }
     }
     Ok(())
+}
+
+/// Builds what every benchmark needs, before anything is timed. `ottla` only formats volumes, so it is not optimised.
+fn build_programs(context: &Context) -> Result<()> {
+    context.programs_of(Build::Dev, &["ottla"])?;
+    context.broker().map(drop)
 }
 
 /// Starts a broker with default settings. Apache Kafka first gets an unmeasured load, to warm up the JIT compiler.

@@ -84,6 +84,9 @@ enum Command {
         /// Write the results to `docs/reference/benchmarks.md`
         #[arg(long)]
         write: bool,
+        /// Measure the broker of `cargo profiling`, which is quick to build again after an edit
+        #[arg(long, conflicts_with_all = ["write", "stage"])]
+        profiling: bool,
         /// Instead of cases, run this stage of `verify` with the released programs and print its timings
         #[arg(long, value_name = "STAGE", conflicts_with_all = ["cases", "rounds", "divisor", "write"])]
         stage: Vec<String>,
@@ -168,14 +171,14 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
                 (false, true) => Depth::Full,
                 (false, false) => Depth::Standard,
             };
-            let build = if release { Build::Release } else { Build::Verify };
+            let build = if release { Build::Release } else { Build::Dev };
             let context = Context::new(build, programs)?.with_depth(depth).with_broker(broker);
             context.hold_target_directory()?;
             Ok(stages::verify(&context, &stages))
         }
         Command::Demo { keep, kubernetes, image } => {
-            // An image needs static programs. The tests' build has them, so `cargo verify` need not build them again.
-            let context = Context::new(if kubernetes { Build::Verify } else { Build::Demo }, programs)?;
+            // The image needs all programs. With the tests' build, `cargo verify` need not build them again.
+            let context = Context::new(if kubernetes { Build::Dev } else { Build::Demo }, programs)?;
             match kubernetes {
                 true => demo::kubernetes::run(&context, image.as_deref(), keep)?,
                 false => demo::run(&context, keep)?,
@@ -189,14 +192,10 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             println!("\n{}", timing::table());
             Ok(passed)
         }
-        Command::Bench { cases, rounds, divisor, write, .. } => {
+        Command::Bench { cases, rounds, divisor, write, profiling, .. } => {
             let scale = benchmarks::Scale { rounds: rounds.max(1), divisor: divisor.max(1) };
-            benchmarks::run(
-                &Context::new(Build::Release, programs)?.with_depth(Depth::Full),
-                &cases,
-                scale,
-                write,
-            )?;
+            let build = if profiling { Build::Profiling } else { Build::Release };
+            benchmarks::run(&Context::new(build, programs)?.with_depth(Depth::Full), &cases, scale, write)?;
             Ok(true)
         }
         Command::Fleet(size) => {
@@ -216,12 +215,12 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             Ok(true)
         }
         Command::Kubernetes { command } => {
-            kubernetes::command(command, || Context::new(Build::Verify, programs))?;
+            kubernetes::command(command, || Context::new(Build::Dev, programs))?;
             Ok(true)
         }
         Command::Compat { suites, broker, write_scores, soak, selection } => {
             let depth = if soak { Depth::Soak } else { Depth::Standard };
-            let context = Context::new(Build::Verify, programs)?.with_broker(broker).with_depth(depth);
+            let context = Context::new(Build::Dev, programs)?.with_broker(broker).with_depth(depth);
             compat::run(&context, &suites, &selection, write_scores)
         }
     }

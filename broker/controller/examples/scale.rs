@@ -1,5 +1,5 @@
 //! Measures the controller with 200,000 partitions: the image's memory, the time to create them, and the time to elect
-//! new leaders when a broker fails. One thread, no disk, no network. Run `cargo run --release -p ottla-controller
+//! new leaders when a broker fails. One thread, no disk, no network. Run `cargo run --release
 //! --example scale`; an optional argument sets the number of topics (default 2,000).
 
 use std::collections::BTreeMap;

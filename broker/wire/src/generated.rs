@@ -1,4 +1,4 @@
-// Made from `schemas` by `cargo run -p ottla-wire --example generate`; not to be edited.
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
 // One module a message; names and meanings are the protocol's.
 
 #![allow(missing_docs)]

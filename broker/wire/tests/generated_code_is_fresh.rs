@@ -18,7 +18,7 @@ use std::path::Path;
 
 #[test]
 fn generated_code_is_fresh() {
-    const HINT: &str = "run: cargo run -p ottla-wire --example generate";
+    const HINT: &str = "run: cargo run --example generate";
     let root = Path::new(".");
     let wanted = files::generate(root).unwrap();
     let there = files::existing(&root.join("src")).unwrap();

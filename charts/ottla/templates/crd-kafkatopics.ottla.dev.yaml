@@ -1,6 +1,6 @@
 {{- /* Made of crds/kafkatopics.ottla.dev.yaml by e2e/tests/chart.rs. */}}
 {{- if include "ottla.installsCrds" . }}
-# Generated from the types in operator/api: cargo run -p ottla-api --example generate-crds
+# Generated from the types in operator/api: cargo run --example generate-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -44,6 +44,7 @@ pub struct Size {
 
 /// Measures and prints.
 pub fn run(context: &Context, size: Size) -> Result<()> {
+    super::build_programs(context)?;
     let mut fixture = Fixture::new(context)?;
     let report = |what: &str, value: f64, unit: &str| println!("  {what:<60}{value:>10.1} {unit}");
     let name = |number: usize| format!("fleet{number}");

@@ -91,6 +91,7 @@ struct Flow {
 
 /// Measures both sides of the comparison, starting with `first`.
 pub fn run(context: &Context, first: Kind, scale: Scale) -> Result<Vec<Reading>> {
+    context.mirror()?; // built before anything is timed
     let volume = Volume::new(context, SETTINGS)?;
     volume.format_as(context, Kind::Ottla, TARGET_CLUSTER_ID, &[])?.success("storage format")?;
     let mut target = volume.start(context, Kind::Ottla)?;

@@ -140,6 +140,11 @@ impl Context {
         self.program("ottla-mirror")
     }
 
+    /// `ottla-operator`, built at the first call.
+    pub fn operator(&self) -> Result<PathBuf> {
+        self.program("ottla-operator")
+    }
+
     /// All released programs.
     pub fn programs(&self) -> Result<Vec<PathBuf>> {
         self.programs_named(&PROGRAMS.map(|(name, _)| name))
@@ -190,11 +195,16 @@ impl Context {
 
     /// The named programs, side by side. Those that this run has not used yet are built together.
     pub fn programs_named(&self, names: &[&str]) -> Result<Vec<PathBuf>> {
+        self.programs_of(self.build, names)
+    }
+
+    /// Like [`Context::programs_named`], from another build. The rest of the run uses these programs too.
+    pub fn programs_of(&self, build: Build, names: &[&str]) -> Result<Vec<PathBuf>> {
         let missing: Vec<&str> = names.iter().copied().filter(|name| !self.bin.join(name).exists()).collect();
         if !missing.is_empty() {
             let from = match &self.programs {
                 Some(dir) => dir.clone(),
-                None => self.build.run(self, &missing)?,
+                None => build.run(self, &missing)?,
             };
             for name in missing {
                 let source = from.join(name);

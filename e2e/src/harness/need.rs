@@ -24,8 +24,6 @@ pub enum Need {
     Prometheus,
     /// To install Traefik from conda-forge.
     Micromamba,
-    /// To link programs that run without a C library.
-    StaticLibc,
     /// To give nodes network namespaces and disks of their own.
     Root,
     /// To boot a Kubernetes cluster on this machine.
@@ -47,7 +45,6 @@ impl Need {
             Need::Openssl => "openssl",
             Need::Prometheus => "Prometheus",
             Need::Micromamba => "micromamba",
-            Need::StaticLibc => "libc.a",
             Need::Root => "root",
             Need::Kubernetes => "root, Go, containerd",
         }
@@ -67,7 +64,6 @@ impl Need {
             Need::Openssl => vec![require::on_path("openssl", "openssl")],
             Need::Prometheus => vec![require::prometheus()],
             Need::Micromamba => vec![require::find("micromamba").map(drop).context("install micromamba")],
-            Need::StaticLibc => vec![require::static_libc()],
             Need::Root => vec![require::root().and_then(|()| require::namespace_tools())],
             Need::Kubernetes => {
                 let mut results = vec![require::root(), require::go(), require::static_libc()];

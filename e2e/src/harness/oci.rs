@@ -1,4 +1,4 @@
-//! Builds container images of static programs without Docker. The tar is both an OCI layout and in the format of `docker
+//! Builds container images without Docker. The tar is both an OCI layout and in the format of `docker
 //! save`. The same content gives the same bytes.
 
 use std::fs;
@@ -27,6 +27,8 @@ pub struct Image<'a> {
     pub labels: &'a [(&'a str, &'a str)],
     /// The files to copy into `/usr/bin`.
     pub programs: &'a [PathBuf],
+    /// The shared libraries of programs that are not static. Each has the same absolute path in the image.
+    pub libraries: &'a [PathBuf],
 }
 
 /// An image that was written.
@@ -112,6 +114,10 @@ impl Image<'_> {
                 layer.link("usr/bin/kubectl-ottla", "ottla")?;
             }
         }
+        for library in self.libraries {
+            let bytes = fs::read(library).with_context(|| library.display().to_string())?;
+            layer.add(library.to_string_lossy().trim_start_matches('/'), 0o755, &bytes)?;
+        }
         Ok(layer.finish())
     }
 }
@@ -144,6 +150,7 @@ mod tests {
                 entrypoint: &["program"],
                 labels: &[("title", "X")],
                 programs: &[program],
+                libraries: &[],
             };
             let to = dir.path().join("image.tar");
             (image.write(&to).unwrap(), fs::read(to).unwrap())

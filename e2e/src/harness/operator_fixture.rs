@@ -21,7 +21,9 @@ use super::context::Context;
 use super::kubernetes::{Kubernetes, Options};
 use super::port::Port;
 use super::process::{self, Process};
+use super::programs::Build;
 use super::timing;
+use super::usage::{self, Memory};
 
 /// The namespace of all test objects.
 pub const NAMESPACE: &str = "check";
@@ -41,6 +43,7 @@ pub struct Fixture {
     /// The node certificates, which are also files in `dir`.
     certificates: Certificates,
     program: PathBuf,
+    build: Build,
     kubeconfig: PathBuf,
     dir: PathBuf,
     operator: Option<Operator>,
@@ -81,9 +84,7 @@ impl Fixture {
 
     /// Like [`Fixture::new`], with other broker settings or operator permissions.
     pub fn with(context: &Context, setup: &Setup) -> Result<Fixture> {
-        let programs = context.programs()?;
-        let program =
-            programs.into_iter().find(|path| path.ends_with("ottla-operator")).context("no operator")?;
+        let program = context.operator()?;
         let kubernetes = Kubernetes::up(context, Options::default())?;
         let dir = context.scratch("operator")?;
         let certificates = Certificates::issue()?;
@@ -98,6 +99,7 @@ impl Fixture {
             broker,
             certificates,
             program,
+            build: context.build(),
             kubeconfig,
             dir,
             operator: None,
@@ -115,6 +117,11 @@ impl Fixture {
         fixture.start_pod()?;
         fixture.wait_cluster("Ready")?;
         Ok(fixture)
+    }
+
+    /// The operator's memory, [as released](Memory::as_released).
+    pub fn operator_memory(&self) -> Result<Memory> {
+        Ok(usage::memory(self.operator())?.as_released(self.build, usage::OPERATOR_CODE_BYTES))
     }
 
     /// The manifest of the broker's cluster. `more` holds additional lines of its spec.

@@ -22,18 +22,21 @@ pub const PROGRAMS: [(&str, &str); 5] = [
 /// How programs are built. The profiles are defined in the workspace's `Cargo.toml`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Build {
-    /// Optimised, with assertions, and quick to compile: what the stages test.
-    Verify,
-    /// Dynamically linked, so that it shares its dependencies with the harness that `cargo demo` has just built.
+    /// The incremental build that the unit tests and the harness share, with assertions: what the stages test.
+    Dev,
+    /// Shares its dependencies with the harness that `cargo demo` has just built.
     Demo,
-    /// Fully optimised: what is released and measured.
+    /// Optimised and incremental, with line numbers.
+    Profiling,
+    /// Fully optimised and statically linked: what is released and measured.
     Release,
 }
 
 impl Build {
     fn profile(self) -> &'static str {
         match self {
-            Build::Verify => "verify",
+            Build::Dev => "dev",
+            Build::Profiling => "profiling",
             Build::Demo => "demo",
             Build::Release => "release",
         }
@@ -46,7 +49,7 @@ impl Build {
         // `names`, nothing is compiled twice.
         match self {
             Build::Release => cargo.args(PROGRAMS.iter().flat_map(|(_, package)| ["--package", package])),
-            Build::Verify => cargo.arg("--workspace"),
+            Build::Dev | Build::Profiling => cargo.arg("--workspace"),
             // With the selection of the `demo` alias.
             Build::Demo => cargo.args(["--package", "ottla-e2e", "--features", "ottla-e2e/demo"]).args([
                 "--package",
@@ -57,8 +60,8 @@ impl Build {
         };
         cargo.args(names.iter().flat_map(|name| ["--bin", name]));
         let mut dir = context.target_directory()?;
-        // Only the image requires static programs, and its stages check for the library themselves.
-        if self != Build::Demo && require::static_libc().is_ok() {
+        // Only packaging requires static programs, and it checks for the library itself.
+        if self == Build::Release && require::static_libc().is_ok() {
             // With an explicit target, the flag does not apply to build scripts and procedural macros.
             let host = host()?;
             let flags = std::env::var("RUSTFLAGS").unwrap_or_default();
@@ -66,7 +69,7 @@ impl Build {
             dir.push(host);
         }
         process::run_visibly(&format!("cargo build of {}", names.join(", ")), &mut cargo, BUILD_LIMIT)?;
-        Ok(dir.join(self.profile()))
+        Ok(dir.join(if self == Build::Dev { "debug" } else { self.profile() }))
     }
 }
 

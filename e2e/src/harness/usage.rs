@@ -4,6 +4,13 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 
+use super::programs::Build;
+
+/// The file-backed part of the released agent's RSS, rounded up.
+pub const AGENT_CODE_BYTES: u64 = 7 << 20;
+/// The file-backed part of the released operator's RSS, rounded up.
+pub const OPERATOR_CODE_BYTES: u64 = 16 << 20;
+
 /// Memory of a process in bytes.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Memory {
@@ -13,6 +20,22 @@ pub struct Memory {
     pub resident_peak: u64,
     /// Resident anonymous pages (`RssAnon`): what the process itself allocated.
     pub anonymous: u64,
+}
+
+impl Memory {
+    /// The memory that the process would have if it ran the released program, which maps `code_bytes` of its file. Other
+    /// builds allocate the same but have several times the code, so a limit on their own RSS would mean something else.
+    pub fn as_released(self, build: Build, code_bytes: u64) -> Memory {
+        if build == Build::Release {
+            return self;
+        }
+        let resident = self.anonymous + code_bytes;
+        Memory {
+            resident,
+            resident_peak: resident + self.resident_peak.saturating_sub(self.resident),
+            ..self
+        }
+    }
 }
 
 /// The CPU time of all threads of a process.

@@ -1,5 +1,7 @@
-//! The image that users run: all of Ottla's programs, and nothing else.
+//! The image that users run: all of Ottla's programs, and nothing else. The image of the tests also has the shared
+//! libraries of its programs.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -16,8 +18,6 @@ use crate::harness::{process, require};
 const REPOSITORY: &str = "docker.io/library/ottla";
 /// The limit on what a node must pull: 10 MiB for each of the five programs.
 const COMPRESSED_BYTES_MAX: usize = 50 << 20;
-/// The limit for the programs that the stages test, which have assertions and no link-time optimisation.
-const TEST_COMPRESSED_BYTES_MAX: usize = 64 << 20;
 
 /// The image that the chart installs by default.
 pub fn reference() -> String {
@@ -26,7 +26,9 @@ pub fn reference() -> String {
 
 /// Writes the image to a file, building its programs if needed.
 pub fn write(context: &Context, reference: &str, to: &Path) -> Result<Written> {
-    require::static_libc().context("cannot build the image's static programs")?;
+    if context.build() == Build::Release {
+        require::static_libc().context("cannot build the image's static programs")?;
+    }
     write_with(context, &context.programs()?, reference, to)
 }
 
@@ -46,13 +48,12 @@ pub fn write_with(context: &Context, built: &[PathBuf], reference: &str, to: &Pa
             ("version", env!("CARGO_PKG_VERSION")),
         ],
         programs: &programs,
+        libraries: &libraries(&programs)?,
     };
     let written = image.write(to)?;
-    let limit =
-        if context.build() == Build::Release { COMPRESSED_BYTES_MAX } else { TEST_COMPRESSED_BYTES_MAX };
     ensure!(
-        written.compressed_bytes <= limit,
-        "the image has {} compressed bytes, more than {limit}",
+        context.build() != Build::Release || written.compressed_bytes <= COMPRESSED_BYTES_MAX,
+        "the image has {} compressed bytes, more than {COMPRESSED_BYTES_MAX}",
         written.compressed_bytes
     );
     Ok(written)
@@ -68,14 +69,14 @@ pub fn command(context: &Context, reference: Option<String>, to: &Path) -> Resul
     Ok(())
 }
 
-/// Copies of static programs, without debug information.
+/// Copies of programs without debug information. Those of a release must be static.
 pub fn stripped(context: &Context, built: &[PathBuf]) -> Result<Vec<PathBuf>> {
     let dir = context.scratch("stripped")?;
     let mut programs = Vec::new();
     for program in built {
         let stripped = dir.join(program.file_name().context("a program without a name")?);
         ensure!(
-            is_static(&std::fs::read(program)?),
+            context.build() != Build::Release || is_static(&std::fs::read(program)?),
             "{} needs a C library, which the image does not have: build it with -C target-feature=+crt-static",
             program.display()
         );
@@ -90,6 +91,22 @@ fn strip(program: &Path, to: &PathBuf) -> Result<()> {
     let mut strip = Command::new("strip");
     strip.arg("--strip-debug").arg("-o").arg(to).arg(program);
     process::run("strip", &mut strip, Duration::from_secs(60))?.success("strip").map(drop)
+}
+
+/// The shared libraries that the programs load, with the dynamic linker.
+fn libraries(programs: &[PathBuf]) -> Result<Vec<PathBuf>> {
+    let mut libraries = BTreeSet::new();
+    for program in programs {
+        if !is_static(&std::fs::read(program)?) {
+            // Cargo sets this variable, and a container does not have it.
+            let mut ldd = Command::new("ldd");
+            ldd.arg(program).env_remove("LD_LIBRARY_PATH");
+            let listed = process::run("ldd", &mut ldd, Duration::from_secs(60))?.success("ldd")?.stdout;
+            libraries
+                .extend(listed.split_whitespace().filter(|word| word.starts_with('/')).map(PathBuf::from));
+        }
+    }
+    Ok(libraries.into_iter().collect())
 }
 
 /// Whether a 64-bit ELF file has no interpreter.

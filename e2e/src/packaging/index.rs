@@ -237,6 +237,7 @@ mod tests {
             entrypoint: &["ottla"],
             labels: &[("title", "Ottla"), ("version", version)],
             programs: &[program],
+            libraries: &[],
         };
         image.write_for(architecture, &to).unwrap();
         to

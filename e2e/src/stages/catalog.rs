@@ -3,7 +3,6 @@
 use super::Stage;
 use crate::harness::need::Need::{
     Clippy, Cmake, Cxx, Git, Go, Java, Kubernetes, Micromamba, Openssl, Prometheus, Python, Root, Rustfmt,
-    StaticLibc,
 };
 
 // Name, typical seconds on two cores, description, needs, function.
@@ -24,8 +23,8 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("quickstart", 5, "cargo demo without Kubernetes", &[], super::quickstart::run),
     Stage::gate("agent", 10, "the sidecar of broker pods: volumes, configuration, probes", &[], super::agent::run),
     Stage::gate("released-data", 10, "data stored by released versions is read back", &[], super::released_data::run),
-    Stage::gate("dist", 10, "the release's checksums; installation from its tarball", &[StaticLibc], super::dist::run),
-    Stage::extra("install", 360, "installation from the tarball and from a git URL", &[StaticLibc, Git], super::install::run),
+    Stage::gate("dist", 10, "the release's checksums; installation from its tarball", &[], super::dist::run),
+    Stage::extra("install", 360, "installation from the tarball and from a git URL", &[Git], super::install::run),
     Stage::extra("hostile", 60, "malformed requests and greedy clients", &[], super::hostile::run),
     Stage::gate("codec-oracle", 20, "every message version against Apache Kafka's classes", &[Java], super::codec_oracle::run),
     Stage::gate("storage-oracle", 75, "Apache Kafka reads our files, and we read its files", &[Java], super::storage_oracle::run),

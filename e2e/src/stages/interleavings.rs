@@ -2,7 +2,6 @@
 //! checks that model against a real API server.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
@@ -53,7 +52,8 @@ struct Summary {
 
 /// Every seed is a check, and so is each minimum count.
 pub fn run(context: &Context) -> Result<Tally> {
-    let (size, program) = (context.by_depth(SHORT, FULL, SOAK), build(context)?);
+    let (size, program) =
+        (context.by_depth(SHORT, FULL, SOAK), Build::Dev.run(context, &[PROGRAM])?.join(PROGRAM));
     let mut checks = Checks::new();
     let (first, summary) = seeds(&mut checks, &mut Command::new(&program), size.seeds)?;
     println!("  {:?}", summary.counts);
@@ -79,17 +79,6 @@ pub fn run(context: &Context) -> Result<Tally> {
     let is_same = again.iter().all(|(seed, hash)| first.get(seed) == Some(hash));
     checks.that("a seed is deterministic across processes", is_same, format_args!("{again:?} differ"));
     Ok(checks.tally())
-}
-
-/// An optimised build is ten times as fast, but compiling it takes longer than running a few seeds.
-fn build(context: &Context) -> Result<PathBuf> {
-    if context.full() {
-        return Ok(Build::Verify.run(context, &[PROGRAM])?.join(PROGRAM));
-    }
-    // With a test among the targets, cargo reuses the crates that the stage `test` built.
-    let mut cargo = context.cargo(&["build", "--workspace", "--bin", PROGRAM, "--test", "chart"]);
-    process::run_visibly("cargo build", &mut cargo, LIMIT)?;
-    Ok(context.target_directory()?.join("debug").join(PROGRAM))
 }
 
 fn seeds(checks: &mut Checks, command: &mut Command, count: u64) -> Result<(Output, Summary)> {

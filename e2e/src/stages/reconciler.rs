@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::harness::context::Context;
 use crate::harness::operator_fixture::{CLUSTER, Fixture, NAMESPACE, Operator, POD};
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::{http, process, timing, usage};
+use crate::harness::{http, process, timing};
 
 const LIMIT: Duration = Duration::from_secs(120);
 /// How long to watch an idle operator for writes.
@@ -204,7 +204,7 @@ fn objects(lab: &mut Lab) -> Result<()> {
     );
     ensure!(annotations["ottla.dev/formed"] == "true", "the PVC has the annotations {annotations}");
     ensure!(cluster["status"]["nodes"] == "1/1", "{}", cluster["status"]);
-    let memory = usage::memory(lab.fixture.operator())?.resident;
+    let memory = lab.fixture.operator_memory()?.resident;
     println!("  the operator's RSS is {:.1} MiB", memory as f64 / f64::from(1 << 20));
     ensure!(memory <= RESIDENT_MAX, "more than {RESIDENT_MAX} bytes");
     Ok(())

@@ -1,4 +1,4 @@
-//! The stage `sim-links`: more seeds of the simulated mirror links than the stage `test` runs, in an optimised build.
+//! The stage `sim-links`: more seeds of the simulated mirror links than the stage `test` runs.
 
 use anyhow::Result;
 
@@ -8,7 +8,7 @@ use crate::harness::process;
 use crate::harness::tally::Tally;
 
 pub fn run(context: &Context) -> Result<Tally> {
-    let test = ["test", "--profile", "verify", "-p", "ottla-mirror", "--test", "links"];
+    let test = ["test", "--test", "links"];
     process::run_visibly("cargo test --no-run", context.cargo(&test).arg("--no-run"), LIMIT)?;
     let seeds = context.by_depth("10", "150", "1000");
     count_tests(context.cargo(&test).arg("faults::").env("OTTLA_LINK_SEEDS", seeds))

@@ -478,9 +478,7 @@ fn definition_deleted(lab: &mut Lab<'_>) -> Result<()> {
 fn namespace_deleted(lab: &mut Lab<'_>) -> Result<()> {
     lab.fixture.stop_operator()?;
     let dir = lab.context.scratch("cluster-wide")?;
-    let programs = lab.context.programs()?;
-    let operator = programs.iter().find(|program| program.ends_with("ottla-operator"));
-    let mut command = Command::new(operator.context("no operator")?);
+    let mut command = Command::new(lab.context.operator()?);
     command.env("KUBECONFIG", lab.fixture.kubernetes().kubeconfig());
     command.args(["--image", "ottla:1", "--lease-namespace", "default", "--http", "127.0.0.1:0"]);
     command.args(["--name", "cluster-wide", "--log-format", "text"]);

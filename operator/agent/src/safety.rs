@@ -187,18 +187,18 @@ impl BackgroundCheck {
 mod tests {
     use super::*;
 
-    #[tokio::test(start_paused = true)]
+    #[tokio::test]
     async fn only_one_instance_of_a_check_runs_at_a_time() {
         let background = BackgroundCheck::default();
-        let slow = |result: &'static str| async move {
-            tokio::time::sleep(PROBE_WAIT * 3 / 2).await;
-            Some(result.to_owned())
-        };
+        let (complete, completed) = tokio::sync::oneshot::channel();
+        let other = || async { Some("other".to_owned()) };
         let pending = Some("still waiting for a response from the Kafka cluster".to_owned());
-        assert_eq!(background.result(slow("one")).await, pending);
+        assert_eq!(background.result(async { completed.await.ok() }).await, pending);
+        assert_eq!(background.result(other()).await, pending);
         // The result arrives before the next probe.
-        tokio::time::sleep(PROBE_WAIT * 4).await;
-        assert_eq!(background.result(slow("two")).await.as_deref(), Some("one"));
+        complete.send("first".to_owned()).unwrap();
+        background.0.subscribe().wait_for(|state| matches!(state, State::Completed(..))).await.unwrap();
+        assert_eq!(background.result(other()).await.as_deref(), Some("first"));
         assert_eq!(background.result(async { None }).await, None);
     }
 }

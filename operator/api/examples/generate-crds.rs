@@ -1,4 +1,4 @@
-//! Generates `crds/` from the types: `cargo run -p ottla-api --example generate-crds`.
+//! Generates `crds/` from the types: `cargo run --example generate-crds`.
 
 use std::path::Path;
 
@@ -8,7 +8,7 @@ fn main() -> anyhow::Result<()> {
     for crd in ottla_api::crds() {
         let name = crd["metadata"]["name"].as_str().unwrap_or_default();
         let text = format!(
-            "# Generated from the types in operator/api: cargo run -p ottla-api --example generate-crds\n{}",
+            "# Generated from the types in operator/api: cargo run --example generate-crds\n{}",
             // kubectl and Helm read YAML 1.1, where an unquoted `Off` is false.
             serde_yaml::to_string(&crd)?.replace("- Off\n", "- \"Off\"\n")
         );

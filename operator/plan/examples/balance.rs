@@ -1,4 +1,4 @@
-//! Measures the time to plan a rebalance of a large cluster: `cargo run --release -p ottla-plan --example balance`.
+//! Measures the time to plan a rebalance of a large cluster: `cargo run --release --example balance`.
 
 #![expect(clippy::print_stdout, reason = "the benchmark prints its results")]
 

@@ -1,4 +1,4 @@
-//! Generates `src/generated` from `schemas`: `cargo run -p ottla-wire --example generate`.
+//! Generates `src/generated` from `schemas`: `cargo run --example generate`.
 
 mod files;
 mod lists;

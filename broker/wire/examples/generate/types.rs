@@ -6,8 +6,7 @@ use super::names;
 use super::schema::{Field, Kind, Schema, Type, Versions};
 
 /// The line that every generated file begins with.
-pub const BANNER: &str =
-    "// Made from `schemas` by `cargo run -p ottla-wire --example generate`; not to be edited.\n";
+pub const BANNER: &str = "// Made from `schemas` by `cargo run --example generate`; not to be edited.\n";
 
 /// The file of one message.
 pub fn file(schema: &Schema) -> String {

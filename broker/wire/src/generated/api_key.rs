@@ -1,4 +1,4 @@
-// Made from `schemas` by `cargo run -p ottla-wire --example generate`; not to be edited.
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
 
 crate::api_key::api_keys! {
     0 Produce 3..=13 Some(9);

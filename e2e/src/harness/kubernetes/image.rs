@@ -24,6 +24,7 @@ pub fn pause(context: &Context) -> Result<PathBuf> {
             entrypoint: &["pod", "pause"],
             labels: &[],
             programs: &[pod_program(context)?],
+            libraries: &[],
         };
         image.write(&dir.join("pause.tar")).map(drop)
     })?;

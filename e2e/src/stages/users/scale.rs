@@ -99,7 +99,7 @@ fn measure(lab: &mut Lab<'_>, what: &str, is_done: impl Fn(&Lab<'_>) -> Result<b
     let operator = lab.fixture.operator();
     let (mut resident, mut anonymous) = (0, 0);
     process::wait_for_slowly(&format!("{MANY} users to be {what}"), 5 * LIMIT, || {
-        let memory = usage::memory(operator)?;
+        let memory = lab.fixture.operator_memory()?;
         (resident, anonymous) = (memory.resident_peak, memory.anonymous.max(anonymous));
         Ok(is_done(lab)?.then_some(()))
     })?;

@@ -1,4 +1,4 @@
-// Made from `schemas` by `cargo run -p ottla-wire --example generate`; not to be edited.
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
 
 use crate::generated::alter_partition_reassignments_response::*;
 use crate::testing::view_code::*;

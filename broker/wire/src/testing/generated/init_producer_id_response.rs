@@ -1,4 +1,4 @@
-// Made from `schemas` by `cargo run -p ottla-wire --example generate`; not to be edited.
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
 
 use crate::generated::init_producer_id_response::*;
 use crate::testing::view_code::*;
