@@ -14,7 +14,7 @@ mod stages;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use clap::{Parser, Subcommand};
 
 use crate::benchmarks::fleet;
@@ -160,6 +160,23 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             process::guard();
             Ok(true)
         }
+        Command::Demo { keep, kubernetes, image } => {
+            // The image needs all programs. With the tests' build, `cargo verify` need not build them again.
+            let context = Context::new(if kubernetes { Build::Dev } else { Build::Demo }, programs)?;
+            match kubernetes {
+                true => demo::kubernetes::run(&context, image.as_deref(), keep)?,
+                false => demo::run(&context, keep)?,
+            }
+            Ok(true)
+        }
+        Command::Kubernetes { command } => {
+            kubernetes::command(command, || Context::new(Build::Dev, programs))?;
+            Ok(true)
+        }
+        // The compiler then generates no code for the stages and benchmarks.
+        _ if cfg!(feature = "demo") => {
+            bail!("this build has only the demo: build it without the feature `demo`")
+        }
         Command::Verify { list: true, .. } => {
             stages::list();
             Ok(true)
@@ -175,15 +192,6 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             let context = Context::new(build, programs)?.with_depth(depth).with_broker(broker);
             context.hold_target_directory()?;
             Ok(stages::verify(&context, &stages))
-        }
-        Command::Demo { keep, kubernetes, image } => {
-            // The image needs all programs. With the tests' build, `cargo verify` need not build them again.
-            let context = Context::new(if kubernetes { Build::Dev } else { Build::Demo }, programs)?;
-            match kubernetes {
-                true => demo::kubernetes::run(&context, image.as_deref(), keep)?,
-                false => demo::run(&context, keep)?,
-            }
-            Ok(true)
         }
         Command::Bench { stage, .. } if !stage.is_empty() => {
             let stages = stages::select(&stage, false)?;
@@ -212,10 +220,6 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
         }
         Command::Dist { output } => {
             dist::command(&Context::new(Build::Release, programs)?, &output)?;
-            Ok(true)
-        }
-        Command::Kubernetes { command } => {
-            kubernetes::command(command, || Context::new(Build::Dev, programs))?;
             Ok(true)
         }
         Command::Compat { suites, broker, write_scores, soak, selection } => {
