@@ -23,6 +23,7 @@ mod connect;
 mod crds;
 mod demo;
 mod dist;
+mod docs;
 mod failover;
 mod fmt;
 mod full_disks;

@@ -36,6 +36,8 @@ pub enum Manifest {
     DedicatedNodes,
     /// Three brokers behind one load balancer
     ExternalListeners,
+    /// Three zones, TLS, ACLs and sized volumes
+    Production,
 }
 
 impl Manifest {
@@ -50,6 +52,7 @@ impl Manifest {
             Manifest::Standby => include_str!("../../../examples/standby.yaml"),
             Manifest::DedicatedNodes => include_str!("../../../examples/dedicated-nodes.yaml"),
             Manifest::ExternalListeners => include_str!("../../../examples/external-listeners.yaml"),
+            Manifest::Production => include_str!("../../../examples/production.yaml"),
         }
     }
 }

@@ -5,6 +5,8 @@
 
 mod acls;
 mod base64;
+#[cfg(test)]
+mod commands_page;
 mod configs;
 mod connect;
 mod consume;

@@ -3,6 +3,8 @@
 //! This layer knows no handler. It passes each request to the [`RequestHandler`] that it was built with.
 
 mod acceptor;
+#[cfg(test)]
+mod apis_page;
 mod client_quotas;
 mod connection;
 pub(crate) mod dispatch;

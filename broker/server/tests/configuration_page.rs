@@ -19,7 +19,8 @@ The broker reads its configuration from one file in Kafka's `server.properties` 
 ottla-broker [--override KEY=VALUE]... server.properties
 ```
 
-Key names, defaults and validation rules are those of Apache Kafka 4.3. The broker checks the file at startup:
+Key names, defaults and validation rules are those of Apache Kafka 4.3, but a `KafkaCluster` \
+[changes some defaults](#defaults-of-a-kafkacluster). The broker checks the file at startup:
 
 - Unknown keys and invalid values are fatal errors, and one message lists all of them with their lines. It says \
 where a key comes from (ZooKeeper mode, an older Kafka, a client, Confluent Platform, Redpanda, Strimzi), and \
@@ -67,6 +68,39 @@ among the voters
 
 ";
 
+/// A test of the crate `render`, which this one may not use, compares this table with the values that it sets.
+const CLUSTER_DEFAULTS: &str = "\
+## Defaults of a KafkaCluster
+
+The operator and `ottla up` set these keys unless `spec.config` does. A dash leaves the broker's default. The \
+shorter timeouts detect a failed node sooner.
+
+| key | 1 broker | 2 brokers | 3 or more |
+|---|---|---|---|
+| `broker.heartbeat.interval.ms` | – | 500 | 500 |
+| `broker.session.timeout.ms` | – | 2000 | 2000 |
+| `controller.quorum.election.backoff.max.ms` | – | 500 | 500 |
+| `controller.quorum.election.timeout.ms` | – | 500 | 500 |
+| `controller.quorum.fetch.timeout.ms` | – | 1000 | 1000 |
+| `default.replication.factor` | – | 2 | 3 |
+| `min.insync.replicas` | – | 1 | 2 |
+| `offsets.topic.replication.factor` | 1 | 2 | 3 |
+| `share.coordinator.state.topic.min.isr` | 1 | 1 | 2 |
+| `share.coordinator.state.topic.replication.factor` | 1 | 2 | 3 |
+| `transaction.state.log.min.isr` | 1 | 1 | 2 |
+| `transaction.state.log.replication.factor` | 1 | 2 | 3 |
+
+";
+
+/// Keys that configure nothing, with the values that stop the start of a listener to which they apply.
+const RESTRICTED: &[(&str, &str)] = &[
+    ("principal.builder.class", "any class but Kafka's default; use `ssl.principal.mapping.rules`"),
+    ("sasl.oauthbearer.jwt.validator.class", "any class outside `org.apache.kafka`"),
+    ("ssl.cipher.suites", "any value; only suites with forward secrecy and AEAD are enabled"),
+    ("ssl.enabled.protocols", "a list without `TLSv1.2`; TLS 1.3 and 1.2 are always enabled"),
+    ("ssl.engine.factory.class", "any class"),
+];
+
 const EXIT_CODES: &str = "
 ## Exit codes
 
@@ -91,6 +125,7 @@ If the broker fails to start, it prints the reason as one line on standard error
 
 fn page() -> String {
     let mut page = HEAD.to_owned();
+    page.push_str(CLUSTER_DEFAULTS);
     page.push_str("## Broker configs\n\n");
     page.push_str(
         "The column \"dynamic update\" marks the keys that can be changed without a restart: `per-broker` \
@@ -140,6 +175,12 @@ fn page() -> String {
     page.push_str("\n## Configs that must keep their default\n\n");
     page.push_str("In this version, any other value is a fatal error at startup.\n\n");
     list(&mut page, keys.iter().filter(|key| is_unsupported(key)).copied());
+    page.push_str("\nThese values also stop the start, if the key applies to one of the listeners:\n\n");
+    page.push_str("| key | refused |\n|---|---|\n");
+    for (name, refused) in RESTRICTED {
+        writeln!(page, "| `{name}` | {refused} |").unwrap();
+        keys.retain(|key| key.name != *name);
+    }
     page.push_str("\n## Configs that have no effect in this version\n\nBroker configs:\n\n");
     list(&mut page, keys.iter().filter(|key| !has_effect(key) && !is_unsupported(key)).copied());
     page.push_str("\nTopic configs:\n\n");
@@ -149,12 +190,15 @@ fn page() -> String {
 }
 
 fn row(page: &mut String, key: &ConfigKey, columns: &[&str]) {
-    let default = match key.default {
+    let mut default = match key.default {
         ConfigDefault::Required => "required".to_owned(),
         ConfigDefault::Null => "not set".to_owned(),
         ConfigDefault::Value("") => "empty".to_owned(),
         ConfigDefault::Value(text) => format!("`{text}`"),
     };
+    if CLUSTER_DEFAULTS.contains(&format!("| `{}` |", key.name)) {
+        default.push_str("; [differs in a KafkaCluster](#defaults-of-a-kafkacluster)");
+    }
     let (name, kind, columns) = (key.name, key.kind.name().to_lowercase(), columns.join(" | "));
     writeln!(page, "| `{name}` | {kind} | {default} | {} | {columns} | {} |", values(key), key.doc).unwrap();
 }

@@ -13,6 +13,8 @@ mod kafka_user;
 pub mod mirror_worker;
 mod quantity;
 mod resource;
+#[cfg(test)]
+mod resources_page;
 mod rule;
 mod schema;
 mod status;

@@ -1,23 +1,32 @@
 //! The reasons of status conditions and events.
+//!
+//! Their groups and doc comments become `docs/reference/conditions.md`, so links are relative to that page.
+
+#[cfg(test)]
+mod page;
 
 use std::fmt;
 
 macro_rules! reasons {
-    ($($name:ident,)*) => {
+    ($($group:literal { $($(#[doc = $meaning:literal])+ $name:ident,)+ })+) => {
+        /// Each group's heading, with the name and the meaning of its reasons.
+        #[cfg(test)]
+        const GROUPS: &[(&str, &[(&str, &str)])] =
+            &[$(($group, &[$((stringify!($name), concat!($($meaning),+)),)+]),)+];
+
         /// The reason of a status condition or an event.
         ///
         /// A status stores the variant's name, and users match on it, so a released variant is never renamed.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        #[allow(missing_docs)] // the message that accompanies a reason explains it
         pub enum Reason {
-            $($name,)*
+            $($($(#[doc = $meaning])+ $name,)+)+
         }
 
         impl Reason {
             /// The reason as a status or an event has it.
             pub fn as_str(self) -> &'static str {
                 match self {
-                    $(Reason::$name => stringify!($name),)*
+                    $($(Reason::$name => stringify!($name),)+)+
                 }
             }
 
@@ -25,7 +34,7 @@ macro_rules! reasons {
             /// the operator.
             pub fn parse(stored: &str) -> Option<Self> {
                 match stored {
-                    $(stringify!($name) => Some(Reason::$name),)*
+                    $($(stringify!($name) => Some(Reason::$name),)+)+
                     _ => None,
                 }
             }
@@ -34,55 +43,397 @@ macro_rules! reasons {
 }
 
 reasons! {
-    // Several kinds
-    Adopted, ClusterDeleted, ClusterNotFound, ClusterNotReady, CredentialsFailed, Drift, InvalidSpec,
-    KafkaFails, KafkaRefuses, NoListener, NotGranted, NotPossible, Paused, Ready, ReservedName,
-    SecretNotFound, TopicExists, WaitingForDeletion,
+    "Several kinds" {
+        /// The resource's `KafkaCluster` is being deleted.
+        ClusterDeleted,
+        /// The resource waits for a `KafkaCluster` that does not exist.
+        ClusterNotFound,
+        /// The resource waits for its cluster, a listener's address or CA, or a link's credentials.
+        ClusterNotReady,
+        /// A user's credentials could not be generated, or the `KafkaUser` of a link's workers is stalled.
+        CredentialsFailed,
+        /// A topic or user was changed directly in Kafka. As a topic's condition:
+        /// [`drift`](../concepts/topics.md#drift) keeps the change, and `Ready` stays `True`.
+        Drift,
+        /// A reconciliation [hit a bug](../runbooks/stuck-operator.md).
+        InternalError,
+        /// The spec breaks a rule that the CRDs do not enforce, or this operator cannot parse it. Correct the
+        /// named field.
+        InvalidSpec,
+        /// A request to Kafka failed. The operator retries.
+        KafkaFails,
+        /// Kafka rejected the spec. The message has its error.
+        KafkaRefuses,
+        /// No listener, or not the one in `spec.listener`, accepts this user or this link's workers.
+        NoListener,
+        /// The cluster's `topicNamespaces`, `userNamespaces` or `mirrorNamespaces` does not cover this
+        /// namespace or name.
+        NotGranted,
+        /// The spec has fewer partitions than the topic, or names another principal than the user owns.
+        NotPossible,
+        /// A cluster's changes are [paused](../operations/hold-changes.md), or a link has `state: Paused`.
+        Paused,
+        /// The resource matches its spec. A link is copying.
+        Ready,
+        /// A reconciliation [exceeded its deadline](../runbooks/stuck-operator.md).
+        ReconcileTimeout,
+        /// A Secret that a listener or a link names does not exist.
+        SecretNotFound,
+        /// Kafka already has a topic of this name. A `KafkaTopic` can [adopt
+        /// it](../operations/adopt-topics.md). For a link, delete it on the target or exclude it.
+        TopicExists,
+        /// Kubernetes is still deleting objects of a previous cluster or link with this name.
+        WaitingForDeletion,
+    }
 
-    // KafkaCluster
-    AllNodesReady, AllPartitionsLed, ApiServer, AsWanted, BrokerInUse, BrokerUnreachable, CertManagerMissing,
-    ConfigChanges, FeatureRefused, FeaturesChange, Fenced, FieldConflict, ForeignVolume, IdentityLost,
-    ImageTooOld, InvalidCertificate, InvalidConfiguration, IssuingFailed, NameTaken, NamespaceTerminating,
-    NoEnd, NodeLost, NodesNotReady, NotFenced, OrphanedVolume, PartitionsUnavailable, PartitionsWithoutLeader,
-    Planned, PodRestarts, PoolTaken, QuorumChanges, RackUnknown, Rebalancing, Refused, RenewingCertificates,
-    Restarting, RollStopped, Starting, Stopped, Stopping, TooFewBrokers, TooFewRacks, VolumeFull, VolumeLost,
-    WaitingForApproval, WaitingForBroker, WaitingForBudget, WaitingForCertificate, WaitingForReplicas,
-    WaitingForUpgrade, WaitingForWindow,
+    "Cluster health" {
+        /// Clients can read and write, and no node is down.
+        AllNodesReady,
+        /// Clients can read and write, although a node is down.
+        AllPartitionsLed,
+        /// This area of reconciliation has no work and no problem.
+        AsWanted,
+        /// No PVC is nearly full.
+        EnoughSpace,
+        /// No broker is running, or none is ready.
+        NodesNotReady,
+        /// No broker has responded yet, so the condition is `Unknown`.
+        NotProbed,
+        /// The named partitions have too few in-sync replicas for `acks=all`.
+        PartitionsUnderMinIsr,
+        /// No in-sync replica of the named partitions responds.
+        PartitionsWithoutLeader,
+        /// No majority of the controllers is in contact. See [An unavailable
+        /// cluster](../runbooks/unavailable-cluster.md).
+        QuorumLost,
+        /// One Kubernetes node runs several replicas of a partition.
+        ReplicasShareNode,
+        /// No Kubernetes node runs a majority of the voters or several replicas of a partition.
+        Spread,
+        /// A PVC is [80% full](../runbooks/full-disk.md).
+        VolumeNearlyFull,
+        /// One Kubernetes node runs a majority of the voters.
+        VotersShareNode,
+    }
 
-    // KafkaCluster: pods
+    "Clusters that change" {
+        /// A StatefulSet or an unbound PVC is being replaced. Running pods stay.
+        CorrectingStorage,
+        /// A level in `spec.features` is about to be set.
+        FeaturesChange,
+        /// The broker in `spec.fencedBroker` is stopped.
+        Fenced,
+        /// The pods of a new cluster check whether existing volumes hold data.
+        InspectingVolumes,
+        /// A voter is being added to or removed from the metadata quorum.
+        QuorumChanges,
+        /// Partitions are being reassigned.
+        Rebalancing,
+        /// Certificates are being rotated. The message names the node that has not loaded them yet.
+        RenewingCertificates,
+        /// A PVC is being expanded.
+        Resizing,
+        /// A pod is about to restart.
+        Restarting,
+        /// A pod is starting.
+        Starting,
+        /// `spec.state` is `Stopped`. The pods are gone, and the PVCs are kept.
+        Stopped,
+        /// `spec.state` is `Stopped`, and the pods are terminating.
+        Stopping,
+    }
 
-    // KafkaCluster: listeners
-    GatewayApiMissing, InvalidAddress, RouteNotAccepted, WaitingForGateway, WaitingForLoadBalancer,
+    "Clusters that wait" {
+        /// The namespace is being deleted.
+        NamespaceTerminating,
+        /// The plan needs an [approval](../operations/approve-changes.md). The message has the command.
+        WaitingForApproval,
+        /// Reassignment starts when the named broker is ready.
+        WaitingForBroker,
+        /// The PDB does not allow an eviction now: a drain is in progress, or a pod is not ready.
+        WaitingForBudget,
+        /// A listener has no certificate yet, or its issuer has not added a new host. The brokers keep their
+        /// previous addresses.
+        WaitingForCertificate,
+        /// No Gateway has accepted the routes. Check that it exists and supports their kind.
+        WaitingForGateway,
+        /// A load balancer has no address. Check the Service's events, and that a load balancer controller
+        /// runs.
+        WaitingForLoadBalancer,
+        /// A restart or a cluster stop waits for replicas or controllers to catch up.
+        WaitingForReplicas,
+        /// Another cluster is being upgraded to the new image first.
+        WaitingForUpgrade,
+        /// The plan waits for a [maintenance window](../operations/hold-changes.md).
+        WaitingForWindow,
+    }
 
-    // KafkaCluster: availability and volumes
-    CorrectingStorage, EnoughSpace, NotProbed, OOMKilled, PartitionsUnderMinIsr, PodRefused, QuorumLost,
-    ReplicasShareNode, ResizeFailed, Resizing, Spread, StorageClassNotFound, VolumeExpanded, VolumeNearlyFull,
-    VolumeNotMounted, VolumeNotProvisioned, VotersShareNode,
+    "Cluster problems" {
+        /// A request to the API server failed.
+        ApiServer,
+        /// A broker that is to be removed still has replicas, and `rebalance.mode` is `"Off"`.
+        BrokerInUse,
+        /// A ready broker does not respond to the operator. Check for a NetworkPolicy between them.
+        BrokerUnreachable,
+        /// A listener has an `issuerRef`, and cert-manager is not installed.
+        CertManagerMissing,
+        /// The active controller rejected a level in `spec.features`. The message has its error.
+        FeatureRefused,
+        /// Another field manager owns a field that the operator needs. See [Edits to managed
+        /// objects](../concepts/operator.md#edits-to-managed-objects).
+        FieldConflict,
+        /// A PVC holds another cluster's data, or a node has more PVCs with data than `storage.volumes`. See
+        /// [Existing PVCs](../concepts/volumes.md#existing-pvcs).
+        ForeignVolume,
+        /// The CRD of a listener's route kind is not installed.
+        GatewayApiMissing,
+        /// The Secret that holds the cluster ID is corrupt.
+        IdentityLost,
+        /// The brokers' image [lacks a feature](upgrade-notes.md) that the spec uses. Set `spec.image`.
+        ImageTooOld,
+        /// A load balancer reports neither a DNS name nor an IP address. Check its controller.
+        InvalidAddress,
+        /// A listener's certificate is [unusable](../operations/use-your-own-certificates.md), or the Secret of
+        /// a CA is corrupt. The brokers keep their certificates.
+        InvalidCertificate,
+        /// A key in `spec.config` is [rejected](../operations/change-configuration.md).
+        InvalidConfiguration,
+        /// A key or certificate could not be generated. The operator retries.
+        IssuingFailed,
+        /// An object with a name that the cluster needs exists and has another owner. See [Existing
+        /// PVCs](../concepts/volumes.md#existing-pvcs).
+        NameTaken,
+        /// Reconciliation does not converge. This is a bug in the operator; please report it.
+        NoEnd,
+        /// A pod is stuck terminating because its Kubernetes node does not respond. The message has the command
+        /// to use if that node never returns.
+        NodeLost,
+        /// The pod's image does not support `spec.fencedBroker`.
+        NotFenced,
+        /// A container was [killed for lack of memory](../runbooks/out-of-memory.md).
+        OOMKilled,
+        /// A PVC with this cluster's label holds data, and no pool uses it. See [Existing
+        /// PVCs](../concepts/volumes.md#existing-pvcs).
+        OrphanedVolume,
+        /// A restart would make [partitions with no spare
+        /// replica](../concepts/operator.md#partitions-with-no-spare-replica) unavailable.
+        PartitionsUnavailable,
+        /// A quota or an admission rule [refuses a pod](../runbooks/pod-not-starting.md). The message has the
+        /// error.
+        PodRefused,
+        /// A pool reuses the name or node IDs of a removed pool that still exists.
+        PoolTaken,
+        /// A broker's Kubernetes node lacks the label named in `spec.rack`.
+        RackUnknown,
+        /// The API server rejected a request, or a quota would reject a restarted pod. The message has the
+        /// error.
+        Refused,
+        /// A PVC [is not expanded](../runbooks/volume-problems.md#a-volume-is-not-expanded).
+        ResizeFailed,
+        /// A pod did not become ready after its restart. The remaining pods keep running unchanged.
+        RollStopped,
+        /// The Gateway rejected a route. Correct `gateway.parentRefs`, or the Gateway's listeners.
+        RouteNotAccepted,
+        /// The pool's [StorageClass](../runbooks/volume-problems.md#the-storage-class-is-wrong) does not exist,
+        /// or there is no default.
+        StorageClassNotFound,
+        /// A topic has more replicas than brokers would remain. Lower its replication factor, or keep the
+        /// brokers.
+        TooFewBrokers,
+        /// Removing a broker would leave a partition in fewer racks. Keep a broker there, lower the replication
+        /// factor, or use `ottla reassign`.
+        TooFewRacks,
+        /// A PVC [takes no more records](../runbooks/full-disk.md), or lacks the space for a partition that is
+        /// to be moved to it.
+        VolumeFull,
+        /// A node that has had data has an empty volume. Bind the original, or [replace
+        /// it](../operations/replace-a-volume.md).
+        VolumeLost,
+        /// A volume [cannot be attached or mounted](../runbooks/volume-problems.md#a-volume-is-not-mounted).
+        VolumeNotMounted,
+        /// The storage driver [creates no volume](../runbooks/volume-problems.md).
+        VolumeNotProvisioned,
+        /// The volumes of a new cluster hold data. The message has the command that [adopts
+        /// them](../runbooks/restore.md#restore-from-volumes-alone).
+        WaitingForAdoption,
+    }
 
-    // KafkaCluster: restores
-    InspectingVolumes, WaitingForAdoption,
+    "Topics" {
+        /// Another `KafkaTopic` has a topic name that differs only in `.` and `_`.
+        NameCollides,
+        /// A partition has no leader yet.
+        NoLeader,
+        /// The replication factor is changing. The cluster's `status.plan.moves` shows what is left to copy.
+        ReplicasChange,
+        /// Another `KafkaTopic` owns this topic name.
+        TopicTaken,
+        /// Clients cannot fully use the topic. The cluster's `Available` condition says why.
+        TopicUnavailable,
+    }
 
-    // Reconciliations that did not finish
-    InternalError, ReconcileTimeout,
+    "Users" {
+        /// The named rule is outside the namespace's prefixes.
+        AclNotGranted,
+        /// The user has ACLs, and the cluster has no `authorization`.
+        AuthorizationDisabled,
+        /// The ACLs wait until the nodes have restarted with authorization.
+        AuthorizationPending,
+        /// The operator may not read the Secret of the [given password](../concepts/users.md#given-passwords).
+        PasswordForbidden,
+        /// The [given password](../concepts/users.md#given-passwords) is not usable.
+        PasswordInvalid,
+        /// The Secret or key of the given password does not exist.
+        PasswordNotFound,
+        /// The principal is a super user, or that of a [link](mirror-links.md#credentials).
+        ReservedName,
+        /// The refused certificates could not be updated. The operator retries.
+        RevocationFails,
+        /// A Secret with the resource's name has another owner, or the name is that of a cluster's Secret.
+        SecretExists,
+        /// A request for a Secret failed. The operator retries.
+        SecretFails,
+        /// The API server rejected the Secret, for example for a quota or an invalid label.
+        SecretRefused,
+        /// The status of a user in another namespace does not have the operator's
+        /// [signature](../concepts/users.md#namespace-grants), which can also result from an interrupted
+        /// revocation. The resource has no effect; delete it and create it again.
+        StatusUnverified,
+        /// Kafka has credentials, ACLs or quotas that this resource did not create. See [Adopt existing
+        /// users](../operations/adopt-users.md).
+        UserExists,
+        /// Another `KafkaUser` owns the principal.
+        UserTaken,
+    }
 
-    // KafkaTopic
-    NameCollides, NoLeader, ReplicasChange, TopicLost, TopicReplaced, TopicTaken, TopicUnavailable,
+    "Mirror links" {
+        /// A request to the API server failed.
+        ApiServerFails,
+        /// The API server rejected an object of the link.
+        ApiServerRefuses,
+        /// The link was [restored into another
+        /// namespace](../runbooks/restore.md#restore-into-another-namespace), and may share a side with the
+        /// original.
+        CopiedLink,
+        /// All topics are writable on the target. The message has the last known lag.
+        FailedOver,
+        /// A failover is in progress.
+        FailingOver,
+        /// An object named `<link>-mirror` has another owner.
+        NameConflict,
+        /// The filters match no topic of the source yet.
+        NoTopics,
+        /// All topics are complete and writable on the target.
+        Promoted,
+        /// A promotion is in progress.
+        Promoting,
+        /// A named Secret belongs to a cluster, a CA, a service account or a link, and may never be used.
+        SecretForbidden,
+        /// A named Secret lacks the key.
+        SecretInvalid,
+        /// A named Secret lacks the label `ottla.dev/mirror-credentials=true`.
+        SecretNotLabelled,
+        /// A warning after a failover, which does not fence the source. Stop its producers.
+        SourceMayAcceptWrites,
+        /// A promotion cannot finish, because a copy is not selected or not on the source.
+        TopicNotSelected,
+        /// Some topics are not being copied yet.
+        TopicsPending,
+        /// A pod cannot be created, scheduled or started. The message has the cause.
+        WorkersFailing,
+        /// The workers are starting.
+        WorkersStarting,
+    }
 
-    // KafkaUser
-    AclNotGranted, AclsKept, AuthorizationDisabled, AuthorizationPending, CertificateRenewed, PasswordChanged,
-    PasswordForbidden, PasswordInvalid, PasswordNotFound, RevocationFails, Revoked, SecretExists, SecretFails,
-    SecretRefused, StatusUnverified, UserExists, UserTaken,
+    "Problems of mirror workers" {
+        /// Offsets or ACLs could not be copied. See the error in the message; the link retries.
+        AclSyncFailed,
+        /// A batch of the source fails its checksum. Repair the source's replica, or move the leader.
+        CorruptRecords,
+        /// The target's topic has records that the source lacks. Save them, then approve the recopy.
+        Diverged,
+        /// Offsets or ACLs could not be copied. See the error in the message; the link retries.
+        GroupSyncFailed,
+        /// The worker's file, or a file that it names, is invalid. Fix the named line.
+        InvalidConfig,
+        /// A transaction on the source holds back a promotion, or has held back the copy for a minute. Commit
+        /// or abort it, or wait for its timeout.
+        OpenTransaction,
+        /// A record exceeds the target's limit. Raise `max.message.bytes` in `configs.set`.
+        RecordTooLarge,
+        /// The source deleted records before they were copied. Accept the loss with `onGap: Skip`, and raise
+        /// the source's retention.
+        RecordsLost,
+        /// Both sides have the same cluster id. Correct one address.
+        SameCluster,
+        /// The source refused the credentials, or TLS failed. Check the user, password, mechanism and CA.
+        SourceAuthenticationFailed,
+        /// An ACL is missing on the source. Grant the [rights](mirror-links.md#rights).
+        SourceAuthorizationFailed,
+        /// The source topic was deleted or recreated, or the source is another cluster. Correct the address, or
+        /// fail the topic over, or [copy it again](../concepts/mirroring.md#copying-a-topic-again).
+        SourceChanged,
+        /// The source lost records that were already copied. Fail the topic over to keep them, or delete the
+        /// copy to start again.
+        SourceTruncated,
+        /// The source does not respond. Check the address, and that the worker can reach every advertised
+        /// listener.
+        SourceUnavailable,
+        /// The source's Kafka version is too old. Upgrade it to 2.1 or later.
+        SourceUnsupported,
+        /// The target refused the credentials, or TLS failed. Check the user, password, mechanism and CA.
+        TargetAuthenticationFailed,
+        /// An ACL is missing on the target. Grant the [rights](mirror-links.md#rights).
+        TargetAuthorizationFailed,
+        /// The target refused a topic, a config or records. See its error in the message.
+        TargetRefused,
+        /// The target does not respond. Check the address, and that the worker can reach every advertised
+        /// listener.
+        TargetUnavailable,
+        /// The target cannot keep offsets. Upgrade all its nodes, or use mode `MirrorMaker2`.
+        TargetUnsupported,
+        /// The topic would be copied back to its origin, or its copy has another origin. Exclude it from one
+        /// link, or use `naming: Prefixed`.
+        TopicHasAnotherOrigin,
+        /// `exactlyOnce` is set, and the target has no transactions, cannot create or write
+        /// `__transaction_state`, or refuses the timeout. Upgrade it, or correct the `transaction.*` config
+        /// that the message names, or remove the field.
+        TransactionsUnavailable,
+        /// The source has records in format v0 or v1. Set `message.format.version` to 0.11 or later on the
+        /// source, let them expire, and use `onGap: Skip`.
+        UnsupportedMessageFormat,
+        /// A worker reports a problem that this operator does not know. Read the message.
+        WorkerProblem,
+        /// A promotion cannot make the source read-only. Stop the producers, and set `writersStopped: true`
+        /// beside the `state: Promoted` of the link or of the topic.
+        WritersNotStopped,
+    }
 
-    // KafkaMirrorLink
-    CopiedLink,
-    AclSyncFailed, ApiServerFails, ApiServerRefuses, CorruptRecords, Diverged, FailedOver, FailingOver,
-    GroupSyncFailed, InvalidConfig, NameConflict, NoTopics, OpenTransaction, Promoted, Promoting,
-    RecordTooLarge, RecordsLost, RecordsSkipped, SameCluster, SecretForbidden, SecretInvalid,
-    SecretNotLabelled, SourceAuthenticationFailed, SourceAuthorizationFailed, SourceChanged,
-    SourceMayAcceptWrites, SourceTruncated, SourceUnavailable, SourceUnsupported, TargetAuthenticationFailed,
-    TargetAuthorizationFailed, TargetRefused, TargetUnavailable, TargetUnsupported, TopicHasAnotherOrigin,
-    TopicNotSelected, TopicsPending, TransactionsUnavailable, UnsupportedMessageFormat, WorkerProblem,
-    WorkersFailing, WorkersStarting, WritersNotStopped,
+    "Events" {
+        /// The ACLs of a deleted user are left, because authorization is off.
+        AclsKept,
+        /// The resource took over an existing topic or principal.
+        Adopted,
+        /// The user's Secret has a new certificate.
+        CertificateRenewed,
+        /// Dynamic configs are being changed.
+        ConfigChanges,
+        /// The user's Secret has a new password.
+        PasswordChanged,
+        /// A cluster has a new `status.plan`.
+        Planned,
+        /// A pod is being restarted, for the listed reasons.
+        PodRestarts,
+        /// A link with `onGap: Skip` left out records.
+        RecordsSkipped,
+        /// The cluster does not allow the user any more, and its credentials, ACLs and quotas were deleted.
+        Revoked,
+        /// The topic was deleted in Kafka, and is created again, empty.
+        TopicLost,
+        /// The topic was deleted and recreated directly in Kafka.
+        TopicReplaced,
+        /// `storage.autoExpand` expands a nearly full PVC.
+        VolumeExpanded,
+    }
 }
 
 impl fmt::Display for Reason {

@@ -223,3 +223,18 @@ fn a_secured_node_is_never_rendered_with_less() {
     let newer = spec.to_json().replace(r#""enforce""#, r#""later":true,"enforce""#);
     assert!(NodeSpec::from_json(&newer).is_err());
 }
+
+#[test]
+fn the_configuration_page_has_the_recommended_values() {
+    let by_size = [1, 2, 3].map(|broker_count| recommended(&NodeSpec { broker_count, ..spec("{}") }));
+    let mut rows = String::new();
+    for key in by_size[2].keys() {
+        let values = by_size.each_ref().map(|values| values.get(key).map_or("–", String::as_str));
+        rows += &format!("| `{key}` | {} |\n", values.join(" | "));
+    }
+    let page = std::fs::read_to_string("../../docs/reference/configuration.md").unwrap();
+    assert!(
+        page.contains(&format!("---|\n{rows}\n")),
+        "CLUSTER_DEFAULTS in broker/server/tests/configuration_page.rs needs these rows:\n{rows}"
+    );
+}

@@ -1,0 +1,70 @@
+# A cluster across three zones, sized for 10 MB/s that are kept for a day. See docs/start/production.md.
+#
+# Edit the sizes, and run it with the operator installed:
+#   ottla example production > cluster.yaml
+#   kubectl apply -f cluster.yaml
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata:
+  name: production
+spec:
+  pools:
+  - name: controllers
+    roles: [controller]
+    replicas: 3
+    storage: {size: 10Gi}
+    resources: {requests: {cpu: 250m}, limits: {memory: 1Gi}}
+    template:
+      spec:
+        affinity:
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {ottla.dev/cluster: production, ottla.dev/pool: controllers}}
+  - name: brokers
+    roles: [broker]
+    replicas: 3
+    firstNodeId: 100
+    storage:
+      size: 1200Gi
+      autoExpand: {maxSize: 2Ti}
+    resources: {requests: {cpu: "1"}, limits: {memory: 4Gi}}
+    template:
+      spec:
+        affinity:
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {ottla.dev/cluster: production, ottla.dev/pool: brokers}}
+  rack: {topologyKey: topology.kubernetes.io/zone}
+  listeners:
+  - {name: apps, port: 9093, type: internal, tls: true, authentication: {type: scram-sha-512}}
+  authorization: {type: simple}
+  config:
+    auto.create.topics.enable: "false"
+    log.retention.ms: 86400000
+    replica.selector.class: org.apache.kafka.common.replica.RackAwareReplicaSelector
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaTopic
+metadata:
+  name: shop.orders
+spec:
+  cluster: production
+  partitions: 12
+  deletionPolicy: Retain              # deleting this resource keeps the records
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaUser
+metadata:
+  name: shop
+spec:
+  cluster: production
+  authentication: {type: scram-sha-512}
+  authorization:
+    type: simple
+    acls:
+    - resource: {type: topic, name: shop., patternType: prefix}
+      operations: [Read, Write]
+    - resource: {type: group, name: shop., patternType: prefix}
+      operations: [Read]
