@@ -262,7 +262,10 @@ fn lifecycle(context: &Context, checks: &mut Checks) -> Result<()> {
 
     let memory =
         usage::memory(agent.id())?.as_released(context.build(), usage::AGENT_CODE_BYTES).resident_peak;
-    println!("  the agent's peak RSS is {:.1} MiB", memory as f64 / f64::from(1 << 20));
+    println!(
+        "  the agent's peak RSS, with the code of a release, is {:.1} MiB",
+        memory as f64 / f64::from(1 << 20)
+    );
     checks.that("the agent is small", memory <= RESIDENT_BYTES_MAX, format_args!("{memory} bytes"));
     broker.stop(LIMIT)?;
     let (status, took) = agent.stop(LIMIT)?;

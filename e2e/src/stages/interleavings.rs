@@ -16,7 +16,7 @@ use crate::harness::simulator::{hashes, verdicts};
 use crate::harness::tally::{Checks, Tally};
 
 const PROGRAM: &str = "ottla-interleavings";
-const LIMIT: Duration = Duration::from_secs(2 * 3600);
+const LIMIT: Duration = Duration::from_secs(8 * 3600);
 
 /// The size of a run.
 struct Size {

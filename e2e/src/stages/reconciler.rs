@@ -205,7 +205,10 @@ fn objects(lab: &mut Lab) -> Result<()> {
     ensure!(annotations["ottla.dev/formed"] == "true", "the PVC has the annotations {annotations}");
     ensure!(cluster["status"]["nodes"] == "1/1", "{}", cluster["status"]);
     let memory = lab.fixture.operator_memory()?.resident;
-    println!("  the operator's RSS is {:.1} MiB", memory as f64 / f64::from(1 << 20));
+    println!(
+        "  the operator's RSS, with the code of a release, is {:.1} MiB",
+        memory as f64 / f64::from(1 << 20)
+    );
     ensure!(memory <= RESIDENT_MAX, "more than {RESIDENT_MAX} bytes");
     Ok(())
 }
@@ -214,8 +217,9 @@ fn still(lab: &mut Lab) -> Result<()> {
     let before = lab.versions()?;
     lab.stays(&before, IDLE_TIME)?;
     lab.fixture.stop_operator()?;
-    ensure!(lab.find("lease", "ottla-operator")?.is_none(), "the operator did not release its lease");
+    let lease = lab.object("lease", "ottla-operator")?;
     lab.fixture.start_operator()?;
+    ensure!(lease["spec"]["holderIdentity"].is_null(), "the operator did not release its lease: {lease}");
     wait_for_reconciliations(&lab.fixture, 1)?;
     lab.stays(&before, Duration::ZERO)
 }
