@@ -808,7 +808,7 @@ spec:
                           type: integer
                         externalTrafficPolicy:
                           description: |-
-                            For `nodeport` and `loadbalancer`: which Kubernetes nodes accept connections.
+                            For `nodeport` and `loadbalancer`: which Kubernetes nodes accept connections. Defaults to `Cluster`.
                             Cluster: Every node accepts connections, and hides the client's address.
                             Local: Only the broker's node accepts connections, and the broker sees the client's address.
                           enum:
@@ -871,7 +871,7 @@ spec:
                         shared:
                           description: |-
                             For `loadbalancer`: one load balancer for all brokers, with a port for each. Needs
-                            `advertised.basePort`.
+                            `advertised.basePort`. Defaults to false.
                           type: boolean
                       type: object
                       x-kubernetes-validations:
@@ -1011,7 +1011,9 @@ spec:
                   description: Allows the `KafkaMirrorLink` resources of another namespace to use this cluster.
                   properties:
                     access:
-                      description: What the links may do.
+                      description: |-
+                        What the links may do: use the cluster as a source (`Read`) or a target (`Write`), and make its topics
+                        read-only during a promotion (`Fence`).
                       items:
                         description: |-
                           What the links of another namespace may do with a cluster.
@@ -1249,6 +1251,7 @@ spec:
                           description: |-
                             Size of each PersistentVolumeClaim (PVC). It can be increased if the StorageClass allows volume
                             expansion. It can be decreased only to the size that the PVCs have (`status.pools[].boundSize`).
+                            The minimum is 64Mi.
                           maxLength: 32
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
@@ -1258,7 +1261,7 @@ spec:
                         volumes:
                           description: |-
                             Number of PVCs per node (JBOD). Each is a separate log directory, and the node's partitions are
-                            distributed across them. Immutable.
+                            distributed across them. Defaults to 1. Immutable.
                           maximum: 16
                           minimum: 1
                           type: integer

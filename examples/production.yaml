@@ -21,6 +21,12 @@ spec:
             requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: {matchLabels: {ottla.dev/cluster: production, ottla.dev/pool: controllers}}
+        topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          minDomains: 3
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector: {matchLabels: {ottla.dev/cluster: production, ottla.dev/pool: controllers}}
   - name: brokers
     roles: [broker]
     replicas: 3
@@ -36,6 +42,12 @@ spec:
             requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: {matchLabels: {ottla.dev/cluster: production, ottla.dev/pool: brokers}}
+        topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          minDomains: 3
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector: {matchLabels: {ottla.dev/cluster: production, ottla.dev/pool: brokers}}
   rack: {topologyKey: topology.kubernetes.io/zone}
   listeners:
   - {name: apps, port: 9093, type: internal, tls: true, authentication: {type: scram-sha-512}}

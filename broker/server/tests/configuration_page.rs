@@ -137,7 +137,8 @@ fn page() -> String {
     );
     let mut keys: Vec<&ConfigKey> = broker_keys().filter(|key| !key.internal).collect();
     keys.sort_by_key(|key| key.name);
-    for key in keys.iter().filter(|key| has_effect(key)) {
+    let is_unsupported = |key: &ConfigKey| UNSUPPORTED.iter().any(|(name, _)| *name == key.name);
+    for key in keys.iter().filter(|key| has_effect(key) && !is_unsupported(key)) {
         let changed = match key.update {
             UpdateMode::ReadOnly => "",
             _ if !applies_at_run_time(key) => "",
@@ -171,7 +172,6 @@ fn page() -> String {
         let broker: Vec<String> = key.synonyms.iter().map(|(name, _)| format!("`{name}`")).collect();
         row(&mut page, key, &[&broker.join(", ")]);
     }
-    let is_unsupported = |key: &ConfigKey| UNSUPPORTED.iter().any(|(name, _)| *name == key.name);
     page.push_str("\n## Configs that must keep their default\n\n");
     page.push_str("In this version, any other value is a fatal error at startup.\n\n");
     list(&mut page, keys.iter().filter(|key| is_unsupported(key)).copied());

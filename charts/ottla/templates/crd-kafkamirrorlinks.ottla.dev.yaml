@@ -141,6 +141,7 @@ spec:
                     description: |-
                       If true, records and their source offsets are written in transactions, so that a consumer with
                       `isolation.level=read_committed` reads each record once. The target must support transactions.
+                      Defaults to false.
                     type: boolean
                   heartbeats:
                     default: true
@@ -661,7 +662,7 @@ spec:
                       reason: FieldValueForbidden
                       rule: 'false'
                   maxBytesPerSecond:
-                    description: Limit on the bytes per second that all workers together read from the source.
+                    description: Limit on the bytes per second that all workers together read from the source. Unlimited by default.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:

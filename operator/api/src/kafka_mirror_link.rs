@@ -170,7 +170,7 @@ pub struct Workers {
     /// Resource requests and limits of each worker.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
-    /// Limit on the bytes per second that all workers together read from the source.
+    /// Limit on the bytes per second that all workers together read from the source. Unlimited by default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_bytes_per_second: Option<Quantity>,
     /// Additions to the workers' pods, such as tolerations or a node selector.

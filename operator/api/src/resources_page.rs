@@ -9,7 +9,8 @@ const HEAD: &str = "\
 
 [KafkaCluster](#kafkacluster), [KafkaTopic](#kafkatopic), [KafkaUser](#kafkauser) and \
 [KafkaMirrorLink](#kafkamirrorlink) have `apiVersion: ottla.dev/v1alpha1`. A default or *required* applies \
-only if the field's parent is present. [The CRDs](../../crds) also have the rules that relate fields to \
+only if the field's parent is present, and a default that the API server does not fill in is in the \
+description. [The CRDs](../../crds) also have the rules that relate fields to \
 each other.
 ";
 
@@ -17,18 +18,22 @@ fn page() -> String {
     let mut page = HEAD.to_owned();
     for crd in crate::crds() {
         let names = &crd["spec"]["names"];
-        let parts = &crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"];
+        let schema = &crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
         let kind = text(&names["kind"]);
         page += &format!("\n## {kind}\n\nShort name: {}.", code_list(&names["shortNames"]));
-        if let Some(length) = parts["metadata"]["properties"]["name"].get("maxLength") {
-            page += &format!(" `metadata.name` has at most {length} characters.");
+        page += " Rules for `metadata.name`:\n\n";
+        let rules = schema["x-kubernetes-validations"].as_array().into_iter().flatten();
+        let limits_name = |rule: &&Value| {
+            rule["fieldPath"] == ".metadata.name" || text(&rule["rule"]).contains("size(self.metadata.name)")
+        };
+        for rule in rules.filter(limits_name) {
+            page += &format!("- {}\n", text(&rule["message"]));
         }
-        page.push('\n');
         for part in ["spec", "status"] {
             page += &format!(
                 "\n### {kind} {part}\n\n| Field | Type | Default | Description |\n|---|---|---|---|\n"
             );
-            rows(&mut page, "", &parts[part]);
+            rows(&mut page, "", &schema["properties"][part]);
         }
     }
     page

@@ -133,7 +133,7 @@ reasons! {
         RenewingCertificates,
         /// A PVC is being expanded.
         Resizing,
-        /// A pod is about to restart.
+        /// A rolling restart is in progress.
         Restarting,
         /// A pod is starting.
         Starting,
@@ -221,7 +221,8 @@ reasons! {
         /// A quota or an admission rule [refuses a pod](../runbooks/pod-not-starting.md). The message has the
         /// error.
         PodRefused,
-        /// A pool reuses the name or node IDs of a removed pool that still exists.
+        /// A pool reuses the name or node IDs of a removed pool that still exists, or its `storage.class`
+        /// changed although a PVC is bound.
         PoolTaken,
         /// A broker's Kubernetes node lacks the label named in `spec.rack`.
         RackUnknown,
@@ -328,7 +329,7 @@ reasons! {
         Promoting,
         /// A named Secret belongs to a cluster, a CA, a service account or a link, and may never be used.
         SecretForbidden,
-        /// A named Secret lacks the key.
+        /// A named Secret lacks the key, or its value is empty or larger than 256 KiB.
         SecretInvalid,
         /// A named Secret lacks the label `ottla.dev/mirror-credentials=true`.
         SecretNotLabelled,
@@ -345,13 +346,13 @@ reasons! {
     }
 
     "Problems of mirror workers" {
-        /// Offsets or ACLs could not be copied. See the error in the message; the link retries.
+        /// ACLs could not be copied. See the error in the message; the link retries.
         AclSyncFailed,
         /// A batch of the source fails its checksum. Repair the source's replica, or move the leader.
         CorruptRecords,
         /// The target's topic has records that the source lacks. Save them, then approve the recopy.
         Diverged,
-        /// Offsets or ACLs could not be copied. See the error in the message; the link retries.
+        /// Group offsets could not be copied. See the error in the message; the link retries.
         GroupSyncFailed,
         /// The worker's file, or a file that it names, is invalid. Fix the named line.
         InvalidConfig,

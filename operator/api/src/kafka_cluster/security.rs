@@ -187,7 +187,8 @@ pub struct MirrorNamespace {
     #[schemars(length(min = 1, max = 16), inner(length(max = 200)))]
     #[schemars(extend("x-kubernetes-list-type" = "set"))]
     pub prefixes: Vec<String>,
-    /// What the links may do.
+    /// What the links may do: use the cluster as a source (`Read`) or a target (`Write`), and make its topics
+    /// read-only during a promotion (`Fence`).
     #[schemars(length(min = 1, max = 3), extend("x-kubernetes-list-type" = "set"))]
     pub access: Vec<MirrorAccess>,
 }

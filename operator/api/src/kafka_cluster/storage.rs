@@ -13,6 +13,7 @@ use crate::{ExtraMetadata, Quantity, Violation};
 pub struct Storage {
     /// Size of each PersistentVolumeClaim (PVC). It can be increased if the StorageClass allows volume
     /// expansion. It can be decreased only to the size that the PVCs have (`status.pools[].boundSize`).
+    /// The minimum is 64Mi.
     pub size: Quantity,
     /// Name of the StorageClass. If not set, the default StorageClass is used. It can be changed only while
     /// no PVC of the pool is bound.
@@ -20,7 +21,7 @@ pub struct Storage {
     #[schemars(length(min = 1, max = 253))]
     pub class: Option<String>,
     /// Number of PVCs per node (JBOD). Each is a separate log directory, and the node's partitions are
-    /// distributed across them. Immutable.
+    /// distributed across them. Defaults to 1. Immutable.
     #[serde(default = "one", skip_serializing_if = "is_one")]
     #[schemars(range(min = 1, max = 16))]
     pub volumes: u8,

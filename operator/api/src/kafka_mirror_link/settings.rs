@@ -243,6 +243,7 @@ pub struct MirrorMaker2 {
     pub heartbeats: bool,
     /// If true, records and their source offsets are written in transactions, so that a consumer with
     /// `isolation.level=read_committed` reads each record once. The target must support transactions.
+    /// Defaults to false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub exactly_once: bool,
     /// Continues where a stopped MirrorMaker 2 ended, and keeps its progress current so that it can resume.

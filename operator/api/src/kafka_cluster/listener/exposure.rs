@@ -118,7 +118,7 @@ pub struct ListenerService {
     #[schemars(extend("maxProperties" = 64))]
     pub per_broker_annotations: BTreeMap<String, String>,
     /// For `loadbalancer`: one load balancer for all brokers, with a port for each. Needs
-    /// `advertised.basePort`.
+    /// `advertised.basePort`. Defaults to false.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shared: Option<bool>,
     /// For `nodeport` and `loadbalancer`: fixes each broker's node port at this number plus its node ID.
@@ -137,7 +137,7 @@ pub struct ListenerService {
     /// For `loadbalancer`: whether the Services get node ports. Defaults to true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub allocate_load_balancer_node_ports: Option<bool>,
-    /// For `nodeport` and `loadbalancer`: which Kubernetes nodes accept connections.
+    /// For `nodeport` and `loadbalancer`: which Kubernetes nodes accept connections. Defaults to `Cluster`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external_traffic_policy: Option<ExternalTrafficPolicy>,
     /// Whether the Services have one IP family or both.
