@@ -6,9 +6,9 @@ use anyhow::{Context as _, Result};
 
 use super::programs::Build;
 
-/// The file-backed part of the released agent's RSS, rounded up.
+/// An estimate of the file-backed part of the released agent's RSS.
 pub const AGENT_CODE_BYTES: u64 = 7 << 20;
-/// The file-backed part of the released operator's RSS, rounded up.
+/// An estimate of the file-backed part of the released operator's RSS.
 pub const OPERATOR_CODE_BYTES: u64 = 16 << 20;
 
 /// Memory of a process in bytes.
