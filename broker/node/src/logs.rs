@@ -34,7 +34,7 @@ use unopened::Unopened;
 
 pub(crate) use directories::{Directory, LogDirs, LogPlacement, lock_directories};
 pub(crate) use failure::{CorruptSegment, DiskFailures};
-pub(crate) use open::{Opening, create_files};
+pub(crate) use open::{Opening, create_files, create_files_with};
 pub(crate) use shutdown_state::ShutdownState;
 pub(crate) use space::prepare_space;
 

@@ -25,15 +25,17 @@ pub fn default_reserve_bytes(total_bytes: u64) -> u64 {
     (total_bytes / 20).clamp(RESERVE_BYTES_MIN, RESERVE_BYTES_MAX).min(total_bytes / 4)
 }
 
-/// How much of the reserve a write may use.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// How much of the reserve a write may use, in ascending order.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReserveAccess {
     /// None of it: the records of clients.
     #[default]
     None,
-    /// Half of it: committed offsets, and segments that compaction or a repair rewrites.
+    /// Three eighths of it: the records that a follower lacks before a transaction marker.
+    BeforeMarker,
+    /// Half of it: committed offsets, transaction markers, and segments that compaction or a repair rewrites.
     Half,
-    /// All of it: the metadata log.
+    /// All of it: the metadata log, and markers that end an open transaction.
     All,
 }
 
@@ -168,6 +170,7 @@ impl DiskSpace {
             // The last batch may reach into the reserve. Otherwise large batches would be rejected by a directory that
             // never becomes full.
             ReserveAccess::None => self.usable_of(free_bytes) > 0 && left_bytes >= reserve_bytes / 4 * 3,
+            ReserveAccess::BeforeMarker => left_bytes >= reserve_bytes / 8 * 5,
             ReserveAccess::Half => left_bytes >= reserve_bytes / 2,
             ReserveAccess::All => true,
         }
@@ -217,6 +220,8 @@ mod tests {
         assert!(space.measurement_due().now_or_never().is_some());
         assert!(!space.admits(ReserveAccess::None, 1) && !space.may_preallocate(MIB));
         assert!(space.admits(ReserveAccess::Half, 8 * MIB) && !space.admits(ReserveAccess::Half, 9 * MIB));
+        let before_marker = [6, 7].map(|mib| space.admits(ReserveAccess::BeforeMarker, mib * MIB));
+        assert_eq!(before_marker, [true, false]);
         assert!(space.admits(ReserveAccess::All, 16 * MIB));
     }
 

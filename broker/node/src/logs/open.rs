@@ -205,10 +205,19 @@ pub(crate) async fn create_files<E: Env>(
     env: &E,
     partition: &Arc<impl LogOwner<E>>,
 ) -> Result<(), StorageError> {
+    create_files_with(env, partition, ReserveAccess::None).await
+}
+
+/// Like [`create_files`], for a write that may use `access` of the disk's reserve.
+pub(crate) async fn create_files_with<E: Env>(
+    env: &E,
+    partition: &Arc<impl LogOwner<E>>,
+    access: ReserveAccess,
+) -> Result<(), StorageError> {
     if partition.with(|log| log.has_files()) {
         return Ok(());
     }
-    partition.with(|log| log.check_space(0))?;
+    partition.with(|log| log.check_space_with(access, 0))?;
     let partition = Arc::clone(partition);
     spawn_detached(env, "create-log", async move { storage::create(&*partition).await }).await
 }

@@ -7,13 +7,14 @@
 mod epochs;
 mod session;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
 use client::{ClientError, Connection};
+use controller::MIRROR_FEATURE;
 use env::Env;
 use futures::FutureExt;
 use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset};
@@ -119,6 +120,12 @@ impl<E: Env> FetcherManager<E> {
         for fetcher in self.fetchers.lock().values() {
             fetcher.partitions.lock().clear();
         }
+    }
+
+    /// Whether a broker has registered with a feature that Apache Kafka lacks.
+    fn is_ottla(&self, broker: NodeId) -> bool {
+        let image = self.metadata.image();
+        image.cluster.brokers.get(&broker).is_some_and(|broker| broker.features.contains_key(MIRROR_FEATURE))
     }
 }
 
@@ -228,6 +235,7 @@ impl<E: Env> ReplicaFetcher<E> {
         let is_after_last = |key: &PartitionKey| last.is_some_and(|last| *key > last);
         let rotated = requested.iter().filter(|(key, _)| is_after_last(key));
         let rotated = rotated.chain(requested.iter().filter(|(key, _)| !is_after_last(key)));
+        let mut reported_full = BTreeSet::new();
         let fetch = rotated.map(|(key, RequestedPartition { partition, following })| {
             let (fetch_offset, epoch, log_start, is_full) = partition.with(|log| {
                 (
@@ -237,6 +245,7 @@ impl<E: Env> ReplicaFetcher<E> {
                     log.space().is_full(),
                 )
             });
+            reported_full.extend(is_full.then_some(*key));
             let fetch = FetchPartition {
                 partition: key.1,
                 current_leader_epoch: following.epoch.0,
@@ -316,7 +325,11 @@ impl<E: Env> ReplicaFetcher<E> {
                 let (own_id, size_bytes) = (manager.node.config.node_id, bytes.len() as u64);
                 manager.throttle.record(partition, own_id, size_bytes);
             }
-            if let Err(reason) = process_partition(manager, connection, partition, *following, data).await {
+            // Apache Kafka sends a full follower one batch anyway; Ottla sends it only what a marker waits for.
+            let precede_marker = reported_full.contains(&key) && manager.is_ottla(self.leader);
+            let processed =
+                process_partition(manager, connection, partition, *following, data, precede_marker);
+            if let Err(reason) = processed.await {
                 fail(key, partition, *following, reason);
             }
         }
@@ -399,6 +412,7 @@ async fn process_partition<E: Env>(
     partition: &Arc<Partition<E>>,
     following: FollowedLeader,
     data: PartitionData,
+    precede_marker: bool,
 ) -> Result<(), String> {
     let storage_failed = |error: LogError| {
         manager.logs.failures.log_failed(&partition.at, &error);
@@ -433,8 +447,9 @@ async fn process_partition<E: Env>(
             }
             let epochs = epochs_in_gaps(&manager.node, connection, partition, following, &records).await;
             let epochs = epochs.map_err(|error| error.to_string())?;
-            let replicated =
-                partition.replicate(following, &records, &epochs, high_watermark, log_start).await;
+            let replicated = partition
+                .replicate(following, (&records, precede_marker), &epochs, high_watermark, log_start)
+                .await;
             let info = replicated.map_err(|error| {
                 if matches!(error, AppendError::Invalid(_) | AppendError::UnexpectedOffset { .. }) {
                     report_stall(partition, following, &error);

@@ -23,7 +23,7 @@ use storage::{
 
 use super::purgatory::{FetchWaiter, WaiterList};
 use super::read_positions::ReadPositions;
-use crate::logs::{LogOwner, PartitionKey, create_files};
+use crate::logs::{LogOwner, PartitionKey, create_files_with};
 use crate::metrics::{Gauge, TrafficCounters};
 use crate::raft::read_parts;
 use refusals::Refusals;
@@ -404,7 +404,11 @@ impl<E: Env> Partition<E> {
     ) -> Result<LeaderEpoch, PartitionError> {
         let epoch = self.appending_epoch(&state.log)?;
         if needs_all {
-            state.check_replicas()?;
+            match state.check_replicas() {
+                // Full followers still fetch markers.
+                Err(PartitionError::FollowersFull) if batch.header().attributes.is_control() => {}
+                checked => checked?,
+            }
         }
         if !state.refusals.is_empty()
             && let Some(code) =
@@ -424,7 +428,8 @@ impl<E: Env> Partition<E> {
     ) -> Result<LeaderAppend, PartitionError> {
         let append = async {
             let epoch = self.admit(&self.state.lock(), batch, needs_all)?;
-            create_files(env, self).await.map_err(AppendError::from)?;
+            let access = self.with(|log| log.reserve_access_of(batch.header()));
+            create_files_with(env, self, access).await.map_err(AppendError::from)?;
             let same_epoch = || self.leader_epoch().filter(|now| *now == epoch);
             let info = storage::append_as_leader(&**self, batch, same_epoch).await?;
             Ok(self.appended(self.state.lock(), batch, info, epoch))
@@ -440,6 +445,7 @@ impl<E: Env> Partition<E> {
         info: AppendInfo,
         epoch: LeaderEpoch,
     ) -> LeaderAppend {
+        state.on_batch_waiting(batch, info.last_offset.plus(1));
         let visible_from = state.commit();
         let is_replicated = state.is_replicated();
         // The lock may have been released since the append.
@@ -465,10 +471,11 @@ impl<E: Env> Partition<E> {
     }
 
     /// Appends fetched records with their [epochs](storage::append_as_follower), and applies the leader's high watermark.
+    /// For `precede_marker`, see [`Log::check_fetched_space`].
     pub(crate) async fn replicate(
         &self,
         following: FollowedLeader,
-        records: &Bytes,
+        (records, precede_marker): (&Bytes, bool),
         epochs: &LeaderEpochs,
         high_watermark: Offset,
         log_start: Offset,
@@ -476,7 +483,11 @@ impl<E: Env> Partition<E> {
         let mut info = Ok(None);
         if !records.is_empty() {
             let may_append = || self.follows(following) && !self.is_truncating();
-            info = match storage::append_as_follower(self, records, epochs, may_append).await {
+            let append = async {
+                self.with(|log| log.check_fetched_space(records, precede_marker))?;
+                storage::append_as_follower(self, records, epochs, may_append).await
+            };
+            info = match append.await {
                 // Retention needs the leader's offsets to free space.
                 Err(AppendError::Storage(error)) if error.is_transient() => Err(error.into()),
                 appended => Ok(Some(appended?)),
@@ -583,6 +594,9 @@ impl<E: Env> PartitionState<E> {
 
     /// Remembers a refused batch for those that its producer has sent behind it, and returns `error`.
     fn refused(&mut self, batch: &ProducedBatch, error: PartitionError) -> PartitionError {
+        if matches!(error, PartitionError::NotEnoughReplicas) {
+            self.on_batch_waiting(batch, self.log.log_end_offset());
+        }
         if !matches!(error, PartitionError::BehindRefusedBatch(_)) {
             self.refusals.record(batch.header(), error.code(), self.log.env().now());
         }

@@ -216,7 +216,7 @@ async fn read_partition<E: Env>(
     if let Err(error) = checked {
         return PartitionRead::failed(error);
     }
-    let (upper_bound, diverging, log_start_offset, high_watermark, last_stable_offset) =
+    let (mut upper_bound, diverging, log_start_offset, high_watermark, last_stable_offset) =
         partition.with(|log| {
             let upper = match limits.follower {
                 Some(_) => log.log_end_offset(),
@@ -266,9 +266,13 @@ async fn read_partition<E: Env>(
             None => return PartitionRead::failed(ErrorCode::NotLeaderOrFollower),
         }
         if is_full {
-            // The follower only learns the offsets that its retention needs, unless the topic may use its reserve.
+            // The follower only learns the offsets that its retention needs, unless the topic may use its reserve or a
+            // transaction marker waits for it.
             if !partition.with(|log| log.may_use_reserve()) {
-                return PartitionRead { ends_wait: false, ..nothing() };
+                match partition.end_for_full_follower(follower.0) {
+                    Some(end) if end.0 > fetch.fetch_offset => upper_bound = upper_bound.min(end),
+                    _ => return PartitionRead { ends_wait: false, ..nothing() },
+                }
             }
             bytes_max = PARTITION_BYTES_MAX;
         }

@@ -2,7 +2,8 @@
 //!
 //! Full replicas leave the ISR if the others are enough to commit records, and a full leader hands over by leaving too.
 //! Otherwise nothing moves, and full followers stay in the ISR or return to it as far as `min.insync.replicas` needs them:
-//! retention deletes only committed records, so the high watermark must be able to reach what they have.
+//! retention deletes only committed records, so the high watermark must be able to reach what they have. For the same
+//! reason they still get the log up to its last transaction marker, or no transaction could end.
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -25,6 +26,8 @@ pub(super) struct FullDisks {
     retry_at: Option<Instant>,
     /// `min.insync.replicas`.
     isr_min: usize,
+    /// The offset up to which the log must be committed for the last transaction marker.
+    marker_end: Option<Offset>,
 }
 
 impl LeaderView {
@@ -44,6 +47,23 @@ impl LeaderView {
     pub fn lacks_space_in_isr(&self, isr_min: usize) -> bool {
         let with_space = self.assignment.isr.iter().filter(|id| !self.full.followers.contains(id));
         !self.full.followers.is_empty() && with_space.count() < isr_min.min(self.assignment.replicas.len())
+    }
+
+    /// Records that a transaction marker waits for the records before `end` to be committed.
+    pub fn on_marker(&mut self, end: Offset) {
+        self.full.marker_end = self.full.marker_end.max(Some(end));
+    }
+
+    /// The offset up to which a full follower gets records, if a marker cannot be committed without it.
+    pub fn end_for_full_follower(&self, id: NodeId, is_leader_full: bool, isr_min: usize) -> Option<Offset> {
+        let has_space = |id: &&NodeId| match **id == self.own_id {
+            true => !is_leader_full,
+            false => !self.full.followers.contains(id),
+        };
+        let with_space_count = self.assignment.isr.iter().filter(has_space).count();
+        let are_others_enough = with_space_count >= isr_min.min(self.assignment.replicas.len());
+        let is_awaited = self.assignment.isr.contains(&id) || self.pending_isr.contains(&id);
+        self.full.marker_end.filter(|_| !are_others_enough && (is_awaited || !self.has_min_isr(isr_min)))
     }
 
     /// The controller rejected an ISR without this leader.
@@ -144,6 +164,24 @@ mod tests {
             (&[1], &[2, 3], Some(vec![1, 2])),
         ] {
             assert_eq!(next(&mut view(isr, full), END, 2), expected, "ISR {isr:?}, full {full:?}");
+        }
+    }
+
+    #[test]
+    fn a_full_follower_gets_records_only_if_a_marker_needs_it() {
+        for (isr, full, is_needed) in [
+            (&[1, 2, 3][..], &[1, 2, 3][..], true),
+            (&[1, 2, 3], &[2, 3], true),
+            (&[1, 2, 3], &[1, 3], true),
+            (&[1], &[2, 3], true),
+            (&[1, 2, 3], &[3], false),
+            (&[1, 2], &[1, 2, 3], false),
+        ] {
+            let mut view = view(isr, full);
+            assert_eq!(view.end_for_full_follower(NodeId(3), full.contains(&1), 2), None);
+            view.on_marker(END);
+            let end = view.end_for_full_follower(NodeId(3), full.contains(&1), 2);
+            assert_eq!(end, is_needed.then_some(END), "ISR {isr:?}, full {full:?}");
         }
     }
 

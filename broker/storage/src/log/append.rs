@@ -96,10 +96,7 @@ impl<E: Env> Log<E> {
                 ..self.append_info(self.log_end_offset, None, false)
             });
         }
-        // An open transaction blocks consumers and compaction, so its marker may use the reserve of a full disk.
-        if !ends_transaction {
-            self.check_space(batch.bytes.len() as u64)?;
-        }
+        self.check_space_with(self.reserve_access_of(&batch.header), batch.bytes.len() as u64)?;
         self.write_as_leader(batch, epoch, pages)
     }
 
@@ -122,7 +119,8 @@ impl<E: Env> Log<E> {
 
     /// Appends batches that already have offsets and epochs: those that a follower fetched, or that the leader of the
     /// metadata quorum built. Each must start at or after the log end offset. An incomplete batch at the end of `records`
-    /// is ignored. If a write fails, the batches before it may have been appended.
+    /// is ignored. If a write fails, the batches before it may have been appended. The caller checks the free disk space,
+    /// with [`Log::check_fetched_space`].
     ///
     /// `epochs` lists the epochs that start before their first batch, because the log cleaner removed the earlier
     /// batches.
@@ -133,7 +131,6 @@ impl<E: Env> Log<E> {
         pages: &Pages,
     ) -> Result<AppendInfo, AppendError> {
         self.check_writable()?;
-        self.check_space(records.len() as u64)?;
         let batches = self.validate_follower_batches(records)?;
         let first_offset = batches.first().map_or(self.log_end_offset, |batch| batch.header.base_offset);
         let mut has_rolled = false;

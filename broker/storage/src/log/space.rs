@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use env::Env;
+use records::{BatchHeader, Batches};
 
 use super::Log;
 use crate::disk_space::{DiskSpace, ReserveAccess};
@@ -32,7 +33,36 @@ impl<E: Env> Log<E> {
     /// # Errors
     /// One for which [`StorageError::is_disk_full`] holds.
     pub fn check_space(&self, size_bytes: u64) -> Result<(), StorageError> {
-        self.location.space.check(self.location.reserve_access, size_bytes, &self.location.dir)
+        self.check_space_with(ReserveAccess::None, size_bytes)
+    }
+
+    /// Like [`Log::check_space`], for a write that may use `access` of the reserve in any log.
+    pub fn check_space_with(&self, access: ReserveAccess, size_bytes: u64) -> Result<(), StorageError> {
+        self.location.space.check(access.max(self.location.reserve_access), size_bytes, &self.location.dir)
+    }
+
+    /// How much of the reserve a batch may use. Markers use it, because a transaction that cannot end blocks its producer.
+    /// If it is open in this log, it also blocks consumers and compaction.
+    pub fn reserve_access_of(&self, batch: &BatchHeader) -> ReserveAccess {
+        if !batch.attributes.is_control() {
+            return ReserveAccess::None;
+        }
+        match self.producers.get(batch.producer_id).and_then(|entry| entry.transaction_first_offset) {
+            Some(_) => ReserveAccess::All,
+            None => ReserveAccess::Half,
+        }
+    }
+
+    /// Like [`Log::check_space`], for the batches that a follower has fetched. `precede_marker` says that the leader has
+    /// sent them only so that a marker can be committed.
+    pub fn check_fetched_space(&self, records: &[u8], precede_marker: bool) -> Result<(), StorageError> {
+        let size_bytes = records.len() as u64;
+        let least = if precede_marker { ReserveAccess::BeforeMarker } else { ReserveAccess::None };
+        self.check_space_with(least, size_bytes).or_else(|error| {
+            let batches = Batches::new(records).map_while(Result::ok);
+            let access = batches.map(|batch| self.reserve_access_of(&batch.header)).min();
+            self.check_space_with(access.ok_or(error)?, size_bytes)
+        })
     }
 
     /// Releases preallocated space. If the directory is full, also rolls a compacted log, whose active segment the cleaner

@@ -114,7 +114,9 @@ fn nothing_is_appended_before_a_truncation_is_checkpointed() {
         fetched.push(TimestampMs(1), None, None, &[]);
         let (fetched, epochs) = (fetched.build(), LeaderEpochs::default());
         let following = partition.following().unwrap();
-        assert!(partition.replicate(following, &fetched, &epochs, Offset(0), Offset(0)).await.is_err());
+        assert!(
+            partition.replicate(following, (&fetched, false), &epochs, Offset(0), Offset(0)).await.is_err()
+        );
 
         partition.lead(NodeId(1), &registration(&[1, 2], 8), 1, env.now());
         for rejected in

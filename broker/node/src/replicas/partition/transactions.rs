@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use env::Env;
-use model::{ProducerEpoch, ProducerId};
+use model::{NodeId, Offset, ProducerEpoch, ProducerId};
 use storage::{LogAccess, ProducedBatch, TransactionMarker, VerificationGuard};
 
-use super::{LeaderAppend, Partition, PartitionError};
+use super::{LeaderAppend, Partition, PartitionError, PartitionState, Role};
 
 impl<E: Env> Partition<E> {
     /// See [`storage::Log::begin_verification`].
@@ -35,5 +35,23 @@ impl<E: Env> Partition<E> {
         let config = self.with(|log| Arc::clone(log.config()));
         let batch = ProducedBatch::marker(marker, &config, env.wall_clock())?;
         self.append_waiting(env, &batch, true).await
+    }
+
+    /// The offset up to which a follower whose log directory is full gets records, if a marker needs it to have them.
+    pub(crate) fn end_for_full_follower(&self, follower: NodeId) -> Option<Offset> {
+        let state = self.state.lock();
+        let Role::Leader(view) = &state.role else { return None };
+        view.end_for_full_follower(follower, state.log.space().is_full(), state.isr_min)
+    }
+}
+
+impl<E: Env> PartitionState<E> {
+    /// Notes that `batch` waits for the followers to reach `end`. For a marker, full followers get that far too.
+    pub(super) fn on_batch_waiting(&mut self, batch: &ProducedBatch, end: Offset) {
+        if batch.header().attributes.is_control()
+            && let Role::Leader(view) = &mut self.role
+        {
+            view.on_marker(end);
+        }
     }
 }

@@ -1,5 +1,7 @@
 //! Brokers whose disks fill up, and their recovery.
 
+mod markers;
+
 use client::{AlterConfig, AlterConfigOp, ConfigResource, Lane};
 use env::{File, OpenMode};
 use model::{ProducerEpoch, ProducerId};

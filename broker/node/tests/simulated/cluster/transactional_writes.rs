@@ -119,7 +119,7 @@ impl Writer {
         self.ask(Target::Leader(index), &request, version, code).await.0
     }
 
-    async fn add_partition(&self, index: i32) {
+    pub(super) async fn add_partition(&self, index: i32) {
         let request = AddPartitionsToTxnRequest {
             v3_and_below_transactional_id: ID.to_owned(),
             v3_and_below_producer_id: self.id,
@@ -136,7 +136,7 @@ impl Writer {
         assert_eq!(self.ask(Target::TransactionCoordinator, &request, 3, code).await.0, ErrorCode::None);
     }
 
-    async fn commit_offset(&self, version: i16, offset: i64) -> ErrorCode {
+    pub(super) async fn commit_offset(&self, version: i16, offset: i64) -> ErrorCode {
         let partitions =
             vec![TxnOffsetCommitRequestPartition { committed_offset: offset, ..Default::default() }];
         let request = TxnOffsetCommitRequest {
@@ -179,7 +179,7 @@ impl Writer {
         }
     }
 
-    async fn stable_offset(&self) -> Result<i64, ErrorCode> {
+    pub(super) async fn stable_offset(&self) -> Result<i64, ErrorCode> {
         let topic = OffsetFetchRequestTopic { name: TOPIC.to_owned(), partition_indexes: vec![0] };
         let request = OffsetFetchRequest {
             group_id: GROUP.to_owned(),
