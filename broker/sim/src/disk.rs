@@ -99,6 +99,10 @@ impl DiskState {
         self.files.set_capacity(capacity_bytes);
     }
 
+    pub(crate) fn preallocate_speculatively(&mut self) {
+        self.files.speculates = true;
+    }
+
     pub(crate) fn used_bytes(&self) -> u64 {
         let usage = self.files.usage();
         usage.total_bytes - usage.usable_bytes

@@ -29,6 +29,9 @@ const SECTOR_BYTES: usize = 512;
 /// The unit of space allocation.
 const BLOCK_BYTES: u64 = 4096;
 
+/// The smallest file behind which XFS preallocates.
+const SPECULATION_BYTES_MIN: u64 = 64 << 10;
+
 /// How many unlinked files may accumulate before they are swept.
 const UNLINKED_MAX: usize = 64;
 
@@ -45,6 +48,8 @@ pub(crate) struct FileSystem {
     changes: Vec<NameChange>,
     capacity_bytes: u64,
     used_bytes: u64,
+    /// Whether a write beyond the allocated space of a file doubles that, as on XFS.
+    pub(crate) speculates: bool,
     unlinked_count: usize,
     damage: Option<Damage>,
 }
@@ -127,6 +132,7 @@ impl FileSystem {
             changes: Vec::new(),
             capacity_bytes: u64::MAX,
             used_bytes: 0,
+            speculates: false,
             unlinked_count: 0,
             damage: None,
         }
@@ -422,6 +428,12 @@ impl FileSystem {
             return Ok(());
         }
         let start = usize::try_from(position).map_err(|_| io::ErrorKind::FileTooLarge)?;
+        if self.speculates
+            && position >= SPECULATION_BYTES_MIN
+            && position + size as u64 > self.file(id)?.allocated_bytes
+        {
+            self.reserve(id, 2 * position);
+        }
         let allocated = self.allocate(id, position + size as u64)?;
         let file = self.file_mut(id)?;
         let end = (start + size).min(usize::try_from(allocated).unwrap_or(usize::MAX));

@@ -491,6 +491,11 @@ impl Host {
         state.hosts[self.id].disk.set_capacity(capacity_bytes);
     }
 
+    /// Makes the file system allocate space behind growing files until they are truncated, as XFS does.
+    pub fn preallocate_speculatively(&self) {
+        self.shared.lock().hosts[self.id].disk.preallocate_speculatively();
+    }
+
     /// How much of the disk is in use.
     pub fn disk_used_bytes(&self) -> u64 {
         self.shared.lock().hosts[self.id].disk.used_bytes()

@@ -32,6 +32,8 @@ const SEARCH_WINDOW_BYTES: usize = 4096;
 const RESERVE_AFTER_BYTES: u64 = 1024 * 1024;
 /// The largest preallocation step; smaller steps double.
 const RESERVE_STEP_BYTES_MAX: u64 = 16 * 1024 * 1024;
+/// From this size on, XFS allocates up to as much again behind a file that is written beyond its allocated space.
+const SPECULATION_BYTES_MIN: u64 = 64 * 1024;
 /// If fewer batches than this fit into a read, walking their headers is cheaper than an index lookup.
 const FEW_BATCHES: u64 = 5;
 /// How many read end positions a segment caches.
@@ -180,6 +182,8 @@ pub(crate) struct Segment {
     bytes_since_index_entry: u64,
     appended_bytes: u64,
     reserved_bytes: u64,
+    /// Whether the file system may have allocated space behind the last batch by itself.
+    may_have_speculation: bool,
     written_back_bytes: u64,
 }
 
@@ -215,6 +219,7 @@ impl Segment {
             bytes_since_index_entry: 0,
             appended_bytes: 0,
             reserved_bytes: size_bytes,
+            may_have_speculation: false,
             written_back_bytes: size_bytes,
         }
     }
@@ -454,11 +459,16 @@ impl Segment {
             false if self.appended_bytes >= RESERVE_AFTER_BYTES => {
                 (needed + step).min(u64::from(config.segment_bytes))
             }
-            false => return,
+            false => needed,
         };
-        let extra_bytes = reserved_bytes.saturating_sub(needed);
-        if !space.may_preallocate(extra_bytes) {
-            return;
+        let mut extra_bytes = reserved_bytes.saturating_sub(needed);
+        if extra_bytes == 0 || !space.may_preallocate(extra_bytes) {
+            if needed < SPECULATION_BYTES_MIN || space.may_preallocate(needed) {
+                self.may_have_speculation |= needed >= SPECULATION_BYTES_MIN;
+                return;
+            }
+            // The volume cannot spare what the file system would take, so allocate little more than the write needs.
+            extra_bytes = needed.next_multiple_of(SPECULATION_BYTES_MIN) - needed;
         }
         space.count_written(extra_bytes);
         self.reserved_bytes = needed + extra_bytes;
@@ -505,13 +515,13 @@ impl Segment {
         self.release_preallocated(location)
     }
 
-    /// Releases the disk space that was preallocated beyond the last batch.
+    /// Releases the disk space that the segment or the file system has preallocated beyond the last batch.
     pub fn release_preallocated<E: Env>(&mut self, location: &LogLocation<E>) -> Result<(), StorageError> {
-        if self.reserved_bytes > self.size_bytes {
+        if self.reserved_bytes > self.size_bytes || self.may_have_speculation {
             let file = self.log_file(location)?;
             file.set_size(self.size_bytes)
                 .map_err(|source| StorageError::new("trim", &location.path(self.base, "log"), source))?;
-            self.reserved_bytes = self.size_bytes;
+            (self.reserved_bytes, self.may_have_speculation) = (self.size_bytes, false);
         }
         Ok(())
     }

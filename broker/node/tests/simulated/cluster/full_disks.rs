@@ -298,3 +298,23 @@ fn a_leader_refuses_records_that_its_full_follower_cannot_take() {
         assert_eq!(scene.send((2, 1), -1, None, 100).await, ErrorCode::NotEnoughReplicas);
     });
 }
+
+/// Regression: a volume was called full when little more than half of it held records.
+#[test]
+fn space_that_the_file_system_preallocates_does_not_count_as_used() {
+    for (partition_count, segment_bytes) in [(3, "1073741824"), (24, "1073741824"), (3, "1200000")] {
+        run(1, async |scene| {
+            let host = &scene.hosts[0];
+            host.set_disk_capacity(3 * CAPACITY_BYTES);
+            host.preallocate_speculatively();
+            let assignments = vec![&[1][..]; partition_count as usize];
+            scene.create_hog(&assignments, &[("segment.bytes", segment_bytes)]).await;
+            // Of 24 MiB, 6 are the reserve and 1.5 are set aside against other programs.
+            for number in 0..140 {
+                let error = scene.send((1, number % partition_count), 1, None, 100_000).await;
+                assert_eq!(error, ErrorCode::None, "batch {number} to {partition_count} partitions");
+                scene.world.sleep(Duration::from_millis(20)).await;
+            }
+        });
+    }
+}
