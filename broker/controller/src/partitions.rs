@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use image::PartitionRegistration;
-use model::{ErrorCode, LeaderEpoch, NodeId, PartitionIndex, Uuid};
+use model::{ErrorCode, LeaderEpoch, NodeId, PartitionIndex, Uuid, is_internal_topic};
 use wire::create_partitions_request::CreatePartitionsTopic;
 use wire::create_partitions_response::CreatePartitionsTopicResult;
 use wire::{CreatePartitionsRequest, CreatePartitionsResponse};
@@ -63,6 +63,14 @@ pub(crate) fn add_partitions(
             request.count
         );
         return Err(ApiError::new(ErrorCode::InvalidPartitions, message));
+    }
+    if is_internal_topic(name) {
+        let message = format!(
+            "partitions cannot be added to the internal topic '{name}': its partition count decides which partition \
+             stores each group or transactional id, so their offsets and state would no longer be found. Reassign its \
+             {existing} partitions to spread the load"
+        );
+        return Err(ApiError::new(ErrorCode::InvalidTopicException, message));
     }
     let added = wanted - existing;
     // Checked before placement, so that a huge count costs nothing.

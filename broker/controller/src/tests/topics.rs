@@ -281,3 +281,14 @@ fn topics_are_deleted_by_name_and_by_id_but_not_twice() {
     assert_eq!(world.append(decision).responses[0].error_code, 0);
     assert!(world.image.topic("c").is_none());
 }
+
+#[test]
+fn internal_topics_keep_their_partition_count() {
+    let mut world = World::with_broker();
+    for name in ["__consumer_offsets", "__transaction_state", "__share_group_state"] {
+        assert_eq!(world.create_code(topic(name, 1, 1)), ErrorCode::None);
+        assert_eq!(world.partitions(name, 2, None), ErrorCode::InvalidTopicException);
+        assert_eq!(world.partitions(name, 2, Some(&[&[1]])), ErrorCode::InvalidTopicException);
+        assert_eq!(world.image.topic(name).unwrap().partitions.len(), 1);
+    }
+}
