@@ -21,6 +21,8 @@ use crate::request::Now;
 
 /// The most tombstones in one decision; the rest waits for the next.
 pub(crate) const EXPIRY_RECORDS_MAX: usize = 1_000;
+/// A decision takes no further tombstone once its keys have this size, so that long group ids cannot make it too large.
+const EXPIRY_KEY_BYTES_MAX: usize = 512 << 10;
 /// One expiry decision starts no further group after scanning this many offsets.
 pub(crate) const EXPIRY_SCAN_MAX: usize = 20_000;
 
@@ -33,31 +35,58 @@ pub(crate) struct Expired {
     pub(crate) resume_after: Option<Arc<str>>,
 }
 
+/// The tombstones of one decision.
+#[derive(Default)]
+struct Tombstones {
+    records: Vec<GroupRecord>,
+    key_bytes: usize,
+}
+
+impl Tombstones {
+    fn is_full(&self) -> bool {
+        self.records.len() >= EXPIRY_RECORDS_MAX || self.key_bytes >= EXPIRY_KEY_BYTES_MAX
+    }
+
+    fn extend(&mut self, records: impl IntoIterator<Item = GroupRecord>) {
+        for record in records {
+            self.key_bytes += record.group_id().len();
+            if let GroupRecord::Offset { key, .. } = &record {
+                self.key_bytes += key.topic.len();
+            }
+            self.records.push(record);
+        }
+    }
+}
+
 impl GroupCoordinator {
     /// Scans for expired offsets in the groups after `after`, or from the first.
     pub(crate) fn expired(&self, after: Option<&Arc<str>>, now: Now) -> Expired {
-        let mut records = Vec::new();
+        let mut tombstones = Tombstones::default();
         let mut scanned = 0;
         let mut done = after.cloned();
         for group_id in self.group_ids_after(after) {
             let classic = self.group(group_id).map(|(_, group)| group);
-            if scanned >= EXPIRY_SCAN_MAX || records.len() >= EXPIRY_RECORDS_MAX {
-                return Expired { records, is_complete: false, resume_after: done };
+            if scanned >= EXPIRY_SCAN_MAX || tombstones.is_full() {
+                return Expired { records: tombstones.records, is_complete: false, resume_after: done };
             }
             scanned += 1;
             let mut has_offsets = false;
             for (topic, partitions) in self.offsets().of_group(group_id).into_iter().flatten() {
                 for (index, committed) in partitions {
-                    if records.len() >= EXPIRY_RECORDS_MAX {
+                    if tombstones.is_full() {
                         // The next step resumes with the rest of this group.
-                        return Expired { records, is_complete: false, resume_after: done };
+                        return Expired {
+                            records: tombstones.records,
+                            is_complete: false,
+                            resume_after: done,
+                        };
                     }
                     scanned += 1;
                     let is_expired = !self.is_subscribed(group_id, topic)
                         && self.is_expired(classic, committed, now)
                         && !self.offsets().is_pending(group_id, topic, *index);
                     if is_expired {
-                        records.extend(self.offset_tombstone(group_id, topic, *index));
+                        tombstones.extend(self.offset_tombstone(group_id, topic, *index));
                     } else {
                         has_offsets = true;
                     }
@@ -68,11 +97,11 @@ impl GroupCoordinator {
                 || self.consumer_group(group_id).is_some_and(|group| !group.is_empty())
                 || self.offsets().pending_of_group(group_id).next().is_some();
             if !is_needed {
-                records.extend(self.deletion_of(group_id));
+                tombstones.extend(self.deletion_of(group_id));
             }
             done = Some(group_id.clone());
         }
-        Expired { records, is_complete: true, resume_after: None }
+        Expired { records: tombstones.records, is_complete: true, resume_after: None }
     }
 
     fn is_expired(&self, classic: Option<&Group>, committed: &CommittedOffset, now: Now) -> bool {
@@ -106,9 +135,15 @@ impl GroupCoordinator {
         let is_pending_only = |(group_id, topic, index): &(&Arc<str>, &Arc<str>, i32)| {
             topics.contains_key(&***topic) && self.offsets().get(group_id, topic, *index).is_none()
         };
-        let tombstones = committed
+        let mut all = committed
             .chain(self.offsets().pending().filter(is_pending_only))
             .filter_map(|(group_id, topic, index)| self.offset_tombstone(group_id, topic, index));
-        self.decide_records(tombstones.take(EXPIRY_RECORDS_MAX).collect())
+        let mut tombstones = Tombstones::default();
+        while !tombstones.is_full()
+            && let Some(record) = all.next()
+        {
+            tombstones.extend([record]);
+        }
+        self.decide_records(tombstones.records)
     }
 }

@@ -17,6 +17,7 @@ mod foreign;
 mod group;
 mod join;
 mod membership;
+mod misplaced;
 mod offset_commit;
 pub mod offset_fetch;
 mod offsets;
@@ -38,6 +39,7 @@ pub use consumer::{
 pub use coordinator::{GroupCoordinator, RecordPosition};
 pub use decision::{Decision, PendingReplies};
 pub use group::GroupState;
+pub use misplaced::MisplacedOffset;
 pub use offsets::CommittedOffset;
 pub use record::{ForeignGroupKind, ForeignRecord, GroupRecord, LogRecord};
 pub use request::{

@@ -75,6 +75,8 @@ pub fn group_error(
     version: i16,
     error: ErrorCode,
 ) -> OffsetFetchResponseGroup {
+    // As in Kafka: Java consumers before 3.9 do not retry an OffsetFetch after COORDINATOR_NOT_AVAILABLE.
+    let error = if error == ErrorCode::CoordinatorNotAvailable { ErrorCode::NotCoordinator } else { error };
     let mut response = OffsetFetchResponseGroup {
         group_id: group.group_id.clone(),
         error_code: error.code(),

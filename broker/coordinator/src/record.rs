@@ -138,6 +138,15 @@ impl LogRecord {
 }
 
 impl GroupRecord {
+    /// The group that the record belongs to.
+    pub fn group_id(&self) -> &str {
+        match self {
+            GroupRecord::Offset { key, .. } => &key.group,
+            GroupRecord::Group { group_id, .. } => group_id,
+            GroupRecord::Consumer(record) => record.group_id(),
+        }
+    }
+
     /// The record's key and value.
     ///
     /// # Errors

@@ -30,10 +30,9 @@ pub(crate) struct Coordinators<E: Env> {
 
 impl<E: Env> Coordinators<E> {
     pub(crate) fn new(replicas: &Arc<ReplicaManager<E>>, controller: &Arc<ControllerChannel<E>>) -> Self {
-        let ReplicaManager { node, logs, .. } = &**replicas;
-        let producer_ids = Arc::new(ProducerIds::new(node, controller));
+        let producer_ids = Arc::new(ProducerIds::new(&replicas.node, controller));
         Self {
-            groups: Groups::new(node, logs),
+            groups: Groups::new(replicas),
             transactions: Transactions::new(replicas, &producer_ids),
             producer_ids,
         }
@@ -55,8 +54,8 @@ impl<E: Env> Coordinators<E> {
 
 impl<E: Env> LeadershipListener<E> for Coordinators<E> {
     fn on_elected(&self, partition: &Arc<Partition<E>>) {
-        self.groups.runtime.on_elected(partition);
-        self.transactions.runtime.on_elected(partition);
+        self.groups.on_elected(partition);
+        self.transactions.runtime.on_elected(partition, |_| std::future::ready(()));
     }
 
     async fn on_resigned(&self, partition: &Partition<E>) {

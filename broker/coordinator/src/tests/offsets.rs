@@ -415,6 +415,19 @@ fn one_large_group_expires_in_steps() {
     assert_eq!(harness.coordinator.counts(), GroupCounts::default());
 }
 
+/// Each tombstone repeats the group id.
+#[test]
+fn long_group_ids_make_the_steps_shorter() {
+    let mut harness = Harness::new();
+    for number in 0..40 {
+        harness.commit(9, &format!("{number:032000}"), (-1, ""), ("t", 0, 5));
+    }
+    let deleted = BTreeMap::from([("t".to_owned(), topic("t").id)]);
+    assert_eq!(harness.coordinator.on_topics_deleted(&deleted).records().len(), 17);
+    let later = Now { wall: model::TimestampMs(harness.now.wall.0 + 8 * DAY_MS as i64), ..harness.now };
+    assert_eq!(harness.coordinator.expired(None, later).records.len(), 18);
+}
+
 #[test]
 fn deleting_a_topic_deletes_its_offsets() {
     let mut harness = Harness::new();

@@ -1,5 +1,7 @@
 //! The group coordinator on the shared runtime: one state machine for each partition of `__consumer_offsets`.
 
+mod misplaced;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,17 +10,19 @@ use bytes::Bytes;
 use controller::config::NodeConfigs;
 use coordinator::{
     ClusterMetadata, ConsumerGroupSettings, Decision, GroupCoordinator, GroupCoordinatorConfig, GroupCounts,
-    GroupOffsetsView, GroupRequest, GroupResponse, Job, LogRecord, Now, PendingReplies, RecordPosition,
-    Reply, RequestContext, RequestToken, TopicInfo, TopicLookup,
+    GroupOffsetsView, GroupRecord, GroupRequest, GroupResponse, Job, LogRecord, Now, PendingReplies,
+    RecordPosition, Reply, RequestContext, RequestToken, TopicInfo, TopicLookup, error_of_append,
 };
 use env::Env;
 use image::{MetadataImage, TopicsImage};
-use model::{ConfigValue, ErrorCode, Instant, Offset, ProducerId, Uuid};
+use model::{ConfigValue, ErrorCode, Instant, Offset, PartitionIndex, ProducerId, Uuid};
 use wire::{DecodeError, EncodeError};
 
 use super::runtime::{CoordinatorRuntime, EncodedRecord, Shard, StateMachine, WriteError};
 use crate::context::NodeContext;
-use crate::replicas::Logs;
+use crate::raft::MetadataCache;
+use crate::replicas::{Partition, ReplicaManager};
+use misplaced::OffsetMover;
 
 /// The topic that stores groups and offsets.
 pub(crate) const OFFSETS_TOPIC: &str = "__consumer_offsets";
@@ -26,6 +30,7 @@ pub(crate) const OFFSETS_TOPIC: &str = "__consumer_offsets";
 /// The groups whose partitions this broker leads.
 pub(crate) struct Groups<E: Env> {
     node: Arc<NodeContext<E>>,
+    metadata: Arc<MetadataCache>,
     pub(super) runtime: Arc<CoordinatorRuntime<E, GroupCoordinator>>,
 }
 
@@ -42,9 +47,15 @@ pub(crate) struct Caller<'a> {
 pub(crate) type TopicFilter = Box<dyn Fn(&str) -> bool + Send>;
 
 impl<E: Env> Groups<E> {
-    pub(super) fn new(node: &Arc<NodeContext<E>>, logs: &Arc<Logs<E>>) -> Self {
-        let config = Arc::new(node.config.groups.clone());
-        Self { node: Arc::clone(node), runtime: Arc::new(CoordinatorRuntime::new(node, logs, config)) }
+    pub(super) fn new(replicas: &ReplicaManager<E>) -> Self {
+        let ReplicaManager { node, metadata, .. } = replicas;
+        let runtime = Arc::new(CoordinatorRuntime::new(replicas, Arc::new(node.config.groups.clone())));
+        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), runtime }
+    }
+
+    /// Loads a partition of the offsets topic, and then moves the offsets that belong to another one.
+    pub(super) fn on_elected(&self, partition: &Arc<Partition<E>>) {
+        self.runtime.on_elected(partition, |shard| OffsetMover::new(self).run(shard));
     }
 
     /// Handles a request that may change the group `group_id`. Once it is decided, the request is dropped and `on_decided` is
@@ -57,7 +68,7 @@ impl<E: Env> Groups<E> {
         image: &MetadataImage,
         on_decided: impl FnOnce(),
     ) -> GroupResponse {
-        let shard = match self.shard_of(group_id, image) {
+        let shard = match self.runtime.shard_of(group_id, image).await {
             Ok(shard) => shard,
             Err(error) => return request.failed(caller.version, error),
         };
@@ -111,7 +122,7 @@ impl<E: Env> Groups<E> {
         image: &MetadataImage,
         read: impl FnOnce(&GroupCoordinator) -> R,
     ) -> Result<R, ErrorCode> {
-        self.runtime.read(&*self.shard_of(group_id, image)?, read).await
+        self.runtime.read(&*self.runtime.shard_of(group_id, image).await?, read).await
     }
 
     /// Reads from all coordinators, in order of partition.
@@ -157,15 +168,6 @@ impl<E: Env> Groups<E> {
             self.runtime.write_each(&shard, next).await;
         }
     }
-
-    pub(super) fn shard_of(
-        &self,
-        group_id: &str,
-        image: &MetadataImage,
-    ) -> Result<Arc<Shard<E, GroupCoordinator>>, ErrorCode> {
-        let topic = image.topic(OFFSETS_TOPIC).ok_or(ErrorCode::NotCoordinator)?;
-        self.runtime.shard(model::group_partition(group_id, topic.partitions.len() as i32))
-    }
 }
 
 impl StateMachine for GroupCoordinator {
@@ -176,7 +178,7 @@ impl StateMachine for GroupCoordinator {
     type Held = PendingReplies;
     type Response = GroupResponse;
 
-    fn empty(config: &Self::Config) -> Self {
+    fn empty(config: &Self::Config, _: PartitionIndex) -> Self {
         Self::new(Arc::clone(config))
     }
 
@@ -213,6 +215,14 @@ impl StateMachine for GroupCoordinator {
         decision.records().iter().map(|record| record.encode()).collect()
     }
 
+    fn key_of(decision: &Decision) -> &str {
+        decision.records().first().map_or("", GroupRecord::group_id)
+    }
+
+    fn is_client_data(decision: &Decision) -> bool {
+        decision.records().iter().any(|record| matches!(record, GroupRecord::Offset { value: Some(_), .. }))
+    }
+
     fn on_appended(&mut self, decision: Decision, first_offset: Offset) -> Option<PendingReplies> {
         Some(self.accept(decision, first_offset)).filter(|held| !held.is_empty())
     }
@@ -227,7 +237,7 @@ impl StateMachine for GroupCoordinator {
     ) -> Vec<(RequestToken, GroupResponse)> {
         by_token(match committed {
             Ok(()) => held.release(),
-            Err(_) => held.fail(ErrorCode::NotCoordinator),
+            Err(error) => held.fail(error_of_append(error, false)),
         })
     }
 

@@ -5,8 +5,10 @@
 //! because they reveal what others have just written. A request that waits for other clients, such as JoinGroup, gets its
 //! response from whichever later decision names its token.
 
+mod batch;
 mod load;
 mod markers;
+mod routing;
 mod state_machine;
 
 use std::collections::{BTreeMap, HashMap};
@@ -14,33 +16,36 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use coordinator::{Now, RequestToken};
+use coordinator::{Now, RequestToken, error_of_append};
 use env::Env;
 use model::{ErrorCode, Instant, LeaderEpoch, Offset, PartitionIndex, ProducerEpoch, ProducerId};
 use parking_lot::{Mutex, RwLock};
-use records::{BatchBuilder, Compression};
 use storage::{AppendError, LogAccess, ProducedBatch, TransactionCheck};
 use tokio::sync::{Notify, oneshot};
 
 use crate::context::NodeContext;
-use crate::replicas::{Logs, Partition, PartitionError};
+use crate::raft::MetadataCache;
+use crate::replicas::{Logs, Partition, PartitionError, ReplicaManager};
 
 pub(super) use state_machine::{EncodedRecord, StateMachine};
 
-/// The Produce version whose rules apply to the batches that are built here.
-const PRODUCE_VERSION: i16 = 13;
 /// How long the in-sync replicas may take to fetch a decision (`offsets.commit.timeout.ms`).
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The shards of one kind of coordinator, and the requests that wait for them.
 pub(super) struct CoordinatorRuntime<E: Env, S: StateMachine> {
     node: Arc<NodeContext<E>>,
+    metadata: Arc<MetadataCache>,
     logs: Arc<Logs<E>>,
     config: S::Config,
     shards: RwLock<BTreeMap<PartitionIndex, Arc<Shard<E, S>>>>,
     waiting: Mutex<HashMap<RequestToken, oneshot::Sender<S::Response>>>,
     next_token: AtomicU64,
     deadlines_changed: Notify,
+    /// When a request may wait again for the topic to appear in the metadata.
+    next_topic_wait: Mutex<Instant>,
+    /// The key of the last batch that was logged as invalid, and when that was.
+    last_rejected: Mutex<(String, Instant)>,
 }
 
 /// One state machine and its partition.
@@ -79,26 +84,24 @@ struct LogEnd {
 }
 
 impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
-    pub(super) fn new(node: &Arc<NodeContext<E>>, logs: &Arc<Logs<E>>, config: S::Config) -> Self {
-        let (shards, waiting, next_token, deadlines_changed) = Default::default();
+    pub(super) fn new(replicas: &ReplicaManager<E>, config: S::Config) -> Self {
         Self {
-            node: Arc::clone(node),
-            logs: Arc::clone(logs),
+            node: Arc::clone(&replicas.node),
+            metadata: Arc::clone(&replicas.metadata),
+            logs: Arc::clone(&replicas.logs),
             config,
-            shards,
-            waiting,
-            next_token,
-            deadlines_changed,
+            shards: RwLock::default(),
+            waiting: Mutex::default(),
+            next_token: AtomicU64::default(),
+            deadlines_changed: Notify::new(),
+            next_topic_wait: Mutex::default(),
+            last_rejected: Mutex::default(),
         }
     }
 
     /// Starts the task that runs the shards' timers.
     pub(super) fn start(self: &Arc<Self>) {
         self.node.spawn("coordinator-timers", Arc::clone(self).run_timers());
-    }
-
-    pub(super) fn shard(&self, partition: PartitionIndex) -> Result<Arc<Shard<E, S>>, ErrorCode> {
-        self.shards.read().get(&partition).cloned().ok_or(ErrorCode::NotCoordinator)
     }
 
     /// All shards, in order of partition.
@@ -164,7 +167,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             (read(state), log_end(&shard.partition)?)
         };
         mistakes::inject!(OffsetsAreReadBeforeTheirCommit => return Ok(result));
-        self.committed(&shard.partition, end).await.map_err(|_| ErrorCode::NotCoordinator)?;
+        self.committed(&shard.partition, end).await.map_err(|error| error_of_append(error, false))?;
         Ok(result)
     }
 
@@ -172,7 +175,10 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     pub(super) async fn read_all<R>(&self, read: impl Fn(&S) -> R) -> Result<Vec<R>, ErrorCode> {
         let shards = self.shards();
         let results = futures::future::join_all(shards.iter().map(|shard| self.read(shard, &read))).await;
-        results.into_iter().filter(|result| !matches!(result, Err(ErrorCode::NotCoordinator))).collect()
+        let is_left_out = |result: &Result<R, ErrorCode>| {
+            matches!(result, Err(ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable))
+        };
+        results.into_iter().filter(|result| !is_left_out(result)).collect()
     }
 
     /// Visits the shards that are loaded and not busy, without waiting; for metrics.
@@ -195,12 +201,12 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         producer: Option<TransactionalProducer>,
     ) -> Result<(Option<S::Held>, LogEnd), ErrorCode> {
         let deadline_before = state.deadline();
-        let encoded = S::encode(&decision);
-        let has_records = encoded.as_ref().is_ok_and(|records| !records.is_empty());
-        let appended = match encoded {
-            Ok(records) if records.is_empty() => log_end(partition).map(|end| (Offset(0), end)),
-            Ok(records) => self.append(partition, records, producer).await,
-            Err(_) => Err(ErrorCode::UnknownServerError),
+        let batch = self.batch_of(partition, &decision, producer);
+        let has_records = matches!(batch, Ok(Some(_)));
+        let appended = match batch {
+            Ok(None) => log_end(partition).map(|end| (Offset(0), end)),
+            Ok(Some(batch)) => self.append(partition, &batch).await,
+            Err(error) => Err(error),
         };
         let result = match appended {
             Ok((first, end)) => Ok((state.on_appended(decision, first), end)),
@@ -225,31 +231,15 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     async fn append(
         &self,
         partition: &Arc<Partition<E>>,
-        records: Vec<EncodedRecord>,
-        producer: Option<TransactionalProducer>,
+        batch: &ProducedBatch,
     ) -> Result<(Offset, LogEnd), ErrorCode> {
-        let (env, now) = (&self.node.env, self.node.env.wall_clock());
-        let mut builder = BatchBuilder::new().compression(Compression::None, None);
-        if let Some(producer) = producer {
-            builder = builder.producer(producer.id, producer.epoch, 0).transactional(true);
-        }
-        for (key, value) in records {
-            builder.push(now, Some(&key), value.as_deref(), &[]);
-        }
-        let config = partition.with(|log| Arc::clone(log.config()));
-        let batch = ProducedBatch::validate(&builder.build(), PRODUCE_VERSION, &config, now);
-        let mut batch = batch.map_err(|error| error.code())?;
-        if let Some(producer) = producer {
-            batch.set_from_coordinator();
-            batch.set_transaction_check(producer.check);
-        }
-        let written = partition.append_waiting(env, &batch, true).await.map_err(|error| {
+        let written = partition.append_waiting(&self.node.env, batch, true).await.map_err(|error| {
             match &error {
                 PartitionError::Append(AppendError::Storage(error)) => {
                     self.logs.failures.storage_failed(&partition.at, error);
                 }
                 // A fenced producer or an ended transaction is the client's problem.
-                PartitionError::Append(_) if producer.is_some() => {
+                PartitionError::Append(_) if batch.header().attributes.is_transactional() => {
                     tracing::debug!(partition = %partition.at, %error, "rejected transactional coordinator records");
                 }
                 error => tracing::warn!(partition = %partition.at, %error,

@@ -30,7 +30,7 @@ impl<E: Env> Coordinators<E> {
         if request.group_id.is_empty() {
             return Err(ErrorCode::InvalidGroupId);
         }
-        let shard = self.groups.shard_of(&request.group_id, image)?;
+        let shard = self.groups.runtime.shard_of(&request.group_id, image).await?;
         let (id, epoch) = (ProducerId(request.producer_id), ProducerEpoch(request.producer_epoch));
         let write = TransactionalWrite {
             transactional_id: request.transactional_id.clone(),

@@ -44,7 +44,7 @@ pub(crate) struct Transactions<E: Env> {
 
 impl<E: Env> Transactions<E> {
     pub(super) fn new(replicas: &Arc<ReplicaManager<E>>, producer_ids: &Arc<ProducerIds<E>>) -> Self {
-        let ReplicaManager { node, metadata, logs, .. } = &**replicas;
+        let ReplicaManager { node, metadata, .. } = &**replicas;
         let (sender, receiver) = mpsc::unbounded_channel();
         let context = ShardContext {
             config: Arc::new(node.config.transactions.clone()),
@@ -54,7 +54,7 @@ impl<E: Env> Transactions<E> {
         Self {
             replicas: Arc::clone(replicas),
             producer_ids: Arc::clone(producer_ids),
-            runtime: Arc::new(CoordinatorRuntime::new(node, logs, context)),
+            runtime: Arc::new(CoordinatorRuntime::new(replicas, context)),
             prepared: Mutex::new(Some(receiver)),
             to_leaders: RequestBatcher::new(node, metadata, "txn-marker-sender"),
             to_coordinators: RequestBatcher::new(node, metadata, "add-partitions-to-txn"),
@@ -68,7 +68,7 @@ impl<E: Env> Transactions<E> {
     pub(crate) async fn handle(&self, id: &str, request: Request<'_>) -> Result<Response, ErrorCode> {
         let node = &self.replicas.node;
         request.validate(id, &node.config.transactions)?;
-        let shard = self.shard_of(id)?;
+        let shard = self.shard_of(id).await?;
         let mut unused_producer_id = None;
         loop {
             let (mut needs_producer_id, mut completing) = (false, None);
@@ -107,7 +107,7 @@ impl<E: Env> Transactions<E> {
         if id.is_empty() {
             return Err(ErrorCode::InvalidRequest);
         }
-        self.runtime.read(&*self.shard_of(id)?, |state| state.coordinator.describe(id)).await?
+        self.runtime.read(&*self.shard_of(id).await?, |state| state.coordinator.describe(id)).await?
     }
 
     /// The transactional ids of this broker that match `filter`.
@@ -134,9 +134,8 @@ impl<E: Env> Transactions<E> {
         !matches!(value, Some(ConfigValue::Boolean(false)))
     }
 
-    fn shard_of(&self, id: &str) -> Result<Arc<Shard<E, TransactionShard>>, ErrorCode> {
-        self.runtime
-            .shard(partition_of(id, &self.replicas.metadata.image()).ok_or(ErrorCode::NotCoordinator)?)
+    async fn shard_of(&self, id: &str) -> Result<Arc<Shard<E, TransactionShard>>, ErrorCode> {
+        self.runtime.shard_of(id, &self.replicas.metadata.image()).await
     }
 }
 

@@ -8,6 +8,7 @@ use env::Env;
 use image::{MetadataDelta, MetadataImage, TopicChange};
 
 use crate::context::NodeContext;
+use crate::coordinators::OFFSETS_TOPIC;
 use crate::handlers::{AccessControl, BrokerParts};
 use crate::logs::ShutdownState;
 use crate::network::{ClientQuotas, ScramCredentials};
@@ -53,6 +54,9 @@ impl<E: Env> Publisher<E> {
         // Readers see the new image before its partitions lead, so that an acknowledged append belongs to a known topic.
         self.set_image(&image);
         replicas.apply_changes(&image, &delta, shutdown_state, &**coordinators).await;
+        if has_added_partitions(&delta, OFFSETS_TOPIC) {
+            coordinators.groups.on_partitions_added();
+        }
         let deleted = delta.topics.iter().filter(|topic| matches!(topic.change, TopicChange::Deleted));
         let deleted: BTreeMap<_, _> =
             deleted.map(|topic| (topic.topic.name.to_string(), topic.topic.id)).collect();
@@ -78,4 +82,11 @@ impl<E: Env> Publisher<E> {
         }
         self.metadata.set_image(Arc::clone(image));
     }
+}
+
+fn has_added_partitions(delta: &MetadataDelta, name: &str) -> bool {
+    delta.topics.iter().filter(|topic| &*topic.topic.name == name).any(|topic| match &topic.change {
+        TopicChange::Partitions(partitions) => partitions.iter().any(|(_, before, _)| before.is_none()),
+        TopicChange::Created | TopicChange::Deleted => false,
+    })
 }

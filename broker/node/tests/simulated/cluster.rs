@@ -2,11 +2,14 @@
 
 mod addresses;
 mod controller;
+mod coordinator_batches;
+mod coordinator_errors;
 mod crashes;
 mod current_leader;
 mod damage;
 mod disks;
 mod full_disks;
+mod grown_internal_topics;
 mod liveness;
 mod log_lines;
 mod mirror;

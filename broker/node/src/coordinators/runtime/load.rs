@@ -17,14 +17,23 @@ const LOAD_RETRY: Duration = Duration::from_millis(100);
 
 impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     /// Starts to load a partition of this runtime's topic. Until that is done, requests get `COORDINATOR_LOAD_IN_PROGRESS`.
-    pub(crate) fn on_elected(self: &Arc<Self>, partition: &Arc<Partition<E>>) {
+    /// The future of `after_load` runs once the shard is loaded, or loading has been given up.
+    pub(crate) fn on_elected<F: Future<Output = ()> + Send + 'static>(
+        self: &Arc<Self>,
+        partition: &Arc<Partition<E>>,
+        after_load: impl FnOnce(Arc<Shard<E, S>>) -> F,
+    ) {
         if partition.at.topic != S::TOPIC {
             return;
         }
         let shard =
             Arc::new(Shard { partition: Arc::clone(partition), state: tokio::sync::Mutex::new(None) });
         self.shards.write().insert(partition.at.partition, Arc::clone(&shard));
-        self.node.spawn("load-coordinator", Arc::clone(self).load(shard));
+        let (load, after_load) = (Arc::clone(self).load(Arc::clone(&shard)), after_load(shard));
+        self.node.spawn("load-coordinator", async move {
+            load.await;
+            after_load.await;
+        });
     }
 
     /// Unloads a partition of this runtime's topic.
@@ -54,7 +63,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     async fn load(self: Arc<Self>, shard: Arc<Shard<E, S>>) {
         let started = self.node.env.now();
         let (mut state, record_count) = loop {
-            let mut state = S::empty(&self.config);
+            let mut state = S::empty(&self.config, shard.partition.at.partition);
             match apply_log(&shard.partition, &mut state).await {
                 Ok(record_count) => break (state, record_count),
                 Err(ReadError::NotLeader) => return,

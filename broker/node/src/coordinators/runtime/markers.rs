@@ -17,7 +17,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         marker: TransactionMarker,
     ) -> Result<LeaderAppend, PartitionError> {
         // Also while the shard is loading, this error makes the transaction coordinator retry.
-        let shard = self.shard(partition).map_err(|_| PartitionError::NotLeader)?;
+        let shard = self.shard(partition).ok_or(PartitionError::NotLeader)?;
         let mut locked = shard.state.lock().await;
         let state = locked.as_mut().ok_or(PartitionError::NotLeader)?;
         let written = shard.partition.append_marker(&self.node.env, marker).await?;

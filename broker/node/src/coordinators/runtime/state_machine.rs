@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use coordinator::{Now, RecordPosition, RequestToken};
-use model::{ErrorCode, Instant, Offset, ProducerId};
+use model::{ErrorCode, Instant, Offset, PartitionIndex, ProducerId};
 use wire::{DecodeError, EncodeError};
 
 /// A record's key and value; no value is a tombstone.
@@ -21,7 +21,7 @@ pub(crate) trait StateMachine: Send + Sync + 'static {
     type Response: Send;
 
     /// The state of an empty partition.
-    fn empty(config: &Self::Config) -> Self;
+    fn empty(config: &Self::Config, partition: PartitionIndex) -> Self;
 
     /// Applies a record while loading.
     fn replay(
@@ -42,6 +42,12 @@ pub(crate) trait StateMachine: Send + Sync + 'static {
 
     /// The records to append as one batch; there may be none.
     fn encode(decision: &Self::Decision) -> Result<Vec<EncodedRecord>, EncodeError>;
+
+    /// The group or transactional id of a decision's first record, for the log.
+    fn key_of(decision: &Self::Decision) -> &str;
+
+    /// Whether the records hold data that a client has sent to be stored, to which `max.message.bytes` applies.
+    fn is_client_data(decision: &Self::Decision) -> bool;
 
     /// Applies a decision whose records start at `first_offset`. Returns `None` if it has no responses.
     fn on_appended(&mut self, decision: Self::Decision, first_offset: Offset) -> Option<Self::Held>;

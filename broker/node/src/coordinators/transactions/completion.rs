@@ -67,7 +67,7 @@ impl<E: Env> Transactions<E> {
         remaining: &mut Option<Topics>,
     ) -> Result<(), String> {
         let id = &*completion.transactional_id;
-        let Ok(shard) = self.shard_of(id) else { return Ok(()) };
+        let Some(shard) = self.runtime.shard(completion.partition) else { return Ok(()) };
         // The read returns once the result is committed; before that, another coordinator could decide otherwise. The
         // epoch is read under the shard's lock, so it belongs to the leadership in which this state is current.
         let read = self.runtime.read(&shard, |state| {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use coordinator::{Now, RecordPosition, RequestToken};
 use env::Env;
-use model::{ErrorCode, Instant, Offset, ProducerId};
+use model::{ErrorCode, Instant, Offset, PartitionIndex, ProducerId};
 use tokio::sync::{mpsc, watch};
 use transactions::{
     Decision, Response, TransactionConfig, TransactionCoordinator, TransactionRecord, TransactionVersion,
@@ -31,6 +31,7 @@ pub(crate) struct ShardContext {
 pub(crate) struct TransactionShard {
     pub(super) coordinator: TransactionCoordinator,
     context: ShardContext,
+    partition: PartitionIndex,
     completions: HashMap<Arc<str>, Arc<Completion>>,
 }
 
@@ -38,6 +39,8 @@ pub(crate) struct TransactionShard {
 /// that a task from before a change of leader never acts on a later transaction.
 pub(super) struct Completion {
     pub(super) transactional_id: Arc<str>,
+    /// The partition that stores it. If partitions were added to the topic since, the id now belongs to another one.
+    pub(super) partition: PartitionIndex,
     /// Until when requests wait for it. Later ones fail at once, so that one unavailable partition does not delay the
     /// other transactions on a connection again and again.
     pub(super) wait_until: Instant,
@@ -82,6 +85,7 @@ impl TransactionShard {
     fn start_completion(&mut self, transactional_id: Arc<str>, now: Instant) {
         let completion = Arc::new(Completion {
             transactional_id: Arc::clone(&transactional_id),
+            partition: self.partition,
             wait_until: now + self.context.config.completion_wait_max,
             is_complete: watch::Sender::new(false),
         });
@@ -99,9 +103,9 @@ impl StateMachine for TransactionShard {
     type Held = Reply;
     type Response = Result<Response, ErrorCode>;
 
-    fn empty(context: &ShardContext) -> Self {
+    fn empty(context: &ShardContext, partition: PartitionIndex) -> Self {
         let coordinator = TransactionCoordinator::new(Arc::clone(&context.config));
-        Self { coordinator, context: context.clone(), completions: HashMap::new() }
+        Self { coordinator, context: context.clone(), partition, completions: HashMap::new() }
     }
 
     fn replay(&mut self, key: Bytes, value: Option<Bytes>, _: RecordPosition) -> Result<(), DecodeError> {
@@ -126,6 +130,14 @@ impl StateMachine for TransactionShard {
 
     fn encode(decided: &ShardDecision) -> Result<Vec<EncodedRecord>, EncodeError> {
         decided.decision.records().iter().map(|record| record.encode(decided.cluster_version)).collect()
+    }
+
+    fn key_of(decided: &ShardDecision) -> &str {
+        decided.decision.records().first().map_or("", |record| record.transactional_id())
+    }
+
+    fn is_client_data(_: &ShardDecision) -> bool {
+        false
     }
 
     fn on_appended(&mut self, decided: ShardDecision, _: Offset) -> Option<Reply> {

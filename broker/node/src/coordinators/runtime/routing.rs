@@ -1,0 +1,66 @@
+//! Finds the shard of a group or transactional id, or the error that tells its client what to do.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use env::Env;
+use image::MetadataImage;
+use model::{ErrorCode, PartitionIndex};
+
+use super::{CoordinatorRuntime, Shard, StateMachine};
+
+/// How long a request waits for the internal topic to appear in this broker's metadata, and how often it checks.
+const TOPIC_WAIT_MAX: Duration = Duration::from_millis(250);
+const TOPIC_WAIT_STEP: Duration = Duration::from_millis(5);
+/// After a wait in vain, requests do not wait for this long, so that one with many keys waits only once.
+const TOPIC_WAIT_PAUSE: Duration = Duration::from_secs(1);
+
+impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
+    /// The shard of a partition that this broker leads.
+    pub(crate) fn shard(&self, partition: PartitionIndex) -> Option<Arc<Shard<E, S>>> {
+        self.shards.read().get(&partition).cloned()
+    }
+
+    /// The shard that owns `key`. A broker that FindCoordinator names never responds with `NOT_COORDINATOR` only because
+    /// it is still opening the partition.
+    pub(crate) async fn shard_of(
+        &self,
+        key: &str,
+        image: &MetadataImage,
+    ) -> Result<Arc<Shard<E, S>>, ErrorCode> {
+        let newer = match image.topic(S::TOPIC) {
+            Some(_) => None,
+            None => self.wait_for_topic().await,
+        };
+        let image = newer.as_deref().unwrap_or(image);
+        let topic = image.topic(S::TOPIC).ok_or(ErrorCode::NotCoordinator)?;
+        let partition = model::group_partition(key, topic.partitions.len() as i32);
+        self.shard(partition).ok_or_else(|| {
+            let leader = topic.partitions.get(&partition).map(|registration| registration.leader);
+            let is_elected = leader == Some(self.node.config.node_id) && self.node.is_registered_in(image);
+            match is_elected && !self.node.is_stopping() {
+                true => ErrorCode::CoordinatorLoadInProgress,
+                false => ErrorCode::NotCoordinator,
+            }
+        })
+    }
+
+    /// Returns an image with the topic, if one arrives soon. The broker that has just created the topic for a client may
+    /// know it a moment before this one.
+    async fn wait_for_topic(&self) -> Option<Arc<MetadataImage>> {
+        let env = &self.node.env;
+        if env.now() < *self.next_topic_wait.lock() {
+            return None;
+        }
+        let deadline = env.now() + TOPIC_WAIT_MAX;
+        while env.now() < deadline {
+            let image = self.metadata.image();
+            if image.topic(S::TOPIC).is_some() {
+                return Some(image);
+            }
+            env.sleep(TOPIC_WAIT_STEP).await;
+        }
+        *self.next_topic_wait.lock() = env.now() + TOPIC_WAIT_PAUSE;
+        None
+    }
+}
