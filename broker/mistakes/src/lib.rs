@@ -127,6 +127,8 @@ mistakes! {
         FollowerCutsToItsHighWatermark
         /// The leader does not detect that a follower's last records are from an epoch that the leader never had.
         OtherEpochIsOverlooked
+        /// A write keeps its request memory while it waits for followers, whose fetches need the same memory.
+        FollowersQueueBehindProducers
     }
     Storage {
         /// Recovery accepts a batch with a wrong checksum.

@@ -33,6 +33,7 @@ mod produce;
 mod quorum;
 mod reassignments;
 mod reply;
+mod response_size;
 mod router;
 mod security;
 mod topics;

@@ -35,4 +35,5 @@ pub use metrics::{
     ApiMetrics, Counter, Durations, Gauge, Metrics, Phase, RequestTimes, Traffic, TrafficCounters,
     TrafficCounts,
 };
+pub use network::MemoryPoolView;
 pub use raft::{MetadataLogError, QuorumRole, QuorumState};

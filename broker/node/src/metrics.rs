@@ -127,6 +127,8 @@ pub struct Metrics {
     pub traffic: TrafficCounters,
     /// Fetches that wait for data.
     pub waiting_fetches: Gauge,
+    /// Followers' fetches that waited for request memory for half a second or longer.
+    pub delayed_replica_fetches: Counter,
     /// Open connections.
     pub connections: Gauge,
     /// Connections accepted so far.
@@ -165,6 +167,7 @@ impl Default for Metrics {
             apis: ApiKey::ALL.iter().map(|_| ApiMetrics::default()).collect(),
             traffic: TrafficCounters::default(),
             waiting_fetches: Gauge::default(),
+            delayed_replica_fetches: Counter::default(),
             connections: Gauge::default(),
             connections_accepted: Counter::default(),
             connections_refused: Counter::default(),

@@ -10,24 +10,34 @@ mod connection;
 pub(crate) mod dispatch;
 mod frame_reader;
 mod listener;
+mod memory;
+mod peer;
 mod scram_credentials;
 mod timeline;
 
 use std::sync::Arc;
 
 use env::Env;
+use parking_lot::Mutex;
+use security::Requester;
 
 use crate::context::NodeContext;
 use crate::raft::ActiveController;
 use acceptor::ConnectionCounts;
+use connection::Unauthenticated;
 use dispatch::RequestHandler;
-use frame_reader::RequestMemory;
+use memory::RequestMemory;
 
 pub(crate) use client_quotas::ClientQuotas;
 pub(crate) use connection::EncodedResponse;
-pub(crate) use frame_reader::RequestMemoryShare;
 pub(crate) use listener::{BoundListener, ListenerOf};
+pub use memory::MemoryPoolView;
+pub(crate) use memory::{Demand, RequestMemoryShare};
+pub(crate) use peer::PeerKind;
 pub(crate) use scram_credentials::ScramCredentials;
+
+/// Says whether a principal has the right to make the requests of a node.
+pub(crate) type NodeRights = Box<dyn Fn(&Requester) -> bool + Send + Sync>;
 
 /// What all listeners and connections of a node share.
 pub(crate) struct SocketServer<E: Env> {
@@ -37,8 +47,11 @@ pub(crate) struct SocketServer<E: Env> {
     client_quotas: Arc<ClientQuotas<E>>,
     credentials: Arc<ScramCredentials>,
     handler: RequestHandler<E>,
+    has_node_rights: NodeRights,
     request_memory: RequestMemory,
     connection_counts: ConnectionCounts,
+    /// Those of each listener.
+    unauthenticated: Mutex<Vec<Arc<Unauthenticated>>>,
 }
 
 impl<E: Env> SocketServer<E> {
@@ -48,12 +61,19 @@ impl<E: Env> SocketServer<E> {
         client_quotas: Arc<ClientQuotas<E>>,
         credentials: Arc<ScramCredentials>,
         handler: RequestHandler<E>,
+        has_node_rights: NodeRights,
     ) -> Self {
-        // A request larger than the whole pool could never be read.
-        let request_memory =
-            RequestMemory::new(node.config.request_memory_bytes.max(node.config.request_bytes_max));
-        let connection_counts = ConnectionCounts::default();
-        Self { node, controller, client_quotas, credentials, handler, request_memory, connection_counts }
+        Self {
+            request_memory: RequestMemory::new(node.config.request_memory_bytes, &node.config.memory),
+            connection_counts: ConnectionCounts::default(),
+            unauthenticated: Mutex::default(),
+            node,
+            controller,
+            client_quotas,
+            credentials,
+            handler,
+            has_node_rights,
+        }
     }
 
     /// Accepts connections on these sockets until the node stops.
@@ -65,5 +85,9 @@ impl<E: Env> SocketServer<E> {
 
     pub(crate) fn free_request_memory_bytes(&self) -> usize {
         self.request_memory.free_bytes()
+    }
+
+    pub(crate) fn memory_pools(&self) -> Vec<MemoryPoolView> {
+        self.request_memory.views()
     }
 }

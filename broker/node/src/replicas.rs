@@ -118,7 +118,8 @@ impl<E: Env> ReplicaManager<E> {
     ) -> Result<(), ErrorCode> {
         let end = written.info.last_offset.plus(1);
         if written.info.is_flush_due {
-            self.logs.flush(partition, end).await.map_err(|error| error.code())?;
+            // The box keeps this future small: a request for markers holds one for each partition.
+            Box::pin(self.logs.flush(partition, end)).await.map_err(|error| error.code())?;
         }
         match needs_all && written.awaits_followers {
             true => partition.wait_for_commit(&self.node.env, written.epoch, end, deadline).await,

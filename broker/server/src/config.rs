@@ -149,7 +149,7 @@ fn node_config(
         groups: group_config(entries)?,
         transactions: transaction_config(entries)?,
         request_bytes_max,
-        request_memory_bytes: request_memory_bytes(entries, request_bytes_max)?,
+        request_memory_bytes: request_memory_bytes(entries, request_bytes_max)?.max(request_bytes_max),
         fetch_bytes_max: entries.int("fetch.max.bytes"),
         fetch_session_slots: entries.int("max.incremental.fetch.session.cache.slots") as usize,
         log_file_count_max: LOG_FILE_COUNT_MAX_DEFAULT,

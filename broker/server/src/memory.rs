@@ -41,8 +41,13 @@ pub(crate) fn report(budget: Option<MemoryBudget>, config: &NodeConfig) -> impl 
     move || {
         tracing::info!(
             limit_bytes = config.memory.limit_bytes,
-            request_pool_bytes = config.request_memory_bytes.max(config.request_bytes_max),
+            request_pool_bytes = config.request_memory_bytes,
             request_bytes_max = config.request_bytes_max,
+            node_request_bytes = config.memory.node_request_bytes,
+            login_request_bytes = config.memory.login_request_bytes,
+            response_building_bytes = config.memory.response_building_bytes,
+            response_bytes_max = config.memory.response_bytes_max,
+            unsent_response_bytes = config.memory.unsent_response_bytes,
             connections_max = config.connection_count_max,
             connection_buffer_bytes = config.memory.connection_buffer_bytes,
             offset_map_bytes = config.cleaner.map(|cleaner| cleaner.key_bytes_max),

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use model::{NodeId, TopicPartition};
-use node::{Counter, Metrics, NodeConfig, NodeView, PartitionView, Traffic, TrafficCounts};
+use node::{Counter, MemoryPoolView, Metrics, NodeConfig, NodeView, PartitionView, Traffic, TrafficCounts};
 use storage::OPEN_FILE_COUNT_MAX_DEFAULT;
 use wire::ApiKey;
 
@@ -51,7 +51,7 @@ impl Limits {
     pub fn new(config: &NodeConfig) -> Self {
         Self {
             memory_bytes: config.memory.limit_bytes,
-            request_memory_bytes: config.request_memory_bytes.max(config.request_bytes_max),
+            request_memory_bytes: config.request_memory_bytes,
             connection_count: config.connection_count_max,
             fetch_session_count: config.fetch_session_slots,
         }
@@ -536,10 +536,14 @@ fn raft(text: &mut Text, view: &NodeView) {
 /// Ottla's limits and their usage.
 fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits: &Limits) {
     for (name, help, value) in [
-        ("ottla_request_memory_bytes_max", "The memory limit for requests.", limits.request_memory_bytes),
+        (
+            "ottla_request_memory_bytes_max",
+            "The memory limit for clients' requests.",
+            limits.request_memory_bytes,
+        ),
         (
             "ottla_request_memory_free_bytes",
-            "Unused memory within the limit for requests.",
+            "Unused memory within the limit for clients' requests.",
             view.request_memory_free_bytes,
         ),
         ("ottla_log_open_files_max", "The limit on open log files.", OPEN_FILE_COUNT_MAX_DEFAULT),
@@ -549,6 +553,19 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
     ] {
         text.gauge(name, help).sample(&[], value);
     }
+    let mut of_pools = |name, help, value: fn(&MemoryPoolView) -> usize| {
+        let mut family = text.gauge(name, help);
+        for pool in &view.memory_pools {
+            family.sample(&[("pool", &pool.name)], value(pool));
+        }
+    };
+    of_pools("ottla_memory_pool_bytes_max", "The size of a pool for requests or responses.", |pool| {
+        pool.bytes_max
+    });
+    of_pools("ottla_memory_pool_used_bytes", "The memory in use in a pool.", |pool| pool.used_bytes);
+    of_pools("ottla_memory_pool_waiting_requests", "Requests that wait for a pool.", |pool| {
+        pool.waiting_count
+    });
     if let Some(bytes) = limits.memory_bytes {
         text.gauge(
             "ottla_memory_limit_bytes",
@@ -556,6 +573,11 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
         )
         .sample(&[], bytes);
     }
+    text.counter(
+        "ottla_delayed_replica_fetches_total",
+        "Followers' fetches that waited half a second for memory.",
+    )
+    .sample(&[], metrics.delayed_replica_fetches.get());
     text.counter("ottla_connections_refused_total", "Connections refused by a limit.")
         .sample(&[], metrics.connections_refused.get());
     for (name, help, counter) in [

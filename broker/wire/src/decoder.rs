@@ -46,6 +46,20 @@ impl Limits {
     }
 }
 
+/// How much a decoded message contains. A server estimates from it how large its response can become.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Shape {
+    /// The elements of the outermost arrays.
+    pub entry_count: usize,
+    /// The elements of the arrays within those.
+    pub nested_count: usize,
+    /// The size of all strings.
+    pub text_bytes: usize,
+    /// The size that strings would add if each element repeated the earlier ones of the structs around it, as a partition
+    /// might repeat its topic's name.
+    pub inherited_text_bytes: usize,
+}
+
 /// A position in the input, and the remaining memory budget.
 #[derive(Debug)]
 pub struct Decoder {
@@ -54,13 +68,45 @@ pub struct Decoder {
     /// The end of the input, or of the current tagged field.
     end: usize,
     budget_bytes: usize,
+    shape: Shape,
+    /// The most elements of all arrays together.
+    element_count_max: usize,
+    /// Whether the position is within an array.
+    is_nested: bool,
+    /// The size of the strings so far in the structs around the position.
+    enclosing_text_bytes: usize,
 }
 
 impl Decoder {
     /// Starts at the first byte, with a budget based on the size of the input.
     pub fn new(bytes: Bytes, limits: Limits) -> Self {
         let end = bytes.len();
-        Self { bytes, at: 0, end, budget_bytes: limits.budget_bytes(end) }
+        Self {
+            bytes,
+            at: 0,
+            end,
+            budget_bytes: limits.budget_bytes(end),
+            shape: Shape::default(),
+            element_count_max: usize::MAX,
+            is_nested: false,
+            enclosing_text_bytes: 0,
+        }
+    }
+
+    /// A decoder of the same input that starts at an earlier [`position`](Self::position).
+    pub fn restart(self, position: usize, limits: Limits) -> Self {
+        Self { at: position.min(self.at), ..Self::new(self.bytes, limits) }
+    }
+
+    /// Makes decoding fail before it allocates more than this many elements in all arrays of a [`Shape`].
+    pub fn limit_elements(&mut self, count_max: usize) {
+        self.element_count_max = count_max;
+    }
+
+    /// The shape of what was decoded since the last call.
+    pub fn take_shape(&mut self) -> Shape {
+        self.enclosing_text_bytes = 0;
+        std::mem::take(&mut self.shape)
     }
 
     /// How many bytes are left.
@@ -164,19 +210,22 @@ impl Decoder {
         self.require(length)?;
         let bytes = &self.bytes[self.at..self.at + length];
         self.at += length;
-        match std::str::from_utf8(bytes) {
+        let text = match std::str::from_utf8(bytes) {
             Ok(text) => {
                 charge(&mut self.budget_bytes, self.at, length)?;
-                Ok(Some(text.to_owned()))
+                text.to_owned()
             }
             Err(_) => {
                 let size = repaired(bytes).map(str::len).sum();
                 charge(&mut self.budget_bytes, self.at, size)?;
                 let mut text = String::with_capacity(size);
                 text.extend(repaired(bytes));
-                Ok(Some(text))
+                text
             }
-        }
+        };
+        self.shape.text_bytes += text.len();
+        self.enclosing_text_bytes += text.len();
+        Ok(Some(text))
     }
 
     /// Bytes that are not null. The result is a slice that keeps the whole input alive, so copy it to store it.
@@ -227,16 +276,25 @@ impl Decoder {
     ) -> Result<Option<Vec<T>>, DecodeError> {
         let count = if flexible { self.compact_length()? } else { self.i32()? };
         let Some(count) = self.length(count)? else { return Ok(None) };
-        if count > ELEMENTS_MAX {
+        if count > ELEMENTS_MAX
+            || self.shape.entry_count + self.shape.nested_count + count > self.element_count_max
+        {
             return Err(DecodeError::TooManyElements { at: self.at as u32, count: count as u32 });
         }
         // The generator proves that every element takes at least a byte.
         self.require(count)?;
         charge(&mut self.budget_bytes, self.at, count * size_of::<T>())?;
         let mut elements = Vec::with_capacity(count);
+        let (is_nested, enclosing) =
+            (std::mem::replace(&mut self.is_nested, true), self.enclosing_text_bytes);
+        let Shape { entry_count, nested_count, inherited_text_bytes, .. } = &mut self.shape;
+        *if is_nested { nested_count } else { entry_count } += count;
+        *inherited_text_bytes = inherited_text_bytes.saturating_add(count.saturating_mul(enclosing));
         for _ in 0..count {
             elements.push(element(self)?);
+            self.enclosing_text_bytes = enclosing;
         }
+        self.is_nested = is_nested;
         Ok(Some(elements))
     }
 
@@ -367,6 +425,25 @@ mod tests {
     fn invalid_utf8_is_replaced() {
         let text = decoder(b"\0\x05a\xff\xc3\xa9\xe2").string(false);
         assert_eq!(text.as_deref(), Ok("a\u{fffd}é\u{fffd}"));
+    }
+
+    #[test]
+    fn the_shape_counts_a_name_for_each_element_below_it() {
+        let limits = Limits { factor: 40, slack_bytes: 0 };
+        let mut decoder = Decoder::new(Bytes::from_static(b"\x02g\x03\x04abc\x03..\x02d\x02."), limits);
+        let shape =
+            Shape { entry_count: 2, nested_count: 3, text_bytes: 5, inherited_text_bytes: 2 + 2 * 4 + 2 };
+        for _ in 0..2 {
+            decoder.string(true).unwrap();
+            decoder
+                .array(true, |topic| topic.string(true).and_then(|_| topic.array(true, Decoder::i8)))
+                .unwrap();
+            assert_eq!(decoder.take_shape(), shape);
+            decoder = decoder.restart(0, limits);
+        }
+        decoder.limit_elements(1);
+        decoder.string(true).unwrap();
+        assert_eq!(decoder.array(true, Decoder::i8), Err(DecodeError::TooManyElements { at: 3, count: 2 }));
     }
 
     #[test]

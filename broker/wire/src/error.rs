@@ -27,7 +27,7 @@ pub enum DecodeError {
         /// The position within the varint.
         at: u32,
     },
-    /// An array declares more elements than [`crate::ELEMENTS_MAX`].
+    /// An array declares more elements than [`crate::ELEMENTS_MAX`], or than [`crate::Decoder::limit_elements`] leaves.
     #[error("an array at byte {at} has too many elements ({count})")]
     TooManyElements {
         /// The position after the count.

@@ -85,6 +85,8 @@ pub fn decode_request(frame: Bytes) -> Result<(RequestHead, Decoder), DecodeErro
     if api_key.request_header_version(api_version) >= 2 {
         decoder.skip_tagged_fields()?;
     }
+    // The header is no part of the body's shape.
+    decoder.take_shape();
     Ok((RequestHead { api_key, api_version, correlation_id, client_id }, decoder))
 }
 

@@ -20,7 +20,7 @@ mod records;
 #[cfg(feature = "testing")]
 pub mod testing;
 
-pub use decoder::{Decoder, ELEMENTS_MAX, Limits, TAGGED_FIELDS_MAX};
+pub use decoder::{Decoder, ELEMENTS_MAX, Limits, Shape, TAGGED_FIELDS_MAX};
 pub use encoder::{Chunk, Encoder};
 pub use error::{DecodeError, EncodeError};
 pub use families::{decode_versioned, encode_versioned};

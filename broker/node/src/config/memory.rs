@@ -13,6 +13,19 @@ pub struct MemoryConfig {
     pub connection_buffer_bytes: usize,
     /// The most memory that one request may need once it is decoded.
     pub decoded_request_bytes_max: usize,
+    /// Requests and responses up to this size are not counted in any pool, nor Produce requests of up to eight times this
+    /// size that fit into the read buffer.
+    pub uncounted_bytes_max: usize,
+    /// The memory for requests between nodes.
+    pub node_request_bytes: usize,
+    /// The memory for the requests of connections that have not logged in.
+    pub login_request_bytes: usize,
+    /// The memory for building the responses to clients' requests with many entries.
+    pub response_building_bytes: usize,
+    /// The most memory that the entries of one request may need for its response.
+    pub response_bytes_max: usize,
+    /// The memory for responses that have not been read yet.
+    pub unsent_response_bytes: usize,
     /// The memory of all fetch sessions.
     pub fetch_session_bytes: usize,
     /// `replica.fetch.response.max.bytes`.
@@ -30,6 +43,12 @@ impl Default for MemoryConfig {
             derived_defaults: BTreeMap::new(),
             connection_buffer_bytes: 32 << 10,
             decoded_request_bytes_max: usize::MAX,
+            uncounted_bytes_max: 4 << 10,
+            node_request_bytes: 128 << 20,
+            login_request_bytes: 8 << 20,
+            response_building_bytes: 128 << 20,
+            response_bytes_max: 1 << 30,
+            unsent_response_bytes: 256 << 20,
             fetch_session_bytes: 64 << 20,
             replica_response_bytes_max: 10 << 20,
             replica_responses_bytes_max: usize::MAX,

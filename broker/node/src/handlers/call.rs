@@ -62,6 +62,12 @@ impl<E: Env> Call<E> {
         self.parts.metadata.image()
     }
 
+    /// Whether other brokers may use the listener that the request came in on.
+    pub(super) fn may_replicate(&self) -> bool {
+        let config = &self.node().config;
+        !config.restricts_replica_fetches || self.peer.listener.name == config.inter_broker_listener
+    }
+
     pub(super) fn has_authorizer(&self) -> bool {
         self.parts.access_control.is_some()
     }

@@ -14,6 +14,7 @@ use wire::{
 
 use super::Call;
 use super::metadata::{CLUSTER_OPERATIONS, NO_OPERATIONS, controller_id};
+use super::response_size::{REPEAT_COUNT_MAX, at_most};
 use crate::config::ListenerRole;
 use crate::raft::METADATA_TOPIC;
 
@@ -112,8 +113,10 @@ pub(crate) async fn describe_quorum<E: Env>(
         return response;
     }
     let version = call.version();
-    let topics = request.topics.into_iter().map(|topic| {
+    let mut is_within_limit = at_most(REPEAT_COUNT_MAX);
+    let topics = request.topics.into_iter().map(|mut topic| {
         let is_metadata = topic.topic_name == METADATA_TOPIC;
+        topic.partitions.retain(|requested| !is_metadata || is_within_limit(requested.partition_index));
         let partitions =
             topic.partitions.iter().map(|requested| match is_metadata && requested.partition_index == 0 {
                 true => quorum_partition(&call),

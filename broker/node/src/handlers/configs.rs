@@ -16,12 +16,15 @@ use wire::{
 };
 use wire::{alter_configs_response, incremental_alter_configs_response};
 
+use super::response_size::{COPY_COUNT, REPEAT_COUNT_MAX, RESULT_BYTES, at_most};
 use super::{Call, loggers};
 use crate::config::ListenerRole;
 use crate::context::NodeContext;
 
 /// The first ListConfigResources that asks for other kinds than client metrics.
 const LIST_BY_TYPE_VERSION: i16 = 1;
+const TOO_MANY_RESOURCES: &str =
+    "the response would exceed the node's memory limit; describe fewer resources in one request";
 /// The kinds of resources that have a configuration.
 const KINDS: [ConfigResourceType; 5] = [
     ConfigResourceType::Topic,
@@ -39,28 +42,52 @@ pub(crate) async fn describe<E: Env>(
     // One unknown resource type fails the whole request.
     let unknown_type =
         request.resources.iter().map(|resource| resource.resource_type).find(|id| !is_kind(*id));
-    let results = request.resources.iter().map(|resource| {
-        let entries = |node, image, resource| match unknown_type {
-            None => entries(node, image, resource),
+    let mut is_within_limit = at_most(REPEAT_COUNT_MAX);
+    let resources = request.resources.iter().filter(|resource| {
+        is_within_limit((resource.resource_type, &resource.resource_name, &resource.configuration_keys))
+    });
+    // Any name is a group with a configuration, so only the size of the results bounds the response.
+    let bytes_max = call.node().config.memory.response_bytes_max;
+    let mut size_bytes = request.resources.len() * RESULT_BYTES;
+    let results = resources.map(|resource| {
+        let found = match unknown_type {
             Some(id) => Err((ErrorCode::InvalidRequest, format!("unknown config resource type {id}"))),
+            None if size_bytes > bytes_max => {
+                Err((ErrorCode::PolicyViolation, TOO_MANY_RESOURCES.to_owned()))
+            }
+            None => entries(call.node(), &image, resource),
         };
-        let (entries, error) = match entries(call.node(), &image, resource) {
+        let (entries, error) = match found {
             Ok(entries) => (entries, (ErrorCode::None, String::new())),
             Err(error) => (Vec::new(), error),
         };
         let keys = resource.configuration_keys.as_ref().filter(|keys| !keys.is_empty());
         let wanted = entries.into_iter().filter(|entry| keys.is_none_or(|keys| keys.contains(&entry.name)));
+        let mut configs: Vec<_> = wanted
+            .map(|entry| described(entry, request.include_synonyms, request.include_documentation))
+            .collect();
+        configs.shrink_to_fit();
+        size_bytes += configs.iter().map(memory_bytes).sum::<usize>();
         DescribeConfigsResult {
             error_code: error.0.code(),
             error_message: Some(error.1),
             resource_type: resource.resource_type,
             resource_name: resource.resource_name.clone(),
-            configs: wanted
-                .map(|entry| described(entry, request.include_synonyms, request.include_documentation))
-                .collect(),
+            configs,
         }
     });
     DescribeConfigsResponse { results: results.collect(), ..DescribeConfigsResponse::default() }
+}
+
+/// The memory that a config takes until its response is encoded.
+fn memory_bytes(config: &DescribeConfigsResourceResult) -> usize {
+    let length = |text: &Option<String>| text.as_ref().map_or(0, String::len);
+    let of_synonyms: usize =
+        config.synonyms.iter().map(|other| other.name.len() + length(&other.value)).sum();
+    let text_bytes = config.name.len() + length(&config.value) + length(&config.documentation) + of_synonyms;
+    size_of_val(config)
+        + config.synonyms.capacity() * size_of::<DescribeConfigsSynonym>()
+        + text_bytes * COPY_COUNT
 }
 
 fn entries<E: Env>(
@@ -283,7 +310,8 @@ pub(crate) async fn list_resources<E: Env>(
     }
     let image = call.image();
     let mut config_resources = Vec::new();
-    for kind in wanted {
+    let mut is_first = at_most(1);
+    for kind in wanted.into_iter().filter(|kind| is_first(kind.id())) {
         let names: Vec<String> = match kind {
             Type::Topic => image.topics.by_name.keys().map(ToString::to_string).collect(),
             Type::Broker | Type::BrokerLogger => {

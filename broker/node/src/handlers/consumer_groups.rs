@@ -13,6 +13,7 @@ use wire::{
 
 use super::Call;
 use super::groups::{GROUP_OPERATIONS, at_most_twice, send_to_coordinator};
+use super::response_size::GroupReads;
 use crate::coordinators::Coordinators;
 
 /// The message of UNSUPPORTED_VERSION, if the protocol is disabled.
@@ -80,13 +81,18 @@ pub(crate) async fn describe<E: Env>(
 ) -> ConsumerGroupDescribeResponse {
     let (image, disabled) = (call.image(), why_disabled(&call));
     let mut groups = Vec::with_capacity(request.group_ids.len());
-    for group_id in at_most_twice(request.group_ids, |id| Some(id)) {
+    let group_ids = at_most_twice(request.group_ids, |id| Some(id));
+    let mut reads = GroupReads::new(&call.memory, group_ids.len());
+    for group_id in group_ids {
         let described = match disabled {
             Some(_) => Err(ErrorCode::UnsupportedVersion),
             None if group_id.is_empty() => Err(ErrorCode::InvalidGroupId),
             None => {
                 let read = coordinators.groups.with_coordinator(&group_id, &image, |coordinator| {
-                    coordinator.describe_consumer_group(&group_id, &image.topics)
+                    let group = coordinator.describe_consumer_group(&group_id, &image.topics);
+                    let topics = group.members.iter().flat_map(|member| &member.subscribed_topic_names);
+                    reads.add(topics.map(String::len));
+                    group
                 });
                 read.await
             }

@@ -65,15 +65,17 @@ async fn handle_enclosed<E: Env>(
     if !FORWARDABLE.contains(&head.api_key) {
         return Err(ErrorCode::InvalidRequest);
     }
-    let context = RequestContext { head, requester, is_forwarded: true, ..call.context };
+    let peer = call.peer.address;
+    let context = RequestContext { head, requester, is_forwarded: true, is_admitted: false, ..call.context };
     if !context.is_served() {
         return Err(ErrorCode::UnsupportedVersion);
     }
-    let response = match router.route(context, body) {
-        Outcome::Ready(response) => Some(response),
-        Outcome::Later(response) | Outcome::Blocked(response) => response.await,
-        Outcome::Close | Outcome::Malformed(_) => None,
-    };
+    let outcome = router.route(context, body);
+    if let Outcome::Malformed(reason) = &outcome {
+        tracing::info!(%peer, reason, "refused a request that a broker forwarded");
+        return Err(ErrorCode::InvalidRequest);
+    }
+    let response = outcome.response().await;
     response.map(unframed::<E>).ok_or(ErrorCode::UnsupportedVersion)
 }
 

@@ -17,10 +17,10 @@ use super::authorization::Access;
 use super::reply::Reply;
 use super::{Call, current_leader};
 use crate::metrics::Traffic;
-use crate::network::EncodedResponse;
 use crate::network::dispatch::{self, Outcome, RequestContext};
+use crate::network::{EncodedResponse, PeerKind};
 use crate::replicas::{
-    FetchContext, FetchParams, PartitionFetch, PartitionRead, PartitionResult, ReplicaManager,
+    ANY_REPLICA, FetchContext, FetchParams, PartitionFetch, PartitionRead, PartitionResult, ReplicaManager,
     SessionRequest, TopicKey, read_allowed,
 };
 
@@ -56,14 +56,14 @@ async fn fetch<E: Env>(
         && access.as_ref().is_some_and(|access| !access.check_cluster(Operation::ClusterAction));
     let follower = (replica_id >= 0 && !is_denied_replica).then_some(replica);
     let failure = |error: ErrorCode| FetchResponse { error_code: error.code(), ..FetchResponse::default() };
-    let config = &replicas.node.config;
-    let may_replicate =
-        !config.restricts_replica_fetches || peer.listener.name == config.inter_broker_listener;
-    if follower.is_some() && !may_replicate {
+    if follower.is_some() && !call.may_replicate() {
         tracing::warn!(peer = %peer.address, replica_id, "rejected a replica fetch on a client listener");
         return reply.encode(failure(ErrorCode::ClusterAuthorizationFailed), &[]);
     }
     peer.is_replica.store(follower.is_some(), Ordering::Relaxed);
+    if replica_id != ANY_REPLICA {
+        *peer.kind.lock() = if follower.is_some() { PeerKind::Node } else { PeerKind::Consumer };
+    }
     // A response far beyond the quota would mute the connection for longer than the client waits.
     let quota = call.remaining_quota(QuotaKind::Fetch).filter(|_| follower.is_none());
     let bytes_max = request

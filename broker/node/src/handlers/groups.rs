@@ -16,6 +16,7 @@ use wire::{
 
 use super::Call;
 use super::metadata::NO_OPERATIONS;
+use super::response_size::{GroupReads, REPEAT_COUNT_MAX, at_most};
 use crate::coordinators::{Caller, Coordinators, TopicFilter};
 use crate::network::RequestMemoryShare;
 
@@ -88,11 +89,22 @@ pub(crate) async fn describe<E: Env>(
 ) -> DescribeGroupsResponse {
     let image = call.image();
     let mut groups = Vec::with_capacity(request.groups.len());
-    for group_id in at_most_twice(request.groups, |id| Some(id)) {
+    let group_ids = at_most_twice(request.groups, |id| Some(id));
+    let mut reads = GroupReads::new(&call.memory, group_ids.len());
+    for group_id in group_ids {
         let version = call.version();
         let described = coordinators
             .groups
-            .with_coordinator(&group_id, &image, |coordinator| coordinator.describe_group(&group_id, version))
+            .with_coordinator(&group_id, &image, |coordinator| {
+                let group = coordinator.describe_group(&group_id, version);
+                reads.add(
+                    group
+                        .members
+                        .iter()
+                        .map(|member| member.member_metadata.len() + member.member_assignment.len()),
+                );
+                group
+            })
             .await;
         let mut described =
             described.unwrap_or_else(|error| wire::describe_groups_response::DescribedGroup {
@@ -112,13 +124,8 @@ pub(crate) async fn describe<E: Env>(
 /// Kafka describes a group as often as a request names it. With a limit, a small request cannot demand a huge response.
 /// `group_id` returns the group of an entry that asks for all of it.
 pub(super) fn at_most_twice<T>(mut entries: Vec<T>, group_id: impl Fn(&T) -> Option<&String>) -> Vec<T> {
-    if entries.len() > 2 {
-        let mut counts = std::collections::HashMap::<String, usize>::new();
-        entries.retain(|entry| {
-            group_id(entry)
-                .is_none_or(|id| *counts.entry(id.clone()).and_modify(|count| *count += 1).or_insert(1) <= 2)
-        });
-    }
+    let mut is_within_limit = at_most(REPEAT_COUNT_MAX);
+    entries.retain(|entry| group_id(entry).is_none_or(|id| is_within_limit(id.clone())));
     entries
 }
 

@@ -10,6 +10,7 @@ use wire::metadata_response::{MetadataResponseBroker, MetadataResponsePartition,
 use wire::{MetadataRequest, MetadataResponse};
 
 use super::Call;
+use super::response_size::at_most;
 use super::topics::create_implicitly;
 use crate::config::{NodeConfig, PeerDomain};
 
@@ -49,7 +50,12 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: MetadataRequest) -> M
         );
     } else {
         let may_create = version < ALLOWS_CREATION_VERSION || request.allow_auto_topic_creation;
-        for topic in request.topics.unwrap_or_default() {
+        let (mut requested, mut is_first) = (request.topics.unwrap_or_default(), at_most(1));
+        // Each topic once, as in Kafka. With an id, the name is ignored.
+        requested.retain(move |topic| {
+            is_first((topic.topic_id, topic.name.clone().filter(|_| topic.topic_id == Uuid::ZERO)))
+        });
+        for topic in requested {
             topics.push(one_topic(&call, topic, may_create, operations).await);
         }
     }

@@ -7,16 +7,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use bytes::Bytes;
 use env::Env;
 use model::{ErrorCode, Instant, LeaderEpoch, Offset, Uuid};
 use security::quota::QuotaKind;
 use storage::{LogAccess, MirroredBatches};
 use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendTopic};
 use wire::mirror_append_response::{MirrorAppendPartitionResult, MirrorAppendTopicResult};
-use wire::{MirrorAppendRequest, MirrorAppendResponse};
+use wire::{MirrorAppendRequest, MirrorAppendResponse, Records};
 
 use super::Call;
 use super::reply::Reply;
+use super::response_size::RESULT_BYTES;
 use crate::metrics::Traffic;
 use crate::network::dispatch::{self, Outcome};
 use crate::replicas::{Partition, PartitionError, ReplicaManager, TopicKey};
@@ -34,8 +36,8 @@ struct Pending<E: Env> {
 
 pub(crate) fn handle<E: Env>(
     replicas: Arc<ReplicaManager<E>>,
-    _: Call<E>,
-    request: MirrorAppendRequest,
+    call: Call<E>,
+    mut request: MirrorAppendRequest,
     mut reply: Reply<MirrorAppendRequest, E>,
 ) -> Outcome<E> {
     let records = request.topics.iter().flat_map(|topic| &topic.partitions).flat_map(|data| &data.records);
@@ -53,6 +55,12 @@ pub(crate) fn handle<E: Env>(
             }
         }
         appended.store(true, Ordering::Relaxed);
+        // The records are freed before the wait for followers.
+        let partitions = request.topics.iter_mut().flat_map(|topic| &mut topic.partitions);
+        partitions
+            .flat_map(|data| &mut data.records)
+            .for_each(|records| *records = Records::Bytes(Bytes::new()));
+        call.memory.keep_at_most(begun.len() * RESULT_BYTES);
         let (mut begun, mut topics) = (begun.into_iter(), Vec::new());
         for topic in &request.topics {
             let mut partitions = Vec::with_capacity(topic.partitions.len());

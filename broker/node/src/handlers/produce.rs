@@ -1,7 +1,8 @@
 //! Produce: checks each partition's batch and appends it, inline wherever nothing has to be fetched from disk first.
 //!
 //! All appends of a request are made before the next request of the connection starts, so that a producer's batches
-//! keep their order; only the waits for `flush.messages` and for followers overlap with later requests.
+//! keep their order; only the waits for `flush.messages` and for followers overlap with later requests. The records are
+//! freed before those waits, and so is their request memory.
 
 mod transaction;
 
@@ -33,6 +34,8 @@ const ADMIN_CLIENT_ID: &str = "__admin_client";
 const ERROR_MESSAGE_VERSION: i16 = 8;
 /// The first version that names topics by id.
 const TOPIC_ID_VERSION: i16 = 13;
+/// Once a response names this many invalid records, it names only the first of each further batch.
+const RECORD_ERROR_COUNT_MAX: usize = 2000;
 
 /// The conditions that a request sets for its response.
 #[derive(Clone, Copy)]
@@ -76,11 +79,12 @@ pub(crate) fn handle<E: Env>(
         .flat_map(|topic| &topic.partition_data)
         .filter_map(|data| data.records.as_ref()?.as_bytes());
     reply.charge(QuotaKind::Produce, records.map(|records| records.len() as u64).sum());
-    let RequestContext { head, peer, .. } = call.context;
+    let RequestContext { head, peer, memory, .. } = call.context;
     let acks = request.acks;
     let timeout = Duration::from_millis(request.timeout_ms.max(0) as u64);
     let policy = AckPolicy { needs_all: acks == -1, deadline: replicas.node.env.now() + timeout };
     let mut topics = Vec::with_capacity(request.topic_data.len());
+    let mut record_error_count = 0;
     for topic in request.topic_data {
         let mut partitions = Vec::with_capacity(topic.partition_data.len());
         let denial = denial
@@ -94,7 +98,7 @@ pub(crate) fn handle<E: Env>(
                 TOPIC_ID_VERSION.. => replicas.logs.table.by_id(topic.topic_id, data.index),
                 _ => replicas.logs.table.by_name(&topic.name, data.index),
             };
-            let appended = match (acks, partition) {
+            let mut appended = match (acks, partition) {
                 (-1..=1, Some(partition)) => {
                     replicas.count(Some(&partition), Traffic::Produce, 1);
                     let records = data.records.as_ref().and_then(|records| records.as_bytes());
@@ -111,6 +115,7 @@ pub(crate) fn handle<E: Env>(
                 }
                 _ => failed(data.index, ErrorCode::InvalidRequiredAcks),
             };
+            limit_record_errors(&mut appended, &mut record_error_count);
             partitions.push(appended);
         }
         topics.push((topic.name, topic.topic_id, partitions));
@@ -126,6 +131,10 @@ pub(crate) fn handle<E: Env>(
             let all = topics.iter_mut().flat_map(|(.., partitions)| partitions).collect();
             Box::pin(append_rest(&replicas, &head, transaction.as_deref(), all, policy)).await;
         }
+        let waiting_bytes =
+            topics.iter().map(|(name, _, partitions)| name.len() + size_of_val(&partitions[..])).sum();
+        mistakes::inject!(FollowersQueueBehindProducers => let waiting_bytes = usize::MAX);
+        memory.keep_at_most(waiting_bytes);
         let mut responses = Vec::with_capacity(topics.len());
         for (name, topic_id, partitions) in topics {
             let mut partition_responses = Vec::with_capacity(partitions.len());
@@ -239,8 +248,10 @@ async fn append_rest<E: Env>(
         }
     }
     replicas.logs.create_logs(without_files).await;
+    let mut record_error_count = 0;
     for appended in &mut all {
         validate_waiting(replicas, head, transaction, appended).await;
+        limit_record_errors(appended, &mut record_error_count);
         append_waiting(replicas, head, appended, policy).await;
     }
     if let Some(transaction) = transaction {
@@ -345,6 +356,19 @@ fn record_errors(error: &AppendError) -> Vec<BatchIndexAndErrorMessage> {
         batch_index_error_message: Some(record.problem.to_owned()),
     });
     named.collect()
+}
+
+/// A record's error is far larger than the record can be, so the errors of one response are bounded.
+fn limit_record_errors<E: Env>(appended: &mut Appended<E>, count: &mut usize) {
+    if let Appended::Done(PartitionProduceResponse { record_errors, .. }) = appended
+        && record_errors.len() > 1
+    {
+        *count += record_errors.len();
+        if *count > RECORD_ERROR_COUNT_MAX {
+            record_errors.truncate(1);
+            record_errors.shrink_to_fit();
+        }
+    }
 }
 
 fn failed<E: Env>(index: i32, error: ErrorCode) -> Appended<E> {

@@ -218,6 +218,10 @@ async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Opt
                 && requested.fetch_offset >= 0
                 && requested.last_fetched_epoch >= 0
                 && requested.current_leader_epoch >= 0;
+            // The sender chooses how long it waits, so it must hold no memory meanwhile.
+            let bytes_max = request.max_bytes;
+            drop(request);
+            call.memory.release();
             let reply = match is_valid {
                 true => submit(&call, fetch).await,
                 false => Err(ErrorCode::InvalidRequest),
@@ -230,7 +234,7 @@ async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Opt
                     port: i32::from(address.port),
                     ..Default::default()
                 });
-            let mut partition = fetched(&call, reply, &requested, request.max_bytes, &mut files).await;
+            let mut partition = fetched(&call, reply, &requested, bytes_max, &mut files).await;
             partition.aborted_transactions = None;
             response.responses = vec![fetch_response::FetchableTopicResponse {
                 topic: METADATA_TOPIC.to_owned(),

@@ -8,7 +8,7 @@ use wire::{Message, Request};
 
 use super::Call;
 use super::authorization::{Access, Amendment};
-use crate::network::EncodedResponse;
+use crate::network::{EncodedResponse, RequestMemoryShare};
 
 /// Encodes the response to one request.
 pub(crate) struct Reply<R: Request, E: Env> {
@@ -18,6 +18,8 @@ pub(crate) struct Reply<R: Request, E: Env> {
     /// The client to charge; `None` while the cluster has no quota.
     client: Option<Call<E>>,
     throttle: Duration,
+    /// Stays reserved until the response is encoded.
+    _memory: RequestMemoryShare,
 }
 
 impl<R: Request, E: Env> Reply<R, E> {
@@ -29,6 +31,7 @@ impl<R: Request, E: Env> Reply<R, E> {
             amendment: None,
             client,
             throttle: Duration::ZERO,
+            _memory: call.memory.clone(),
         }
     }
 

@@ -3,15 +3,16 @@
 use std::sync::Arc;
 
 use env::Env;
-use wire::{ApiKey, Decoder};
+use wire::{ApiKey, Decoder, Limits};
 
 use super::authorization::{RequiredRights, Verdict};
 use super::reply::Reply;
-use super::{Call, CommonParts};
+use super::{Call, CommonParts, response_size};
 use crate::config::ListenerRole;
 use crate::coordinators::Coordinators;
 use crate::handlers as h;
 use crate::network::dispatch::{Outcome, RequestContext, start};
+use crate::network::{Demand, PeerKind};
 use crate::replicas::ReplicaManager;
 
 /// The parts of a node with the broker role.
@@ -28,13 +29,32 @@ pub(crate) struct Router<E: Env> {
     broker: Option<BrokerParts<E>>,
 }
 
+/// A request that must wait for the memory for its response. It is decoded again afterwards.
+struct Deferred {
+    context: RequestContext,
+    body: Decoder,
+    demand: Demand,
+}
+
+type Routed<E> = Result<Outcome<E>, Box<Deferred>>;
+
 impl<E: Env> Router<E> {
     pub(crate) fn new(common: CommonParts<E>, broker: Option<BrokerParts<E>>) -> Self {
         Self { common: Arc::new(common), broker }
     }
 
     pub(crate) fn route(self: &Arc<Self>, context: RequestContext, body: Decoder) -> Outcome<E> {
-        let call = Call::new(&self.common, context);
+        self.try_route(Call::new(&self.common, context), body).unwrap_or_else(|deferred| {
+            let router = Arc::clone(self);
+            Outcome::Blocked(Box::pin(async move {
+                let Deferred { mut context, body, demand } = *deferred;
+                context.admit(&router.common.node.env, demand).await;
+                router.route(context, body).response().await
+            }))
+        })
+    }
+
+    fn try_route(self: &Arc<Self>, call: Call<E>, body: Decoder) -> Routed<E> {
         match call.head.api_key {
             ApiKey::Fetch if call.peer.listener.role == ListenerRole::Controller => {
                 authorize(call, body, h::quorum::fetch)
@@ -82,13 +102,13 @@ impl<E: Env> Router<E> {
             ApiKey::AlterUserScramCredentials => respond(call, body, h::security::alter_credentials),
             ApiKey::DescribeMirrorTopics => respond(call, body, h::mirror_topics::describe),
             ApiKey::AlterMirrorTopics => respond(call, body, h::mirror_topics::alter),
-            _ => self.broker.as_ref().map_or(Outcome::Close, |broker| broker.route(call, body)),
+            _ => self.broker.as_ref().map_or(Ok(Outcome::Close), |broker| broker.route(call, body)),
         }
     }
 }
 
 impl<E: Env> BrokerParts<E> {
-    fn route(&self, call: Call<E>, body: Decoder) -> Outcome<E> {
+    fn route(&self, call: Call<E>, body: Decoder) -> Routed<E> {
         let Self { replicas, coordinators } = self;
         match call.head.api_key {
             ApiKey::Produce => authorize(call, body, |call, request, reply| {
@@ -138,33 +158,66 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::MirrorAppend => authorize(call, body, |call, request, reply| {
                 h::mirror_append::handle(Arc::clone(replicas), call, request, reply)
             }),
-            _ => Outcome::Close,
+            _ => Ok(Outcome::Close),
         }
     }
 }
 
-/// Decodes the body as `R`, checks the rights that `R` declares, and runs `handler` unless the whole request is denied.
-/// This is the only way from a frame to a handler. Bytes behind the body are ignored, as Kafka's brokers do.
+/// Decodes the body as `R`, reserves the memory for its response, checks the rights that `R` declares, and runs `handler`
+/// unless the whole request is denied. This is the only way from a frame to a handler. Bytes behind the body are ignored,
+/// as Kafka's brokers do.
 fn authorize<R: RequiredRights, E: Env>(
-    call: Call<E>,
+    mut call: Call<E>,
     mut body: Decoder,
     handler: impl FnOnce(Call<E>, R, Reply<R, E>) -> Outcome<E>,
-) -> Outcome<E> {
-    let mut request = match R::decode(&mut body, call.version()) {
-        Ok(request) => request,
-        Err(error) => return Outcome::Malformed(error.to_string()),
+) -> Routed<E> {
+    let body_start = body.position();
+    let bytes_max = call.node().config.memory.response_bytes_max;
+    let (mut request, demand) = match response_size::decode::<R>(&mut body, call.version(), bytes_max) {
+        Ok(decoded) => decoded,
+        Err(refusal) => return Ok(Outcome::Malformed(refusal.to_string())),
     };
+    if !call.context.try_admit(demand) {
+        let body = body.restart(body_start, Limits::REQUEST);
+        return Err(Box::new(Deferred { context: call.context, body, demand }));
+    }
     let mut reply = Reply::to(&call);
     if let Some(access) = call.access() {
         match request.authorize(&access) {
             Verdict::Allow => {}
             Verdict::Deny(response) => {
-                return reply.encode(response, &[]).map_or(Outcome::Close, Outcome::Ready);
+                return Ok(reply.encode(response, &[]).map_or(Outcome::Close, Outcome::Ready));
             }
             Verdict::Amend(amendment) => reply.amend(amendment, access),
         }
     }
-    handler(call, request, reply)
+    if is_node_request(&call) {
+        *call.peer.kind.lock() = PeerKind::Node;
+    }
+    Ok(handler(call, request, reply))
+}
+
+/// Whether only nodes make this request. The handler of a broker's Fetch decides that itself.
+fn is_node_request<E: Env>(call: &Call<E>) -> bool {
+    use ApiKey::*;
+    match call.head.api_key {
+        Fetch => call.peer.listener.role == ListenerRole::Controller,
+        WriteTxnMarkers => call.may_replicate(),
+        AddPartitionsToTxn => call.version() >= h::transactions::BATCHED_VERSION && call.may_replicate(),
+        Vote
+        | BeginQuorumEpoch
+        | EndQuorumEpoch
+        | FetchSnapshot
+        | UpdateRaftVoter
+        | BrokerRegistration
+        | BrokerHeartbeat
+        | ControllerRegistration
+        | AlterPartition
+        | AssignReplicasToDirs
+        | AllocateProducerIds
+        | Envelope => true,
+        _ => false,
+    }
 }
 
 /// [`authorize`] for a handler that only returns a response.
@@ -172,7 +225,7 @@ fn respond<R: RequiredRights + 'static, E: Env, F>(
     call: Call<E>,
     body: Decoder,
     handler: impl FnOnce(Call<E>, R) -> F,
-) -> Outcome<E>
+) -> Routed<E>
 where
     F: Future<Output = R::Response> + Send + 'static,
 {
@@ -188,7 +241,7 @@ fn respond_with<P, R: RequiredRights + 'static, E: Env, F>(
     call: Call<E>,
     body: Decoder,
     handler: impl FnOnce(Arc<P>, Call<E>, R) -> F,
-) -> Outcome<E>
+) -> Routed<E>
 where
     F: Future<Output = R::Response> + Send + 'static,
 {

@@ -55,12 +55,17 @@ impl<E: Env> Node<E> {
         };
         let router = Arc::new(Router::new(common, broker.clone()));
         let handler = Box::new(move |request, body| router.route(request, body));
+        let control = access_control.clone();
+        let has_node_rights = Box::new(move |requester: &_| {
+            control.as_ref().is_none_or(|control| control.has_node_rights(requester))
+        });
         let server = Arc::new(SocketServer::new(
             node.clone(),
             active,
             client_quotas.clone(),
             credentials.clone(),
             handler,
+            has_node_rights,
         ));
 
         let membership = Arc::new(Membership {

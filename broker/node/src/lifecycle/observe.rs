@@ -12,6 +12,7 @@ use storage::LogAccess;
 use super::Node;
 use crate::coordinators::Groups;
 use crate::metrics::{Metrics, TrafficCounts};
+use crate::network::MemoryPoolView;
 use crate::raft::QuorumState;
 
 /// How long after `transaction.max.timeout.ms` an open transaction counts as late (KIP-664).
@@ -94,6 +95,8 @@ pub struct NodeView {
     pub fetch_session_count: usize,
     /// Request memory that is free, in bytes.
     pub request_memory_free_bytes: usize,
+    /// The budgets for requests and responses.
+    pub memory_pools: Vec<MemoryPoolView>,
     /// Open files of logs.
     pub open_file_count: usize,
     /// Groups by state.
@@ -240,6 +243,7 @@ impl<E: Env> Node<E> {
                 .as_ref()
                 .map_or(0, |broker| broker.replicas.fetch_sessions.len()),
             request_memory_free_bytes: self.server.free_request_memory_bytes(),
+            memory_pools: self.server.memory_pools(),
             open_file_count: self.logs.open_file_count(),
             groups: groups.map(Groups::counts).unwrap_or_default(),
             group_offsets: groups.map(Groups::offsets).unwrap_or_default(),

@@ -10,10 +10,12 @@ use parking_lot::Mutex;
 
 use super::connection::{self, Unauthenticated};
 use super::{BoundListener, ListenerOf, SocketServer};
-use crate::config::{ListenerRole, SecurityProtocol};
+use crate::config::SecurityProtocol;
 
 /// How long to wait before accepting again when the process has no file descriptor left.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
+/// At `max.connections`, a listener's unauthenticated connections may keep one in this many.
+const UNAUTHENTICATED_SHARE: usize = 8;
 
 /// Accepts connections until the process ends.
 pub(crate) async fn accept<E: Env>(
@@ -22,11 +24,9 @@ pub(crate) async fn accept<E: Env>(
     listener: Arc<BoundListener>,
 ) {
     // Connections from other nodes are exempt from limits if clients have their own listener: the node depends on them.
-    let of_brokers =
-        server.node.config.listeners.iter().filter(|listener| listener.role == ListenerRole::Broker);
-    let is_for_nodes = listener.role == ListenerRole::Controller
-        || listener.name == server.node.config.inter_broker_listener && of_brokers.count() > 1;
+    let is_for_nodes = listener.is_for_nodes(&server.node.config);
     let unauthenticated = Arc::new(Unauthenticated::default());
+    server.unauthenticated.lock().push(Arc::clone(&unauthenticated));
     let limits = &server.node.config.security;
     loop {
         let conn = match socket.accept().await {
@@ -77,15 +77,24 @@ impl<E: Env> ConnectionSlot<E> {
         let mut counts = server.connection_counts.lock();
         let of_address = counts.get(&address).copied().unwrap_or(0);
         let all = server.node.metrics.connections.get();
-        let is_full = all >= server.node.config.connection_count_max as i64
-            || of_address >= server.node.config.connection_count_per_ip_max;
-        if is_full && !is_for_nodes {
+        let config = &server.node.config;
+        let is_full = || {
+            of_address >= config.connection_count_per_ip_max
+                || all >= config.connection_count_max as i64 && !evict_unauthenticated(server)
+        };
+        if !is_for_nodes && is_full() {
             return None;
         }
         counts.insert(address, of_address + 1);
         server.node.metrics.connections.add(1);
         Some(Self { server: Arc::clone(server), address })
     }
+}
+
+/// Closes an unauthenticated connection if a listener has many, so that they cannot lock out clients and followers.
+fn evict_unauthenticated<E: Env>(server: &SocketServer<E>) -> bool {
+    let count_max = (server.node.config.connection_count_max / UNAUTHENTICATED_SHARE).max(1);
+    server.unauthenticated.lock().iter().any(|connections| connections.evict_beyond(count_max))
 }
 
 impl<E: Env> Drop for ConnectionSlot<E> {

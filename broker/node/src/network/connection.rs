@@ -11,20 +11,19 @@ mod unauthenticated;
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
-use std::net::SocketAddr;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use env::{Conn, ConnOf, ConnReader, ConnWriter, Env, FileOf, Part};
-use model::{BrokerEpoch, Instant, NodeId};
-use parking_lot::Mutex;
+use model::Instant;
 use tokio::sync::oneshot;
 
 use super::dispatch::{self, Outcome};
-use super::frame_reader::{Frame, FrameError, FrameReader, RequestMemoryShare};
+use super::frame_reader::{BudgetOf, Frame, FrameError, FrameReader};
+use super::memory::{Budget, RequestMemoryShare, UnsentCharge};
+use super::peer::Peer;
 use super::timeline::Timeline;
 use super::{BoundListener, SocketServer};
 use session::{Admission, Session};
@@ -47,19 +46,6 @@ pub(crate) type EncodedResponse<E> = Vec<Part<FileOf<E>>>;
 /// A response that is not ready yet; `None` closes the connection.
 pub(crate) type PendingResponse<E> = Pin<Box<dyn Future<Output = Option<EncodedResponse<E>>> + Send>>;
 
-/// The remote end of a connection, as handlers see it.
-#[derive(Debug)]
-pub(crate) struct Peer {
-    pub(crate) address: SocketAddr,
-    pub(crate) listener: Arc<BoundListener>,
-    /// The broker that sends heartbeats or fetches metadata on this connection.
-    pub(crate) broker: Mutex<Option<(NodeId, BrokerEpoch)>>,
-    /// Whether its last fetch was an authorized follower's, which no client quota applies to.
-    pub(crate) is_replica: AtomicBool,
-    /// No request is read before this time, because the client has exceeded a quota.
-    pub(crate) muted_until: Mutex<Option<Instant>>,
-}
-
 /// Serves the connection until either side closes it. On a listener with TLS or SASL, it holds `slot` until it has
 /// authenticated.
 pub(crate) async fn serve<E: Env>(
@@ -68,14 +54,7 @@ pub(crate) async fn serve<E: Env>(
     conn: ConnOf<E>,
     slot: Option<UnauthenticatedSlot>,
 ) {
-    let address = conn.peer_addr();
-    let peer = Arc::new(Peer {
-        address,
-        listener,
-        broker: Mutex::default(),
-        is_replica: AtomicBool::new(false),
-        muted_until: Mutex::default(),
-    });
+    let peer = Arc::new(Peer::new(conn.peer_addr(), listener, server.request_memory.clone()));
     let (authenticated, has_authenticated) = oneshot::channel();
     {
         let mut limit = pin!(limit_authentication(&server, slot, has_authenticated));
@@ -88,6 +67,7 @@ pub(crate) async fn serve<E: Env>(
             biased;
             ended = served => ended,
             reason = &mut limit => Err(CloseReason::Authentication(reason)),
+            () = peer.evicted.notified() => Err(CloseReason::Evicted),
         };
         report_end(&server, &peer, &ended);
         if let (Err(CloseReason::Refused(_)), Some(connection)) = (ended, &mut connection) {
@@ -131,7 +111,7 @@ async fn limit_authentication<E: Env>(
         tokio::select! {
             biased;
             _ = authenticated => {}
-            () = slot.evicted() => return "it is the oldest of more than ottla.max.unauthenticated.connections".to_owned(),
+            () = slot.evicted() => return "it is the oldest unauthenticated connection, and ottla.max.unauthenticated.connections or max.connections is reached".to_owned(),
             () = server.node.env.sleep(limit) => return format!("the client did not authenticate within {limit:?}"),
         }
     }
@@ -156,6 +136,10 @@ enum CloseReason {
     Idle(Duration),
     #[error("the client did not read {size_bytes} bytes within {limit:?}")]
     NotReading { size_bytes: u64, limit: Duration },
+    #[error(
+        "its response is the oldest that has not been read, and other requests need the memory; read responses sooner, or raise the node's memory limit"
+    )]
+    Evicted,
     #[error("{0}")]
     Io(std::io::Error),
 }
@@ -167,6 +151,7 @@ impl CloseReason {
             self,
             CloseReason::Malformed(_)
                 | CloseReason::NotReading { .. }
+                | CloseReason::Evicted
                 | CloseReason::Frame(
                     FrameError::TooLarge { .. }
                         | FrameError::TooLargeToDecode { .. }
@@ -181,14 +166,29 @@ struct InFlightRequest<E: Env> {
     /// Whether later requests must wait until this one has its response.
     blocks: bool,
     timeline: Option<Timeline>,
+    budget: Budget,
+    /// Counts its response once that is ready.
+    charge: Option<UnsentCharge>,
 }
 
 impl<E: Env> InFlightRequest<E> {
-    /// The memory that its response holds; file ranges hold none.
+    fn new(response: ResponseState<E>, blocks: bool, budget: Budget) -> Self {
+        Self { response, blocks, timeline: None, budget, charge: None }
+    }
+
+    /// Counts the response as unsent, if it is ready and not small.
+    fn charge(&mut self, server: &SocketServer<E>, peer: &Peer) {
+        let size_bytes = self.held_bytes();
+        if size_bytes > server.node.config.memory.uncounted_bytes_max {
+            self.charge = Some(peer.memory.unsent(self.budget).charge(size_bytes, &peer.evicted));
+        }
+    }
+
+    /// The memory that its response holds; a file range holds only its entry in the list.
     fn held_bytes(&self) -> usize {
         let ResponseState::Ready(parts) = &self.response else { return 0 };
         let in_memory = |part: &Part<FileOf<E>>| if let Part::Bytes(bytes) = part { bytes.len() } else { 0 };
-        parts.iter().map(in_memory).sum()
+        parts.iter().map(in_memory).sum::<usize>() + size_of_val(&parts[..])
     }
 }
 
@@ -250,8 +250,25 @@ impl<E: Env> Connection<E> {
 
     fn lift_limits_if_authenticated(&mut self) {
         if self.session.is_authenticated() && self.unauthenticated.take().is_some() {
-            self.frames.set_frame_bytes_max(self.server.node.config.request_bytes_max);
+            let budget_of = self.budget_of();
+            self.frames.set_authenticated(self.server.node.config.request_bytes_max, budget_of);
         }
+    }
+
+    /// Before its first node request, a connection may be a node's if it has the rights of one, and is on a listener for
+    /// nodes or has a broker's client id on the inter-broker listener.
+    fn budget_of(&self) -> BudgetOf {
+        let (server, peer) = (Arc::clone(&self.server), Arc::clone(&self.peer));
+        // Re-authentication cannot change the principal.
+        let requester = Arc::clone(&self.session.requester);
+        let is_for_nodes = peer.listener.is_for_nodes(&server.node.config);
+        let is_inter_broker = peer.listener.name == server.node.config.inter_broker_listener;
+        Box::new(move |frame| {
+            let may_be_node = |has_broker_id| {
+                (is_for_nodes || is_inter_broker && has_broker_id) && (server.has_node_rights)(&requester)
+            };
+            Budget::of(frame, peer.listener.role, || *peer.kind.lock(), may_be_node)
+        })
     }
 
     async fn run(&mut self) -> Result<(), CloseReason> {
@@ -295,9 +312,9 @@ impl<E: Env> Connection<E> {
                     None => std::future::pending().await,
                 }
             };
-            let Self { frames, in_flight, .. } = &mut *self;
+            let Self { server, peer, frames, in_flight, .. } = &mut *self;
             let front_ready = poll_fn(|cx| {
-                advance(&env, in_flight, cx);
+                advance(server, peer, in_flight, cx);
                 match in_flight.front() {
                     None | Some(InFlightRequest { response: ResponseState::Later { .. }, .. }) => {
                         Poll::Pending
@@ -362,10 +379,11 @@ impl<E: Env> Connection<E> {
     fn accept(&mut self, frame: Result<Frame, FrameError>) -> Result<(), CloseReason> {
         let closes = |reason| (ResponseState::Close(reason), true);
         let mut timeline = None;
+        let budget = frame.as_ref().map_or(Budget::Clients, |frame| frame.budget);
         let (response, blocks) = match frame {
-            Ok(Frame { bytes, share, received }) => match self.session.admit(&self.server, bytes) {
+            Ok(Frame { bytes, share, received, .. }) => match self.session.admit(&self.server, bytes) {
                 Admission::Dispatch(bytes) => {
-                    let frame = Frame { bytes, share: share.clone(), received };
+                    let frame = Frame { bytes, budget, share: share.clone(), received };
                     let outcome;
                     (outcome, timeline) =
                         dispatch::handle(&self.server, &self.peer, &self.session.requester, frame);
@@ -397,7 +415,7 @@ impl<E: Env> Connection<E> {
                         Some(response)
                     });
                     let response = ResponseState::Later { response, _memory: RequestMemoryShare::default() };
-                    self.in_flight.push_back(InFlightRequest { response, blocks: true, timeline: None });
+                    self.in_flight.push_back(InFlightRequest::new(response, true, budget));
                     closes(close(reason))
                 }
                 Admission::Close(reason) => closes(CloseReason::Authentication(reason)),
@@ -407,7 +425,9 @@ impl<E: Env> Connection<E> {
             }
             Err(error) => return Err(error.into()),
         };
-        self.in_flight.push_back(InFlightRequest { response, blocks, timeline });
+        let mut request = InFlightRequest { timeline, ..InFlightRequest::new(response, blocks, budget) };
+        request.charge(&self.server, &self.peer);
+        self.in_flight.push_back(request);
         Ok(())
     }
 
@@ -415,20 +435,23 @@ impl<E: Env> Connection<E> {
     async fn send_ready(&mut self) -> Result<Instant, CloseReason> {
         let mut parts = Vec::new();
         let mut timelines = [None; IN_FLIGHT_COUNT_MAX];
+        let mut charges = Vec::new();
         for slot in &mut timelines {
-            let Some(InFlightRequest { response: ResponseState::Ready(response), timeline, .. }) =
+            let Some(InFlightRequest { response: ResponseState::Ready(response), timeline, charge, .. }) =
                 self.in_flight.front_mut()
             else {
                 break;
             };
             let response = std::mem::take(response);
             *slot = *timeline;
+            charges.extend(charge.take());
             self.in_flight.pop_front();
             if parts.is_empty() { parts = response } else { parts.extend(response) }
         }
         self.server.node.env.settle().await;
         let sending = self.server.node.env.now();
         self.write(parts).await?;
+        drop(charges);
         let (sent, muted_until) = (self.server.node.env.now(), *self.peer.muted_until.lock());
         for timeline in timelines.iter().flatten() {
             timeline.record(&self.server.node.metrics, sending, sent, muted_until);
@@ -443,11 +466,11 @@ impl<E: Env> Connection<E> {
         let size_bytes: u64 = parts.iter().map(Part::size_bytes).sum();
         let limit = self.server.node.config.request_timeout
             + Duration::from_secs(size_bytes / WRITE_BYTES_PER_SECOND_MIN);
-        let Self { server, frames, writer, in_flight, .. } = self;
+        let Self { server, peer, frames, writer, in_flight, .. } = self;
         let mut sending = pin!(env::timeout(&server.node.env, limit, writer.write(parts)));
         let mut stalled = pin!(frames.stalled());
         let sent = poll_fn(|cx| {
-            advance(&server.node.env, in_flight, cx);
+            advance(server, peer, in_flight, cx);
             match sending.as_mut().poll(cx) {
                 Poll::Ready(sent) => Poll::Ready(Ok(sent)),
                 Poll::Pending => stalled.as_mut().poll(cx).map(Err),
@@ -469,16 +492,23 @@ fn may_accept<E: Env>(in_flight: &VecDeque<InFlightRequest<E>>) -> bool {
 
 /// Polls every pending response, not only the first. A later one may be next in line for a resource that others,
 /// including the first, are waiting for.
-fn advance<E: Env>(env: &E, in_flight: &mut VecDeque<InFlightRequest<E>>, cx: &mut Context<'_>) {
-    for InFlightRequest { response, blocks, timeline } in in_flight {
-        if let ResponseState::Later { response: later, .. } = response
+fn advance<E: Env>(
+    server: &SocketServer<E>,
+    peer: &Peer,
+    in_flight: &mut VecDeque<InFlightRequest<E>>,
+    cx: &mut Context<'_>,
+) {
+    for request in in_flight {
+        if let ResponseState::Later { response: later, .. } = &mut request.response
             && let Poll::Ready(ready) = later.as_mut().poll(cx)
         {
-            if let Some(timeline) = timeline {
-                timeline.ready = env.now();
+            if let Some(timeline) = &mut request.timeline {
+                timeline.ready = server.node.env.now();
             }
-            *blocks |= ready.is_none();
-            *response = ready.map_or(ResponseState::Close(CloseReason::ByHandler), ResponseState::Ready);
+            request.blocks |= ready.is_none();
+            request.response =
+                ready.map_or(ResponseState::Close(CloseReason::ByHandler), ResponseState::Ready);
+            request.charge(server, peer);
         }
     }
 }
@@ -491,7 +521,7 @@ mod tests {
     use super::*;
 
     fn in_flight(response: ResponseState<SimEnv>, blocks: bool) -> InFlightRequest<SimEnv> {
-        InFlightRequest { response, blocks, timeline: None }
+        InFlightRequest::new(response, blocks, Budget::Clients)
     }
 
     fn waiting() -> InFlightRequest<SimEnv> {

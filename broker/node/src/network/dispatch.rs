@@ -5,18 +5,26 @@
 //! returns `UNSUPPORTED_VERSION` for every version outside its advertised range.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
 use env::{Env, FileOf, Part};
+use model::Instant;
 use security::Requester;
 use wire::frame::{self, API_VERSIONS_FALLBACK_VERSION, Listener, RequestHead};
 use wire::{ApiKey, Chunk, Decoder, Message, Request};
 
 use super::SocketServer;
-use super::connection::{EncodedResponse, Peer, PendingResponse};
-use super::frame_reader::{Frame, RequestMemoryShare};
+use super::connection::{EncodedResponse, PendingResponse};
+use super::frame_reader::Frame;
+use super::memory::{Budget, Demand, RequestMemoryShare};
+use super::peer::Peer;
 use super::timeline::Timeline;
 use crate::config::ListenerRole;
+
+/// A follower's fetch that waits this long for memory counts as delayed.
+const REPLICA_DELAY_MAX: Duration = Duration::from_millis(500);
 
 /// Handles a request whose header is decoded, and whose API and version are served.
 pub(crate) type RequestHandler<E> = Box<dyn Fn(RequestContext, Decoder) -> Outcome<E> + Send + Sync>;
@@ -31,8 +39,19 @@ pub(crate) enum Outcome<E: Env> {
     Blocked(PendingResponse<E>),
     /// It is not served: the connection is closed.
     Close,
-    /// It cannot be read: the connection is closed.
+    /// It cannot be read, or would need too much memory: the connection is closed.
     Malformed(String),
+}
+
+impl<E: Env> Outcome<E> {
+    /// Waits for the response; `None` closes the connection.
+    pub(crate) async fn response(self) -> Option<EncodedResponse<E>> {
+        match self {
+            Outcome::Ready(response) => Some(response),
+            Outcome::Later(response) | Outcome::Blocked(response) => response.await,
+            Outcome::Close | Outcome::Malformed(_) => None,
+        }
+    }
 }
 
 /// The request as a handler sees it, beside its body.
@@ -46,9 +65,43 @@ pub(crate) struct RequestContext {
     pub(crate) is_forwarded: bool,
     /// The request's memory. A handler whose wait time the client controls must release it on demand.
     pub(crate) memory: RequestMemoryShare,
+    pub(crate) budget: Budget,
+    /// See [`Frame::received`].
+    pub(crate) received: Instant,
+    /// Whether it has waited for the memory for its response, and got it.
+    pub(crate) is_admitted: bool,
 }
 
 impl RequestContext {
+    /// Takes the memory for the response if that needs no waiting.
+    pub(crate) fn try_admit(&mut self, demand: Demand) -> bool {
+        if self.is_admitted {
+            return true;
+        }
+        let memory = &self.peer.memory;
+        if demand.may_be_large && !memory.unsent(self.budget).has_room() {
+            return false;
+        }
+        memory
+            .for_response(self.budget)
+            .take(demand.reserved_bytes)
+            .map(|share| self.memory.add(share))
+            .is_ok()
+    }
+
+    /// Waits for the memory for the response.
+    pub(crate) async fn admit<E: Env>(&mut self, env: &E, demand: Demand) {
+        let memory = &self.peer.memory;
+        self.memory.add(match memory.for_response(self.budget).take(demand.reserved_bytes) {
+            Ok(share) => share,
+            Err(queued) => queued.await,
+        });
+        if demand.may_be_large {
+            memory.unsent(self.budget).drained(env, self.received).await;
+        }
+        self.is_admitted = true;
+    }
+
     pub(crate) fn version(&self) -> i16 {
         self.head.api_version
     }
@@ -162,7 +215,7 @@ pub(super) fn handle<E: Env>(
     server: &SocketServer<E>,
     peer: &Arc<Peer>,
     requester: &Arc<Requester>,
-    Frame { bytes, share: memory, received }: Frame,
+    Frame { bytes, budget, share: memory, received }: Frame,
 ) -> (Outcome<E>, Option<Timeline>) {
     let started = server.node.env.now();
     let (head, body) = match frame::decode_request(bytes) {
@@ -180,8 +233,16 @@ pub(super) fn handle<E: Env>(
         );
         return (outcome, None);
     }
-    let (peer, requester) = (Arc::clone(peer), Arc::clone(requester));
-    let request = RequestContext { peer, head, requester, is_forwarded: false, memory };
+    let request = RequestContext {
+        peer: Arc::clone(peer),
+        head,
+        requester: Arc::clone(requester),
+        is_forwarded: false,
+        memory,
+        budget,
+        received,
+        is_admitted: false,
+    };
     if !request.is_served() {
         return (Outcome::Malformed(format!("{key} version {version} is not served")), None);
     }
@@ -190,6 +251,9 @@ pub(super) fn handle<E: Env>(
     let handled = server.node.env.now();
     if let Some(request) = charged {
         server.client_quotas.charge_request_time(&request, handled.saturating_since(started));
+    }
+    if started.saturating_since(received) >= REPLICA_DELAY_MAX && peer.is_replica.load(Ordering::Relaxed) {
+        server.node.metrics.delayed_replica_fetches.add(1);
     }
     server.node.metrics.count_request(key, version);
     (outcome, Some(Timeline { key, received, started, handled, ready: handled }))

@@ -5,16 +5,14 @@
 //! advance, and releases it once its response is ready:
 //!
 //! - A frame reserves all its memory at once, or queues for it and holds none, so frames cannot deadlock.
-//! - Large frames have a separate pool, so they cannot delay small ones.
+//! - Its first bytes select its [`Budget`]. Large frames of clients have a separate pool, so they cannot delay small ones.
 //! - A length prefix alone reserves nothing: a large frame reserves its memory only after it has filled the shared
 //!   buffer.
 //! - A frame that has its memory may arrive slowly (up to the connection's idle limit) while there is enough for all.
 //!   Once others wait for memory it must arrive at a minimum rate, or its connection is closed. This also applies while
 //!   reading is paused because the client does not read its responses.
 //!
-//! The shared buffer and very small frames are not counted, since a connection holds little of them (see [`held_bytes`]).
-
-mod memory;
+//! The shared buffer and very small frames are not counted, since a connection holds little of them (see [`FrameCosts`]).
 
 use std::io;
 use std::pin::Pin;
@@ -25,36 +23,69 @@ use env::{ConnReader, Env};
 use model::Instant;
 use wire::ApiKey;
 
+use super::memory::{Budget, PendingShare, RequestMemory, RequestMemoryShare};
 use crate::config::MemoryConfig;
-use memory::PendingShare;
-pub(crate) use memory::{RequestMemory, RequestMemoryShare};
 
 /// The first buffer of a connection: an idle one costs no more.
 const BUFFER_BYTES_MIN: usize = 1 << 10;
-/// Frames up to this size are not counted. For Produce, the threshold is the size of the shared buffer.
-const UNCOUNTED_BYTES_MAX: usize = 4 << 10;
+/// A Produce request is not counted up to this multiple of the size from which other requests are.
+const UNCOUNTED_PRODUCE_FACTOR: usize = 8;
 /// The maximum size of a decoded request, as a multiple of its frame size. Records stay in the frame.
 const DECODED_FACTOR: usize = 4;
-/// How long a stalled frame may keep others waiting for memory, and how often that is checked.
+/// How long a stalled frame may keep others waiting for memory.
 const STALL_MAX: Duration = Duration::from_secs(2);
-/// The bytes that must arrive in that time for a frame not to count as stalled.
-const STALL_BYTES_MIN: usize = 64 << 10;
+const RATE_MIN: Rate = Rate { bytes: 64 << 10, within: STALL_MAX };
+/// The first check of a frame that was queued for [`STALL_MAX`]. Its sender has had that time to fill the socket's buffer,
+/// which holds more than this. A queue of stalled frames would otherwise take `STALL_MAX` for each poolful.
+const RATE_MIN_AFTER_QUEUE: Rate = Rate { bytes: 48 << 10, within: Duration::from_millis(100) };
+
+/// The bytes that must arrive for a frame not to count as stalled, and the time until that is checked.
+#[derive(Clone, Copy, Debug)]
+struct Rate {
+    bytes: usize,
+    within: Duration,
+}
 
 type Timer = Pin<Box<dyn Future<Output = ()> + Send>>;
 
-/// The memory to reserve for a frame. A Produce request decodes to slices of its frame; others may decode to more than
-/// their frame size. Small frames are free, because a connection has few requests in flight.
-fn held_bytes(frame_size: usize, api_key: i16, buffer_bytes_max: usize) -> usize {
-    let is_produce = [ApiKey::Produce.key(), ApiKey::MirrorAppend.key()].contains(&api_key);
-    let uncounted_bytes_max = if is_produce { buffer_bytes_max } else { UNCOUNTED_BYTES_MAX };
-    let factor = if is_produce { 1 } else { 1 + DECODED_FACTOR };
-    if frame_size <= uncounted_bytes_max { 0 } else { frame_size * factor }
+/// Selects the budget of the frame that starts with these bytes.
+pub(crate) type BudgetOf = Box<dyn Fn(&[u8]) -> Budget + Send + Sync>;
+
+/// The memory to reserve for a frame. Small frames are free, because a connection has few requests in flight.
+#[derive(Clone, Copy)]
+struct FrameCosts {
+    uncounted_bytes_max: usize,
+    /// The same for frames that decode to slices of themselves. Others may decode to more than their size.
+    uncounted_slices_bytes_max: usize,
+}
+
+impl FrameCosts {
+    fn new(config: &MemoryConfig) -> Self {
+        let produce_bytes = config.uncounted_bytes_max * UNCOUNTED_PRODUCE_FACTOR;
+        Self {
+            uncounted_bytes_max: config.uncounted_bytes_max,
+            uncounted_slices_bytes_max: produce_bytes.min(config.connection_buffer_bytes),
+        }
+    }
+
+    fn of_request(self, frame_size: usize, api_key: i16) -> usize {
+        match [ApiKey::Produce.key(), ApiKey::MirrorAppend.key()].contains(&api_key) {
+            true if frame_size > self.uncounted_slices_bytes_max => frame_size,
+            false if frame_size > self.uncounted_bytes_max => frame_size * (1 + DECODED_FACTOR),
+            _ => 0,
+        }
+    }
+
+    fn of_login(self, frame_size: usize) -> usize {
+        if frame_size > self.uncounted_slices_bytes_max { frame_size } else { 0 }
+    }
 }
 
 /// A frame without its length prefix, and its reserved memory.
 #[derive(Debug)]
 pub(crate) struct Frame {
     pub(crate) bytes: Bytes,
+    pub(crate) budget: Budget,
     pub(crate) share: RequestMemoryShare,
     /// When it was complete, less the time for which it waited for memory before that.
     pub(crate) received: Instant,
@@ -86,9 +117,12 @@ pub(crate) enum FrameError {
 struct Partial {
     buffer: BytesMut,
     frame_size: usize,
+    budget: Budget,
     share: RequestMemoryShare,
     /// The time of the last rate check, and the bytes received until then.
     last_check: (Instant, usize),
+    /// What the next check requires.
+    rate_min: Rate,
     /// How long it waited for its memory.
     queued: Duration,
 }
@@ -98,13 +132,14 @@ impl Partial {
     fn check_rate(&mut self, now: Instant) -> Result<(), FrameError> {
         let (since, arrived_before) = self.last_check;
         let (within, arrived) = (now.saturating_since(since), self.buffer.len() - arrived_before);
-        if within < STALL_MAX {
+        if within < self.rate_min.within {
             return Ok(());
         }
-        if arrived < STALL_BYTES_MIN && self.share.is_wanted() {
+        if arrived < self.rate_min.bytes && self.share.is_wanted() {
             return Err(FrameError::TooSlow { arrived, frame_size: self.frame_size, within });
         }
         self.last_check = (now, self.buffer.len());
+        self.rate_min = RATE_MIN;
         Ok(())
     }
 }
@@ -127,6 +162,9 @@ pub(crate) struct FrameReader<E, R> {
     /// The timer for the next rate check. It outlives frames, so that a busy connection rarely sets a timer.
     stall_check: Option<Timer>,
     memory: RequestMemory,
+    /// `None` until the connection has authenticated.
+    budget_of: Option<BudgetOf>,
+    costs: FrameCosts,
     frame_bytes_max: usize,
     /// How far the shared buffer of a busy connection grows, and the largest frame that is read into it.
     buffer_bytes_max: usize,
@@ -155,11 +193,15 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             partial: None,
             stall_check: None,
             memory,
+            budget_of: None,
+            costs: FrameCosts::new(config),
             frame_bytes_max,
         }
     }
 
-    pub(crate) fn set_frame_bytes_max(&mut self, frame_bytes_max: usize) {
+    /// Replaces the limits of a connection that has not authenticated.
+    pub(crate) fn set_authenticated(&mut self, frame_bytes_max: usize, budget_of: BudgetOf) {
+        self.budget_of = Some(budget_of);
         self.frame_bytes_max = frame_bytes_max;
     }
 
@@ -172,10 +214,10 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         if self.buffer.len() < 4 + frame_size {
             return Ok(None);
         }
-        let Some(share) = self.admit(frame_size) else { return Ok(None) };
+        let Some((budget, share)) = self.admit(frame_size) else { return Ok(None) };
         let mut bytes = self.buffer.split_to(4 + frame_size);
         let _length = bytes.split_to(4);
-        Ok(Some(Frame { bytes: bytes.freeze(), share, received: self.last_read }))
+        Ok(Some(Frame { bytes: bytes.freeze(), budget, share, received: self.last_read }))
     }
 
     /// The next frame; `None` when the peer closed between frames. Cancel-safe.
@@ -195,8 +237,8 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             if let Some(frame_size) = announced {
                 self.buffer_size = (4 + frame_size).next_power_of_two().min(self.buffer_bytes_max);
                 if self.buffer.len() >= self.buffer_bytes_max {
-                    if let Some(share) = self.admit(frame_size) {
-                        self.start_large_frame(frame_size, share);
+                    if let Some((budget, share)) = self.admit(frame_size) {
+                        self.start_large_frame(frame_size, budget, share);
                     }
                     continue;
                 }
@@ -232,17 +274,23 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
     /// The memory to reserve for the first frame in the buffer, once its API key is there.
     fn held_bytes(&self, frame_size: usize) -> Option<usize> {
         let api_key = i16::from_be_bytes(*self.buffer[4..].first_chunk()?);
-        Some(held_bytes(frame_size, api_key, self.buffer_bytes_max))
+        Some(match self.budget_of {
+            Some(_) => self.costs.of_request(frame_size, api_key),
+            None => self.costs.of_login(frame_size),
+        })
     }
 
     /// Reserves memory for the first frame in the buffer. If none is free, queues for it once and returns `None`.
-    fn admit(&mut self, frame_size: usize) -> Option<RequestMemoryShare> {
+    fn admit(&mut self, frame_size: usize) -> Option<(Budget, RequestMemoryShare)> {
+        let start = &self.buffer[4..self.buffer.len().min(4 + frame_size)];
+        let budget = self.budget_of.as_ref().map_or(Budget::Logins, |budget_of| budget_of(start));
         match std::mem::replace(&mut self.admission, Admission::NotRequested) {
-            Admission::Granted(share) => return Some(share),
+            Admission::Granted(share) => return Some((budget, share)),
             Admission::Waiting(share) => self.admission = Admission::Waiting(share),
             Admission::NotRequested => {
-                match self.memory.take(frame_size, self.held_bytes(frame_size).unwrap_or(0)) {
-                    Ok(share) => return Some(share),
+                match self.memory.for_frame(budget, frame_size).take(self.held_bytes(frame_size).unwrap_or(0))
+                {
+                    Ok(share) => return Some((budget, share)),
                     Err(later) => self.admission = Admission::Waiting(later),
                 }
             }
@@ -256,14 +304,19 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         }
     }
 
-    fn start_large_frame(&mut self, frame_size: usize, share: RequestMemoryShare) {
+    fn start_large_frame(&mut self, frame_size: usize, budget: Budget, share: RequestMemoryShare) {
         let _length = self.buffer.split_to(4);
         let arrived = self.buffer.split();
         let mut buffer = BytesMut::with_capacity(frame_size);
         buffer.extend_from_slice(&arrived);
         let last_check = (self.env.now(), buffer.len());
         let queued = last_check.0.saturating_since(self.last_read);
-        self.partial = Some(Partial { buffer, frame_size, share, last_check, queued });
+        let mut rate_min = RATE_MIN;
+        if queued >= STALL_MAX {
+            rate_min = RATE_MIN_AFTER_QUEUE;
+            self.stall_check = Some(timer(&self.env, rate_min.within));
+        }
+        self.partial = Some(Partial { buffer, frame_size, budget, share, last_check, rate_min, queued });
     }
 
     /// Runs while reading is paused, so that the next frame's memory does not keep others waiting. Returns only if the
@@ -277,7 +330,7 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             if self.partial.is_none() && matches!(self.admission, Admission::NotRequested) {
                 return std::future::pending().await;
             }
-            self.stall_check.get_or_insert_with(|| stall_timer(&self.env)).await;
+            self.stall_check.get_or_insert_with(|| timer(&self.env, STALL_MAX)).await;
             self.stall_check = None;
             if let Some(partial) = &mut self.partial
                 && let Err(stalled) = partial.check_rate(self.env.now())
@@ -305,13 +358,13 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
                         return Err(FrameError::Truncated);
                     }
                 }
-                () = stall_check.get_or_insert_with(|| stall_timer(env)) => {
+                () = stall_check.get_or_insert_with(|| timer(env, STALL_MAX)) => {
                     *stall_check = None;
                     partial.check_rate(env.now())?;
                 }
             }
         }
-        let Some(Partial { mut buffer, frame_size, share, queued, .. }) = partial.take() else {
+        let Some(Partial { mut buffer, frame_size, budget, share, queued, .. }) = partial.take() else {
             return Err(FrameError::Truncated);
         };
         // The allocator may have rounded the buffer up, and the next frame's start may lie in it.
@@ -319,13 +372,13 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         buffer.truncate(frame_size);
         self.last_read = self.env.now();
         let received = Instant::from_origin(self.last_read.since_origin().saturating_sub(queued));
-        Ok(Frame { bytes: buffer.freeze(), share, received })
+        Ok(Frame { bytes: buffer.freeze(), budget, share, received })
     }
 }
 
-fn stall_timer<E: Env>(env: &E) -> Timer {
+fn timer<E: Env>(env: &E, duration: Duration) -> Timer {
     let env = env.clone();
-    Box::pin(async move { env.sleep(STALL_MAX).await })
+    Box::pin(async move { env.sleep(duration).await })
 }
 
 #[cfg(test)]

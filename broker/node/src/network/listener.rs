@@ -2,7 +2,7 @@
 
 use env::{Env, Net};
 
-use crate::config::{ListenerConfig, ListenerRole, SecurityProtocol};
+use crate::config::{ListenerConfig, ListenerRole, NodeConfig, SecurityProtocol};
 
 /// The listening socket of an environment.
 pub(crate) type ListenerOf<E> = <<E as Env>::Net as Net<env::FileOf<E>>>::Listener;
@@ -30,5 +30,12 @@ impl BoundListener {
             advertised_host: config.advertised_host.clone(),
             advertised_port: if config.advertised_port == 0 { port } else { config.advertised_port },
         }
+    }
+
+    /// Whether it is a controller's listener, or the inter-broker listener while clients have another.
+    pub(super) fn is_for_nodes(&self, config: &NodeConfig) -> bool {
+        let of_brokers = config.listeners.iter().filter(|listener| listener.role == ListenerRole::Broker);
+        self.role == ListenerRole::Controller
+            || self.name == config.inter_broker_listener && of_brokers.count() > 1
     }
 }

@@ -15,6 +15,10 @@ use super::purgatory::FetchWaiter;
 use super::{Partition, PartitionFetch, ReplicaManager};
 use crate::metrics::Metrics;
 
+/// A fetch reads no further partitions once its response lists this many aborted transactions. Each entry of a request
+/// could otherwise repeat a long list for one small batch.
+const ABORTED_COUNT_MAX: usize = 50_000;
+
 /// The size limits, wait time and isolation of a fetch.
 pub(crate) struct FetchParams {
     pub(crate) bytes_max: u64,
@@ -177,9 +181,14 @@ async fn read_all<E: Env>(
     let mut reads = Vec::with_capacity(partitions.len());
     let mut bytes_left = limits.bytes_max;
     let mut has_records = false;
+    let mut aborted_count = 0;
     for fetch in partitions {
         let read = read_one(replicas, fetch, limits, bytes_left, !has_records).await;
         bytes_left = bytes_left.saturating_sub(read.size_bytes);
+        aborted_count += read.aborted.as_ref().map_or(0, Vec::len);
+        if aborted_count > ABORTED_COUNT_MAX {
+            bytes_left = 0;
+        }
         has_records |= read.size_bytes > 0;
         reads.push(read);
     }

@@ -3,11 +3,14 @@
 mod cleaner;
 mod cluster;
 mod consumer_groups;
+#[path = "../../../wire/tests/counting/mod.rs"]
+mod counting;
 mod groups;
 mod log_dirs;
 mod logs;
 mod memory;
 mod security;
+mod socket;
 
 use std::path::Path;
 use std::time::Duration;
@@ -21,6 +24,9 @@ use storage::{ControllerEndpoint, Format, InitialControllers};
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::produce_request::{PartitionProduceData, TopicProduceData};
 use wire::{FetchRequest, ProduceRequest};
+
+#[global_allocator]
+static ALLOCATOR: counting::Counting = counting::Counting;
 
 const HOST: &str = "node";
 const DIR: &str = "/data";

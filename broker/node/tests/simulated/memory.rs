@@ -1,5 +1,7 @@
 //! Requests that can wait indefinitely must release their request memory for others.
 
+mod responses;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -2,6 +2,7 @@
 
 mod authorization;
 mod logins;
+mod memory;
 mod mirror;
 mod quotas;
 

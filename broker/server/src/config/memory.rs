@@ -1,7 +1,8 @@
 //! Divides the process's memory limit among the broker's pools. docs/concepts/memory.md has the table.
 //!
-//! Each pool gets a fixed share of the limit, and never more than it has without one. The shares add up to 27/32; the
-//! rest is for metadata, groups, stacks and the page cache. A key that is set keeps its value.
+//! Each pool gets a fixed share of the limit, and never more than it has without one. The shares add up to a little
+//! less than the limit. A pool takes memory only while it is used, which leaves room for metadata, groups, stacks and the
+//! page cache. A key that is set keeps its value.
 
 use std::collections::BTreeMap;
 
@@ -28,6 +29,8 @@ const AMPLE_LIMIT_BYTES: usize = 4 << 30;
 const CONNECTION_STATE_BYTES: usize = 8 << 10;
 /// What a Produce request needs besides one batch.
 const REQUEST_OVERHEAD_BYTES: usize = 1 << 20;
+/// Under any limit, one response may need this much. The largest requests for transaction markers fit into it.
+const RESPONSE_BYTES_MIN: usize = 12 << 20;
 /// The part of the limit that justifies one worker thread, which may hold codec contexts and a decompressed block.
 const BYTES_PER_WORKER: usize = 32 << 20;
 
@@ -132,6 +135,10 @@ impl MemoryBudget {
             // The responses of two leaders, in buffers that grow by doubling.
             node.memory.replica_response_bytes_max * 4,
             node.memory.fetch_session_bytes,
+            node.memory.node_request_bytes,
+            node.memory.login_request_bytes,
+            node.memory.response_building_bytes,
+            node.memory.unsent_response_bytes,
             self.decompression_bytes(),
             self.scan_count() * LogMemory::SCAN_BYTES,
         ];
@@ -169,6 +176,12 @@ pub(super) fn node_limits(entries: &Entries<'_>, budget: Option<MemoryBudget>) -
             REQUEST_SIZE,
             budget.share(4).max(entries.int(REQUEST_SIZE) as usize),
         ),
+        uncounted_bytes_max: unlimited.uncounted_bytes_max,
+        node_request_bytes: budget.share(32).min(unlimited.node_request_bytes),
+        login_request_bytes: budget.share(128).min(unlimited.login_request_bytes),
+        response_building_bytes: budget.share(32).min(unlimited.response_building_bytes),
+        response_bytes_max: budget.share(4).clamp(RESPONSE_BYTES_MIN, unlimited.response_bytes_max),
+        unsent_response_bytes: budget.share(16).min(unlimited.unsent_response_bytes),
         fetch_session_bytes: budget.share(32).min(unlimited.fetch_session_bytes),
         replica_response_bytes_max,
         replica_responses_bytes_max: unless_given(REPLICA_RESPONSE, budget.share(32)),
@@ -214,6 +227,24 @@ mod tests {
             assert_eq!(read(Some(mib), "").unwrap().remarks, [], "{mib} MiB");
         }
         assert!(matches!(&read(Some(16), "").unwrap().remarks[..], [Remark::Warning(_)]));
+    }
+
+    #[test]
+    fn nodes_logins_and_responses_have_shares_of_their_own() {
+        let kib = |limit_mib| {
+            let memory = read(limit_mib, "").unwrap().node.memory;
+            [
+                memory.node_request_bytes,
+                memory.login_request_bytes,
+                memory.response_building_bytes,
+                memory.response_bytes_max,
+                memory.unsent_response_bytes,
+            ]
+            .map(|bytes| bytes >> 10)
+        };
+        assert_eq!(kib(Some(32)), [1024, 256, 1024, 12_288, 2048]);
+        assert_eq!(kib(Some(128)), [4096, 1024, 4096, 32_768, 8192]);
+        assert_eq!(kib(Some(4096)), kib(None));
     }
 
     #[test]

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use coordinator::{GroupCounts, GroupOffsetsView};
 use model::{LeaderEpoch, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition, Uuid};
-use node::{Metrics, NodeView, PartitionView, QuorumRole, QuorumState, Traffic, TrafficCounters};
+use node::{
+    MemoryPoolView, Metrics, NodeView, PartitionView, QuorumRole, QuorumState, Traffic, TrafficCounters,
+};
 use quorum::{QuorumDescription, ReplicaDescription, ReplicaKey};
 use wire::ApiKey;
 
@@ -125,6 +127,12 @@ fn view() -> NodeView {
         fenced_broker_count: 1,
         fetch_session_count: 4,
         request_memory_free_bytes: 1000,
+        memory_pools: vec![MemoryPoolView {
+            name: "logins",
+            bytes_max: 900,
+            used_bytes: 800,
+            waiting_count: 7,
+        }],
         open_file_count: 6,
         transactions: transactions::TransactionCounts { ids: 3, open: 1, oldest_start: None },
         oldest_transaction_age_ms: 1500,
@@ -224,6 +232,9 @@ fn a_busy_node() {
     page.check("ottla_worker_busy_seconds_total", 1.5);
     page.check("ottla_request_memory_free_bytes", 1000.0);
     page.check("ottla_request_memory_bytes_max", 2000.0);
+    page.check(r#"ottla_memory_pool_bytes_max{pool="logins"}"#, 900.0);
+    page.check(r#"ottla_memory_pool_used_bytes{pool="logins"}"#, 800.0);
+    page.check(r#"ottla_memory_pool_waiting_requests{pool="logins"}"#, 7.0);
 }
 
 /// kafka-exporter's series: leaders report their partitions, and lag is reported where the high watermark is known.

@@ -48,6 +48,17 @@ impl AccessControl {
         }
     }
 
+    /// Whether the principal has CLUSTER_ACTION. Nothing is logged.
+    pub(crate) fn has_node_rights(&self, requester: &Requester) -> bool {
+        let is_allowed = |authorizer: &Authorizer| {
+            authorizer.authorize(requester, Operation::ClusterAction, ResourceType::Cluster, CLUSTER_NAME)
+                == Decision::Allowed
+        };
+        self.is_super_user(requester)
+            || self.config.only_logs_denials
+            || self.authorizer.read().as_ref().is_some_and(is_allowed)
+    }
+
     pub(crate) fn is_super_user(&self, requester: &Requester) -> bool {
         self.config.is_super_user(requester.principal())
     }

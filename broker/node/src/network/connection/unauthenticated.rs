@@ -37,6 +37,12 @@ impl Unauthenticated {
         waiting.connections.insert(number, sender);
         UnauthenticatedSlot { all: Arc::clone(self), number, evicted }
     }
+
+    /// Closes the oldest connection if there are more than `count_max`, and returns whether it did.
+    pub(crate) fn evict_beyond(&self, count_max: usize) -> bool {
+        let mut waiting = self.0.lock();
+        waiting.connections.len() > count_max && waiting.connections.pop_first().is_some()
+    }
 }
 
 impl UnauthenticatedSlot {

@@ -9,6 +9,7 @@ use super::*;
 /// The request memory of these tests: half of it for small frames, half for large ones.
 const MEMORY_BYTES: usize = 8 << 20;
 const BUFFER_BYTES_MAX: usize = 32 << 10;
+const UNCOUNTED_BYTES_MAX: usize = 4 << 10;
 const LARGE: usize = 3 << 20;
 const SMALL: usize = 64 << 10;
 const FRAME_BYTES_MAX: usize = 100 << 20;
@@ -39,16 +40,9 @@ impl Peer {
     fn new(env: &SimEnv, memory: &RequestMemory) -> Self {
         let (wire, source) = mpsc::unbounded_channel();
         let reader = Pieces { source, piece: Bytes::new() };
-        Self {
-            wire,
-            frames: FrameReader::new(
-                env.clone(),
-                reader,
-                memory.clone(),
-                FRAME_BYTES_MAX,
-                &MemoryConfig::default(),
-            ),
-        }
+        let mut frames = FrameReader::new(env.clone(), reader, memory.clone(), 0, &MemoryConfig::default());
+        frames.set_authenticated(FRAME_BYTES_MAX, Box::new(|_| Budget::Clients));
+        Self { wire, frames }
     }
 
     fn send(&self, bytes: &[u8]) {
@@ -89,7 +83,7 @@ fn frame(frame_size: usize) -> Vec<u8> {
 fn check(scenario: impl AsyncFnOnce(SimEnv, RequestMemory)) {
     let world = World::new(1);
     let env = world.host("node").boot();
-    let memory = RequestMemory::new(MEMORY_BYTES);
+    let memory = RequestMemory::new(MEMORY_BYTES, &MemoryConfig::default());
     world.block_on(scenario(env, memory.clone()));
     assert_eq!(memory.free_bytes(), MEMORY_BYTES, "all memory is released");
 }
@@ -99,7 +93,7 @@ fn frames_of_all_sizes_in_pieces_of_all_sizes() {
     for seed in 0..20 {
         let world = World::new(seed);
         let env = world.host("node").boot();
-        let memory = RequestMemory::new(MEMORY_BYTES);
+        let memory = RequestMemory::new(MEMORY_BYTES, &MemoryConfig::default());
         let mut peer = Peer::new(&env, &memory);
         let sizes_max = [3, 100, BUFFER_BYTES_MIN, 2 * UNCOUNTED_BYTES_MAX, 2 * BUFFER_BYTES_MAX, LARGE];
         let draw = |max: usize| world.random(|rng| rng.below(max as u64) as usize);
@@ -221,11 +215,32 @@ fn a_frame_at_the_minimum_rate_does_not_fail() {
         let sending = async {
             for _ in 0..20 {
                 env.sleep(STALL_MAX / 3).await;
-                wire.send(Bytes::from(vec![0; STALL_BYTES_MIN / 2])).unwrap();
+                wire.send(Bytes::from(vec![0; RATE_MIN.bytes / 2])).unwrap();
             }
         };
         let ended = futures::future::select(Box::pin(slow.frames.next_frame()), Box::pin(sending)).await;
         assert!(matches!(ended, futures::future::Either::Right(_)));
+    });
+}
+
+#[test]
+fn a_queue_of_stalled_frames_is_cleared_soon() {
+    check(async |env, memory| {
+        let peers: Vec<Peer> = (0..12).map(|_| Peer::new(&env, &memory)).collect();
+        let (stalled, sending) = peers.split_at(10);
+        stalled.iter().for_each(|peer| peer.announce(LARGE, 2 * BUFFER_BYTES_MAX));
+        // This one has only filled its socket's buffer, and needs time for the rest.
+        sending[0].announce(LARGE, 3 * BUFFER_BYTES_MAX);
+        sending[1].send(&frame(LARGE));
+        let (wire, started) = (sending[0].wire.clone(), env.now());
+        let rest = async {
+            env.sleep(STALL_MAX * 2).await;
+            wire.send(Bytes::from(vec![0; LARGE - 3 * BUFFER_BYTES_MAX])).unwrap();
+        };
+        let frames = peers.into_iter().map(async |mut peer| peer.frames.next_frame().await.is_ok());
+        let (are_read, ()) = futures::join!(futures::future::join_all(frames), rest);
+        assert_eq!(are_read, [&[false; 10][..], &[true; 2]].concat());
+        assert!(env.now().saturating_since(started) < 3 * STALL_MAX);
     });
 }
 
@@ -354,7 +369,8 @@ fn a_waiting_frame_keeps_its_queue_position() {
 
 #[test]
 fn requests_count_by_what_they_hold() {
-    let held_bytes = |frame_size, api_key| held_bytes(frame_size, api_key, BUFFER_BYTES_MAX);
+    let held_bytes =
+        |frame_size, api_key| FrameCosts::new(&MemoryConfig::default()).of_request(frame_size, api_key);
     assert_eq!(held_bytes(UNCOUNTED_BYTES_MAX, ApiKey::Metadata.key()), 0);
     assert_eq!(held_bytes(BUFFER_BYTES_MAX, ApiKey::Produce.key()), 0);
     assert_eq!(held_bytes(SMALL, ApiKey::Produce.key()), SMALL);
@@ -367,7 +383,7 @@ fn requests_count_by_what_they_hold() {
         request[4..6].copy_from_slice(&ApiKey::Fetch.key().to_be_bytes());
         let mut peer = Peer::new(&env, &memory);
         let mut held = Vec::new();
-        while memory.small.free.available_permits() * memory::MEMORY_UNIT_BYTES > held_bytes(frame_size, 1) {
+        while memory.for_frame(Budget::Clients, frame_size).free_bytes() > held_bytes(frame_size, 1) {
             peer.send(&request);
             held.push(peer.takes(frame_size));
         }

@@ -1,45 +1,18 @@
 //! The order, limits and lifetime of SASL logins.
 
-use bytes::{Buf, Bytes, BytesMut};
-use env::{Conn, ConnReader, ConnWriter, Env, Net, Part};
+use env::Env;
 use security::sasl::{ClientExchange, ClientStep};
-use wire::{Chunk, MetadataRequest, Request, SaslAuthenticateRequest, SaslHandshakeRequest};
+use wire::{MetadataRequest, SaslAuthenticateRequest, SaslHandshakeRequest};
 
 use super::*;
-
-type SimConn = env::ConnOf<SimEnv>;
-
-/// A connection that sends arbitrary requests.
-struct Socket {
-    reader: <SimConn as Conn<env::FileOf<SimEnv>>>::Reader,
-    writer: <SimConn as Conn<env::FileOf<SimEnv>>>::Writer,
-}
+use crate::socket::Socket;
 
 impl Socket {
-    async fn open(cluster: &Cluster<'_>) -> Self {
-        let (reader, writer) = cluster.env.net().connect(BROKER, 9092).await.unwrap().split();
-        Self { reader, writer }
+    pub(super) async fn open(cluster: &Cluster<'_>) -> Self {
+        Self::connect(&cluster.env, BROKER, 9092).await
     }
 
-    /// The next frame; `None` if the broker closes the connection instead.
-    async fn exchange(&mut self, bytes: Vec<u8>) -> Option<Bytes> {
-        self.writer.write(vec![Part::Bytes(bytes.into())]).await.ok()?;
-        let mut buffer = BytesMut::with_capacity(1 << 16);
-        while buffer.len() < 4 || buffer.len() < 4 + (&buffer[..]).get_u32() as usize {
-            self.reader.read(&mut buffer).await.ok().filter(|count| *count > 0)?;
-        }
-        Some(buffer.freeze().slice(4..))
-    }
-
-    async fn request<R: Request>(&mut self, request: &R, version: i16) -> Option<R::Response> {
-        let chunks = wire::frame::encode_request(version, 0, None, request).unwrap();
-        let bytes = chunks
-            .into_iter()
-            .flat_map(|chunk| if let Chunk::Bytes(bytes) = chunk { bytes } else { panic!() });
-        Some(wire::frame::decode_response::<R>(self.exchange(bytes.collect()).await?, version).unwrap().1)
-    }
-
-    async fn handshake(&mut self, mechanism: &str, version: i16) -> ErrorCode {
+    pub(super) async fn handshake(&mut self, mechanism: &str, version: i16) -> ErrorCode {
         ErrorCode::from_code(
             self.request(&SaslHandshakeRequest { mechanism: mechanism.to_owned() }, version)
                 .await
@@ -48,7 +21,7 @@ impl Socket {
         )
     }
 
-    async fn plain(&mut self, user: &str) -> wire::SaslAuthenticateResponse {
+    pub(super) async fn plain(&mut self, user: &str) -> wire::SaslAuthenticateResponse {
         assert_eq!(self.handshake("PLAIN", 1).await, ErrorCode::None);
         self.request(&SaslAuthenticateRequest { auth_bytes: format!("\0{user}\0{user}").into() }, 1)
             .await

@@ -1,0 +1,55 @@
+//! The remote end of a connection, as handlers see it.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+use model::{BrokerEpoch, Instant, NodeId};
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+
+use super::BoundListener;
+use super::memory::RequestMemory;
+
+/// What the requests of one connection share.
+#[derive(Debug)]
+pub(crate) struct Peer {
+    pub(crate) address: SocketAddr,
+    pub(crate) listener: Arc<BoundListener>,
+    /// The broker that sends heartbeats or fetches metadata on this connection.
+    pub(crate) broker: Mutex<Option<(NodeId, BrokerEpoch)>>,
+    /// Whether its last fetch was an authorized follower's, which no client quota applies to.
+    pub(crate) is_replica: AtomicBool,
+    /// No request is read before this time, because the client has exceeded a quota.
+    pub(crate) muted_until: Mutex<Option<Instant>>,
+    /// Selects the memory budget of its requests.
+    pub(crate) kind: Mutex<PeerKind>,
+    pub(super) memory: RequestMemory,
+    /// Notified when the connection must close, to free the responses that it has not read.
+    pub(super) evicted: Arc<Notify>,
+}
+
+/// What a connection's requests have shown about its sender.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PeerKind {
+    Unknown,
+    /// It has fetched as a consumer.
+    Consumer,
+    /// It has made an authorized request that only nodes make.
+    Node,
+}
+
+impl Peer {
+    pub(super) fn new(address: SocketAddr, listener: Arc<BoundListener>, memory: RequestMemory) -> Self {
+        Self {
+            address,
+            listener,
+            broker: Mutex::default(),
+            is_replica: AtomicBool::new(false),
+            muted_until: Mutex::default(),
+            kind: Mutex::new(PeerKind::Unknown),
+            memory,
+            evicted: Arc::default(),
+        }
+    }
+}
