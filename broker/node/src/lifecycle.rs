@@ -202,7 +202,7 @@ impl<E: Env> Node<E> {
     }
 
     fn start_broker_tasks(&self, broker: &BrokerParts<E>) {
-        self.logs.start(Arc::clone(&self.controller));
+        self.logs.start(Arc::clone(&self.raft), Arc::clone(&self.controller));
         broker.replicas.start();
         broker.coordinators.start();
         self.context.spawn("heartbeat", Arc::clone(&self.membership).heartbeat_loop());

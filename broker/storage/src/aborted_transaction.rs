@@ -20,8 +20,19 @@ pub struct AbortedTransaction {
     /// The offset of its abort marker.
     pub last_offset: Offset,
     /// The first offset of the oldest transaction that was still open, or else the offset after the marker. Later entries
-    /// describe transactions that start at or after it.
+    /// describe transactions that start at or after it. -1 if the abort is only presumed.
     pub last_stable_offset: Offset,
+}
+
+impl AbortedTransaction {
+    /// The entry of a transaction that may have ended among corrupt batches, until they are repaired or set aside.
+    pub(crate) fn presumed(self) -> Self {
+        Self { last_stable_offset: Offset::UNKNOWN, ..self }
+    }
+
+    pub(crate) fn is_presumed(&self) -> bool {
+        self.last_stable_offset == Offset::UNKNOWN
+    }
 }
 
 impl Entry for AbortedTransaction {

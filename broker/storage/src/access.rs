@@ -7,7 +7,7 @@ use crate::aborted_transaction::AbortedTransaction;
 use crate::error::{AppendError, LogError, ReadError, StorageError, TimestampedOffset};
 use crate::large_records::first_record;
 use crate::leader_epochs::LeaderEpochs;
-use crate::log::{AppendInfo, Dirtiness, Log, ReadRequest, ReadSlice, Removal};
+use crate::log::{AppendInfo, Dirtiness, Log, Reach, ReadRequest, ReadSlice, Removal, derive_transactions};
 use crate::mirrored_batches::MirroredBatches;
 use crate::pages::{Missing, Pages};
 use crate::produced_batch::ProducedBatch;
@@ -93,13 +93,11 @@ pub async fn read_committed<E: Env>(
     }
 }
 
-/// Whether `slice` may be returned. If not, the read is repeated: the log has changed, or only the batches before the
-/// requested ones were verified.
+/// Whether `slice` may be returned. If not, the read is repeated: the log has changed, or the read depends on what the
+/// verification has found.
 async fn is_intact<E: Env>(log: &impl LogAccess<E>, slice: &ReadSlice<FileOf<E>>) -> Result<bool, ReadError> {
     match &slice.unverified {
-        Some(unverified) => {
-            Ok(unverified.verify(log, u64::MAX).await?.is_some() && !unverified.precedes_read)
-        }
+        Some(unverified) => Ok(unverified.verify(log, u64::MAX).await?.is_some() && !unverified.repeats_read),
         None => Ok(true),
     }
 }
@@ -232,7 +230,7 @@ pub async fn truncate_fully_and_start_at<E: Env>(
 }
 
 /// An error that may name data to fetch before a retry.
-pub(crate) trait Attempt: From<StorageError> {
+pub(crate) trait Attempt: From<ReadError> {
     fn missing(&self) -> Option<&Missing>;
 }
 
@@ -263,7 +261,7 @@ pub(crate) async fn attempt<E: Env, T, X: Attempt>(
 ) -> Result<T, X> {
     let mut pages = Pages::default();
     let mut attempt_count = 0;
-    let mut failed: Option<(Missing, StorageError)> = None;
+    let mut failed: Option<(Missing, ReadError)> = None;
     loop {
         let (result, env) = log.with(|log| {
             pages.enter_generation(log.generation);
@@ -294,8 +292,19 @@ pub(crate) async fn attempt<E: Env, T, X: Attempt>(
                 Ok(())
             }
             Missing::Files => create(log).await,
+            Missing::Transactions(base) => {
+                // They may hold the bytes that failed their checksum.
+                pages = Pages::default();
+                // Boxed, because it is rare and would enlarge the future of every read and append.
+                let derived = Box::pin(derive_transactions(log, *base, Reach::WhileDifferent)).await;
+                match derived {
+                    Err(error @ ReadError::Corrupt { .. }) => return Err(error.into()),
+                    derived => failed = derived.err().map(|error| (missing.clone(), error)),
+                }
+                continue;
+            }
         };
-        failed = fetched.err().map(|error| (missing.clone(), error));
+        failed = fetched.err().map(|error| (missing.clone(), ReadError::Storage(error)));
     }
 }
 

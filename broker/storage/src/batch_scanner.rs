@@ -21,6 +21,7 @@ pub(crate) struct BatchScanner<'a, F> {
     position: u64,
     end: u64,
     verify_from: Option<Offset>,
+    verifies_transactions: bool,
     /// Whether the last batch was verified.
     verifies: bool,
     chunk: Bytes,
@@ -48,11 +49,17 @@ impl<'a, F: File> BatchScanner<'a, F> {
             position,
             end,
             verify_from,
+            verifies_transactions: false,
             verifies: false,
             chunk,
             chunk_start: position,
             exact_until: 0,
         }
+    }
+
+    /// Also verifies the CRC of all transactional batches and markers, from which transaction state is derived.
+    pub fn verifying_transactions(self) -> Self {
+        Self { verifies_transactions: true, ..self }
     }
 
     /// Continues the scan at `position`.
@@ -90,7 +97,9 @@ impl<'a, F: File> BatchScanner<'a, F> {
             return torn(format!("the last offset delta is {}", header.last_offset_delta));
         }
         let mut body = Bytes::new();
-        self.verifies = self.verify_from.is_some_and(|from| header.last_offset() >= from);
+        let is_of_transaction = header.attributes.is_transactional() || header.attributes.is_control();
+        self.verifies = self.verify_from.is_some_and(|from| header.last_offset() >= from)
+            || self.verifies_transactions && is_of_transaction;
         if self.verifies || header.attributes.is_control() {
             let Some(batch) = self.bytes(size_bytes).await? else {
                 return torn("the file is shorter than its segment".to_owned());

@@ -58,6 +58,8 @@ impl Default for CleanerConfig {
 /// Runs one cleaning pass. Returns whether the first dirty offset advanced; it does not if the log changed meanwhile. If
 /// the future is dropped, the log may have to be reopened before it is cleaned again.
 ///
+/// All replicas have the records before `replicated_end`. Later tombstones and markers are retained, however old they are.
+///
 /// # Errors
 /// [`ReadError::Corrupt`] if a batch is corrupt, or decompresses to more than [`records::DECOMPRESSED_BYTES_MAX`]. After
 /// any error, including [`ReadError::OutOfMemory`], the log is unchanged, unless it has [failed](crate::Log::failure).
@@ -65,6 +67,7 @@ pub async fn clean<E: Env>(
     env: &E,
     log: &impl LogAccess<E>,
     config: &CleanerConfig,
+    replicated_end: Offset,
 ) -> Result<bool, ReadError> {
     let locks = log.with(|log| log.file_locks());
     let _rewriting = locks.rewriting.lock().await;
@@ -84,6 +87,7 @@ pub async fn clean<E: Env>(
         transactions: CleanedTransactions::new(&round.aborted, round.segments[0].base),
         last_batches: &last_batches,
         now,
+        replicated_end,
         delete_retention_ms: round.config.delete_retention_ms,
         buffer_bytes_max: round.config.memory.buffer_bytes_max,
     };
@@ -237,7 +241,7 @@ async fn write_cleaned<E: Env>(
                 }
             }
             if let Some(aborted) = aborted {
-                cleaned.add_aborted(aborted);
+                cleaned.transactions.push(aborted);
             }
             if output.bytes.len() >= WRITE_BYTES {
                 output.write(round, location, cleaned, throttler).await?;

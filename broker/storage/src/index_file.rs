@@ -16,12 +16,12 @@ const PENDING_COUNT_MAX: usize = 128;
 /// A binary search that has narrowed to this many entries reads them all at once.
 const BLOCK_COUNT_MAX: u32 = 256;
 
-/// The longest entry.
-const ENTRY_BYTES_MAX: usize = 34;
+/// The longest entry of an [`IndexFile`].
+const ENTRY_BYTES_MAX: usize = 12;
 
 /// One kind of index entry.
 pub(crate) trait Entry: Copy {
-    /// Its length in the file; at most [`ENTRY_BYTES_MAX`].
+    /// Its length in the file.
     const SIZE_BYTES: usize;
     fn encode(&self, base: Offset, out: &mut Vec<u8>);
     fn decode(base: Offset, bytes: &[u8]) -> Self;
@@ -110,11 +110,6 @@ impl<T: Entry> IndexFile<T> {
         self.stored_count + self.pending.len() as u32
     }
 
-    /// The number of entries in the file.
-    pub fn count_stored(&self) -> u32 {
-        self.stored_count
-    }
-
     /// The size of the entries in the file.
     pub fn stored_bytes(&self) -> u64 {
         u64::from(self.stored_count) * T::SIZE_BYTES as u64
@@ -185,45 +180,11 @@ impl<T: Entry> IndexFile<T> {
                 high = middle;
             }
         }
-        // Only offset and time entries are searched here; the larger aborted transactions use `visit_from`.
-        let mut buffer = [0; BLOCK_COUNT_MAX as usize * 12];
+        let mut buffer = [0; BLOCK_COUNT_MAX as usize * ENTRY_BYTES_MAX];
         let block = &mut buffer[..(high - low) as usize * T::SIZE_BYTES];
         read_exact(base, stored, u64::from(low) * T::SIZE_BYTES as u64, block)?;
         let entries = block.chunks_exact(T::SIZE_BYTES).map(|bytes| T::decode(base, bytes));
         Ok(entries.take_while(|entry| is_before(entry)).last())
-    }
-
-    /// Calls `wants_more` for each entry, starting at the first for which `is_before` does not hold, until it returns
-    /// false. Returns whether it did. `stored` is required if the file has entries.
-    pub fn visit_from(
-        &self,
-        base: Offset,
-        stored: Option<&Stored<'_, impl File>>,
-        is_before: impl Fn(&T) -> bool,
-        mut wants_more: impl FnMut(T) -> bool,
-    ) -> Result<bool, ReadError> {
-        if let Some(stored) = stored {
-            let (mut next, mut high) = (0, self.stored_count);
-            while next < high {
-                let middle = next + (high - next) / 2;
-                if is_before(&self.read_entry(base, stored, middle)?) {
-                    next = middle + 1;
-                } else {
-                    high = middle;
-                }
-            }
-            while next < self.stored_count {
-                let count = (self.stored_count - next).min(BLOCK_COUNT_MAX);
-                let mut block = vec![0; count as usize * T::SIZE_BYTES];
-                read_exact(base, stored, u64::from(next) * T::SIZE_BYTES as u64, &mut block)?;
-                if !block.chunks_exact(T::SIZE_BYTES).all(|bytes| wants_more(T::decode(base, bytes))) {
-                    return Ok(true);
-                }
-                next += count;
-            }
-        }
-        let mut pending = self.pending.iter().filter(|entry| !is_before(entry));
-        Ok(!pending.all(|entry| wants_more(*entry)))
     }
 
     fn read_entry(&self, base: Offset, stored: &Stored<'_, impl File>, number: u32) -> Result<T, ReadError> {

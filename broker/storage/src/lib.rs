@@ -40,6 +40,7 @@ mod small_file;
 mod snapshot_file;
 #[cfg(test)]
 mod testing;
+mod transaction_index;
 mod transaction_marker;
 mod verification;
 mod verified_ranges;
@@ -84,4 +85,4 @@ pub use snapshot_file::{
     remove_snapshots_before,
 };
 pub use transaction_marker::TransactionMarker;
-pub use verification::{scrub_segment, verify_again};
+pub use verification::{scrub_segment, scrub_transactions, verify_again};

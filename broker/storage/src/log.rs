@@ -11,6 +11,7 @@ mod append;
 mod cleaning;
 mod corruption;
 mod creation;
+mod derivation;
 mod flush;
 mod mirror;
 mod missing;
@@ -18,6 +19,7 @@ mod open;
 mod read;
 mod rebuild;
 mod recovery;
+mod rederive;
 mod relocation;
 mod replacement;
 mod retention;
@@ -44,11 +46,13 @@ use crate::segment::{LogLocation, Segment};
 pub use append::AppendInfo;
 pub use cleaning::Dirtiness;
 pub(crate) use cleaning::{CleaningRound, LastBatch, SourceSegment};
-pub(crate) use corruption::rebuild_derived_state;
+pub(crate) use corruption::SET_ASIDE_SUFFIX;
+pub(crate) use derivation::{Derived, LostMarker, Outcome, is_filler};
 pub use open::OpenLog;
 pub(crate) use open::{is_leftover, parse_offset};
 pub(crate) use read::FoundBatch;
 pub use read::{ReadRequest, ReadSlice};
+pub(crate) use rederive::{Reach, derive_transactions};
 pub(crate) use relocation::SUPERSEDES_FILE_NAME;
 pub use relocation::{FutureLog, Relocation};
 pub(crate) use replacement::{commit_cleaned, drop_cleaned, finish_committed};
@@ -107,6 +111,8 @@ pub struct Log<E: Env> {
     is_renaming: bool,
     /// See [`Log::corrupt_segments`].
     corrupt_segments: BTreeSet<Offset>,
+    /// The first offsets of the corrupt ranges that a repair has set aside, as far as their files still exist.
+    pub(crate) set_aside: BTreeSet<Offset>,
     /// See [`relocation`].
     future: Option<Box<FutureLog>>,
 }
@@ -120,6 +126,8 @@ struct Unsynced {
     parent: bool,
     /// The leader epochs.
     epochs: bool,
+    /// The transaction index of the active segment.
+    aborted: bool,
 }
 
 /// Serializes work on the log's files that runs outside the log's lock.
@@ -129,6 +137,8 @@ pub(crate) struct FileLocks {
     pub io: tokio::sync::Mutex<()>,
     /// Held while the cleaner or a repair rewrites segments, because both use the same file names.
     pub rewriting: tokio::sync::Mutex<()>,
+    /// Held while transaction indexes are [derived](rederive), which takes `io` in between.
+    pub deriving: tokio::sync::Mutex<()>,
     /// Whether the log is retired, so that running work can stop early.
     is_retired: AtomicBool,
 }
@@ -139,6 +149,7 @@ impl Unsynced {
             dir: self.dir || other.dir,
             parent: self.parent || other.parent,
             epochs: self.epochs || other.epochs,
+            aborted: self.aborted || other.aborted,
         }
     }
 }

@@ -36,6 +36,8 @@ pub enum Missing {
     },
     /// The indexes of the segment with this base offset, which are corrupt.
     Indexes(Offset),
+    /// The transaction index of the segment with this base offset, which must be derived from its batches.
+    Transactions(Offset),
     /// Whether the segment with this base offset has batches with an unset maximum timestamp.
     UnsetTimestamps(Offset),
     /// The log's files: they are created for its first record, and unavailable during the final round of a move.

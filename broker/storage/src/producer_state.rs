@@ -223,25 +223,41 @@ impl ProducerState {
         let first_offset = entry.transaction_first_offset.take()?;
         self.open_transactions.remove(&(first_offset, batch.producer_id));
         self.ended_transactions.insert(first_offset, batch.last_offset());
-        let first_open = self.open_transactions.first().map(|(offset, _)| *offset);
         (kind == ControlRecordType::Abort).then(|| AbortedTransaction {
             producer_id: batch.producer_id,
             first_offset,
             last_offset: batch.last_offset(),
-            last_stable_offset: first_open.unwrap_or(batch.next_offset()),
+            last_stable_offset: self.first_open_offset().unwrap_or(batch.next_offset()),
         })
     }
 
-    /// Ends all transactions that began before `offset`. The cleaner has passed them, and may have removed their markers.
+    /// Ends the transactions whose last batch is before `offset`. The cleaner has passed them, so they are not open.
     pub fn end_transactions_before(&mut self, offset: Offset) {
-        while let Some((first, producer_id)) = self.open_transactions.first().copied()
-            && first < offset
-        {
-            self.open_transactions.remove(&(first, producer_id));
-            if let Some(entry) = self.producers.get_mut(&producer_id) {
-                entry.transaction_first_offset = None;
+        for (id, first) in self.open_transactions() {
+            let last = self.get(id).and_then(|entry| entry.batches.back());
+            if last.map_or(first, |batch| batch.last_offset) < offset {
+                self.set_transaction_start(id, None);
             }
         }
+    }
+
+    /// Moves the start of a producer's open transaction, or ends it without a marker.
+    pub(crate) fn set_transaction_start(&mut self, id: ProducerId, first_offset: Option<Offset>) {
+        let Some(entry) = self.producers.get_mut(&id) else { return };
+        if let Some(old) = std::mem::replace(&mut entry.transaction_first_offset, first_offset) {
+            self.open_transactions.remove(&(old, id));
+        }
+        self.open_transactions.extend(first_offset.map(|offset| (offset, id)));
+    }
+
+    /// The first offset of each open transaction.
+    pub fn open_transactions(&self) -> BTreeMap<ProducerId, Offset> {
+        self.open_transactions.iter().map(|(offset, id)| (*id, *offset)).collect()
+    }
+
+    /// Where the earliest open transaction starts.
+    pub(crate) fn first_open_offset(&self) -> Option<Offset> {
+        self.open_transactions.first().map(|(offset, _)| *offset)
     }
 
     /// Forgets the ended transactions whose markers are below `high_watermark`.
@@ -291,9 +307,8 @@ impl ProducerState {
 
     /// Where the earliest transaction starts that is open, or whose marker is not committed.
     pub fn first_unstable_offset(&self) -> Option<Offset> {
-        let open = self.open_transactions.first().map(|(offset, _)| *offset);
         let ended = self.ended_transactions.first_key_value().map(|(offset, _)| *offset);
-        open.into_iter().chain(ended).min()
+        self.first_open_offset().into_iter().chain(ended).min()
     }
 
     /// The producers, by id.

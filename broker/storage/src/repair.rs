@@ -2,7 +2,9 @@
 //!
 //! The first attempt copies everything from the first corrupt batch on from another replica. If no replica has all of that,
 //! the second keeps the intact batches and fills each corrupt range separately: from another replica, by restoring a header,
-//! or, if the caller accepts data loss, not at all.
+//! or, if the caller accepts data loss, not at all. Transaction markers that are lost that way are written again.
+
+mod markers;
 
 use std::io::IoSlice;
 use std::ops::Range;
@@ -12,15 +14,16 @@ use env::{Disk, Env, File, OpenMode};
 use model::{LeaderEpoch, Offset};
 use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader, Batches};
 
+use self::markers::LostMarkers;
 use crate::access::LogAccess;
 use crate::cleaner::swap_in;
 use crate::error::{ReadError, StorageError, is_media_error};
-use crate::index_file::entries;
 use crate::leader_epochs::LeaderEpochs;
-use crate::log::{RepairRound, SourceSegment, rebuild_derived_state};
-use crate::salvage::{Bounds, CorruptRange, Piece, Salvage, restore_header};
+use crate::log::{
+    Derived, Reach, RepairRound, SET_ASIDE_SUFFIX, SourceSegment, derive_transactions, is_filler,
+};
+use crate::salvage::{Bounds, CorruptRange, Piece, Salvage, restore_batch};
 use crate::segment::{AppendedBatch, LogLocation, Segment, file_path};
-use crate::small_file;
 use crate::verification::IntactBatches;
 
 /// How much of a corrupt range is copied at once when it is set aside.
@@ -76,20 +79,20 @@ pub async fn repair_segment<E: Env, C: Future<Output = Result<Bytes, String>> + 
 ) -> Result<bool, RepairError> {
     let locks = log.with(|log| log.file_locks());
     let _rewriting = locks.rewriting.lock().await;
-    let (env, aborted_path) =
-        log.with(|log| (log.env.clone(), file_path(log.dir(), log.segment_base_of(at), "txnindex")));
-    if small_file::read(&env, &aborted_path).await.is_err_and(|error| error.is_unreadable()) {
-        rebuild_derived_state(log, at).await?;
-    }
     correct_epochs(log, at).await?;
     let outcome = match rewrite(log, at, Strategy::CopyRest, &copy).await {
         Err(RepairError::NoCopy { .. }) => rewrite(log, at, Strategy::Salvage(unrecoverable), &copy).await?,
         outcome => outcome?,
     };
-    if outcome != Outcome::Interrupted
-        && log.with(|log| log.corrupt_segments().contains(&at))
-        && rebuild_derived_state(log, at).await?
-    {
+    if outcome == Outcome::Interrupted {
+        return Ok(false);
+    }
+    let (env, base, is_marked) = log.with(|log| {
+        log.distrust_transactions(at);
+        (log.env.clone(), log.segment_base_of(at), log.corrupt_segments().contains(&at))
+    });
+    let reach = if is_marked { Reach::LogEnd } else { Reach::WhileDifferent };
+    if derive_transactions(log, base, reach).await? && is_marked {
         let marker = log.with(|log| log.unmark_corrupt(at));
         // A marker that stays makes the next process verify the segment once more.
         let _ = env.disk().remove_file(&marker).await;
@@ -144,20 +147,41 @@ async fn rewrite<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
         return Ok(Outcome::Interrupted);
     }
     let Some(round) = log.with(|log| log.begin_repair(at))? else { return Ok(Outcome::Intact) };
-    let Some(corrupt) = first_corrupt(&round).await? else { return Ok(Outcome::Intact) };
+    let Some(derivation) = log.with(|log| log.begin_derivation(round.source.base)) else {
+        return Ok(Outcome::Interrupted);
+    };
+    let Some((Derived { aborted, lost, .. }, has_transactions)) = derivation.run(log).await? else {
+        return Ok(Outcome::Interrupted);
+    };
+    let corrupt = first_corrupt(&round).await?;
+    if corrupt.is_none() && lost.is_empty() {
+        return Ok(Outcome::Intact);
+    }
     let Some((location, mut segment)) = log.with(|log| log.create_cleaned(round.source.base))? else {
         return Ok(Outcome::Interrupted);
     };
+    aborted
+        .into_iter()
+        .filter(|entry| !entry.is_presumed())
+        .for_each(|entry| segment.transactions.push(entry));
+    let (next, markers, set_aside) = (round.source.base, LostMarkers::new(lost), Vec::new());
     let mut output =
-        Output { round: &round, location: &location, segment: &mut segment, next: round.source.base };
+        Output { round: &round, location: &location, segment: &mut segment, next, markers, set_aside };
+    // Another replica may have removed markers whose records are still here, or the other way round.
+    let keeps_intact_batches = round.config.cleanup_policy.compact && has_transactions;
     let written = async {
-        match strategy {
-            Strategy::CopyRest => output.copy_rest(corrupt, copy).await?,
-            Strategy::Salvage(unrecoverable) => output.salvage(unrecoverable, copy).await?,
+        match (strategy, corrupt) {
+            (Strategy::CopyRest, Some(corrupt)) if !keeps_intact_batches => {
+                output.copy_rest(corrupt, copy).await?
+            }
+            (Strategy::CopyRest, _) => output.salvage(Unrecoverable::Keep, copy).await?,
+            (Strategy::Salvage(unrecoverable), _) => output.salvage(unrecoverable, copy).await?,
         }
         output.finish().await.map(|()| true)
     };
     let written = written.await;
+    let set_aside = output.set_aside;
+    log.with(|log| log.set_aside.extend(set_aside));
     let RepairRound { env, dir, source, unverified, .. } = &round;
     let sources = (std::slice::from_ref(source), unverified.generation);
     if swap_in(log, (env, dir), sources, (&location, segment), written).await?.is_none() {
@@ -189,10 +213,33 @@ struct Output<'a, E: Env> {
     segment: &'a mut Segment,
     /// The offset after its last batch.
     next: Offset,
+    markers: LostMarkers,
+    /// The first offsets of the ranges that were set aside.
+    set_aside: Vec<Offset>,
 }
 
 impl<E: Env> Output<'_, E> {
+    /// Appends a batch, after the lost markers that precede it.
     async fn append(&mut self, header: &BatchHeader, body: &[u8]) -> Result<(), StorageError> {
+        // A marker may need its offset, and the end of the segment gets a new filler.
+        if is_filler(header) && self.markers.has_hole_at(header.base_offset) {
+            return Ok(());
+        }
+        self.markers.on_batch(header);
+        self.append_markers(header.base_offset).await?;
+        self.write(header, body).await
+    }
+
+    async fn append_markers(&mut self, end: Offset) -> Result<(), StorageError> {
+        let unverified = &self.round.unverified;
+        while let Some((header, body)) = self.markers.take_within(self.next..end, &unverified.path) {
+            let leader_epoch = unverified.epochs.epoch_of(header.base_offset).unwrap_or(LeaderEpoch::NONE);
+            self.write(&BatchHeader { leader_epoch, ..header }, &body).await?;
+        }
+        Ok(())
+    }
+
+    async fn write(&mut self, header: &BatchHeader, body: &[u8]) -> Result<(), StorageError> {
         let batch = AppendedBatch::of(header);
         let head = header.to_bytes();
         let buffers = &mut [IoSlice::new(&head), IoSlice::new(body)];
@@ -247,7 +294,7 @@ impl<E: Env> Output<'_, E> {
         {
             let Piece::Corrupt(corrupt) = piece else { continue };
             let offsets = corrupt.offsets.start.max(round.log_start_offset)..corrupt.offsets.end;
-            if !offsets.is_empty() && restore_header(file, &corrupt, epochs).await.is_none() {
+            if !offsets.is_empty() && restore_batch(file, &corrupt, epochs).await.is_none() {
                 copy(offsets.start).await.map_err(|reason| RepairError::NoCopy { offsets, reason })?;
             }
         }
@@ -260,13 +307,15 @@ impl<E: Env> Output<'_, E> {
                 }
                 Piece::Corrupt(corrupt) => corrupt,
             };
-            if let Some((header, body)) = restore_header(file, &corrupt, epochs).await {
+            if let Some((header, body)) = restore_batch(file, &corrupt, epochs).await {
                 self.append(&header, &body).await?;
                 continue;
             }
             match self.copy_until(corrupt.offsets.end, None, copy).await {
                 Err(RepairError::NoCopy { offsets, .. }) if unrecoverable == Unrecoverable::SetAside => {
+                    self.markers.give_up(&offsets);
                     self.set_aside(&corrupt, offsets).await?;
+                    self.set_aside.push(corrupt.offsets.start);
                 }
                 copied => copied?,
             }
@@ -312,7 +361,7 @@ impl<E: Env> Output<'_, E> {
     /// Saves the bytes of a corrupt range beside the segment. Those that cannot be read are zeros there.
     async fn set_aside(&self, corrupt: &CorruptRange, lost: Range<Offset>) -> Result<(), StorageError> {
         let RepairRound { env, dir, unverified, .. } = self.round;
-        let path = file_path(dir, corrupt.offsets.start, "damaged");
+        let path = file_path(dir, corrupt.offsets.start, SET_ASIDE_SUFFIX);
         let file = env.disk().open(&path, OpenMode::Create).map_err(StorageError::of("create", &path))?;
         let Range { start, end } = corrupt.bytes;
         file.set_size(end - start).map_err(StorageError::of("write", &path))?;
@@ -338,19 +387,18 @@ impl<E: Env> Output<'_, E> {
     async fn finish(&mut self) -> Result<(), RepairError> {
         let round = self.round;
         let SourceSegment { base, end, .. } = round.source;
+        self.append_markers(end).await?;
         // Recovery takes a hole between segments for the end of the log, unless it is too large for one segment. An empty
         // batch for the last offset alone closes it: epochs, and the logs of other replicas, may end anywhere in the
         // hole.
         if self.next < end && i32::try_from(end.0 - 1 - base.0).is_ok() {
             let last = end.plus(-1);
             let epoch = round.unverified.epochs.epoch_of(last).unwrap_or(LeaderEpoch::NONE);
-            self.append(&BatchHeader::empty_at(last, epoch), &[]).await?;
-        }
-        let aborted = small_file::read(&round.env, &file_path(&round.dir, base, "txnindex")).await?;
-        for aborted in entries(base, &aborted.unwrap_or_default()) {
-            self.segment.add_aborted(aborted);
+            self.write(&BatchHeader::empty_at(last, epoch), &[]).await?;
         }
         self.segment.seal(self.location)?;
+        // The copied batches may have other transactions than the corrupt ones seemed to have.
+        self.segment.transactions.distrust();
         for (path, file) in self.segment.files_to_sync(self.location, false)? {
             file.sync().await.map_err(StorageError::of("fsync", &path))?;
         }

@@ -4,7 +4,7 @@
 //! valid CRC, and offsets that fit both the batch before it and the header after it.
 
 use std::io;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use bytes::Bytes;
 use env::File;
@@ -20,6 +20,8 @@ const SKIP_BYTES_MIN: u64 = 512;
 const SKIP_BYTES_MAX: u64 = 16 << 20;
 /// The largest batch whose header is restored; it is held in memory.
 const RESTORED_BYTES_MAX: u64 = 128 << 20;
+/// The sizes of a transaction marker, whose timestamp delta grows when it gets a delete horizon.
+pub(crate) const MARKER_BYTES: RangeInclusive<u64> = 78..=87;
 /// Where the fields that the CRC does not cover are in a batch header.
 const LENGTH_FIELD: Range<usize> = 8..12;
 const MAGIC_POSITION: usize = 16;
@@ -205,9 +207,49 @@ impl<'a, F: File> Salvage<'a, F> {
     }
 }
 
+/// The batch that a corrupt range was, if its CRC proves it.
+pub(crate) async fn restore_batch(
+    file: &impl File,
+    corrupt: &CorruptRange,
+    epochs: &LeaderEpochs,
+) -> Option<(BatchHeader, Bytes)> {
+    match restore_header(file, corrupt, epochs).await {
+        None => restore_marker(file, corrupt, epochs).await,
+        restored => restored,
+    }
+}
+
+/// The transaction marker that a corrupt range was, if one byte of it changed. The CRC of so few bytes identifies it.
+async fn restore_marker(
+    file: &impl File,
+    corrupt: &CorruptRange,
+    epochs: &LeaderEpochs,
+) -> Option<(BatchHeader, Bytes)> {
+    let size_bytes = corrupt.bytes.end - corrupt.bytes.start;
+    if corrupt.is_unreadable || !MARKER_BYTES.contains(&size_bytes) {
+        return None;
+    }
+    let mut bytes = file.read_at(corrupt.bytes.start, size_bytes as usize).await.ok()?.to_vec();
+    let changes = (MAGIC_POSITION + 1..bytes.len()).flat_map(|at| (1..=u8::MAX).map(move |mask| (at, mask)));
+    for (at, mask) in changes {
+        bytes[at] ^= mask;
+        if let Ok(header) = BatchHeader::parse(&bytes)
+            && header.attributes.is_control()
+            && header.size_bytes() == bytes.len()
+            && verify_crc(&bytes).is_ok()
+        {
+            let fits = corrupt.offsets.contains(&header.base_offset) && header.last_offset_delta == 0;
+            let is_marker = fits && header.attributes.is_transactional() && epochs.verify(&header).is_ok();
+            return is_marker.then(|| (header, Bytes::from(bytes).slice(BATCH_HEADER_SIZE_BYTES..)));
+        }
+        bytes[at] ^= mask;
+    }
+    None
+}
+
 /// The batch that a corrupt range was, if only header fields outside the CRC changed: base offset, length, leader epoch or
 /// magic byte. Its neighbours and the leader epochs give these fields, and the CRC proves the rest.
-pub(crate) async fn restore_header(
+async fn restore_header(
     file: &impl File,
     corrupt: &CorruptRange,
     epochs: &LeaderEpochs,

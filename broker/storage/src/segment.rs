@@ -23,6 +23,7 @@ use crate::file_cache::{FileCache, FileKind};
 use crate::index_file::{Entry, IndexFile, OffsetEntry, Stored, TimeEntry};
 use crate::leader_epochs::LeaderEpochs;
 use crate::pages::{Missing, Pages};
+use crate::transaction_index::TransactionIndex;
 use crate::verification::{Unverified, UnverifiedOf};
 use crate::verified_ranges::VerifiedRanges;
 
@@ -77,7 +78,7 @@ impl<E: Env> LogLocation<E> {
         self.files.get((self.log, base, kind), || self.path(base, suffix_of(kind)))
     }
 
-    fn create(&self, base: Offset, kind: FileKind) -> Result<Arc<FileOf<E>>, StorageError> {
+    pub fn create(&self, base: Offset, kind: FileKind) -> Result<Arc<FileOf<E>>, StorageError> {
         let path = self.path(base, suffix_of(kind));
         // Files with a temporary name are pinned, because they cannot be reopened by path.
         self.files.create((self.log, base, kind), &path, !self.temporary_suffix.is_empty())
@@ -116,6 +117,7 @@ pub(crate) struct AppendedBatch {
     pub has_unset_max_timestamp: bool,
     /// Whether it only spans offsets: it has neither records nor a timestamp.
     pub is_gap: bool,
+    pub is_transactional: bool,
     pub size_bytes: u64,
 }
 
@@ -126,6 +128,7 @@ impl AppendedBatch {
             max_timestamp: header.indexed_timestamp().0,
             has_unset_max_timestamp: header.has_unset_max_timestamp(),
             is_gap: header.record_count == 0 && header.max_timestamp.0 < 0,
+            is_transactional: header.attributes.is_transactional(),
             size_bytes: header.size_bytes() as u64,
         }
     }
@@ -166,11 +169,11 @@ pub(crate) struct Segment {
     /// Whether a batch has an unset maximum timestamp, so that records may be newer than the time index says. `None`
     /// until the batches that existed when the log was opened have been scanned.
     pub has_unset_timestamps: Option<bool>,
+    /// Whether a transactional batch is among those that this process has written, scanned or verified.
+    pub has_transactions: bool,
+    pub transactions: TransactionIndex,
     index: IndexFile<OffsetEntry>,
     time_index: IndexFile<TimeEntry>,
-    aborted: IndexFile<AbortedTransaction>,
-    /// Whether the transaction index has or had entries: a power loss may restore truncated ones.
-    has_aborted_file: bool,
     /// Whether the offset index was found plausible since the log was opened.
     is_index_checked: AtomicBool,
     /// The largest timestamp of all batches, once it is known.
@@ -210,8 +213,8 @@ impl Segment {
             has_unset_timestamps: (size_bytes == 0).then_some(false),
             index: IndexFile::new(index_bytes),
             time_index: IndexFile::new(time_index_bytes),
-            aborted: IndexFile::new(aborted_bytes),
-            has_aborted_file: aborted_bytes > 0,
+            has_transactions: false,
+            transactions: TransactionIndex::new(base, size_bytes, aborted_bytes),
             is_index_checked: AtomicBool::new(index_bytes == 0),
             largest: (size_bytes == 0).then_some(NO_LARGEST),
             first_timestamp: None,
@@ -261,7 +264,7 @@ impl Segment {
             generation,
             epochs: epochs.clone(),
             must_reach_end: false,
-            precedes_read: false,
+            repeats_read: false,
         })
     }
 
@@ -305,7 +308,7 @@ impl Segment {
         let all = [FileKind::Log, FileKind::OffsetIndex, FileKind::TimeIndex, FileKind::AbortedTransactions];
         let count = match active {
             true => 1,
-            false => 3 + usize::from(self.has_aborted_file),
+            false => 3 + usize::from(self.transactions.has_file()),
         };
         let open = |kind: &FileKind| {
             Ok((location.path(self.base, suffix_of(*kind)), location.file(self.base, *kind)?))
@@ -321,7 +324,9 @@ impl Segment {
             (FileKind::TimeIndex, self.time_index.stored_bytes()),
         ];
         sizes.extend(
-            self.has_aborted_file.then(|| (FileKind::AbortedTransactions, self.aborted.stored_bytes())),
+            self.transactions
+                .has_file()
+                .then(|| (FileKind::AbortedTransactions, self.transactions.stored_bytes())),
         );
         sizes
     }
@@ -378,8 +383,11 @@ impl Segment {
         batches: &[AppendedBatch],
         buffers: &mut [IoSlice<'_>],
     ) -> Result<(), StorageError> {
-        if self.index.wants_write() || self.aborted.wants_write() {
+        if self.index.wants_write() {
             self.write_indexes(location)?;
+        }
+        if self.transactions.wants_write() {
+            self.transactions.write_pending(location)?;
         }
         let file = self.log_file(location)?;
         let size_bytes: u64 = batches.iter().map(|batch| batch.size_bytes).sum();
@@ -414,6 +422,7 @@ impl Segment {
         if batch.has_unset_max_timestamp {
             self.has_unset_timestamps = Some(true);
         }
+        self.has_transactions |= batch.is_transactional;
         let largest = self.largest.get_or_insert(NO_LARGEST);
         if batch.max_timestamp > largest.timestamp {
             *largest = TimeEntry { timestamp: batch.max_timestamp, offset: batch.last_offset };
@@ -432,11 +441,6 @@ impl Segment {
     pub fn index_next_batch(&mut self, base_offset: Offset) {
         self.index.push(OffsetEntry { last_offset: base_offset, position: self.size_bytes as u32 });
         self.bytes_since_index_entry = 0;
-    }
-
-    /// Adds a transaction whose abort marker is in this segment to the transaction index.
-    pub fn add_aborted(&mut self, transaction: AbortedTransaction) {
-        self.aborted.push(transaction);
     }
 
     fn index_largest(&mut self) {
@@ -484,25 +488,7 @@ impl Segment {
             let file = location.file(self.base, FileKind::TimeIndex)?;
             self.time_index.write_pending(self.base, &*file, || location.path(self.base, "timeindex"))?;
         }
-        self.write_aborted(location)
-    }
-
-    /// Writes the buffered entries of the transaction index.
-    pub fn write_aborted<E: Env>(&mut self, location: &LogLocation<E>) -> Result<(), StorageError> {
-        if !self.aborted.has_pending() {
-            return Ok(());
-        }
-        let path = || location.path(self.base, "txnindex");
-        let file = if self.aborted.count_stored() == 0 {
-            // Most segments have none.
-            self.has_aborted_file = true;
-            let file = location.create(self.base, FileKind::AbortedTransactions)?;
-            file.set_size(0).map_err(StorageError::of("truncate", &path()))?;
-            file
-        } else {
-            location.file(self.base, FileKind::AbortedTransactions)?
-        };
-        self.aborted.write_pending(self.base, &*file, path)
+        Ok(())
     }
 
     /// Completes the indexes and releases preallocated space, before the segment is rolled or its log is closed.
@@ -512,6 +498,7 @@ impl Segment {
         }
         self.index_largest();
         self.write_indexes(location)?;
+        self.transactions.write_pending(location)?;
         self.release_preallocated(location)
     }
 
@@ -550,27 +537,21 @@ impl Segment {
         self.time_index = scanned.time_index;
         self.largest = scanned.largest;
         self.has_unset_timestamps = scanned.has_unset_timestamps;
+        self.has_transactions |= scanned.has_transactions;
         self.first_timestamp = scanned.first_timestamp;
         self.indexed_timestamp = scanned.indexed_timestamp;
         self.bytes_since_index_entry = scanned.bytes_since_index_entry;
         Ok(())
     }
 
-    /// Replaces the transaction index.
+    /// Replaces the transaction index by the entries that were derived from the whole segment.
     pub fn install_aborted<E: Env>(
         &mut self,
         location: &LogLocation<E>,
         transactions: Vec<AbortedTransaction>,
     ) -> Result<(), StorageError> {
         self.has_only_grown = false;
-        if self.aborted.count_stored() > 0 {
-            let path = location.path(self.base, "txnindex");
-            let file = location.create(self.base, FileKind::AbortedTransactions)?;
-            file.set_size(0).map_err(StorageError::of("truncate", &path))?;
-        }
-        self.aborted = IndexFile::new(0);
-        transactions.into_iter().for_each(|transaction| self.aborted.push(transaction));
-        self.write_aborted(location)
+        self.transactions.replace(location, transactions)
     }
 
     /// Truncates the log file, but not the indexes, to `size_bytes`.
@@ -658,27 +639,6 @@ impl Segment {
             (header.max_timestamp.0 >= timestamp || header.has_unset_max_timestamp())
                 && header.last_offset() >= offset
         })
-    }
-
-    /// Calls `wants_more` for each aborted transaction that ends at or after `offset`, until it returns false. Returns
-    /// whether it did.
-    pub fn visit_aborted<E: Env>(
-        &self,
-        location: &LogLocation<E>,
-        pages: &Pages,
-        offset: Offset,
-        wants_more: impl FnMut(AbortedTransaction) -> bool,
-    ) -> Result<bool, ReadError> {
-        if self.aborted.count() == 0 {
-            return Ok(false);
-        }
-        let mut file = None;
-        if self.aborted.count_stored() > 0 {
-            file = Some(location.file(self.base, FileKind::AbortedTransactions)?);
-        }
-        let path = || location.path(self.base, "txnindex");
-        let stored = file.as_deref().map(|file| Stored { file, path: &path, pages });
-        self.aborted.visit_from(self.base, stored.as_ref(), |entry| entry.last_offset < offset, wants_more)
     }
 
     /// The last boundary up to `end` and the position `limit`. The batch `first`, at its position, is before both.

@@ -18,6 +18,7 @@ use crate::access::{LogAccess, attempt};
 use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::error::{ReadError, StorageError, is_media_error};
 use crate::leader_epochs::LeaderEpochs;
+use crate::log::{Reach, derive_transactions};
 
 /// Whole batches of a segment that have not been verified.
 #[derive(Debug)]
@@ -36,8 +37,9 @@ pub(crate) struct Unverified<F> {
     pub generation: u64,
     /// The leader epochs of the log.
     pub epochs: LeaderEpochs,
-    /// Whether these batches precede the requested ones, so that a corrupt header may have misled the search.
-    pub precedes_read: bool,
+    /// Whether the read must be repeated once they are verified, for example because they precede the requested ones, and a
+    /// corrupt header may have misled the search.
+    pub repeats_read: bool,
 }
 
 /// Yields intact batches. Each is returned once the next one is found to be consistent with it, or corrupt itself.
@@ -113,10 +115,10 @@ impl<F: File> Unverified<F> {
         let start = self.range.start;
         let end = self.range.end.min(start.saturating_add(bytes_max));
         let mut batches = IntactBatches::new(self).await?;
-        let mut verified = Ok(());
+        let (mut verified, mut has_transactions) = (Ok(()), false);
         while batches.position < end && verified.is_ok() {
             match batches.next().await {
-                Ok(Some(_)) => {}
+                Ok(Some((header, _))) => has_transactions |= header.attributes.is_transactional(),
                 Ok(None) => break,
                 Err(error @ ReadError::Corrupt { .. }) => verified = Err(error),
                 Err(error) => return Err(error),
@@ -124,7 +126,8 @@ impl<F: File> Unverified<F> {
         }
         let suspect = verified.is_err().then_some(batches.position..self.range.end);
         let intact = start..batches.position;
-        let is_same = log.with(|log| log.mark_verified(self.base, intact, suspect, self.generation));
+        let is_same = log
+            .with(|log| log.mark_verified(self.base, (intact, has_transactions), suspect, self.generation));
         match is_same {
             true => verified.map(|()| Some(batches.position - start)),
             false => Ok(None),
@@ -146,6 +149,15 @@ pub async fn scrub_segment<E: Env>(
         Some(unverified) => Ok(unverified.verify(log, bytes_max).await?.unwrap_or_default()),
         None => Ok(0),
     }
+}
+
+/// Compares the transaction index of the segment that [`Log::underived_segment_from`](crate::Log::underived_segment_from)
+/// returned with its batches, and so the transactions that are open at its end. Corrects what differs.
+///
+/// # Errors
+/// [`ReadError::Corrupt`] if the segment must be [repaired](crate::repair_segment) first.
+pub async fn scrub_transactions<E: Env>(log: &impl LogAccess<E>, base: Offset) -> Result<(), ReadError> {
+    derive_transactions(log, base, Reach::WhileDifferent).await.map(drop)
 }
 
 /// Verifies the batches that a read of `size_bytes` at `offset` returns, even if this process has written or verified them.

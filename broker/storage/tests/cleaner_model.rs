@@ -3,7 +3,11 @@
 //! Goal: whatever happens to a compacted log while it is cleaned, including crashes and power losses, the newest value of
 //! each key is retained, aborted records are never visible, producers can continue, and offsets and order are unchanged.
 //! Method: random writes, transactions, cleanings and restarts on the simulated disk, with cleanings running
-//! concurrently. After each step the whole log is read with both isolation levels.
+//! concurrently, and with damage to the files that are derived from the batches. After each step the whole log is read with
+//! both isolation levels. A second replica follows with long pauses and is cleaned too; whenever it has caught up, both must
+//! give a `read_committed` consumer the same table.
+
+mod consumer;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -55,6 +59,8 @@ struct Harness {
     rng: Rng,
     env: SimEnv,
     log: Arc<Mutex<Log<SimEnv>>>,
+    /// The second replica, on a host that never fails.
+    follower: Arc<Mutex<Log<SimEnv>>>,
     config: Arc<LogConfig>,
     cleaner: CleanerConfig,
     cleaning: Option<oneshot::Receiver<bool>>,
@@ -99,6 +105,7 @@ async fn run(world: World, seed: u64) -> usize {
     }
     harness.finish_cleaning().await;
     harness.check_thoroughly_cleaned().await;
+    harness.compare_replicas().await;
     harness.cleaned_count
 }
 
@@ -130,7 +137,9 @@ impl Harness {
             first_dirty_offset: Offset(0),
         };
         let log = open(&env, &config, checkpoint, false).await;
+        let follower = open(&world.host("follower").boot(), &config, checkpoint, false).await;
         Harness {
+            follower,
             host,
             rng,
             env,
@@ -149,7 +158,7 @@ impl Harness {
     }
 
     async fn step(&mut self) {
-        match self.rng.below(100) {
+        match self.rng.below(115) {
             0..50 => self.append().await,
             50..62 => self.raise_high_watermark(),
             62..66 => drop(self.log.lock().roll().unwrap()),
@@ -165,7 +174,12 @@ impl Harness {
             91..93 => self.epoch += 1,
             93..95 => self.restart_cleanly().await,
             95..98 => self.crash(false).await,
-            _ => self.crash(true).await,
+            98..100 => self.crash(true).await,
+            100..104 => self.host.flip_random_bit(|_, name| name.ends_with(".txnindex")),
+            104..106 => self.restart_without_derived_files().await,
+            106..110 => self.replicate(2).await,
+            110..113 => self.clean_follower().await,
+            _ => self.compare_replicas().await,
         }
         let log = self.log.lock();
         let active = log.segment_base_offsets().last().unwrap();
@@ -271,8 +285,9 @@ impl Harness {
         self.finish_cleaning().await;
         let (sender, receiver) = oneshot::channel();
         let (env, log, config) = (self.env.clone(), Arc::clone(&self.log), self.cleaner);
+        let replicated_end = self.follower.lock().log_end_offset();
         self.env.spawn("clean", async move {
-            let has_cleaned = ottla_storage::clean(&env, &*log, &config).await.unwrap();
+            let has_cleaned = ottla_storage::clean(&env, &*log, &config, replicated_end).await.unwrap();
             drop(log);
             let _ = sender.send(has_cleaned);
         });
@@ -291,7 +306,8 @@ impl Harness {
         self.log.lock().roll().unwrap();
         self.cleanable_end = self.log_end;
         self.env.sleep(Duration::from_secs(20)).await;
-        while ottla_storage::clean(&self.env, &*self.log, &self.cleaner).await.unwrap() {}
+        let replicated_end = self.follower.lock().log_end_offset();
+        while ottla_storage::clean(&self.env, &*self.log, &self.cleaner, replicated_end).await.unwrap() {}
         self.check().await;
         let dirt = ottla_storage::dirtiness(&*self.log, self.env.wall_clock()).await.unwrap();
         assert!(dirt.is_none_or(|dirt| dirt.ratio == 0.0 && !dirt.is_due), "{dirt:?}");
@@ -310,9 +326,85 @@ impl Harness {
         self.log.lock().update_high_watermark(Offset(self.log_end));
     }
 
+    // The second replica.
+
+    /// Copies committed and flushed batches, in at most `fetch_count` fetches.
+    async fn replicate(&mut self, fetch_count: usize) {
+        for _ in 0..fetch_count {
+            let (start, upper_bound) = {
+                let log = self.log.lock();
+                (log.log_start_offset(), log.high_watermark().min(log.recovery_point()))
+            };
+            let offset = self.follower.lock().log_end_offset();
+            if offset < start {
+                ottla_storage::truncate_fully_and_start_at(&*self.follower, start, || true).await.unwrap();
+            }
+            let request =
+                ReadRequest { offset: offset.max(start), bytes_max: 500, upper_bound, at_least_one: true };
+            let bytes = bytes_of(&ottla_storage::read(&*self.log, &request).await.unwrap().parts).await;
+            if bytes.is_empty() {
+                return;
+            }
+            ottla_storage::append_as_follower(&*self.follower, &bytes, &LeaderEpochs::default(), || true)
+                .await
+                .unwrap();
+            self.follower.lock().update_high_watermark(upper_bound);
+        }
+    }
+
+    async fn clean_follower(&mut self) {
+        let env = self.follower.lock().env().clone();
+        ottla_storage::clean(&env, &*self.follower, &self.cleaner, Offset(i64::MAX)).await.unwrap();
+    }
+
+    async fn compare_replicas(&mut self) {
+        self.finish_cleaning().await;
+        self.raise_to_end();
+        ottla_storage::flush_all(&*self.log).await.unwrap();
+        self.replicate(usize::MAX).await;
+        let logs = [&self.log, &self.follower];
+        let start = logs.map(|log| log.lock().log_start_offset()).into_iter().max().unwrap();
+        let end = logs.map(|log| log.lock().last_stable_offset()).into_iter().min().unwrap();
+        // Retention may have deleted the start of an open transaction before the follower copied it.
+        if start == Offset(0) {
+            assert_eq!(self.log.lock().last_stable_offset(), self.follower.lock().last_stable_offset());
+        }
+        let mut tables = Vec::new();
+        for log in logs {
+            let records = consumer::read_committed(log).await.unwrap().into_iter();
+            let records = records.filter(|record| (start..end).contains(&record.offset));
+            let mut table: BTreeMap<_, _> = records.map(|record| (record.key, record.value)).collect();
+            table.retain(|_, value| value.is_some());
+            tables.push(table);
+        }
+        // As in Kafka, a snapshot does not say that a marker is uncommitted, so a truncation may reopen a cleaned transaction.
+        let is_comparable = start == Offset(0) && self.cleanable_end <= end.0 || end == Offset(self.log_end);
+        assert!(tables[0] == tables[1] || !is_comparable, "the replicas differ: {tables:?}");
+    }
+
     // Restarts.
 
+    async fn restart_without_derived_files(&mut self) {
+        self.shut_down().await;
+        let suffixes = *self.rng.choose(&[&[".txnindex"][..], &["index"], &["index", ".snapshot"]]);
+        let dir = Path::new("/data/orders-0");
+        let is_whole = self.checkpoint.log_start_offset == Offset(0);
+        for entry in self.env.disk().list(dir).await.unwrap_or_default() {
+            // A snapshot is all that is left of deleted segments.
+            let is_derived = is_whole || !entry.name.ends_with(".snapshot");
+            if is_derived && suffixes.iter().any(|suffix| entry.name.ends_with(suffix)) {
+                self.env.disk().remove_file(&dir.join(entry.name)).await.unwrap();
+            }
+        }
+        self.log = open(&self.env, &self.config, self.checkpoint, true).await;
+    }
+
     async fn restart_cleanly(&mut self) {
+        self.shut_down().await;
+        self.log = open(&self.env, &self.config, self.checkpoint, true).await;
+    }
+
+    async fn shut_down(&mut self) {
         self.finish_cleaning().await;
         let env = self.env.clone();
         let placeholder = open_at("/data/other-0", &env, &self.config, self.checkpoint, false).await;
@@ -320,7 +412,6 @@ impl Harness {
         self.checkpoint = Arc::into_inner(closed).unwrap().into_inner().close().await.unwrap();
         self.host.kill();
         self.env = self.host.boot();
-        self.log = open(&self.env, &self.config, self.checkpoint, true).await;
     }
 
     /// Crashes at any point of a cleaning.
@@ -472,6 +563,9 @@ impl Harness {
                 !aborted.contains(&batch.header.base_offset.0)
             });
             assert!(revived.is_none(), "key {key}, deleted at {offset}, is back: {revived:?}");
+        }
+        if start == Offset(0) && self.log.lock().high_watermark() == end {
+            assert_eq!(stable.0, open.first().copied().unwrap_or(end.0), "the last stable offset");
         }
         self.check_committed(start, stable, &aborted).await;
         self.check_producers();

@@ -8,10 +8,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
-use model::{Instant, Uuid};
+use model::{Instant, Offset, Uuid};
 use storage::{CleanerConfig, OffsetCheckpoint, ReadError};
 
 use super::{LogManager, LogOwner};
+use crate::raft::MetadataLog;
 
 /// More frequent checks would find nothing new and keep a CPU busy.
 const CHECK_INTERVAL_MIN: Duration = Duration::from_millis(10);
@@ -26,13 +27,14 @@ const DISK_FULL_BACKOFF: Duration = Duration::from_secs(10);
 type Uncleanable = BTreeMap<(Uuid, i32), Instant>;
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    pub(super) async fn clean_logs(self: Arc<Self>, config: CleanerConfig) {
+    pub(super) async fn clean_logs(self: Arc<Self>, raft: Arc<MetadataLog<E>>, config: CleanerConfig) {
         let mut uncleanable = Uncleanable::new();
         loop {
             self.node.env.sleep(self.node.config.cleaner_interval.max(CHECK_INTERVAL_MIN)).await;
             uncleanable.retain(|_, until| *until > self.node.env.now());
             while let Some(partition) = self.dirtiest_log(&uncleanable).await {
-                match storage::clean(&self.node.env, &*partition, &config).await {
+                let replicated_end = replicated_end(&raft, &*partition);
+                match storage::clean(&self.node.env, &*partition, &config, replicated_end).await {
                     Ok(true) => self.checkpoint(OffsetCheckpoint::Cleaner).await,
                     // The log has changed or was deleted meanwhile.
                     Ok(false) | Err(ReadError::NotLeader) => break,
@@ -78,5 +80,19 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             }
         }
         dirtiest
+    }
+}
+
+/// The offset up to which all replicas of a partition are known to have its records. Leader and followers clean their logs
+/// independently and any of them may lead next, so each decides this from the metadata.
+fn replicated_end<E: Env>(raft: &MetadataLog<E>, partition: &impl LogOwner<E>) -> Offset {
+    // Read first: the high watermark passes a replica only after the metadata has removed it from the ISR.
+    let high_watermark = partition.with(|log| log.high_watermark());
+    let Some(image) = raft.current_image() else { return Offset(0) };
+    let topic = image.topic_by_id(partition.key().0);
+    let registration = topic.and_then(|topic| topic.partitions.get(&partition.at().partition));
+    match registration.is_some_and(|it| it.replicas.iter().all(|replica| it.isr.contains(replica))) {
+        true => high_watermark,
+        false => Offset(0),
     }
 }

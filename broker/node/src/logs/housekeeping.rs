@@ -7,11 +7,11 @@ use env::Env;
 use storage::OffsetCheckpoint;
 
 use super::{LogManager, LogOwner};
-use crate::raft::ControllerChannel;
+use crate::raft::{ControllerChannel, MetadataLog};
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Starts the background tasks.
-    pub(crate) fn start(self: &Arc<Self>, channel: Arc<ControllerChannel<E>>) {
+    pub(crate) fn start(self: &Arc<Self>, raft: Arc<MetadataLog<E>>, channel: Arc<ControllerChannel<E>>) {
         let (node, config) = (&self.node, &self.node.config);
         node.spawn("flusher", Arc::clone(self).flush_loop());
         node.spawn("directories", Arc::clone(self).report_directories(channel));
@@ -23,7 +23,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             node.spawn("scrub", Arc::clone(self).scrub_loop());
         }
         if let Some(cleaner) = config.cleaner {
-            node.spawn("cleaner", Arc::clone(self).clean_logs(cleaner));
+            node.spawn("cleaner", Arc::clone(self).clean_logs(raft, cleaner));
         }
         node.spawn_periodic("flush", config.flush_check_interval, self, |logs| async move {
             logs.flush_due().await

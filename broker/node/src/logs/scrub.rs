@@ -1,4 +1,4 @@
-//! The scrub, which reads old segments at a low rate to find corruption.
+//! The scrub, which reads old segments at a low rate to find corruption and wrong transaction state.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,6 @@ const CHECK_BYTES: u64 = 1 << 20;
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Scrubs the logs, so that corruption is found while other replicas still have the records.
     pub(super) async fn scrub_loop(self: Arc<Self>) {
-        let bytes_per_second = self.node.config.scrub_bytes_per_second as f64;
         let mut started_at = self.node.env.now();
         loop {
             self.node.env.sleep(self.node.config.retention_check_interval).await;
@@ -26,23 +25,42 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 self.table.all().iter().for_each(|partition| partition.with(|log| log.forget_verified()));
             }
             for partition in self.table.all() {
-                let mut from = Offset(0);
-                while let Some(segment) = partition.with(|log| log.unverified_segment_from(from)) {
-                    match storage::scrub_segment(&*partition, segment, CHECK_BYTES).await {
-                        Ok(size_bytes) => {
-                            let pause = Duration::from_secs_f64(size_bytes as f64 / bytes_per_second);
-                            self.node.env.sleep(pause).await;
-                        }
-                        Err(error) => {
-                            self.failures.read_failed(partition.at(), &error);
-                            if !matches!(error, ReadError::Corrupt { .. }) {
-                                break;
-                            }
-                            from = segment.plus(1);
-                        }
+                self.scrub_batches(&partition).await;
+                self.scrub_transactions(&partition).await;
+            }
+        }
+    }
+
+    async fn scrub_batches(&self, partition: &P) {
+        let mut from = Offset(0);
+        while let Some(segment) = partition.with(|log| log.unverified_segment_from(from)) {
+            match storage::scrub_segment(partition, segment, CHECK_BYTES).await {
+                Ok(size_bytes) => self.throttle_scrub(size_bytes).await,
+                Err(error) => {
+                    self.failures.read_failed(partition.at(), &error);
+                    if !matches!(error, ReadError::Corrupt { .. }) {
+                        break;
                     }
+                    from = segment.plus(1);
                 }
             }
         }
+    }
+
+    /// Goes from the oldest segment to the newest, because each one's state follows from that of the previous one.
+    async fn scrub_transactions(&self, partition: &P) {
+        let mut from = Offset(0);
+        while let Some((segment, size_bytes)) = partition.with(|log| log.underived_segment_from(from)) {
+            if let Err(error) = storage::scrub_transactions(partition, segment).await {
+                self.failures.read_failed(partition.at(), &error);
+            }
+            from = segment.plus(1);
+            self.throttle_scrub(size_bytes).await;
+        }
+    }
+
+    async fn throttle_scrub(&self, size_bytes: u64) {
+        let seconds = size_bytes as f64 / self.node.config.scrub_bytes_per_second as f64;
+        self.node.env.sleep(Duration::from_secs_f64(seconds)).await;
     }
 }

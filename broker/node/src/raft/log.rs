@@ -297,6 +297,12 @@ impl<E: Env> MetadataLog<E> {
         let _ = committed.wait_for(is_caught_up).await;
     }
 
+    /// The committed metadata, if this node is in contact with the quorum's leader and has all that it reported last.
+    pub(crate) fn current_image(&self) -> Option<Arc<MetadataImage>> {
+        let state = self.state.lock();
+        state.quorum.is_caught_up().then(|| Arc::clone(&state.committed.1))
+    }
+
     /// The end offset and the image of the last commit, which may not be published yet.
     pub(crate) fn committed_image(&self) -> (Offset, Arc<MetadataImage>) {
         self.state.lock().committed.clone()

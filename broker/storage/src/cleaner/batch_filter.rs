@@ -4,6 +4,8 @@
 //! - A tombstone (a record without a value) is retained until its batch's delete horizon, which the first cleaning sets
 //!   `delete.retention.ms` ahead. A consumer that reads the whole log within that time sees the deletion. The same
 //!   applies to the marker of a transaction that has no records left.
+//! - Unlike in Kafka, a tombstone or marker that some replica lacks neither gets a delete horizon nor is removed. That
+//!   replica would otherwise keep a deleted key, or an open transaction, for ever.
 //! - The header of each producer's last batch is always retained, for its sequence number. So is the header of a
 //!   segment's last batch, for the next offset.
 //!
@@ -39,6 +41,8 @@ pub(crate) struct BatchFilter<'a> {
     pub transactions: CleanedTransactions,
     pub last_batches: &'a BTreeMap<ProducerId, LastBatch>,
     pub now: TimestampMs,
+    /// All replicas have the batches before this offset.
+    pub replicated_end: Offset,
     pub delete_retention_ms: i64,
     /// See [`RecordStream::new`].
     pub buffer_bytes_max: usize,
@@ -54,7 +58,7 @@ impl BatchFilter<'_> {
         is_last: bool,
     ) -> Result<(Retained, Option<AbortedTransaction>), BatchError> {
         let horizon = batch.delete_horizon();
-        let is_past_horizon = horizon.is_some_and(|horizon| horizon <= self.now);
+        let is_past_horizon = self.is_replicated(batch) && horizon.is_some_and(|horizon| horizon <= self.now);
         let mut aborted_entry = None;
         let mut is_discardable_marker = false;
         let drops_all = if batch.attributes.is_control() {
@@ -112,7 +116,9 @@ impl BatchFilter<'_> {
         if retained_count == 0 {
             return Ok(None);
         }
-        let wants_horizon = (has_tombstones || is_discardable_marker) && batch.delete_horizon().is_none();
+        let wants_horizon = (has_tombstones || is_discardable_marker)
+            && batch.delete_horizon().is_none()
+            && self.is_replicated(batch);
         if retained_count == batch.record_count && !wants_horizon {
             return Ok(Some(Retained::All));
         }
@@ -130,6 +136,10 @@ impl BatchFilter<'_> {
             Ok::<(), Infallible>(())
         })?;
         Ok(Some(Retained::Rewritten(builder.build())))
+    }
+
+    fn is_replicated(&self, batch: &BatchHeader) -> bool {
+        batch.last_offset() < self.replicated_end
     }
 
     /// Whether the producer's state depends on this batch. It depends on a marker if the producer has no other batch.

@@ -239,6 +239,7 @@ impl<E: Env> Log<E> {
             return Ok(false);
         }
         active.seal(&self.location)?;
+        active.transactions.stable_end = self.producers.first_open_offset().unwrap_or(base);
         self.write_snapshot(base)?;
         let segment = Segment::create(&self.location, base).map_err(|error| self.handle_error(error))?;
         self.segments.push(segment);
@@ -249,8 +250,11 @@ impl<E: Env> Log<E> {
 
     /// Writes the current producer state as the snapshot for `offset`. A torn file fails its checksum and is ignored.
     pub(super) fn write_snapshot(&mut self, offset: Offset) -> Result<(), StorageError> {
+        self.write_snapshot_of(offset, self.producers.to_snapshot())
+    }
+
+    pub(super) fn write_snapshot_of(&mut self, offset: Offset, contents: Bytes) -> Result<(), StorageError> {
         let path = self.snapshot_path(offset);
-        let contents = self.producers.to_snapshot();
         let write = || {
             let file = self.env.disk().open(&path, OpenMode::Create)?;
             file.write_at(&mut [IoSlice::new(&contents)], 0)?;
@@ -280,7 +284,8 @@ impl<E: Env> Log<E> {
     pub(super) fn on_appended(&mut self, header: &BatchHeader, body: &[u8]) {
         self.log_end_offset = header.next_offset();
         if let Some(aborted) = self.producers.apply(header, body) {
-            self.active().add_aborted(aborted);
+            self.active().transactions.push(aborted);
+            self.unsynced.aborted = true;
         }
         let is_new_epoch = self.epochs.assign(header.leader_epoch, header.base_offset);
         mistakes::inject!(FetchedEpochsAreNotFlushed => let is_new_epoch = false);

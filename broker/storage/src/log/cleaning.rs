@@ -150,6 +150,7 @@ impl<E: Env> Log<E> {
         if first_dirty >= end || self.future.is_some() {
             return Ok(None);
         }
+        let aborted = self.aborted_transactions(self.segments[0].base..end, pages)?;
         let source = |index: usize| SourceSegment {
             base: self.segments[index].base,
             end: self.segments[index + 1].base,
@@ -169,7 +170,7 @@ impl<E: Env> Log<E> {
             end,
             committed_end: self.high_watermark,
             segments: (0..count).map(source).collect(),
-            aborted: self.aborted_transactions(self.segments[0].base..end, pages)?,
+            aborted,
             epochs: self.epochs.clone(),
             last_batches: last_batches.collect(),
             generation: self.generation,
@@ -218,8 +219,14 @@ impl<E: Env> Log<E> {
 
     /// Replaces `sources` by a cleaned segment. Its files stay open until [`Log::finish_swap`], because they are yet
     /// to be renamed.
-    pub(crate) fn replace_segments(&mut self, sources: &[SourceSegment], cleaned_log: u64, cleaned: Segment) {
+    pub(crate) fn replace_segments(
+        &mut self,
+        sources: &[SourceSegment],
+        cleaned_log: u64,
+        mut cleaned: Segment,
+    ) {
         let first = self.segment_of(sources[0].base);
+        cleaned.transactions.stable_end = self.segments[first + sources.len() - 1].transactions.stable_end;
         for source in sources {
             self.location.files.close_segment(self.location.log, source.base);
         }

@@ -12,18 +12,18 @@ use env::{Disk, Env, OpenMode};
 use model::Offset;
 use records::BatchHeader;
 
-use super::retention::ignore_missing;
-use super::scan::{ScanRange, SegmentScan, rebuild_producers, scan_segment};
-use super::{Log, LogState};
-use crate::access::LogAccess;
+use super::Log;
+use super::scan::{ScanRange, SegmentScan, scan_segment};
 use crate::config::LogConfig;
 use crate::error::StorageError;
 use crate::leader_epochs::LeaderEpochs;
 use crate::salvage::{Bounds, CorruptRange, Piece, Salvage};
-use crate::segment::{AppendedBatch, LogLocation, Segment, file_path};
+use crate::segment::{AppendedBatch, LogLocation, Segment};
 
 /// The suffix of the empty file that marks a segment as corrupt.
 pub(super) const CORRUPT_SUFFIX: &str = "corrupt";
+/// The suffix of a file with the bytes of a corrupt range that was set aside.
+pub(crate) const SET_ASIDE_SUFFIX: &str = "damaged";
 
 /// What [`scan_past_corruption`] found.
 pub(super) struct CorruptScan {
@@ -34,6 +34,12 @@ pub(super) struct CorruptScan {
     pub ends_corrupt: bool,
     /// Whether the scan ended at bytes that the disk failed to read, so that later records may exist.
     pub ends_unreadable: bool,
+}
+
+impl CorruptScan {
+    pub fn intact(scan: SegmentScan) -> Self {
+        Self { scan, corrupt: Vec::new(), ends_corrupt: false, ends_unreadable: false }
+    }
 }
 
 /// Scans a segment like [`scan_segment`], but verifies every batch and keeps the corrupt ranges that start before
@@ -47,7 +53,7 @@ pub(super) async fn scan_past_corruption<E: Env>(
     let path = location.path(bounds.base, "log");
     let scan = SegmentScan { segment: Segment::empty(bounds.base), next_offset: bounds.base, torn: None };
     let file = scan.segment.log_file(location)?;
-    let mut found = CorruptScan { scan, corrupt: Vec::new(), ends_corrupt: false, ends_unreadable: false };
+    let mut found = CorruptScan::intact(scan);
     let mut pieces = Salvage::new(&*file, bounds);
     while let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &path))? {
         let scan = &mut found.scan;
@@ -127,64 +133,4 @@ impl<E: Env> Log<E> {
         self.corrupt_segments.remove(&base);
         self.location.path(base, CORRUPT_SUFFIX)
     }
-}
-
-/// Rebuilds the producer state from the segment that holds `at` on, and that segment's aborted transactions. Appends are
-/// refused meanwhile. Returns false if the log cannot be changed at the moment.
-pub(crate) async fn rebuild_derived_state<E: Env>(
-    log: &impl LogAccess<E>,
-    at: Offset,
-) -> Result<bool, StorageError> {
-    let locks = log.with(|log| log.file_locks());
-    let _guard = locks.io.lock().await;
-    let begun = log.with(|log| {
-        log.may_repair().then(|| {
-            log.state = LogState::Truncating;
-            let segments: Vec<_> = log.segments().collect();
-            let files = (log.env.clone(), log.location.clone(), log.config.clone());
-            (files, segments, log.snapshots.clone(), log.segment_base_of(at))
-        })
-    });
-    let Some(((env, location, config), segments, snapshots, first)) = begun else { return Ok(false) };
-    let rebuilt = async {
-        let (mut producers, _) =
-            rebuild_producers(&env, &location, &config, &segments, snapshots.iter().copied(), first).await?;
-        let mut aborted = Vec::new();
-        for (base, size_bytes) in segments.iter().copied().filter(|(base, _)| *base >= first) {
-            let range = ScanRange { base, size_bytes, end_offset: Offset(i64::MAX), verify_from: None };
-            scan_segment(&location, &config, range, |header, body| {
-                aborted.extend(producers.apply(header, body).filter(|_| base == first));
-            })
-            .await?;
-        }
-        // These snapshots hold the incomplete state.
-        for offset in snapshots.range(first.plus(1)..) {
-            let path = file_path(&location.dir, *offset, "snapshot");
-            log.with(|log| {
-                log.snapshots.remove(offset);
-                log.intact_snapshot = None;
-                log.unsynced.dir = true;
-            });
-            ignore_missing(env.disk().remove_file(&path).await).map_err(StorageError::of("remove", &path))?;
-        }
-        Ok::<_, StorageError>((producers, aborted))
-    };
-    let rebuilt = rebuilt.await;
-    log.with(|log| {
-        if !matches!(log.state, LogState::Truncating) {
-            return Ok(false);
-        }
-        log.state = LogState::Healthy;
-        let (producers, aborted) = rebuilt?;
-        log.producers = producers;
-        log.producers.end_transactions_before(log.first_dirty_offset);
-        log.producers.commit(log.high_watermark);
-        log.remove_expired_producers(env.wall_clock());
-        let index = log.segment_of(first);
-        log.segments[index].install_aborted(&location, aborted)?;
-        log.unsynced_base = log.unsynced_base.min(first);
-        // Retention may delete the segments from which the state could be rebuilt.
-        log.write_snapshot(log.log_end_offset)?;
-        Ok(true)
-    })
 }

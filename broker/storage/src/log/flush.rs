@@ -1,8 +1,8 @@
 //! Flushing and closing a log.
 //!
 //! A flush starts under the log's lock, which fixes its files and end offset, runs without the lock, and finishes under
-//! it. Before it advances the recovery point, it makes durable: the batches, the indexes of inactive segments, their
-//! directory entries, and the leader epochs.
+//! it. Before it advances the recovery point, it makes durable: the batches, the indexes of inactive segments, the
+//! transaction indexes, their directory entries, and the leader epochs.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -15,6 +15,7 @@ use model::{Offset, TimestampMs};
 
 use super::{FileLocks, Log, LogCheckpoint, LogState, Unsynced};
 use crate::error::{LogError, StorageError};
+use crate::file_cache::FileKind;
 use crate::flushed_offset;
 use crate::leader_epochs::LeaderEpochs;
 use crate::segment::NamedFile;
@@ -68,10 +69,20 @@ impl<E: Env> Log<E> {
         for segment in &self.segments[first..] {
             files.extend(segment.files_to_sync(&self.location, segment.base == active_base)?);
         }
+        // If a flushed marker is lost to corruption, the index is the record of its outcome.
+        let active = self.segments.last_mut().expect("a log has a segment");
+        let has_aborted = unsynced.aborted && {
+            active.transactions.write_pending(&self.location)?;
+            active.transactions.has_file()
+        };
+        if has_aborted {
+            let file = self.location.file(active_base, FileKind::AbortedTransactions)?;
+            files.push((self.location.path(active_base, "txnindex"), file));
+        }
         let dir = &self.location.dir;
         let parent = unsynced.parent.then(|| dir.parent().map(PathBuf::from)).flatten();
         let snapshots = self.snapshots.range(self.unsynced_base..).map(|offset| self.snapshot_path(*offset));
-        let log_dir = unsynced.dir.then(|| dir.clone());
+        let log_dir = (unsynced.dir || has_aborted).then(|| dir.clone());
         mistakes::inject!(FlushForgetsTheDirectory => let log_dir = None);
         let job = FlushJob {
             env: self.env.clone(),

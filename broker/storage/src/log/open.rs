@@ -14,18 +14,17 @@ use env::{DirEntry, Disk, Env, File};
 use model::{Offset, TimestampMs};
 use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader};
 
-use super::corruption::{CORRUPT_SUFFIX, scan_for_indexes};
+use super::corruption::{CORRUPT_SUFFIX, SET_ASIDE_SUFFIX, scan_for_indexes};
+use super::derivation::{IndexState, Span};
 use super::replacement::{CLEANED_SUFFIX, finish_replacement};
 use super::retention::{DELETED_SUFFIX, ignore_missing};
-use super::scan::{ScanRange, rebuild_producers, scan_segment};
+use super::scan::{ScanRange, scan_segment};
 use super::{FAILED_FSYNC_FILE_NAME, Log, LogState, SUPERSEDES_FILE_NAME, TRUNCATING_FILE_NAME, Unsynced};
-use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
 use crate::disk_space::ReserveAccess;
 use crate::error::{OpenError, StorageError};
 use crate::file_cache::FileCache;
 use crate::flushed_offset;
-use crate::index_file::Entry;
 use crate::leader_epochs::LeaderEpochs;
 use crate::producer_state::ProducerState;
 use crate::segment::{LogLocation, Segment, file_path};
@@ -67,6 +66,8 @@ pub(super) struct Listing {
     pub has_flushed_offset: bool,
     /// See [`Log::corrupt_segments`].
     corrupt_segments: BTreeSet<Offset>,
+    /// See [`Log::set_aside`].
+    set_aside: BTreeSet<Offset>,
 }
 
 /// The size of an epochs file without epochs.
@@ -126,6 +127,7 @@ impl<E: Env> OpenLog<E> {
             state: LogState::Healthy,
             is_renaming: false,
             corrupt_segments: std::mem::take(&mut listing.corrupt_segments),
+            set_aside: std::mem::take(&mut listing.set_aside),
             future: None,
         };
         log.draw_jitter();
@@ -202,6 +204,10 @@ impl Listing {
                     listing.corrupt_segments.insert(offset);
                     continue;
                 }
+                SET_ASIDE_SUFFIX => {
+                    listing.set_aside.insert(offset);
+                    continue;
+                }
                 _ if is_leftover(&entry.name) => {
                     listing.leftovers.push(path());
                     continue;
@@ -242,18 +248,12 @@ impl Listing {
     }
 
     /// Whether an index of a segment is missing, or ends within an entry.
-    fn has_bad_indexes(&self, base: Offset) -> bool {
+    pub(super) fn has_bad_indexes(&self, base: Offset) -> bool {
         let Some([Some(_), index_bytes, time_index_bytes, _]) = self.segments.get(&base) else {
             return true;
         };
         !index_bytes.is_some_and(|bytes| bytes.is_multiple_of(8))
             || !time_index_bytes.is_some_and(|bytes| bytes.is_multiple_of(12))
-    }
-
-    /// Whether the transaction index of a segment ends within an entry.
-    fn has_bad_transaction_index(&self, base: Offset) -> bool {
-        let bytes = self.segments.get(&base).and_then(|sizes| sizes[3]).unwrap_or(0);
-        !bytes.is_multiple_of(AbortedTransaction::SIZE_BYTES as u64)
     }
 
     /// Whether a segment has batches but an empty time index. A complete time index has an entry, unless the batches have
@@ -311,9 +311,11 @@ impl<E: Env> Log<E> {
         }
         let mut rebuilt = LeaderEpochs::default();
         for segment in self.segments.iter().take_while(|segment| segment.base < first_known) {
-            let range = ScanRange { end_offset: first_known, ..range_of(segment, None) };
-            scan_segment(&self.location, &self.config, range, |header, _| {
-                rebuilt.assign(header.leader_epoch, header.base_offset);
+            // The file's first epoch starts at the old log start offset, which may be within a batch.
+            scan_segment(&self.location, &self.config, range_of(segment), |header, _| {
+                if header.base_offset < first_known {
+                    rebuilt.assign(header.leader_epoch, header.base_offset);
+                }
             })
             .await?;
         }
@@ -339,7 +341,8 @@ impl<E: Env> Log<E> {
     /// Rebuilds invalid indexes, except in the segments that recovery scans anyway.
     async fn repair_indexes(&mut self, listing: &Listing, recovery: Option<Offset>) -> Result<(), OpenError> {
         let end = recovery.map_or(self.segments.len(), |offset| self.first_unclean(offset));
-        for segment in &mut self.segments[..end] {
+        for index in 0..end {
+            let segment = &mut self.segments[index];
             let lacks_times = listing.has_empty_time_index(segment.base)
                 && first_header(&self.location, segment)
                     .await?
@@ -347,28 +350,41 @@ impl<E: Env> Log<E> {
             if !lacks_times && !listing.has_bad_indexes(segment.base) {
                 continue;
             }
-            let scan = scan_for_indexes(&self.location, &self.config, range_of(segment, None)).await?;
+            let scan = scan_for_indexes(&self.location, &self.config, range_of(segment)).await?;
             if let Some(reason) = scan.torn {
                 // Recovery does not reach back here; a read of these batches reports the corruption.
                 let path = self.location.path(segment.base, "log");
                 tracing::error!(path = %path.display(), reason, "found corrupt records before the recovery point while rebuilding indexes; reads of them fail until the segment is repaired");
             }
             segment.install_indexes(&self.location, scan.segment)?;
-        }
-        for index in 0..end {
-            let segment = &self.segments[index];
-            if !listing.has_bad_transaction_index(segment.base) {
-                continue;
+            if segment.has_transactions && listing.has_bad_indexes(segment.base) {
+                self.rebuild_transaction_index(index, scan.next_offset).await?;
             }
-            let (mut producers, _) = self.producers_at(segment.base).await?;
-            let mut aborted = Vec::new();
-            scan_segment(&self.location, &self.config, range_of(segment, None), |header, body| {
-                aborted.extend(producers.apply(header, body));
-            })
-            .await?;
-            self.segments[index].install_aborted(&self.location, aborted)?;
         }
         Ok(())
+    }
+
+    /// Derives the transaction index of a segment whose other indexes were missing, and whose batches end at `scanned_end`.
+    async fn rebuild_transaction_index(
+        &mut self,
+        index: usize,
+        scanned_end: Offset,
+    ) -> Result<(), StorageError> {
+        let (segment, next) = (&self.segments[index], self.segments.get(index + 1).map(|next| next.base));
+        // Missing or corrupt batches at the end of the log take up the offsets up to the recovery point.
+        let end = match next {
+            Some(next) => next,
+            None if scanned_end == Offset(i64::MAX) => self.recovery_point.max(segment.base),
+            None => scanned_end.max(self.recovery_point),
+        };
+        let span = Span { index: IndexState::Lost, ..Span::whole(segment.base, segment.size_bytes, end) };
+        let (_, derived) = self.files().derive_segment(&span).await?;
+        let producers = self.install_derived((index, end), derived)?;
+        // The next segment's derivation starts there.
+        match next.filter(|next| !self.snapshots.contains(next)) {
+            Some(next) => self.write_snapshot_of(next, producers.to_snapshot()),
+            None => Ok(()),
+        }
     }
 
     /// Loads the log end offset and the producer state, from the newest snapshot if possible. Returns false, with nothing
@@ -385,7 +401,7 @@ impl<E: Env> Log<E> {
                 }
                 offset
             }
-            _ => match scan_segment(&self.location, &self.config, range_of(active, None), |_, _| {}).await {
+            _ => match scan_segment(&self.location, &self.config, range_of(active), |_, _| {}).await {
                 Ok(scan) if scan.torn.is_none() && scan.next_offset == self.recovery_point => {
                     scan.next_offset
                 }
@@ -426,8 +442,9 @@ impl<E: Env> Log<E> {
         self.log_start_offset = self.log_start_offset.max(self.segments[0].base);
         self.high_watermark = self.high_watermark.clamp(self.log_start_offset, self.log_end_offset);
         self.first_dirty_offset = self.first_dirty_offset.min(self.log_end_offset);
-        self.producers.end_transactions_before(self.first_dirty_offset);
-        self.producers.commit(self.high_watermark);
+        let (producers, end) = (std::mem::take(&mut self.producers), self.log_end_offset);
+        self.install_producers(producers);
+        self.active().transactions.continue_at(end);
         self.assert_invariants();
         Ok(())
     }
@@ -437,11 +454,7 @@ impl<E: Env> Log<E> {
         &self,
         offset: Offset,
     ) -> Result<(ProducerState, Option<Offset>), StorageError> {
-        let segments: Vec<_> =
-            self.segments.iter().map(|segment| (segment.base, segment.size_bytes)).collect();
-        let snapshots = self.snapshots.iter().copied();
-        let (mut producers, snapshot) =
-            rebuild_producers(&self.env, &self.location, &self.config, &segments, snapshots, offset).await?;
+        let (mut producers, snapshot) = self.files().producers_at(offset).await?;
         let now: TimestampMs = self.env.wall_clock();
         producers.remove_expired(now, self.config.producer_id_expiration_ms);
         Ok((producers, snapshot))
@@ -472,7 +485,6 @@ async fn first_header<E: Env>(
     Ok(BatchHeader::parse(&head).ok())
 }
 
-pub(super) fn range_of(segment: &Segment, verify_from: Option<Offset>) -> ScanRange {
-    let end_offset = Offset(i64::MAX);
-    ScanRange { base: segment.base, size_bytes: segment.size_bytes, end_offset, verify_from }
+pub(super) fn range_of(segment: &Segment) -> ScanRange {
+    ScanRange::headers(segment.base, segment.size_bytes)
 }

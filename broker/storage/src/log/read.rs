@@ -114,7 +114,7 @@ impl<E: Env> Log<E> {
             if let Some(end) = suspect_end
                 && let Some(unverified) = self.unverified_to(index, pages, offset, end)?
             {
-                slice.unverified = Some(Unverified { precedes_read: true, ..unverified });
+                slice.unverified = Some(Unverified { repeats_read: true, ..unverified });
                 return Ok(slice);
             }
             let Some((start, header)) = found else { continue };
@@ -151,20 +151,27 @@ impl<E: Env> Log<E> {
         Ok(slice)
     }
 
-    /// Like [`Log::read`], with the aborted transactions that may have records in the slice.
+    /// Like [`Log::read`] up to the last stable offset, with the aborted transactions that may have records in the slice.
     pub fn read_committed(
         &mut self,
         request: &ReadRequest,
         pages: &Pages,
     ) -> Result<(ReadSlice<FileOf<E>>, Vec<AbortedTransaction>), ReadError> {
-        let slice = self.read(request, pages)?;
-        let aborted = self.aborted_transactions(request.offset..slice.end_offset, pages)?;
-        Ok((slice, aborted))
+        // A derivation may have found an open transaction since the caller chose its bound.
+        let upper_bound = request.upper_bound.min(self.last_stable_offset());
+        let mut slice = self.read(&ReadRequest { upper_bound, ..*request }, pages)?;
+        if slice.first_offset.is_some_and(|first| self.segments[self.segment_of(first)].has_transactions) {
+            let aborted = self.aborted_transactions(request.offset..slice.end_offset, pages)?;
+            return Ok((slice, aborted));
+        }
+        // Verification shows whether the batches are transactional. If not, they need no transaction index.
+        slice.unverified.iter_mut().for_each(|unverified| unverified.repeats_read = true);
+        Ok((slice, Vec::new()))
     }
 
     /// The aborted transactions that may have records in a range of offsets.
     pub(super) fn aborted_transactions(
-        &self,
+        &mut self,
         range: Range<Offset>,
         pages: &Pages,
     ) -> Result<Vec<AbortedTransaction>, ReadError> {
@@ -172,14 +179,26 @@ impl<E: Env> Log<E> {
         if range.is_empty() {
             return Ok(aborted);
         }
-        for segment in &self.segments[self.segment_of(range.start)..] {
-            let has_all = segment.visit_aborted(&self.location, pages, range.start, |transaction| {
+        let (first, count) = (self.segment_of(range.start), self.segments.len());
+        for (index, segment) in self.segments.iter_mut().enumerate().skip(first) {
+            let known_count = aborted.len();
+            let has_all = segment.transactions.visit(&self.location, pages, range.start, |transaction| {
                 if transaction.first_offset < range.end {
                     aborted.push(transaction);
                 }
                 transaction.last_stable_offset < range.end
             })?;
-            if has_all {
+            if let Some(presumed) =
+                aborted[known_count..].iter().find(|transaction| transaction.is_presumed())
+            {
+                let (id, offset) = (presumed.producer_id, presumed.last_offset);
+                let reason = format!(
+                    "a transaction of producer {id} may end among the corrupt batches at offset {offset}"
+                );
+                let path = self.location.path(segment.base, "log");
+                return Err(ReadError::Corrupt { path, segment: segment.base, position: 0, reason });
+            }
+            if has_all || index + 1 < count && segment.transactions.stable_end >= range.end {
                 break;
             }
         }

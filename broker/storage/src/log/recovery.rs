@@ -3,6 +3,7 @@
 //! An invalid batch in the part that may not have been flushed is a torn write, and the log is truncated there. In the part
 //! that is known to be flushed it is corruption, and nothing is truncated; see [`super::corruption`].
 
+use std::collections::BTreeSet;
 use std::io::{self, IoSlice};
 use std::ops::Range;
 
@@ -12,11 +13,11 @@ use model::Offset;
 use records::BatchHeader;
 
 use super::corruption::{CorruptScan, scan_past_corruption};
+use super::derivation::{Derivation, IndexState, Span};
 use super::open::{Listing, range_of};
 use super::retention::ignore_missing;
-use super::scan::scan_segment;
+use super::scan::{ScanRange, scan_segment};
 use super::{Log, Unsynced};
-use crate::aborted_transaction::AbortedTransaction;
 use crate::error::{OpenError, StorageError};
 use crate::flushed_offset;
 use crate::leader_epochs::LeaderEpochs;
@@ -36,13 +37,12 @@ struct Replay<'a> {
     flushed_end: Offset,
     /// Batches from this offset on are verified, and may exist only in the page cache.
     recovery_point: Offset,
-    producers: ProducerState,
+    /// The producer and transaction state in the current segment.
+    derivation: Derivation,
     epochs: LeaderEpochs,
     next_offset: Offset,
     /// The base offset of the last batch.
     last_base: Offset,
-    /// The aborted transactions of the current segment.
-    aborted: Vec<AbortedTransaction>,
     /// The size of the current segment's batches that are before the recovery point.
     flushed_bytes: u64,
     /// Whether a batch starts later than the one that should have ended at `flushed_end`.
@@ -53,7 +53,7 @@ struct Replay<'a> {
 
 impl Replay<'_> {
     fn apply(&mut self, header: &BatchHeader, body: &Bytes) {
-        self.aborted.extend(self.producers.apply(header, body));
+        self.derivation.apply(header, body);
         let latest = self.epochs.latest();
         // The file has the epochs of flushed batches, and the CRC does not protect those in their headers.
         if header.base_offset >= self.flushed_end || self.epochs.epoch_of(header.base_offset).is_none() {
@@ -103,21 +103,24 @@ impl<E: Env> Log<E> {
             false => Offset(0),
         };
         let flushed_end = if listing.was_truncating { Offset(0) } else { self.recovery_point.max(recorded) };
-        self.remove_snapshots_after(start).await?;
+        // A checkpoint may be older than a truncation, unless a clean shutdown wrote it.
+        let certain_end = if was_shut_down { flushed_end } else { recorded.min(flushed_end) };
+        let (files, mut producers) = (self.files(), self.producers_at(start).await?.0);
+        // They are evidence for holes, and are then replaced or removed.
+        let mut old_snapshots = self.snapshots.split_off(&start.plus(1));
         let written = self.epochs.clone();
         // Epochs before the recovery point are durable, and their first batches may have been compacted away.
         self.epochs.truncate_to(start.max(self.recovery_point).max(flushed_end));
-        self.unsynced = Unsynced { dir: true, parent: true, epochs: true };
+        self.unsynced = Unsynced { dir: true, parent: true, epochs: true, aborted: true };
         self.unsynced_base = start;
         let mut replay = Replay {
             written: &written,
             flushed_end,
             recovery_point: self.recovery_point,
-            producers: self.producers_at(start).await?.0,
+            derivation: files.begin(Default::default(), start),
             epochs: std::mem::take(&mut self.epochs),
             next_offset: start,
             last_base: Offset(-1),
-            aborted: Vec::new(),
             flushed_bytes: 0,
             skips_flushed_end: false,
             has_epoch_conflict: false,
@@ -135,6 +138,7 @@ impl<E: Env> Log<E> {
                 tracing::error!(%dir, %next_offset, %base, "flushed records are missing between two segments; keeping the later ones");
                 replay.next_offset = base;
             }
+            replay.derivation = files.begin(producers.clone(), base);
             let CorruptScan { scan, corrupt, ends_corrupt, .. } =
                 self.replay_segment(index, &mut replay).await?;
             let scanned_bytes = scan.segment.size_bytes;
@@ -164,15 +168,34 @@ impl<E: Env> Log<E> {
                 segment.verified.insert(unflushed);
             }
             segment.install_indexes(&self.location, scan.segment)?;
-            segment.install_aborted(&self.location, std::mem::take(&mut replay.aborted))?;
+            // The segment is also responsible for the flushed offsets that are missing after it.
+            let next = self.segments.get(index + 1).map(|next| next.base).filter(|_| scan.torn.is_none());
+            let end = match next {
+                Some(next) if next <= flushed_end => next.max(scan.next_offset),
+                None if self.must_reach(scan.next_offset, certain_end) => certain_end.max(scan.next_offset),
+                _ => scan.next_offset,
+            };
+            let index_state = match listing.has_bad_indexes(base) {
+                true => IndexState::Lost,
+                false => IndexState::FlushedUpTo(flushed_end),
+            };
+            let span = Span { index: index_state, ..Span::whole(base, scanned_bytes, end) };
+            let derivation = std::mem::replace(&mut replay.derivation, files.begin(Default::default(), end));
+            let derived = files.finish(&span, derivation, !corrupt.is_empty()).await?;
+            if index > first {
+                self.replace_snapshot(base, &producers, &mut old_snapshots)?;
+            }
+            producers = self.install_derived((index, end), derived)?;
             if scan.torn.is_some() {
                 is_torn = true;
                 break;
             }
         }
         let mut end = replay.next_offset;
-        // A checkpoint may be older than a truncation, unless a clean shutdown wrote it.
-        let certain_end = if was_shut_down { flushed_end } else { recorded.min(flushed_end) };
+        for path in old_snapshots.into_iter().map(|offset| self.snapshot_path(offset)).collect::<Vec<_>>() {
+            ignore_missing(self.env.disk().remove_file(&path).await)
+                .map_err(StorageError::of("remove", &path))?;
+        }
         if end < certain_end && self.must_reach(end, certain_end) {
             self.mark_missing(kept.max(1) - 1, end..certain_end)?;
             (end, must_roll) = (certain_end, true);
@@ -193,11 +216,30 @@ impl<E: Env> Log<E> {
         self.epochs.truncate_to(end);
         // Not beyond the checkpoint, even if the log starts later: that segment's directory entry may not be durable.
         self.recovery_point = self.recovery_point.min(end);
-        let producers = replay.producers;
         mistakes::inject!(RecoveryForgetsProducers => let producers = self.producers.clone());
         self.producers = producers;
         if must_roll {
             self.roll()?;
+        }
+        Ok(())
+    }
+
+    /// Writes the snapshot at the start of a recovered segment again, unless the disk is full.
+    fn replace_snapshot(
+        &mut self,
+        base: Offset,
+        producers: &ProducerState,
+        old_snapshots: &mut BTreeSet<Offset>,
+    ) -> Result<(), StorageError> {
+        match self.write_snapshot_of(base, producers.to_snapshot()) {
+            Ok(()) => {
+                old_snapshots.remove(&base);
+            }
+            Err(error) if error.is_transient() => {
+                self.snapshots.remove(&base);
+                old_snapshots.insert(base);
+            }
+            Err(error) => return Err(error),
         }
         Ok(())
     }
@@ -212,8 +254,9 @@ impl<E: Env> Log<E> {
         let (segment, flushed_end) = (&self.segments[index], replay.flushed_end);
         (replay.flushed_bytes, replay.skips_flushed_end) = (0, false);
         let before = (segment.base < flushed_end).then(|| replay.clone());
-        let range = range_of(segment, Some(self.recovery_point));
-        mistakes::inject!(RecoveryChecksNoChecksums => let range = range_of(segment, None));
+        let verify_from = Some(self.recovery_point);
+        let range = ScanRange { verify_from, verifies_transactions: true, ..range_of(segment) };
+        mistakes::inject!(RecoveryChecksNoChecksums => let range = range_of(segment));
         let scan =
             scan_segment(&self.location, &self.config, range, |header, body| replay.apply(header, body))
                 .await;
@@ -232,12 +275,7 @@ impl<E: Env> Log<E> {
             Err(error) => error.is_unreadable(),
         };
         let Some(before) = before.filter(|_| is_suspect) else {
-            return Ok(CorruptScan {
-                scan: scan?,
-                corrupt: Vec::new(),
-                ends_corrupt: false,
-                ends_unreadable: false,
-            });
+            return Ok(CorruptScan::intact(scan?));
         };
         *replay = before;
         let (base, size_bytes, epochs) = (segment.base, segment.size_bytes, replay.written);

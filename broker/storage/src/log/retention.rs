@@ -77,7 +77,7 @@ pub(crate) async fn scan_for_unset_timestamps<E: Env>(log: &impl LogAccess<E>, b
         Some((log.location.clone(), Arc::clone(&log.config), segment.size_bytes, log.generation))
     });
     let Some((location, config, size_bytes, generation)) = source else { return };
-    let range = ScanRange { base, size_bytes, end_offset: Offset(i64::MAX), verify_from: None };
+    let range = ScanRange::headers(base, size_bytes);
     let scan = scan_segment(&location, &config, range, |_, _| {}).await;
     let has_none =
         scan.is_ok_and(|scan| scan.torn.is_none() && scan.segment.has_unset_timestamps == Some(false));

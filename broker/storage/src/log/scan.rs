@@ -1,15 +1,14 @@
 //! Scans the batches of segments, for recovery and to rebuild derived state.
 
 use bytes::Bytes;
-use env::{Disk, Env};
+use env::Env;
 use model::Offset;
 use records::BatchHeader;
 
 use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::config::LogConfig;
 use crate::error::StorageError;
-use crate::producer_state::ProducerState;
-use crate::segment::{AppendedBatch, LogLocation, Segment, file_path};
+use crate::segment::{AppendedBatch, LogLocation, Segment};
 
 /// What a scan of a segment found.
 pub(crate) struct SegmentScan {
@@ -30,6 +29,21 @@ pub(crate) struct ScanRange {
     pub end_offset: Offset,
     /// The CRC is verified for batches that have a record at or after this offset.
     pub verify_from: Option<Offset>,
+    /// Whether it is also verified for transactional batches and markers.
+    pub verifies_transactions: bool,
+}
+
+impl ScanRange {
+    /// All batches of a segment, unverified.
+    pub fn headers(base: Offset, size_bytes: u64) -> Self {
+        Self {
+            base,
+            size_bytes,
+            end_offset: Offset(i64::MAX),
+            verify_from: None,
+            verifies_transactions: false,
+        }
+    }
 }
 
 /// Scans a segment from its start; `on_batch` sees each batch (with its body if it was read).
@@ -48,6 +62,9 @@ pub(crate) async fn scan_segment<E: Env>(
     let file = segment.log_file(location)?;
     let mut next_offset = range.base;
     let mut scanner = BatchScanner::new(&*file, 0, range.size_bytes, range.verify_from);
+    if range.verifies_transactions {
+        scanner = scanner.verifying_transactions();
+    }
     let mut next = scanner.next().await.map_err(StorageError::of("read", &path))?;
     let torn = loop {
         let (header, body) = match next {
@@ -93,46 +110,4 @@ pub(crate) async fn scan_segment<E: Env>(
 
 fn out_of_order(header: &BatchHeader, next_offset: Offset) -> String {
     format!("offset {} follows offset {}", header.base_offset, next_offset.plus(-1))
-}
-
-/// Rebuilds the producer state at `end_offset` from the newest intact snapshot at or before it and the later batches.
-/// Also returns that snapshot's offset. `segments` (base offsets and sizes) and `snapshots` are sorted.
-pub(crate) async fn rebuild_producers<E: Env>(
-    env: &E,
-    location: &LogLocation<E>,
-    config: &LogConfig,
-    segments: &[(Offset, u64)],
-    snapshots: impl DoubleEndedIterator<Item = Offset>,
-    end_offset: Offset,
-) -> Result<(ProducerState, Option<Offset>), StorageError> {
-    let mut producers = ProducerState::default();
-    let mut snapshot = None;
-    for offset in snapshots.rev().skip_while(|offset| *offset > end_offset) {
-        let path = file_path(&location.dir, offset, "snapshot");
-        let contents = env.disk().read(&path).await.map_err(StorageError::of("read", &path))?;
-        match ProducerState::from_snapshot(&contents) {
-            Ok(state) => {
-                (producers, snapshot) = (state, Some(offset));
-                break;
-            }
-            Err(error) => {
-                tracing::warn!(path = %path.display(), %error, "ignoring a corrupt producer snapshot; rebuilding the producer state from an older snapshot or the log")
-            }
-        }
-    }
-    let from = snapshot.unwrap_or(Offset(0));
-    let ends = segments.iter().skip(1).map(|(base, _)| *base).chain([Offset(i64::MAX)]);
-    for ((base, size_bytes), end) in segments.iter().copied().zip(ends) {
-        if end.min(end_offset) <= from || base >= end_offset {
-            continue;
-        }
-        let range = ScanRange { base, size_bytes, end_offset, verify_from: None };
-        scan_segment(location, config, range, |header, body| {
-            if header.base_offset >= from {
-                producers.apply(header, body);
-            }
-        })
-        .await?;
-    }
-    Ok((producers, snapshot))
 }

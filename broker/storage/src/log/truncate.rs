@@ -5,43 +5,30 @@
 //! until that is durable, because a power loss could leave old and new batches mixed in an order that looks valid.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use env::{Disk, Env, File, OpenMode};
 use model::Offset;
 
-use super::corruption::{CorruptScan, scan_past_corruption};
+use super::corruption::CorruptScan;
+use super::derivation::{Derived, LogFiles, Span};
 use super::retention::ignore_missing;
-use super::scan::{ScanRange, rebuild_producers, scan_segment};
 use super::{FAILED_FSYNC_FILE_NAME, Log, LogState, Removal, TRUNCATING_FILE_NAME};
-use crate::aborted_transaction::AbortedTransaction;
-use crate::config::LogConfig;
 use crate::error::{LogError, StorageError};
 use crate::flushed_offset;
-use crate::index_file::entries;
-use crate::leader_epochs::LeaderEpochs;
 use crate::producer_state::ProducerState;
-use crate::salvage::Bounds;
-use crate::segment::{LogLocation, NamedFile, Segment};
-use crate::small_file;
+use crate::segment::{NamedFile, Segment};
 
 /// A truncation in progress.
 pub(crate) struct Truncation<E: Env> {
-    env: E,
-    location: LogLocation<E>,
-    config: Arc<LogConfig>,
-    end_offset: Offset,
-    /// The base offsets and sizes of the remaining segments; empty for a full truncation.
-    segments: Vec<(Offset, u64)>,
-    snapshots: Vec<Offset>,
+    /// The remaining files.
+    files: LogFiles<E>,
+    /// What remains of the last segment; `None` for a full truncation.
+    last: Option<Span>,
     removed: Vec<PathBuf>,
 }
 
-/// The rebuilt state of the remaining log.
-pub(crate) struct Truncated {
-    last: Option<(CorruptScan, Vec<AbortedTransaction>)>,
-    producers: ProducerState,
-}
+/// The rebuilt state of the last remaining segment, if there is one.
+pub(crate) struct Truncated(Option<(CorruptScan, Derived)>);
 
 impl<E: Env> Log<E> {
     /// Starts truncating to `offset`; `None` if there are no records to remove.
@@ -80,9 +67,6 @@ impl<E: Env> Log<E> {
 
     fn begin_truncation(&mut self, offset: Offset, kept: usize) -> Result<Truncation<E>, LogError> {
         self.check_mutable()?;
-        if let Some(last) = kept.checked_sub(1) {
-            self.segments[last].write_aborted(&self.location)?;
-        }
         self.state = LogState::Truncating;
         self.generation += 1;
         let removed = self.segments.split_off(kept);
@@ -93,15 +77,12 @@ impl<E: Env> Log<E> {
         removed.extend(strays.iter().map(|stray| self.snapshot_path(*stray)));
         self.end_at(offset);
         self.unsynced_base = self.unsynced_base.min(self.segments.last().map_or(offset, |last| last.base));
-        Ok(Truncation {
-            env: self.env.clone(),
-            location: self.location.clone(),
-            config: Arc::clone(&self.config),
-            end_offset: offset,
-            segments: self.segments.iter().map(|segment| (segment.base, segment.size_bytes)).collect(),
-            snapshots: self.snapshots.iter().copied().collect(),
-            removed,
-        })
+        let last = self.segments.last().map(|last| Span {
+            is_partial: true,
+            pending: last.transactions.pending().to_vec(),
+            ..Span::whole(last.base, last.size_bytes, offset)
+        });
+        Ok(Truncation { files: self.files(), last, removed })
     }
 
     /// The log file of the last segment, and its path.
@@ -135,8 +116,8 @@ impl<E: Env> Log<E> {
         let mut must_roll = false;
         let finished = result.and_then(|truncated| {
             let location = self.location.clone();
-            match truncated.last {
-                Some((CorruptScan { scan, corrupt, ends_corrupt, .. }, aborted)) => {
+            let producers = match truncated.0 {
+                Some((CorruptScan { scan, corrupt, ends_corrupt, .. }, derived)) => {
                     must_roll = ends_corrupt;
                     self.mark_corrupt(scan.segment.base, &corrupt);
                     // Batches are removed whole, so the log may end earlier than requested. Offsets that are missing
@@ -153,14 +134,15 @@ impl<E: Env> Log<E> {
                     active.truncate(&location, scan.segment.size_bytes)?;
                     corrupt.iter().for_each(|corrupt| active.verified.remove(&corrupt.bytes));
                     active.install_indexes(&location, scan.segment)?;
-                    active.install_aborted(&location, aborted)?;
+                    self.install_derived((self.segments.len() - 1, self.log_end_offset), derived)?
                 }
-                None => *self.active() = Segment::create(&location, self.log_end_offset)?,
-            }
-            let producers = truncated.producers;
+                None => {
+                    *self.active() = Segment::create(&location, self.log_end_offset)?;
+                    ProducerState::default()
+                }
+            };
             mistakes::inject!(TruncationKeepsProducers => let producers = self.producers.clone());
-            self.producers = producers;
-            self.producers.commit(self.high_watermark);
+            self.install_producers(producers);
             let file = self.last_file()?;
             if must_roll && let Err(LogError::Storage(error)) = self.roll() {
                 return Err(error);
@@ -191,56 +173,32 @@ impl<E: Env> Log<E> {
 impl<E: Env> Truncation<E> {
     /// Durably deletes the truncated segments, and rebuilds the state of the remaining log.
     pub async fn run(&self) -> Result<Truncated, StorageError> {
-        let disk = self.env.disk();
-        let flushed = self.location.dir.join(flushed_offset::FILE_NAME);
+        let disk = self.files.env.disk();
+        let flushed = self.files.location.dir.join(flushed_offset::FILE_NAME);
         ignore_missing(disk.remove_file(&flushed).await).map_err(StorageError::of("remove", &flushed))?;
-        if !self.segments.is_empty() {
+        if self.last.is_some() {
             // Without it, a power loss in the middle looks like corruption, which a repair or the next truncation removes.
-            let _ = disk.open(&self.location.dir.join(TRUNCATING_FILE_NAME), OpenMode::Create);
+            let _ = disk.open(&self.files.location.dir.join(TRUNCATING_FILE_NAME), OpenMode::Create);
         }
         let removal = Removal::new(self.removed.clone(), 0);
         removal.mark_deleted(disk).await?;
-        disk.sync_dir(&self.location.dir).await.map_err(StorageError::of("fsync", &self.location.dir))?;
+        disk.sync_dir(&self.files.location.dir)
+            .await
+            .map_err(StorageError::of("fsync", &self.files.location.dir))?;
         removal.purge(disk).await?;
-        let Some((base, size_bytes)) = self.segments.last().copied() else {
-            return Ok(Truncated { last: None, producers: ProducerState::default() });
-        };
-        let range = ScanRange { base, size_bytes, end_offset: self.end_offset, verify_from: None };
-        let (env, location, config, end) = (&self.env, &self.location, &*self.config, self.end_offset);
-        let producers_at = |offset| {
-            let snapshots = self.snapshots.iter().copied();
-            rebuild_producers(env, location, config, &self.segments, snapshots, offset)
-        };
-        let (last, producers) = match scan_segment(location, config, range, |_, _| {}).await {
-            Ok(scan) if scan.torn.is_none() => {
-                let last =
-                    CorruptScan { scan, corrupt: Vec::new(), ends_corrupt: false, ends_unreadable: false };
-                (last, producers_at(end).await?.0)
-            }
-            Err(error) if !error.is_unreadable() => return Err(error),
-            _ => {
-                let (mut producers, _) = producers_at(base).await?;
-                let (end_offset, epochs) = (Offset(i64::MAX), &LeaderEpochs::default());
-                let bounds =
-                    Bounds { base, size_bytes, end_offset, batch_end: None, epochs, epochs_end: base };
-                let last = scan_past_corruption((location, config), bounds, (end, end), |header, body| {
-                    producers.apply(header, body);
-                });
-                (last.await?, producers)
-            }
-        };
-        let aborted = small_file::read(&self.env, &self.location.path(base, "txnindex")).await?;
-        let mut aborted = entries(base, &aborted.unwrap_or_default());
-        aborted.retain(|transaction: &AbortedTransaction| transaction.last_offset < self.end_offset);
-        Ok(Truncated { last: Some((last, aborted)), producers })
+        match &self.last {
+            Some(span) => Ok(Truncated(Some(self.files.derive_segment(span).await?))),
+            None => Ok(Truncated(None)),
+        }
     }
 
     /// Waits until the truncation is durable. This is not a full flush, which needs free disk space.
     pub async fn sync(&self, (path, file): NamedFile<E>) -> Result<(), StorageError> {
         file.sync().await.map_err(StorageError::of("fsync", &path))?;
         // A marker that stays only causes the next process some unnecessary work.
-        let _ = self.env.disk().remove_file(&self.location.dir.join(FAILED_FSYNC_FILE_NAME)).await;
-        let _ = self.env.disk().remove_file(&self.location.dir.join(TRUNCATING_FILE_NAME)).await;
+        let _ =
+            self.files.env.disk().remove_file(&self.files.location.dir.join(FAILED_FSYNC_FILE_NAME)).await;
+        let _ = self.files.env.disk().remove_file(&self.files.location.dir.join(TRUNCATING_FILE_NAME)).await;
         Ok(())
     }
 }

@@ -104,17 +104,18 @@ impl<E: Env> Log<E> {
         })
     }
 
-    /// Marks `intact` as verified, and `suspect`, which starts at a corrupt batch, as unverified. Returns false if
-    /// anything but appends has changed the log since they were read.
+    /// Marks `intact`, which may have transactions, as verified, and `suspect`, which starts at a corrupt batch, as
+    /// unverified. Returns false if anything but appends has changed the log since they were read.
     pub(crate) fn mark_verified(
         &mut self,
         base: Offset,
-        intact: Range<u64>,
+        (intact, has_transactions): (Range<u64>, bool),
         suspect: Option<Range<u64>>,
         generation: u64,
     ) -> bool {
         let is_same = self.generation == generation && !self.is_retired();
         if is_same && let Some(segment) = self.segments.iter_mut().find(|segment| segment.base == base) {
+            segment.has_transactions |= has_transactions;
             if !intact.is_empty() {
                 segment.verified.insert(intact);
             }

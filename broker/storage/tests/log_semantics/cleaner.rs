@@ -21,7 +21,7 @@ impl TestLog {
     }
 
     async fn clean(&self) -> Result<bool, ReadError> {
-        ottla_storage::clean(&self.env, &self.log, &CleanerConfig::default()).await
+        ottla_storage::clean(&self.env, &self.log, &CleanerConfig::default(), Offset(i64::MAX)).await
     }
 
     async fn dirt(&self, now: i64) -> Option<Dirtiness> {
@@ -92,7 +92,7 @@ fn the_cleaner_is_throttled() {
         let size_bytes = log.log.lock().size_bytes();
         let config = CleanerConfig { io_bytes_per_second_max: 1e6, ..CleanerConfig::default() };
         let began = env.now();
-        assert!(ottla_storage::clean(&env, &log.log, &config).await.unwrap());
+        assert!(ottla_storage::clean(&env, &log.log, &config, Offset(i64::MAX)).await.unwrap());
         let took = env.now().saturating_since(began).as_secs_f64();
         let expected = 2.0 * size_bytes as f64 / 1e6;
         assert!((0.9 * expected..1.3 * expected).contains(&took), "{took} s for {expected}");
@@ -215,7 +215,7 @@ fn cleaning_stays_due_until_the_passes_have_covered_all_keys() {
         let config = CleanerConfig { key_bytes_max: 0, ..CleanerConfig::default() };
         let mut pass_count = 0;
         while log.dirt(1_000).await.is_some_and(|dirt| dirt.is_due) {
-            assert!(ottla_storage::clean(&env, &log.log, &config).await.unwrap());
+            assert!(ottla_storage::clean(&env, &log.log, &config, Offset(i64::MAX)).await.unwrap());
             pass_count += 1;
         }
         assert_eq!((pass_count, log.keys().await.len()), (6, 20));

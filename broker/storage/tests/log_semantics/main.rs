@@ -1,11 +1,14 @@
 //! Individual edge cases of a log, on the simulated disk.
 
 mod cleaner;
+#[path = "../consumer/mod.rs"]
+mod consumer;
 mod corruption;
 mod faults;
 mod markers;
 mod repair;
 mod retired;
+mod transaction_state;
 mod transactions;
 mod unset_timestamps;
 

@@ -13,7 +13,7 @@ const UNPROTECTED_BYTES: u64 = 17;
 const LENGTH_LOW_BYTE: u64 = 11;
 const CRC_BYTE: u64 = 18;
 
-fn on_host<F: Future<Output = ()>>(test: impl FnOnce(Host, SimEnv) -> F) {
+pub(super) fn on_host<F: Future<Output = ()>>(test: impl FnOnce(Host, SimEnv) -> F) {
     let world = World::new(1);
     let host = world.host("node");
     world.block_on(test(host.clone(), host.boot()));
@@ -223,7 +223,9 @@ fn an_unreadable_segment_is_corrupt_for_every_reader() {
                 read_all(&log, 6).await.unwrap_err(),
                 ottla_storage::scrub_segment(&log.log, Offset(0), u64::MAX).await.unwrap_err(),
                 ottla_storage::offset_for_timestamp(&log.log, TimestampMs(22)).await.unwrap_err(),
-                ottla_storage::clean(&env, &log.log, &Default::default()).await.unwrap_err(),
+                ottla_storage::clean(&env, &log.log, &Default::default(), Offset(i64::MAX))
+                    .await
+                    .unwrap_err(),
             ] {
                 assert!(matches!(error, ReadError::Corrupt { segment: Offset(0), .. }), "{error:?}");
             }
@@ -242,7 +244,7 @@ fn the_cleaner_refuses_a_changed_base_offset_or_leader_epoch() {
             let (log, whole) = written(&env, &LogConfig { cleanup_policy: compacted, ..config() }).await;
             log.log.lock().roll().unwrap();
             host.flip_bits(&path("log"), position_of(&whole, 2) + byte, mask);
-            let cleaned = ottla_storage::clean(&env, &log.log, &Default::default()).await;
+            let cleaned = ottla_storage::clean(&env, &log.log, &Default::default(), Offset(i64::MAX)).await;
             assert!(matches!(cleaned, Err(ReadError::Corrupt { .. })), "byte {byte}: {cleaned:?}");
         });
     }

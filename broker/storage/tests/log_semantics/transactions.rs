@@ -42,7 +42,7 @@ impl TestLog {
         log.last_stable_offset().0
     }
 
-    async fn aborted(&self, offset: i64) -> Vec<AbortedTransaction> {
+    pub(super) async fn aborted(&self, offset: i64) -> Vec<AbortedTransaction> {
         let upper_bound = self.log.lock().last_stable_offset();
         let request =
             ReadRequest { offset: Offset(offset), bytes_max: 10_000, upper_bound, at_least_one: true };

@@ -1,0 +1,138 @@
+//! Reads producer snapshots, and confirms their open transactions against the log.
+//!
+//! A snapshot outlives the batches that it describes. The cleaner removes a marker only after all batches of its
+//! transaction, so a transaction that has no batch left has ended, even if no marker follows.
+
+use std::ops::Range;
+
+use env::Env;
+use model::{Offset, ProducerId};
+
+use super::{LogFiles, OpenTransactions};
+use crate::batch_scanner::{BatchScanner, Scanned};
+use crate::error::{StorageError, is_media_error};
+use crate::file_cache::FileKind;
+use crate::index_file::{OffsetEntry, entries};
+use crate::producer_state::ProducerState;
+use crate::small_file;
+
+/// What a search for a producer's batch found.
+enum Found {
+    At(Offset),
+    Nothing,
+    /// Corruption ended the search.
+    Unknown,
+}
+
+impl<E: Env> LogFiles<E> {
+    /// The state in the newest intact snapshot at or before `end`, and its offset.
+    pub(super) async fn snapshot_up_to(
+        &self,
+        end: Offset,
+    ) -> Result<(ProducerState, Option<Offset>), StorageError> {
+        for offset in self.snapshots.range(..=end).rev() {
+            if let Some(mut producers) = self.read_snapshot(*offset).await? {
+                self.confirm(&mut producers, *offset).await?;
+                return Ok((producers, Some(*offset)));
+            }
+        }
+        Ok((ProducerState::default(), None))
+    }
+
+    /// The offset of the newest intact snapshot in `range`, and the transactions that it has open.
+    pub(in crate::log) async fn snapshot_within(
+        &self,
+        range: Range<Offset>,
+    ) -> Result<Option<(Offset, OpenTransactions)>, StorageError> {
+        for offset in self.snapshots.iter().rev().filter(|offset| range.contains(offset)) {
+            if let Some(producers) = self.read_snapshot(*offset).await? {
+                return Ok(Some((*offset, producers.open_transactions())));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn read_snapshot(&self, offset: Offset) -> Result<Option<ProducerState>, StorageError> {
+        let path = self.location.path(offset, "snapshot");
+        let Some(contents) = small_file::read(&self.env, &path).await? else { return Ok(None) };
+        let producers = ProducerState::from_snapshot(&contents).inspect_err(|error| {
+            tracing::warn!(path = %path.display(), %error, "ignoring a corrupt producer snapshot; rebuilding the producer state from an older snapshot or the log");
+        });
+        Ok(producers.ok())
+    }
+
+    /// Makes each open transaction start at its first batch before `end`, and ends those that have none.
+    async fn confirm(&self, producers: &mut ProducerState, end: Offset) -> Result<(), StorageError> {
+        for (id, first) in producers.open_transactions() {
+            // Retention does not wait for a transaction to end, and leaves its marker.
+            let is_deleted = self.segments.first().is_none_or(|(base, _)| first < *base);
+            if is_deleted && !self.may_be_compacted(first) {
+                continue;
+            }
+            match self.find_producer(id, first..end).await? {
+                Found::At(offset) => producers.set_transaction_start(id, Some(offset)),
+                Found::Nothing => producers.set_transaction_start(id, None),
+                Found::Unknown => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// The first batch of a producer in `range`.
+    async fn find_producer(&self, id: ProducerId, range: Range<Offset>) -> Result<Found, StorageError> {
+        let first = self.segments.partition_point(|(base, _)| *base <= range.start).saturating_sub(1);
+        for segment in self.segments[first..].iter().take_while(|(base, _)| *base < range.end) {
+            let position = self.indexed_position(segment.0, range.start).await;
+            let found = match self.find_in_segment(*segment, position, id, &range).await? {
+                // The offset index has no checksum.
+                Found::Unknown if position > 0 => self.find_in_segment(*segment, 0, id, &range).await?,
+                found => found,
+            };
+            if !matches!(found, Found::Nothing) {
+                return Ok(found);
+            }
+        }
+        Ok(Found::Nothing)
+    }
+
+    /// The position of a batch before `offset` according to the offset index, or 0.
+    async fn indexed_position(&self, base: Offset, offset: Offset) -> u64 {
+        let index = small_file::read(&self.env, &self.location.path(base, "index")).await;
+        let entries: Vec<OffsetEntry> = entries(base, &index.ok().flatten().unwrap_or_default());
+        let before = entries.iter().take_while(|entry| entry.last_offset < offset);
+        before.map(|entry| u64::from(entry.position)).max().unwrap_or(0)
+    }
+
+    async fn find_in_segment(
+        &self,
+        (base, size_bytes): (Offset, u64),
+        position: u64,
+        id: ProducerId,
+        range: &Range<Offset>,
+    ) -> Result<Found, StorageError> {
+        let file = self.location.file(base, FileKind::Log)?;
+        let mut batches = BatchScanner::new(&*file, position, size_bytes, Some(Offset(i64::MIN)));
+        let (mut has_start, mut next_offset) = (position == 0, (position == 0).then_some(base));
+        loop {
+            let header = match batches.next().await {
+                Ok(Scanned::Batch { header, .. }) => header,
+                Ok(Scanned::End) if has_start => return Ok(Found::Nothing),
+                Err(error) if !is_media_error(&error) => {
+                    return Err(StorageError::new("read", &self.location.path(base, "log"), error));
+                }
+                _ => return Ok(Found::Unknown),
+            };
+            has_start |= header.base_offset <= range.start;
+            // The CRC does not cover the base offset, so one beyond the range does not end the search either.
+            let has_jumped = next_offset.replace(header.next_offset()).is_some_and(|next| {
+                header.base_offset < next || header.base_offset > next && !self.may_be_compacted(next)
+            });
+            if !has_start || has_jumped {
+                return Ok(Found::Unknown);
+            }
+            if header.producer_id == id && range.contains(&header.base_offset) {
+                return Ok(Found::At(header.base_offset));
+            }
+        }
+    }
+}
