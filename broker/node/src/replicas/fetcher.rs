@@ -5,6 +5,7 @@
 //! continue.
 
 mod epochs;
+mod first_copy;
 mod session;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -425,6 +426,18 @@ async fn process_partition<E: Env>(
                 _ => Bytes::new(),
             };
             let (high_watermark, log_start) = (Offset(data.high_watermark), Offset(data.log_start_offset));
+            if first_copy::must_restart(manager, partition, following.leader, (&records, high_watermark)) {
+                let Some(truncation) = Truncation::begin_as_follower(partition, following) else {
+                    return Ok(());
+                };
+                tracing::info!(partition = %partition.at, leader = following.leader.0,
+                    "restarting the first copy of a compacted partition, because its leader may have removed tombstones or \
+                     markers of the records copied so far");
+                let truncated =
+                    truncation.truncate_fully_and_start_at(&manager.node.env, following, log_start).await;
+                manager.truncations.checkpoint(vec![truncation]).await;
+                return truncated.map_err(storage_failed);
+            }
             // The leader's log may start within a batch. If this log was truncated to that offset, because the leader
             // knows no earlier end of its old epoch, the leader has deleted all records that remain here.
             let (start, end) = partition.with(|log| (log.log_start_offset(), log.log_end_offset()));

@@ -55,6 +55,8 @@ pub(crate) struct Partition<E: Env> {
     pub(crate) fetch_lag: Gauge,
     /// How many fetches of this follower in a row have failed because of the leader's log.
     pub(crate) stalled_fetch_count: AtomicU32,
+    /// The only leader from which this follower has copied a compacted log, until it has caught up; otherwise -1.
+    pub(crate) first_copy_source: AtomicI32,
     pub(crate) read_positions: Mutex<ReadPositions>,
 }
 
@@ -126,6 +128,7 @@ impl<E: Env> Partition<E> {
             traffic: TrafficCounters::default(),
             fetch_lag: Gauge::default(),
             stalled_fetch_count: AtomicU32::new(0),
+            first_copy_source: AtomicI32::new(NodeId::NONE.0),
             read_positions: Mutex::default(),
         }
     }

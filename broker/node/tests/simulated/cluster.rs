@@ -1,6 +1,7 @@
 //! A cluster of three combined broker and controller nodes on simulated hosts.
 
 mod addresses;
+mod compaction;
 mod controller;
 mod coordinator_batches;
 mod coordinator_errors;
