@@ -36,7 +36,7 @@ const DRIFT_MAX: i32 = 50_000;
 /// How long a supervisor waits before it restarts its node.
 const RESTART_DELAY: std::ops::Range<Duration> = Duration::from_millis(50)..Duration::from_millis(800);
 
-/// How long a healthy cluster may take until all replicas are in sync.
+/// How long a cluster may take until all replicas are in sync, once all faults have ended.
 pub(crate) const SYNC_LIMIT: Duration = Duration::from_secs(10);
 
 /// The nodes, each on its own host. They are restarted after any failure until the cluster is stopped.
@@ -46,6 +46,9 @@ pub(crate) struct Cluster {
     members: Arc<[Member]>,
     brokers_count: usize,
     agreement: Agreement,
+    /// Whether all faults have ended, and the cluster has recovered. Nothing holds memory for long then, so a follower's
+    /// fetch that waits for it shows a deadlock.
+    is_healed: Arc<AtomicBool>,
 }
 
 /// A node's host, and the flags that control its supervisor.
@@ -80,6 +83,7 @@ impl Cluster {
             members: members.collect(),
             brokers_count: plan.brokers().count(),
             agreement: agreement.clone(),
+            is_healed: Arc::default(),
         };
         for (index, member) in cluster.members.iter().enumerate() {
             if plan.has_drifting_clocks {
@@ -138,10 +142,17 @@ impl Cluster {
         let marker = env.disk().read(&Path::new(LOG_DIR).join(".kafka_cleanshutdown")).await;
         assert!(marker.is_err(), "clean shutdown marker: running node {} still has it", member.id);
         loop {
+            let delayed_count = node.metrics().delayed_replica_fetches.get();
+            let is_healed = self.is_healed.load(Ordering::Relaxed);
             if let Some(reason) = env::timeout(&env, POLL_INTERVAL, node.failed()).await {
                 tracing::info!(node = member.id.0, reason, "the node failed; exiting");
                 return;
             }
+            assert!(
+                !is_healed || node.metrics().delayed_replica_fetches.get() == delayed_count,
+                "request memory: a follower's fetch waited for it on healthy node {}",
+                member.id
+            );
             let view = node.cluster_view();
             self.agreement.record_view(member.id, &view);
             if member.stop.swap(false, Ordering::Relaxed) {
@@ -154,7 +165,8 @@ impl Cluster {
         }
     }
 
-    /// Waits until every node is running and every replica is in sync.
+    /// Waits until every node is running and every replica is in sync. With [`SYNC_LIMIT`], the cluster then counts as
+    /// healed.
     ///
     /// # Errors
     /// The reason why the cluster is still unhealthy after `limit`.
@@ -164,6 +176,7 @@ impl Cluster {
         self.agreement.reset_liveness();
         loop {
             let Some(reason) = self.agreement.unhealthy_reason(self.members.len(), self.brokers_count) else {
+                self.is_healed.fetch_or(limit == SYNC_LIMIT, Ordering::Relaxed);
                 return Ok(());
             };
             if self.world.now().saturating_since(began) > limit {

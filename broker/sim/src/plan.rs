@@ -40,6 +40,12 @@ const TRANSACTION_VERSIONS: [i16; 5] = [0, 1, 2, 2, 2];
 /// One in this many runs has the transactional workload.
 const TRANSACTIONAL_ONE_IN: u64 = 4;
 
+/// The choices for [`Plan::pool_bytes`].
+const POOL_BYTES: [Option<usize>; 6] = [None, None, None, None, Some(4 << 10), Some(16 << 10)];
+
+/// With small pools, the size of the largest request that is not counted: about that of a fetch of one partition.
+const UNCOUNTED_BYTES_MAX: usize = 120;
+
 /// The partition counts of `__consumer_offsets` and `__transaction_state`.
 pub(crate) const OFFSETS_PARTITIONS_COUNT: i32 = 4;
 pub(crate) const TRANSACTIONS_PARTITIONS_COUNT: i32 = 2;
@@ -112,6 +118,8 @@ pub struct Plan {
     pub(crate) is_secured: bool,
     /// The log directories of each node.
     pub(crate) log_dirs: &'static [&'static str],
+    /// The request memory for clients and that for nodes, if it is so small that requests wait for it all the time.
+    pool_bytes: Option<usize>,
     cluster: ClusterConfig,
 }
 
@@ -190,6 +198,7 @@ impl Plan {
             buggifies: rng.one_in(2),
             has_static_voters: rng.one_in(5),
             is_secured: rng.one_in(4),
+            pool_bytes: *rng.choose(&POOL_BYTES),
             cluster,
         }
     }
@@ -310,6 +319,11 @@ impl Plan {
             cluster: self.cluster,
             ..NodeConfig::new(node_id, PathBuf::from(LOG_DIR))
         };
+        if let Some(bytes) = self.pool_bytes {
+            config.request_memory_bytes = bytes;
+            (config.memory.node_request_bytes, config.memory.login_request_bytes) = (bytes, bytes);
+            config.memory.uncounted_bytes_max = UNCOUNTED_BYTES_MAX;
+        }
         config.groups.consumer.session_timeout_max = CONSUMER_SESSION_TIMEOUT;
         let transactions = &mut config.transactions;
         transactions.topic_partition_count = TRANSACTIONS_PARTITIONS_COUNT;
