@@ -183,6 +183,11 @@ impl<E: Env> Node<E> {
         previous_epoch: Option<BrokerEpoch>,
         is_clean: bool,
     ) -> Result<(), StartError> {
+        // With several threads, the controller may be active by now, before it has published any metadata.
+        if self.context.env.buggify(2) {
+            let env = &self.context.env;
+            env.sleep(Duration::from_micros(env.random_u64() % 20_000)).await;
+        }
         self.raft.caught_up().await;
         // The cluster that this node joins may have other feature levels than its own log had.
         check_finalized_features(&self.metadata.image())?;

@@ -100,6 +100,8 @@ struct State<E: Env> {
     leadership: Option<Leadership>,
     /// Whether the activation records are written. No other decision is made before.
     is_active: bool,
+    /// The end of the last activation's records.
+    activation_end: Offset,
     /// Appends that have not been reported to the quorum yet.
     appended: Option<Appended>,
     /// The image including uncommitted records.
@@ -211,6 +213,7 @@ impl<E: Env> MetadataLog<E> {
         let mut state = self.state.lock();
         let recorded = self.record(&mut state, decide);
         state.is_active = recorded.is_ok();
+        state.activation_end = state.log.log_end_offset();
         recorded
     }
 
@@ -286,13 +289,14 @@ impl<E: Env> MetadataLog<E> {
         self.stop();
     }
 
-    /// Waits until this node has published all that was committed when it joined its leader, or is the active controller.
+    /// Waits until this node has published all that was committed when it joined its leader, or its own activation as the
+    /// active controller.
     pub(crate) async fn caught_up(&self) {
         let mut committed = self.committed.subscribe();
         let is_caught_up = |published: &Offset| {
             let state = self.state.lock();
             let knows_all = state.quorum.is_caught_up() && *published >= state.committed.0;
-            state.is_active || state.leadership.is_none() && knows_all
+            state.is_active && *published >= state.activation_end || state.leadership.is_none() && knows_all
         };
         let _ = committed.wait_for(is_caught_up).await;
     }

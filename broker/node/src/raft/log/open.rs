@@ -236,6 +236,7 @@ impl<E: Env> OpenMetadataLog<E> {
             leadership: None,
             is_append_blocked: false,
             is_active: false,
+            activation_end: Offset(0),
             appended: None,
             speculative: replayed.image,
             pending,
