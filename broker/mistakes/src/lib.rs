@@ -250,6 +250,10 @@ mistakes! {
         PreparedTransactionsAreNotResumed
         /// OffsetFetch with require_stable returns the old offset while a transaction has a pending one.
         PendingOffsetsAreIgnored
+        /// The log cleaner removes markers and tombstones that a replica outside the ISR lacks.
+        CleanerDoesNotWaitForReplicas
+        /// Entries of a transaction index are used although their file has changed.
+        TransactionIndexIsTrusted
     }
     ConsumerProtocol {
         /// A member gets a partition that its previous owner has not revoked yet.

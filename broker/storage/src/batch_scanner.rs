@@ -87,6 +87,9 @@ impl<'a, F: File> BatchScanner<'a, F> {
         };
         let header = match BatchHeader::parse(&header) {
             Ok(header) => header,
+            Err(_) if header.iter().all(|byte| *byte == 0) => {
+                return torn("a batch header is all zeros".to_owned());
+            }
             Err(error) => return torn(error.to_string()),
         };
         let size_bytes = header.size_bytes();

@@ -235,6 +235,7 @@ impl TransactionIndex {
             Err(ReadError::Corrupt { .. }) => false,
             Err(error) => return Err(error),
         };
+        mistakes::inject!(TransactionIndexIsTrusted => let is_intact = true);
         Ok(is_intact.then(|| entries(self.base, &bytes)))
     }
 }

@@ -139,6 +139,7 @@ impl BatchFilter<'_> {
     }
 
     fn is_replicated(&self, batch: &BatchHeader) -> bool {
+        mistakes::inject!(CleanerDoesNotWaitForReplicas => return true);
         batch.last_offset() < self.replicated_end
     }
 

@@ -23,10 +23,11 @@ use super::{FAILED_FSYNC_FILE_NAME, Log, LogState, SUPERSEDES_FILE_NAME, TRUNCAT
 use crate::config::LogConfig;
 use crate::disk_space::ReserveAccess;
 use crate::error::{OpenError, StorageError};
-use crate::file_cache::FileCache;
+use crate::file_cache::{FileCache, FileKind};
 use crate::flushed_offset;
 use crate::leader_epochs::LeaderEpochs;
 use crate::producer_state::ProducerState;
+use crate::salvage::{Bounds, Piece, Salvage};
 use crate::segment::{LogLocation, Segment, file_path};
 
 /// How to open a log.
@@ -143,15 +144,18 @@ impl<E: Env> OpenLog<E> {
             log.env.expose(&log);
             return Ok(log);
         }
+        if self.is_clean && self.recovery_point == Offset(0) && log.size_bytes() > 0 {
+            log.recovery_point = log.end_of_intact_batches().await?;
+        }
         log.load_epochs(&listing).await?;
         if !listing.was_truncating {
             log.mark_emptied_segments()?;
         }
         // Everything before the recovery point was flushed, so the log cannot end at an empty segment that starts before
         // it.
-        let is_clean =
-            self.is_clean && !(log.active().size_bytes == 0 && log.active().base < self.recovery_point);
-        log.repair_indexes(&listing, if is_clean { None } else { Some(self.recovery_point) }).await?;
+        let recovery_point = log.recovery_point;
+        let is_clean = self.is_clean && !(log.active().size_bytes == 0 && log.active().base < recovery_point);
+        log.repair_indexes(&listing, if is_clean { None } else { Some(recovery_point) }).await?;
         let is_clean = is_clean && log.load_clean().await?;
         if !is_clean {
             log.recover(&listing, self.is_clean).await?;
@@ -286,6 +290,23 @@ impl<E: Env> Log<E> {
         self.is_created = false;
         // Snapshots left by an earlier log do not apply to this one.
         Ok(self.remove_snapshots_after(Offset(-1)).await?)
+    }
+
+    /// The recovery point of a log that has none although the broker shut down cleanly, as after a restore of its `.log`
+    /// files. No write was torn before its last intact batch.
+    async fn end_of_intact_batches(&self) -> Result<Offset, StorageError> {
+        let Segment { base, size_bytes, .. } = self.segments[self.segments.len() - 1];
+        let file = self.location.file(base, FileKind::Log)?;
+        let (end_offset, epochs) = (Offset(i64::MAX), &LeaderEpochs::default());
+        let bounds = Bounds { base, size_bytes, end_offset, batch_end: None, epochs, epochs_end: base };
+        let (mut pieces, mut end, path) =
+            (Salvage::new(&*file, bounds), base, self.location.path(base, "log"));
+        while let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &path))? {
+            if let Piece::Batch(header, _) = piece {
+                end = header.next_offset();
+            }
+        }
+        Ok(end)
     }
 
     /// Reads the leader epochs, and rebuilds from the batches those that the file lacks: all if it is missing or corrupt,

@@ -102,7 +102,9 @@ impl<E: Env> Log<E> {
             true => flushed_offset::read(&self.env, &self.location.dir).await.unwrap_or_default(),
             false => Offset(0),
         };
-        let flushed_end = if listing.was_truncating { Offset(0) } else { self.recovery_point.max(recorded) };
+        // The cleaner flushes first, and its checkpoint is written more promptly than the recovery point.
+        let flushed_end = self.recovery_point.max(recorded).max(self.first_dirty_offset);
+        let flushed_end = if listing.was_truncating { Offset(0) } else { flushed_end };
         // A checkpoint may be older than a truncation, unless a clean shutdown wrote it.
         let certain_end = if was_shut_down { flushed_end } else { recorded.min(flushed_end) };
         let (files, mut producers) = (self.files(), self.producers_at(start).await?.0);

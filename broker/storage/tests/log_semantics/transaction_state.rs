@@ -150,8 +150,9 @@ fn only_reads_of_older_transactional_batches_derive_an_index() {
 /// An earlier release could derive a snapshot from corrupt batches.
 #[test]
 fn a_snapshot_with_a_wrong_open_transaction_is_corrected() {
-    // Producer 9 has no batch, and the marker of producer 7 is at offset 4.
-    for (producer, needs_scrub) in [(9, false), (7, true)] {
+    // Producer 9 has no batch, and the marker of producer 7 is at offset 4. A snapshot that knows the producer's last
+    // offset is only found wrong by the scrub.
+    for (producer, needs_scrub) in [(9, false), (7, false), (7, true)] {
         simulate(|env| async move {
             let (log, expected) = three_segments(&env).await;
             let checkpoint = log.close().await;
@@ -160,6 +161,12 @@ fn a_snapshot_with_a_wrong_open_transaction_is_corrected() {
             batch = batch.producer(ProducerId(producer), ProducerEpoch(0), 0);
             batch.push(TimestampMs(1_000), None, None, &[]);
             wrong.apply(&records::BatchHeader::parse(&batch.build()).unwrap(), &[]);
+            if needs_scrub {
+                let mut batch = BatchBuilder::new().base_offset(Offset(10));
+                batch = batch.producer(ProducerId(producer), ProducerEpoch(0), 1);
+                batch.push(TimestampMs(1_000), None, None, &[]);
+                wrong.apply(&records::BatchHeader::parse(&batch.build()).unwrap(), &[]);
+            }
             remove(&env, &["snapshot"]).await;
             for offset in [5, 8, 11] {
                 overwrite(&env, &format!("{offset:020}.snapshot"), 0, &wrong.to_snapshot());
@@ -375,5 +382,48 @@ fn a_derivation_keeps_the_aborts_that_are_appended_meanwhile() {
         assert_eq!(log.log.lock().underived_segment_from(Offset(0)), None);
         assert_eq!(log.consume().await.unwrap(), (vec![], true));
         assert_eq!(contents(&env, TRANSACTION_INDEX).await.len(), 21 * 34);
+    });
+}
+
+#[test]
+fn restored_log_files_are_not_truncated_at_a_corrupt_batch() {
+    on_host(|host, env| async move {
+        let (log, expected) = three_segments(&env).await;
+        log.close().await;
+        remove(&env, &["index", "snapshot", "checkpoint"]).await;
+        host.flip_bits(&path(SEGMENT), bytes_of(&contents(&env, SEGMENT).await, 1..2).start + 69, 1);
+        let log = open(&env, &config(), START, true).await;
+        log.repair(0, None).await;
+        assert_eq!(log.consume().await.unwrap(), expected);
+    });
+}
+
+#[test]
+fn recovery_does_not_truncate_what_the_cleaner_has_flushed() {
+    on_host(|host, env| async move {
+        let (log, expected) = three_segments(&env).await;
+        ottla_storage::flush_all(&log.log).await.unwrap();
+        host.flip_bits(&path(SEGMENT), bytes_of(&contents(&env, SEGMENT).await, 4..5).start + 69, 1);
+        let log =
+            open(&env, &config(), LogCheckpoint { first_dirty_offset: Offset(8), ..START }, false).await;
+        log.repair(0, None).await;
+        assert_eq!(log.consume().await.unwrap(), expected);
+    });
+}
+
+#[test]
+fn without_snapshots_the_next_index_shows_that_a_lost_marker_committed() {
+    simulate(|env| async move {
+        let log = open(&env, &config(), START, false).await;
+        log.transact(7, Commit).await;
+        log.append_in_transaction(7, 0).await;
+        log.log.lock().roll().unwrap();
+        log.end_transaction(7, Abort).await;
+        let (checkpoint, whole) = (log.close().await, contents(&env, SEGMENT).await);
+        zero(&env, bytes_of(&whole, 1..2));
+        remove(&env, &["snapshot"]).await;
+        let log = open(&env, &config(), checkpoint, true).await;
+        log.repair(0, None).await;
+        assert_eq!(log.consume().await.unwrap(), (vec![0], true));
     });
 }

@@ -85,6 +85,13 @@ impl<E: Env> LogFiles<E> {
         let lacks_entries =
             abort_markers.iter().any(|offset| *offset < complete_end && !listed.contains(offset));
         let complete_end = if lacks_entries { span.base } else { complete_end };
+        if snapshot.is_none() && self.segments.iter().any(|(base, _)| *base == span.end) {
+            // It says where a transaction began that is aborted after this segment.
+            aborted.extend(entries::<AbortedTransaction>(
+                span.end,
+                &self.stored_index(span.end).await?.unwrap_or_default(),
+            ));
+        }
         Ok(Evidence { aborted, complete_end, snapshot })
     }
 

@@ -16,11 +16,14 @@ use crate::index_file::{OffsetEntry, entries};
 use crate::producer_state::ProducerState;
 use crate::small_file;
 
+/// How much of the log one search reads. A hanging transaction must not delay every start; the scrub checks the rest.
+const SEARCH_BYTES_MAX: u64 = 32 << 20;
+
 /// What a search for a producer's batch found.
 enum Found {
     At(Offset),
     Nothing,
-    /// Corruption ended the search.
+    /// Corruption, or the limit on its length, ended the search.
     Unknown,
 }
 
@@ -32,6 +35,12 @@ impl<E: Env> LogFiles<E> {
     ) -> Result<(ProducerState, Option<Offset>), StorageError> {
         for offset in self.snapshots.range(..=end).rev() {
             if let Some(mut producers) = self.read_snapshot(*offset).await? {
+                if self.is_outdated(&producers, *offset).await? {
+                    tracing::warn!(path = %self.location.path(*offset, "snapshot").display(),
+                        "ignoring a producer snapshot that lacks batches of the log; rebuilding the producer state from an \
+                         older snapshot or the log");
+                    continue;
+                }
                 self.confirm(&mut producers, *offset).await?;
                 return Ok((producers, Some(*offset)));
             }
@@ -61,6 +70,18 @@ impl<E: Env> LogFiles<E> {
         Ok(producers.ok())
     }
 
+    /// Whether the producer of an open transaction has a batch or marker before `end` that the snapshot does not know.
+    async fn is_outdated(&self, producers: &ProducerState, end: Offset) -> Result<bool, StorageError> {
+        for id in producers.open_transactions().into_keys() {
+            let Some(last) = producers.get(id).and_then(|entry| entry.batches.back()) else { continue };
+            let later = last.last_offset.plus(1)..end;
+            if !later.is_empty() && matches!(self.find_producer(id, later).await?, Found::At(_)) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Makes each open transaction start at its first batch before `end`, and ends those that have none.
     async fn confirm(&self, producers: &mut ProducerState, end: Offset) -> Result<(), StorageError> {
         for (id, first) in producers.open_transactions() {
@@ -81,11 +102,14 @@ impl<E: Env> LogFiles<E> {
     /// The first batch of a producer in `range`.
     async fn find_producer(&self, id: ProducerId, range: Range<Offset>) -> Result<Found, StorageError> {
         let first = self.segments.partition_point(|(base, _)| *base <= range.start).saturating_sub(1);
+        let mut bytes_left = SEARCH_BYTES_MAX;
         for segment in self.segments[first..].iter().take_while(|(base, _)| *base < range.end) {
             let position = self.indexed_position(segment.0, range.start).await;
-            let found = match self.find_in_segment(*segment, position, id, &range).await? {
+            let found = match self.find_in_segment(*segment, position, id, (&range, &mut bytes_left)).await? {
                 // The offset index has no checksum.
-                Found::Unknown if position > 0 => self.find_in_segment(*segment, 0, id, &range).await?,
+                Found::Unknown if position > 0 => {
+                    self.find_in_segment(*segment, 0, id, (&range, &mut bytes_left)).await?
+                }
                 found => found,
             };
             if !matches!(found, Found::Nothing) {
@@ -108,7 +132,7 @@ impl<E: Env> LogFiles<E> {
         (base, size_bytes): (Offset, u64),
         position: u64,
         id: ProducerId,
-        range: &Range<Offset>,
+        (range, bytes_left): (&Range<Offset>, &mut u64),
     ) -> Result<Found, StorageError> {
         let file = self.location.file(base, FileKind::Log)?;
         let mut batches = BatchScanner::new(&*file, position, size_bytes, Some(Offset(i64::MIN)));
@@ -127,7 +151,8 @@ impl<E: Env> LogFiles<E> {
             let has_jumped = next_offset.replace(header.next_offset()).is_some_and(|next| {
                 header.base_offset < next || header.base_offset > next && !self.may_be_compacted(next)
             });
-            if !has_start || has_jumped {
+            *bytes_left = bytes_left.saturating_sub(header.size_bytes() as u64);
+            if !has_start || has_jumped || *bytes_left == 0 {
                 return Ok(Found::Unknown);
             }
             if header.producer_id == id && range.contains(&header.base_offset) {
