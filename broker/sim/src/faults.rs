@@ -412,10 +412,7 @@ fn start_fault(
             host.fail_disk(kind, rng.range(1..4) as u32);
             return Box::new(move || host.fail_disk(kind, 0));
         }
-        // Not a transaction index: it has no checksum, and the broker does not verify it against the log.
-        Fault::BitRot => {
-            host.flip_random_bit(|_, name| name.ends_with(".index") || name.ends_with(".timeindex"));
-        }
+        Fault::BitRot => host.flip_random_bit(|_, name| name.ends_with("index")),
         // These run without other faults; see `inject_faults`.
         Fault::PauseUntilFailover | Fault::CorruptRecords | Fault::EmptyDisk => {}
         Fault::ClockJump => host.jump_clock(rng.range(0..7_200_000) as i64 - 3_600_000),

@@ -303,7 +303,11 @@ impl Plan {
             scrub_bytes_per_second: 10 << 20,
             produce_validation: storage::ProduceValidation::default(),
             cleaner: Some(storage::CleanerConfig::default()),
-            cleaner_interval: span(500, 15_000),
+            // Markers are removed by the second pass, which must fit into an outage.
+            cleaner_interval: span(
+                500,
+                if self.workload == Workload::Transactional { 2_000 } else { 15_000 },
+            ),
             recovery_point_checkpoint_interval: span(500, 10_000),
             log_start_checkpoint_interval: span(500, 10_000),
             high_watermark_checkpoint_interval: span(500, 10_000),

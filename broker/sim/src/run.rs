@@ -21,10 +21,11 @@ use crate::planted::Planted;
 use crate::replicas;
 use crate::trace::TraceHash;
 use crate::workload::{
-    Reassignments, SharedTopic, Table, Topics, Transactions, WorkloadContext, await_empty_group,
-    change_topics, change_voters, check_group_offsets, check_rebalances, check_sequence_gap_is_rejected,
-    commit_and_peek, consume_in_group, delete_old_records, drain, move_logs, poll_log_offsets, read_replicas,
-    reassign_replicas, relax_isr_min, tail_partitions, write_idempotent, write_plain,
+    LEDGER_DELETE_RETENTION, Reassignments, SharedTopic, Table, Topics, Transactions, WorkloadContext,
+    await_empty_group, change_topics, change_voters, check_group_offsets, check_rebalances,
+    check_sequence_gap_is_rejected, commit_and_peek, consume_in_group, delete_old_records, drain, move_logs,
+    poll_log_offsets, read_replicas, reassign_replicas, relax_isr_min, tail_partitions, write_idempotent,
+    write_plain,
 };
 
 /// How long faults are injected.
@@ -53,6 +54,8 @@ const QUIET_GROUP: &str = "pair";
 
 /// The name of the compacted topic.
 pub(crate) const COMPACTED_TOPIC: &str = "table";
+
+const COMPACTED: (&str, &str) = ("cleanup.policy", "compact");
 
 /// What a run did.
 #[derive(Clone, Debug)]
@@ -121,11 +124,14 @@ pub fn run_in(
         let trimmed = SharedTopic { name: "trimmed".to_owned(), partitions_count: 1 };
         let shared = [events.clone(), trimmed.clone()];
         let compacted = SharedTopic { name: COMPACTED_TOPIC.to_owned(), partitions_count: 1 };
-        create(&context, &shared, "delete").await;
-        create(&context, std::slice::from_ref(&compacted), "compact").await;
+        create(&context, &shared, &[]).await;
+        create(&context, std::slice::from_ref(&compacted), &[COMPACTED]).await;
         let transactions = (plan.workload == Workload::Transactional).then(|| Transactions::new(&context, &plan));
         if let Some(transactions) = &transactions {
-            create(&context, &transactions.topics(), "delete").await;
+            create(&context, &transactions.topics(), &[]).await;
+            let retention_ms = LEDGER_DELETE_RETENTION.as_millis().to_string();
+            let configs = [COMPACTED, ("delete.retention.ms", &retention_ms), ("segment.ms", "300")];
+            create(&context, std::slice::from_ref(&transactions.ledger), &configs).await;
         }
         if let Some(planted) = planted {
             cluster.members().iter().for_each(|member| planted.plant(&member.host));
@@ -152,7 +158,7 @@ pub fn run_in(
         }
         let reassignments = Reassignments::default();
         let mut moved = match &transactions {
-            Some(transactions) => [&transactions.topics()[..], &[SharedTopic::transaction_state()]].concat(),
+            Some(transactions) => [&transactions.topics()[..], &[transactions.ledger.clone(), SharedTopic::transaction_state()]].concat(),
             None => vec![events.clone(), trimmed.clone(), compacted],
         };
         moved.extend(checks_reads.then(SharedTopic::group_offsets));
@@ -251,9 +257,12 @@ async fn read_everything(context: &WorkloadContext, shared: &[SharedTopic], expe
     }
 }
 
-async fn create(context: &WorkloadContext, topics: &[SharedTopic], cleanup_policy: &str) {
+async fn create(context: &WorkloadContext, topics: &[SharedTopic], configs: &[(&str, &str)]) {
     let client = context.client();
-    let configs = BTreeMap::from([("cleanup.policy".to_owned(), cleanup_policy.to_owned())]);
+    let configs = configs
+        .iter()
+        .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()))
+        .collect::<BTreeMap<_, _>>();
     let wanted: Vec<CreateTopic> = topics
         .iter()
         .map(|topic| CreateTopic {

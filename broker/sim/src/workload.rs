@@ -27,7 +27,7 @@ pub(crate) use reassign::{Reassignments, move_logs, reassign_replicas};
 pub(crate) use rebalance::check_rebalances;
 pub(crate) use table::Table;
 pub(crate) use topics::{TRANSIENT_TOPIC_PREFIX, Topics, change_topics, relax_isr_min};
-pub(crate) use transactions::Transactions;
+pub(crate) use transactions::{LEDGER_DELETE_RETENTION, LEDGER_TOPIC, Transactions};
 pub(crate) use voters::change_voters;
 pub(crate) use write::{check_sequence_gap_is_rejected, delete_old_records, write_idempotent, write_plain};
 

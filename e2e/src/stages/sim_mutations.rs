@@ -34,6 +34,8 @@ const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
     (Mistake::PartitionsAreNotVerified, &["hanging transaction"]),
     (Mistake::PreparedTransactionsAreNotResumed, &["hanging transaction"]),
     (Mistake::PendingOffsetsAreIgnored, &["exactly once"]),
+    (Mistake::CleanerDoesNotWaitForReplicas, &["replicas differ", "aborted read", "hanging transaction"]),
+    (Mistake::TransactionIndexIsTrusted, &["aborted read", "atomicity", "replicas differ"]),
     (Mistake::RevocationIsNotAwaited, &["two owners", "exactly once"]),
     (Mistake::StaleMemberEpochMayCommit, &["exactly once"]),
 ];

@@ -1,5 +1,6 @@
 //! The transactional workload: producers write transactions to an input topic, a group of processors copies it exactly
-//! once to an output topic, and a `read_committed` consumer checks both.
+//! once to an output topic, and a `read_committed` consumer checks both. The producers also update a compacted ledger, whose
+//! markers and tombstones expire during the run.
 //!
 //! While faults are injected, the clients misbehave too: they crash, stall, and go on after they have been replaced.
 
@@ -10,6 +11,7 @@ mod owners;
 mod processor;
 mod producer;
 mod reader;
+mod replicas;
 mod writer;
 
 use std::collections::BTreeMap;
@@ -31,6 +33,10 @@ use owners::Owners;
 
 /// The group of the processors.
 const GROUP: &str = "processors";
+
+/// The compacted topic, and its `delete.retention.ms`: shorter than many outages.
+pub(crate) const LEDGER_TOPIC: &str = "ledger";
+pub(crate) const LEDGER_DELETE_RETENTION: Duration = Duration::from_secs(1);
 
 /// The writer ids of the producers' and the processors' values.
 const WRITERS: std::ops::Range<u32> = 100..102;
@@ -54,6 +60,7 @@ pub(crate) struct Transactions {
     owners: Owners,
     input: SharedTopic,
     output: SharedTopic,
+    pub(crate) ledger: SharedTopic,
     /// Whether the cluster has `transaction.version` 2.
     has_version_2: Arc<AtomicBool>,
     /// Whether the cluster has `group.version` 1.
@@ -71,6 +78,7 @@ impl Transactions {
             owners: Owners::default(),
             input: SharedTopic { name: "input".to_owned(), partitions_count: 3 },
             output: SharedTopic { name: "output".to_owned(), partitions_count: 2 },
+            ledger: SharedTopic { name: LEDGER_TOPIC.to_owned(), partitions_count: 1 },
             has_version_2: Arc::new(AtomicBool::new(plan.transaction_version >= 2)),
             has_consumer_protocol: plan.group_version >= 1,
             has_reliable_timeouts: !plan.faults.contains(&Fault::ClockJump),
@@ -78,7 +86,7 @@ impl Transactions {
         }
     }
 
-    /// The topics that must exist before the clients start.
+    /// The topics beside the ledger that must exist before the clients start.
     pub(crate) fn topics(&self) -> [SharedTopic; 2] {
         [self.input.clone(), self.output.clone()]
     }
@@ -124,10 +132,15 @@ impl Transactions {
         }
     }
 
-    /// After the clients have stopped: reads both topics, and checks them against the group's offsets.
+    /// After the clients have stopped: reads the topics on every replica, and checks them against the group's offsets.
     pub(crate) async fn check_all(&self) {
         self.await_stable_offsets().await;
         reader::drain_committed(self).await;
+        for topic in [&self.input, &self.output, &self.ledger] {
+            for partition in topic.partitions() {
+                replicas::compare_committed(self, &partition).await;
+            }
+        }
         self.history.check_processed(&processor::final_offsets(self).await);
         await_empty_group(&self.context, GROUP).await;
     }
@@ -137,7 +150,7 @@ impl Transactions {
         let (env, client) = (&self.context.env, self.context.client());
         let deadline = env.now() + OPEN_LIMIT;
         let offsets = SharedTopic::group_offsets();
-        let topics = [&self.input, &self.output, &offsets];
+        let topics = [&self.input, &self.output, &self.ledger, &offsets];
         for partition in topics.into_iter().flat_map(SharedTopic::partitions).collect::<Vec<_>>() {
             let mut end = None;
             loop {

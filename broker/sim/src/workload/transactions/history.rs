@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use model::{Offset, TopicPartition};
+use model::{NodeId, Offset, TopicPartition};
 use parking_lot::Mutex;
 
 use crate::value::Value;
@@ -103,15 +103,8 @@ impl TransactionHistory {
         let inner = &mut *self.0.lock();
         for (offset, value) in records {
             let Record { transaction, input } = inner.records[value.number as usize];
-            let transaction = &mut inner.transactions[transaction.0];
             let seen = || format!("{value} was read at {partition}@{offset}");
-            match transaction.progress {
-                Progress::Uncommitted => {
-                    panic!("aborted read: {}, but its transaction is open or aborted", seen())
-                }
-                Progress::Abandoned => panic!("atomicity: {}, but its transaction is incomplete", seen()),
-                Progress::CommitRequested => transaction.resolve(true, seen),
-            }
+            inner.transactions[transaction.0].on_read(seen);
             let Some(input) = input else {
                 inner.inputs.entry(*value).or_insert_with(|| (partition.clone(), *offset));
                 continue;
@@ -126,6 +119,20 @@ impl TransactionHistory {
             let skipped = || format!("{value} was skipped at {partition}@{offset}");
             inner.transactions[transaction.0].resolve(false, skipped);
         }
+    }
+
+    /// A consumer got a record from one replica.
+    pub(super) fn read_on_replica(
+        &self,
+        partition: &TopicPartition,
+        node: NodeId,
+        offset: Offset,
+        value: Value,
+    ) {
+        let inner = &mut *self.0.lock();
+        let transaction = inner.records[value.number as usize].transaction;
+        inner.transactions[transaction.0]
+            .on_read(|| format!("{value} was read at {partition}@{offset} on node {node}"));
     }
 
     /// The inputs that were read so far.
@@ -153,6 +160,16 @@ impl TransactionHistory {
 }
 
 impl Transaction {
+    fn on_read(&mut self, seen: impl Fn() -> String) {
+        match self.progress {
+            Progress::Uncommitted => {
+                panic!("aborted read: {}, but its transaction is open or aborted", seen())
+            }
+            Progress::Abandoned => panic!("atomicity: {}, but its transaction is incomplete", seen()),
+            Progress::CommitRequested => self.resolve(true, seen),
+        }
+    }
+
     fn resolve(&mut self, is_committed: bool, observation: impl Fn() -> String) {
         let (was_committed, earlier) = self.result.get_or_insert_with(|| (is_committed, observation()));
         assert!(

@@ -140,7 +140,14 @@ impl Processor {
             let env = self.shared.context.env.clone();
             let until = env.now() + self.rng.duration(Duration::ZERO..SLOW_MAX);
             while env.now() < until {
-                self.member.poll().await;
+                // A member keeps its epoch through successive revocations, so the coordinator cannot refuse these offsets.
+                let is_unfenced = |now: Membership| {
+                    (&now.member_id, now.epoch) == (&membership.member_id, membership.epoch)
+                        && offsets.keys().any(|partition| !now.partitions.contains(partition))
+                };
+                if self.member.poll().await.is_some_and(is_unfenced) {
+                    return Err(ClientError::NotAvailable("the partitions were revoked".to_owned()));
+                }
                 env.sleep(BACKOFF).await;
             }
         }

@@ -19,12 +19,16 @@ use wire::{
 use super::coordinator::{BACKOFF, Coordinator, first_error, is_retriable};
 use super::history::TransactionId;
 use super::member::Membership;
-use super::{GROUP, OPEN_LIMIT, Transactions};
+use super::{GROUP, LEDGER_TOPIC, OPEN_LIMIT, Transactions};
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
 use crate::value::Value;
 use crate::workload::DEADLINE;
 use crate::workload::write::{ProduceOptions, produce_with};
+
+/// Records of the ledger share this many keys, and one in [`TOMBSTONE_ONE_IN`] deletes its key.
+const LEDGER_KEY_COUNT: u32 = 251;
+const TOMBSTONE_ONE_IN: u32 = 4;
 
 const INIT_PRODUCER_ID_VERSION: i16 = 5;
 const ADD_PARTITIONS_VERSION: i16 = 3;
@@ -201,7 +205,11 @@ impl TransactionalProducer {
             .transactional(true);
         *sequence += values.len() as i32;
         for value in values {
-            batch.push(context.env.wall_clock(), None, Some(&value.encode()), &[]);
+            let key =
+                (partition.topic == LEDGER_TOPIC).then(|| (value.number % LEDGER_KEY_COUNT).to_string());
+            let is_tombstone = key.is_some() && value.number.is_multiple_of(TOMBSTONE_ONE_IN);
+            let value = (!is_tombstone).then(|| value.encode());
+            batch.push(context.env.wall_clock(), key.as_deref().map(str::as_bytes), value.as_deref(), &[]);
         }
         let (batch, deadline) = (batch.build(), context.env.now() + DEADLINE);
         let options = ProduceOptions {

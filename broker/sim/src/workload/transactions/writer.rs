@@ -1,5 +1,5 @@
-//! A producer of the input topic. It commits most transactions and aborts some; while faults are injected it also stalls,
-//! crashes, and goes on as a zombie after its successor has started.
+//! A producer of the input topic and the ledger. It commits most transactions and aborts some; while faults are injected it
+//! also stalls, crashes, and goes on as a zombie after its successor has started.
 
 use std::time::Duration;
 
@@ -59,7 +59,8 @@ impl Writer {
     async fn write_batch(&mut self, producer: &mut TransactionalProducer) -> Result<(), ClientError> {
         let count = self.shared.context.records_count(&mut self.rng).div_ceil(2);
         let values: Vec<Value> = (0..count).map(|_| producer.new_value(None)).collect();
-        producer.write(&self.shared.input.any_partition(&mut self.rng), &values).await
+        let topic = if self.rng.one_in(3) { &self.shared.ledger } else { &self.shared.input };
+        producer.write(&topic.any_partition(&mut self.rng), &values).await
     }
 
     async fn transact(&mut self, producer: &mut TransactionalProducer) {
