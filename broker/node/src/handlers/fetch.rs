@@ -30,6 +30,9 @@ const TOPIC_ID_VERSION: i16 = 13;
 const REPLICA_CHOICE_VERSION: i16 = 11;
 /// The isolation level `read_committed` (KIP-98).
 const READ_COMMITTED: i8 = 1;
+/// A fetch of up to this many partitions gives up the memory for its response when it starts to wait for records. A few
+/// idle consumers would otherwise keep ending each other's waits.
+const UNRESERVED_PARTITION_COUNT_MAX: usize = 4000;
 
 pub(crate) fn handle<E: Env>(
     replicas: Arc<ReplicaManager<E>>,
@@ -100,7 +103,13 @@ async fn fetch<E: Env>(
         Some(access) => denials(&access, context.partitions(), is_denied_replica),
         None => Vec::new(),
     };
-    let reads = read_allowed(replicas, &|| memory.wanted(), context.partitions(), &denials, &limits).await;
+    let memory_wanted = || {
+        if context.partitions().len() <= UNRESERVED_PARTITION_COUNT_MAX {
+            memory.keep_for_response(0);
+        }
+        memory.wanted()
+    };
+    let reads = read_allowed(replicas, &memory_wanted, context.partitions(), &denials, &limits).await;
     respond(replicas, call, reply, &context, uses_topic_ids, follower.map(|(id, _)| id), reads)
 }
 

@@ -31,8 +31,6 @@ const WAITING_MARKER_BYTES: usize = 1 << 10;
 pub(super) const COPY_COUNT: usize = 4;
 /// Estimates up to this size reserve nothing.
 const UNCOUNTED_BYTES_MAX: usize = 512 << 10;
-/// The same for Fetch, which holds little of that memory while it waits, and may wait for long.
-const UNCOUNTED_FETCH_BYTES_MAX: usize = 2 << 20;
 /// Up to this estimate, a response without state is small enough to be built whatever is unsent.
 const SMALL_BYTES_MAX: usize = 64 << 10;
 
@@ -80,20 +78,17 @@ fn demand(api: ApiKey, shape: Shape, bytes_max: usize) -> Option<Demand> {
     if bytes > bytes_max {
         return None;
     }
-    let (likely_bytes, uncounted_bytes_max) = match api {
+    let likely_bytes = match api {
         // The size depends on the resources, so the handler enforces the limit.
-        ApiKey::DescribeConfigs => (bytes + shape.entry_count * TOPIC_CONFIG_BYTES, UNCOUNTED_BYTES_MAX),
-        ApiKey::WriteTxnMarkers => {
-            (bytes + shape.nested_count.min(MARKER_COUNT_MAX) * WAITING_MARKER_BYTES, UNCOUNTED_BYTES_MAX)
-        }
+        ApiKey::DescribeConfigs => bytes + shape.entry_count * TOPIC_CONFIG_BYTES,
+        ApiKey::WriteTxnMarkers => bytes + shape.nested_count.min(MARKER_COUNT_MAX) * WAITING_MARKER_BYTES,
         ApiKey::OffsetFetch | ApiKey::DescribeGroups | ApiKey::ConsumerGroupDescribe => {
-            (bytes + GROUP_READ_BYTES, UNCOUNTED_BYTES_MAX)
+            bytes + GROUP_READ_BYTES
         }
-        ApiKey::Fetch => (bytes, UNCOUNTED_FETCH_BYTES_MAX),
-        _ => (bytes, UNCOUNTED_BYTES_MAX),
+        _ => bytes,
     };
     Some(Demand {
-        reserved_bytes: if likely_bytes > uncounted_bytes_max { likely_bytes } else { 0 },
+        reserved_bytes: if likely_bytes > UNCOUNTED_BYTES_MAX { likely_bytes } else { 0 },
         may_be_large: bytes > SMALL_BYTES_MAX || !is_urgent(api),
     })
 }
