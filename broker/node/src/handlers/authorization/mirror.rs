@@ -30,12 +30,16 @@ impl RequiredRights for wire::AlterMirrorTopicsRequest {
     }
 }
 
-/// WRITE on each topic, or DESCRIBE on a topic whose partitions are only probed.
+/// WRITE and ALTER on each topic, or DESCRIBE on a topic whose partitions are only probed. Applications have WRITE for
+/// the time after a failover, and must not use it to append to a copy or to delete its records.
 impl RequiredRights for wire::MirrorAppendRequest {
     fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
         let denied = remove_denied(&mut self.topics, |topic| {
-            let operation = if topic.partitions.iter().all(is_probe) { Describe } else { Write };
-            let code = access.check_topic(operation, &topic.name, topic.topic_id).err()?;
+            let required: &[_] =
+                if topic.partitions.iter().all(is_probe) { &[Describe] } else { &[Write, Alter] };
+            let (operation, code) = required.iter().find_map(|&operation| {
+                Some((operation, access.check_topic(operation, &topic.name, topic.topic_id).err()?))
+            })?;
             let denial = access.denial(operation, Topic);
             let partitions = topic.partitions.iter().enumerate().map(|(position, partition)| {
                 MirrorAppendPartitionResult {

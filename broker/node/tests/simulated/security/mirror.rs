@@ -50,15 +50,25 @@ fn each_mirror_api_needs_its_right_and_appends_count_as_produce() {
             let probed =
                 shop.mirror_end_offsets("link", &[TopicPartition::new(TOPIC, PartitionIndex(0))]).await;
             assert_eq!(probed[0].1, Ok(model::Offset(0)));
-            assert_eq!((send(append.clone()).await.0, send(delete).await.0), (denied, denied));
+            assert_eq!((send(append.clone()).await.0, send(delete.clone()).await.0), (denied, denied));
+
+            for alone in [Operation::Alter, Operation::Write] {
+                cluster.admin.delete_acls(&[Default::default()]).await.unwrap();
+                grant(alone).await;
+                let errors = (send(append.clone()).await.0, send(delete.clone()).await.0);
+                assert_eq!(errors, (denied, denied), "with only {alone}");
+            }
 
             let quota = [("producer_byte_rate".to_owned(), Some(1000.0))].into();
             let quotas = [(QuotaEntity::user("shop"), quota)].into();
             cluster.admin.alter_client_quotas(&quotas).await.remove(0).1.unwrap();
-            grant(Operation::Write).await;
             assert_eq!(shop.alter_mirror_topics(&change).await.remove(0).1.unwrap_err().code(), Some(denied));
             grant(Operation::Alter).await;
             shop.alter_mirror_topics(&change).await.remove(0).1.unwrap();
+            assert_eq!(
+                send(MirrorAppendPartition { log_start_offset: 0, ..delete }).await.0,
+                ErrorCode::None
+            );
             assert_eq!(send(append).await, (ErrorCode::None, true));
         },
     );
