@@ -150,7 +150,7 @@ impl<E: Env> Node<E> {
         let context = Arc::new(NodeContext::new(env, config, log_dir.cluster_id().to_owned()));
         let log_dirs = LogDirs::new(log_dirs, &shutdown_state);
         let (node, publisher) = Self::assemble(context, raft, log_dirs, files, listeners);
-        publisher.credentials.set_formatted(&bootstrap.records);
+        publisher.start_provisional_credentials(&node.raft, &bootstrap.records);
         let (previous_epoch, is_clean) = (shutdown_state.previous_epoch, shutdown_state.is_clean);
         node.context.env.spawn("metadata", publisher.run(Arc::clone(&node.raft), shutdown_state));
         node.logs.start_measuring();

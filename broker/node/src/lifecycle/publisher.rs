@@ -12,7 +12,7 @@ use crate::coordinators::OFFSETS_TOPIC;
 use crate::handlers::{AccessControl, BrokerParts};
 use crate::logs::ShutdownState;
 use crate::network::{ClientQuotas, ScramCredentials};
-use crate::raft::{MetadataCache, MetadataLog};
+use crate::raft::{MetadataCache, MetadataLog, Records};
 use crate::replicas::Logs;
 
 /// The parts that follow the metadata.
@@ -28,6 +28,20 @@ pub(super) struct Publisher<E: Env> {
 }
 
 impl<E: Env> Publisher<E> {
+    /// Makes logins follow this node's own metadata log until the first image is published. ACLs do not: one that was revoked
+    /// while the node was down would let its principal vote and read the metadata, and nodes are super users anyway.
+    pub(super) fn start_provisional_credentials(&self, raft: &Arc<MetadataLog<E>>, bootstrap: &Records) {
+        let (credentials, raft, bootstrap) =
+            (Arc::clone(&self.credentials), Arc::clone(raft), bootstrap.clone());
+        let mut log_end = raft.log_end();
+        credentials.set_provisional(&raft.local_image(), &bootstrap);
+        self.node.spawn("provisional-credentials", async move {
+            while log_end.changed().await.is_ok()
+                && credentials.set_provisional(&raft.local_image(), &bootstrap)
+            {}
+        });
+    }
+
     /// Runs the metadata log, and publishes each committed image. The first one opens the logs that `shutdown_state` describes.
     pub(super) async fn run(self, raft: Arc<MetadataLog<E>>, shutdown_state: ShutdownState) {
         let (publisher, mut shutdown_state) = (Arc::new(self), Some(Arc::new(shutdown_state)));

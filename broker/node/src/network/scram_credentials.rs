@@ -1,4 +1,8 @@
 //! The SCRAM credentials that logins are verified against, and since when each has existed.
+//!
+//! Controllers log in to each other to elect a leader, so a starting node cannot wait for committed metadata. Until it has
+//! caught up, its credentials are provisional: those of its own snapshot and log, or without any metadata those of
+//! `storage format --add-scram`. They may be outdated, so replacing a provisional credential ends its sessions.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -25,8 +29,10 @@ pub(crate) struct ScramCredentials {
 #[derive(Default)]
 struct State {
     stored: OrdMap<Key, ScramCredential>,
-    /// The version that created each credential. A new password keeps it.
+    /// The version that created each credential. A new password keeps it, unless the old one was provisional.
     created_in: BTreeMap<Key, u64>,
+    /// Whether `stored` is from committed metadata.
+    has_caught_up: bool,
 }
 
 fn key(mechanism: ScramMechanism, user: &str) -> Key {
@@ -44,25 +50,43 @@ fn credential(stored: &ScramCredential) -> Credential {
 }
 
 impl ScramCredentials {
-    /// Until there is metadata, the credentials of `storage format --add-scram` count: controllers log in to each other with
-    /// them to elect the first leader.
-    pub(crate) fn set_formatted(&self, bootstrap: &Records) {
+    /// Takes the credentials of `local`, which is all of this node's metadata log, or those of `bootstrap` if the log has no
+    /// metadata. Once the node has caught up, it changes nothing and returns `false`.
+    pub(crate) fn set_provisional(&self, local: &MetadataImage, bootstrap: &Records) -> bool {
+        let mut state = self.state.lock();
+        if state.has_caught_up {
+            return false;
+        }
+        if local.features.metadata_version().is_some() {
+            self.replace(&mut state, local);
+            return true;
+        }
         let mut formatted = MetadataImage::default();
         let records =
             bootstrap.iter().filter(|(record, _)| matches!(record, MetadataRecord::UserScramCredential(_)));
         records.for_each(|(record, _)| formatted.apply(record));
-        self.update(&formatted);
+        self.replace(&mut state, &formatted);
+        true
     }
 
+    /// Takes the credentials of a published image.
     pub(crate) fn update(&self, image: &MetadataImage) {
-        let State { stored, created_in } = &mut *self.state.lock();
+        let mut state = self.state.lock();
+        self.replace(&mut state, image);
+        state.has_caught_up = true;
+    }
+
+    fn replace(&self, state: &mut State, image: &MetadataImage) {
+        let State { stored, created_in, has_caught_up } = state;
         let (version, mut has_changed) = (self.version() + 1, false);
         for change in stored.diff(&image.scram) {
             has_changed = true;
             match change {
-                DiffItem::Add(key, _) => drop(created_in.insert(key.clone(), version)),
+                DiffItem::Update { .. } if *has_caught_up => {}
+                DiffItem::Add(key, _) | DiffItem::Update { new: (key, _), .. } => {
+                    created_in.insert(key.clone(), version);
+                }
                 DiffItem::Remove(key, _) => drop(created_in.remove(key)),
-                DiffItem::Update { .. } => {}
             }
         }
         *stored = image.scram.clone();
@@ -88,7 +112,7 @@ impl ScramCredentials {
             .map(credential)
     }
 
-    /// Whether the credential exists, and has not been deleted since `version`.
+    /// Whether the credential exists, and has been neither deleted nor found to be outdated since `version`.
     pub(crate) fn exists_since(&self, mechanism: ScramMechanism, user: &str, version: u64) -> bool {
         self.state
             .lock()

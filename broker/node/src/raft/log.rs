@@ -63,6 +63,8 @@ pub(crate) struct MetadataLog<E: Env> {
     /// Wakes that task when something was appended.
     work: Notify,
     committed: watch::Sender<Offset>,
+    /// The log end offset after the quorum's last step.
+    log_end: watch::Sender<Offset>,
     leader: watch::Sender<Leader>,
     /// See [`Quorum::has_working_leader`].
     has_leader: watch::Sender<bool>,
@@ -310,6 +312,16 @@ impl<E: Env> MetadataLog<E> {
     /// The end offset and the image of the last commit, which may not be published yet.
     pub(crate) fn committed_image(&self) -> (Offset, Arc<MetadataImage>) {
         self.state.lock().committed.clone()
+    }
+
+    /// The metadata in this node's snapshot and log, whether it is committed or not.
+    pub(crate) fn local_image(&self) -> MetadataImage {
+        self.state.lock().speculative.clone()
+    }
+
+    /// Watches the log end offset, which moves when [`MetadataLog::local_image`] changes.
+    pub(crate) fn log_end(&self) -> watch::Receiver<Offset> {
+        self.log_end.subscribe()
     }
 
     /// Watches [`MetadataLog::committed_offset`].

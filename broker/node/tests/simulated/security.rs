@@ -5,6 +5,7 @@ mod logins;
 mod memory;
 mod mirror;
 mod quotas;
+mod restarts;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +23,7 @@ use security::acl::{Acl, AuthorizerConfig, Operation, PatternType, Permission, R
 use security::oauth::Validator;
 use security::sasl::{Mechanism, ServerConfig};
 use security::scram::{Credential, ScramMechanism};
-use sim::{SimEnv, World};
+use sim::{Host, SimEnv, World};
 use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
 use wire::UserScramCredentialRecord;
 
@@ -105,37 +106,17 @@ fn with_cluster(change: impl Fn(&mut NodeConfig), test: impl AsyncFnOnce(&Cluste
     let world = World::new(1);
     world.limit_time(Duration::from_secs(600));
     world.block_on(async {
-        let salted = MECHANISM.salt_password("admin", b"salt", 4096);
-        let Credential { salt, iterations, stored_key, server_key } =
-            Credential::new(MECHANISM, &salted, b"salt", 4096);
-        let (salt, stored_key, server_key) = (salt.into(), stored_key.into(), server_key.into());
-        let admin = UserScramCredentialRecord {
-            name: "admin".to_owned(),
-            mechanism: MECHANISM.code(),
-            salt,
-            stored_key,
-            server_key,
-            iterations,
-        };
         let endpoint =
             ControllerEndpoint { listener: "CONTROLLER".to_owned(), host: "node-1".to_owned(), port: 9093 };
         let voter = InitialController { node_id: NodeId(1), directory_id: Uuid([1; 16]), endpoint };
         for node in 1..=3 {
-            let format = Format {
-                cluster_id: "MkU3OEVBNTcwNTJENDM2Qg".to_owned(),
-                node_id: NodeId(node),
-                log_dirs: vec![DIR.into()],
-                metadata_log_dir: DIR.into(),
-                feature_levels: [("metadata.version".to_owned(), 30)].into(),
-                controllers: if node == 1 {
-                    InitialControllers::Listed(vec![voter.clone()])
-                } else {
-                    InitialControllers::External
-                },
-                ignore_formatted: false,
+            let controllers = if node == 1 {
+                InitialControllers::Listed(vec![voter.clone()])
+            } else {
+                InitialControllers::External
             };
             let host = world.host(&format!("node-{node}"));
-            format.run_with_records(&host.boot(), &[admin.clone().into()]).await.unwrap();
+            format(&host, node, controllers, &["admin"]).await;
             let mut config = config(node);
             change(&mut config);
             start_with(&host, config);
@@ -156,6 +137,28 @@ fn with_cluster(change: impl Fn(&mut NodeConfig), test: impl AsyncFnOnce(&Cluste
             .await;
         test(&cluster).await;
     });
+}
+
+/// Formats a node with `--add-scram` for each of `users`.
+async fn format(host: &Host, node: i32, controllers: InitialControllers, users: &[&str]) {
+    let record = |user: &&str| {
+        let salted = MECHANISM.salt_password(user, b"salt", 4096);
+        let Credential { salt, iterations, stored_key, server_key } =
+            Credential::new(MECHANISM, &salted, b"salt", 4096);
+        let (salt, stored_key, server_key) = (salt.into(), stored_key.into(), server_key.into());
+        let (name, mechanism) = ((*user).to_owned(), MECHANISM.code());
+        UserScramCredentialRecord { name, mechanism, salt, stored_key, server_key, iterations }.into()
+    };
+    let format = Format {
+        cluster_id: "MkU3OEVBNTcwNTJENDM2Qg".to_owned(),
+        node_id: NodeId(node),
+        log_dirs: vec![DIR.into()],
+        metadata_log_dir: DIR.into(),
+        feature_levels: [("metadata.version".to_owned(), 30)].into(),
+        controllers,
+        ignore_formatted: false,
+    };
+    format.run_with_records(&host.boot(), &users.iter().map(record).collect::<Vec<_>>()).await.unwrap();
 }
 
 fn client(env: &SimEnv, sasl: Option<Sasl>) -> Client<SimEnv> {

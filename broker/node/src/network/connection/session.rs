@@ -141,6 +141,9 @@ impl Session {
         if seen == version || server.credentials.exists_since(*mechanism, principal.name(), seen) {
             return Ok(());
         }
-        Err(format!("the {mechanism} credential of {principal} was deleted"))
+        Err(format!(
+            "the {mechanism} credential of {principal} was deleted, or this node verified the login against an outdated \
+             one while it was starting; the client must log in again"
+        ))
     }
 }

@@ -263,6 +263,7 @@ impl<E: Env> OpenMetadataLog<E> {
             fetching: tokio::sync::Mutex::default(),
             work: Notify::new(),
             committed: watch::Sender::new(Offset(0)),
+            log_end: watch::Sender::new(end),
             leader: watch::Sender::new(Leader::default()),
             has_leader: watch::Sender::new(false),
             led: watch::Sender::new(None),

@@ -237,6 +237,8 @@ impl<E: Env> Driver<E> {
             for action in actions {
                 self.act(action, &mut events).await?;
             }
+            let end = self.log.with(|log| log.log_end_offset());
+            self.log.log_end.send_if_modified(|known| std::mem::replace(known, end) != end);
             // Leadership is published only after the epoch's first batch is in the log.
             let led = self.log.state.lock().leadership.map(|leadership| leadership.epoch());
             self.log.led.send_if_modified(|known| std::mem::replace(known, led) != led);
