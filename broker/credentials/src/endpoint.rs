@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
-use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST};
-use hyper::{Method, Request, Uri};
+use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, LOCATION, USER_AGENT};
+use hyper::{Method, Request, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
@@ -15,12 +15,17 @@ use tokio::net::TcpStream;
 use crate::file;
 use crate::tls::{ReloadingTls, TlsSettings};
 
-/// How long one request may take.
+/// How long one request may take, with its redirects.
 const REQUEST_LIMIT: Duration = Duration::from_secs(5);
+const REDIRECTS_MAX: usize = 5;
+/// The Kubernetes API server serves its keys only as the second type.
+const ACCEPTED_TYPES: &str = "application/json, application/jwk-set+json, */*;q=0.1";
+/// Web firewalls refuse requests without one.
+const AGENT: &str = concat!("ottla/", env!("CARGO_PKG_VERSION"));
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
-/// Where keys or tokens come from. Redirects are not followed.
+/// Where keys or tokens come from. A GET follows redirects that keep the scheme; a POST, which has a secret, follows none.
 #[derive(Clone, Debug)]
 pub struct Endpoint(Location);
 
@@ -58,7 +63,7 @@ impl Endpoint {
             Location::File(path) => return file::read(path).map_err(|error| error.to_string()),
             Location::Http { uri, tls } => (uri, tls.as_deref()),
         };
-        match tokio::time::timeout(REQUEST_LIMIT, request(uri, tls, post)).await {
+        match tokio::time::timeout(REQUEST_LIMIT, follow(uri.clone(), tls, post)).await {
             Ok(response) => response.map_err(|error| format!("{self}: {error}")),
             Err(_) => Err(format!("{self} did not respond within {REQUEST_LIMIT:?}")),
         }
@@ -74,15 +79,80 @@ impl fmt::Display for Endpoint {
     }
 }
 
+enum Outcome {
+    Document(Vec<u8>),
+    Redirect(String),
+}
+
+async fn follow(
+    mut uri: Uri,
+    tls: Option<&TlsSettings>,
+    post: Option<(String, String)>,
+) -> Result<Vec<u8>, BoxError> {
+    for count in 0..=REDIRECTS_MAX {
+        let outcome = request(&uri, tls, post.clone()).await;
+        match outcome.map_err(|error| {
+            if count == 0 { error } else { format!("redirected to {uri}: {error}").into() }
+        })? {
+            Outcome::Document(document) => return Ok(document),
+            Outcome::Redirect(location) if post.is_none() => uri = redirect(&uri, &location)?,
+            Outcome::Redirect(location) => {
+                return Err(
+                    format!("it redirects to {location:?}; configure that URL if you trust it").into()
+                );
+            }
+        }
+    }
+    Err(format!("it redirects more than {REDIRECTS_MAX} times; configure the final URL").into())
+}
+
+/// The target of a `Location` header, which may be relative.
+fn redirect(from: &Uri, location: &str) -> Result<Uri, String> {
+    let (scheme, path) = (from.scheme_str().unwrap_or_default(), from.path());
+    let origin = format!("{scheme}://{}", from.authority().map_or("", |authority| authority.as_str()));
+    let reference = location.split('#').next().unwrap_or_default();
+    let has_scheme = reference.split(['/', '?']).next().is_some_and(|first| first.contains(':'));
+    let target = match reference.as_bytes() {
+        _ if has_scheme => reference.to_owned(),
+        [b'/', b'/', ..] => format!("{scheme}:{reference}"),
+        [b'/', ..] => format!("{origin}{}", without_dot_segments(reference)),
+        [b'?', ..] | [] => format!("{origin}{path}{reference}"),
+        _ => {
+            let directory = path.rsplit_once('/').map_or("", |(directory, _)| directory);
+            format!("{origin}{}", without_dot_segments(&format!("{directory}/{reference}")))
+        }
+    };
+    let is_allowed = |target: &Uri| {
+        target.scheme() == from.scheme() && target.authority().is_some_and(|it| !it.as_str().contains('@'))
+    };
+    target.parse().ok().filter(is_allowed).ok_or_else(|| {
+        format!("it redirects to {location:?}, which is no {scheme}: URL without a user name; configure the final URL")
+    })
+}
+
+fn without_dot_segments(reference: &str) -> String {
+    let (path, query) = reference.split_at(reference.find('?').unwrap_or(reference.len()));
+    let mut segments = Vec::new();
+    for segment in path.split('/').skip(1) {
+        match segment {
+            "." => {}
+            ".." => drop(segments.pop()),
+            _ => segments.push(segment),
+        }
+    }
+    format!("/{}{query}", segments.join("/"))
+}
+
 async fn request(
     uri: &Uri,
     tls: Option<&TlsSettings>,
     post: Option<(String, String)>,
-) -> Result<Vec<u8>, BoxError> {
+) -> Result<Outcome, BoxError> {
     let request = Request::builder()
         .uri(uri.path_and_query().map_or("/", |path| path.as_str()))
         .header(HOST, uri.authority().map_or("", |authority| authority.as_str()))
-        .header(ACCEPT, "application/json");
+        .header(ACCEPT, ACCEPTED_TYPES)
+        .header(USER_AGENT, AGENT);
     let request = match post {
         None => request.body(Full::default())?,
         Some((authorization, form)) => request
@@ -105,14 +175,19 @@ async fn request(
 async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
     request: Request<Full<Bytes>>,
-) -> Result<Vec<u8>, BoxError> {
+) -> Result<Outcome, BoxError> {
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     let response = async move {
         let response = sender.send_request(request).await?;
+        let is_redirect = response.status().is_redirection() && response.status() != StatusCode::NOT_MODIFIED;
+        if let Some(location) = response.headers().get(LOCATION).filter(|_| is_redirect) {
+            return Ok(Outcome::Redirect(String::from_utf8_lossy(location.as_bytes()).into_owned()));
+        }
         if !response.status().is_success() {
             return Err(format!("the response has the status {}", response.status()).into());
         }
-        Ok(Limited::new(response.into_body(), file::BYTES_MAX).collect().await?.to_bytes().into())
+        let body = Limited::new(response.into_body(), file::BYTES_MAX).collect().await?;
+        Ok(Outcome::Document(body.to_bytes().into()))
     };
     // The connection ends when the response is dropped, and its errors also reach the response.
     tokio::join!(response, connection).0

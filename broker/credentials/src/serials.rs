@@ -9,7 +9,7 @@ use tokio::sync::watch;
 
 use crate::file;
 
-/// Keeps a listener's list equal to its files. A file that does not exist is empty.
+/// Keeps a listener's list equal to its files. A file that does not exist is empty, and is warned about.
 #[derive(Clone, Debug)]
 pub struct RefusedSerials {
     /// The files.
@@ -50,6 +50,26 @@ impl RefusedSerials {
 
     /// Reloads the files whenever they change. It never ends.
     pub async fn follow(self) {
-        file::follow("all refused serial numbers", || self.load()).await;
+        let mut missing = Vec::new();
+        self.warn_about_missing(&mut missing);
+        file::follow("all refused serial numbers", || {
+            self.warn_about_missing(&mut missing);
+            self.load()
+        })
+        .await;
+    }
+
+    /// Warns once for each time that a file is missing.
+    fn warn_about_missing(&self, reported: &mut Vec<PathBuf>) {
+        let missing: Vec<_> =
+            self.paths.iter().filter(|path| matches!(path.try_exists(), Ok(false))).cloned().collect();
+        for path in missing.iter().filter(|path| !reported.contains(path)) {
+            tracing::warn!(
+                path = %path.display(),
+                "a file of ottla.ssl.refused.serials.location does not exist, so it refuses no certificate; correct \
+                 the path, or create an empty file"
+            );
+        }
+        *reported = missing;
     }
 }

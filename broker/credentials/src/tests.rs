@@ -17,7 +17,7 @@ fn read(text: &str) -> Result<ClientProperties, String> {
         .map_err(|error| error.to_string())
 }
 
-/// An HTTP server that sends these responses in turn, and reports each request.
+/// An HTTP server that sends these responses in turn, and reports each request. A redirect's text is its target.
 async fn serve(responses: Vec<(u16, String)>) -> (String, mpsc::UnboundedReceiver<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/path", listener.local_addr().unwrap());
@@ -26,13 +26,20 @@ async fn serve(responses: Vec<(u16, String)>) -> (String, mpsc::UnboundedReceive
         for (status, body) in responses {
             let (mut stream, _) = listener.accept().await.unwrap();
             let mut request = Vec::new();
-            while !request.windows(4).any(|end| end == b"\r\n\r\n")
-                || request.starts_with(b"POST") && request.ends_with(b"\n")
-            {
+            let is_whole = |request: &[u8]| {
+                str::from_utf8(request).unwrap().split_once("\r\n\r\n").is_some_and(|(head, body)| {
+                    let length = head.lines().find_map(|line| line.strip_prefix("content-length: "));
+                    body.len() == length.map_or(0, |length| length.parse().unwrap())
+                })
+            };
+            while !is_whole(&request) {
                 assert_ne!(stream.read_buf(&mut request).await.unwrap(), 0);
             }
             sender.send(String::from_utf8(request).unwrap()).unwrap();
-            let response = format!("HTTP/1.1 {status} X\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+            let response = match status {
+                300..400 => format!("HTTP/1.1 {status} X\r\nlocation: {body}\r\ncontent-length: 0\r\n\r\n"),
+                _ => format!("HTTP/1.1 {status} X\r\ncontent-length: {}\r\n\r\n{body}", body.len()),
+            };
             stream.write_all(response.as_bytes()).await.unwrap();
         }
     });
@@ -148,4 +155,28 @@ async fn a_token_is_requested_with_client_credentials_and_cached() {
         request.contains("Basic YTpi\r\n") && request.ends_with("grant_type=client_credentials&scope=x%26y"),
         "{request}"
     );
+}
+
+#[tokio::test]
+async fn a_few_redirects_that_keep_the_scheme_are_followed() {
+    let endpoint = |url: &str| Endpoint::parse(url, TlsSettings::from_files(None, None, POLICY)).unwrap();
+    let (other, _requests) = serve(vec![(200, "keys".to_owned())]).await;
+    let moves = [(301, "/a/b/c"), (302, "../d?x=../1#y"), (307, "?z"), (308, &other)];
+    let (url, mut requests) = serve(moves.map(|(status, to)| (status, to.to_owned())).into()).await;
+    assert_eq!(endpoint(&url).fetch(None).await.unwrap(), b"keys");
+    for path in ["/path", "/a/b/c", "/a/d?x=../1", "/a/d?z"] {
+        let request = requests.recv().await.unwrap();
+        assert!(request.starts_with(&format!("GET {path} ")), "{request}");
+        assert!(request.contains("user-agent: ottla/") && request.contains("application/jwk-set+json"));
+    }
+    for (target, post, expected) in [
+        ("/path", None, "more than 5 times"),
+        ("https://127.0.0.1:1/", None, "no http: URL"),
+        ("file:///keys", None, "no http: URL"),
+        ("/path", Some(("secret".to_owned(), "form".to_owned())), "if you trust it"),
+    ] {
+        let (url, _requests) = serve(vec![(307, target.to_owned()); 6]).await;
+        let error = endpoint(&url).fetch(post).await.unwrap_err();
+        assert!(error.contains(expected), "{error}");
+    }
 }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use env::machine::{ClientAuth, Tls, TlsIdentity, TlsPolicy};
+use env::machine::{ClientAuth, Tls, TlsAlgorithms, TlsIdentity, TlsPolicy};
 use security::{Secret, keystore};
 
 use crate::{KeyError, Lookup, file, given};
@@ -19,6 +19,8 @@ pub struct TlsSettings {
     truststore: Option<Store>,
     /// What the other side must present.
     pub policy: TlsPolicy,
+    /// `ssl.enabled.protocols` and `ssl.cipher.suites`.
+    pub algorithms: TlsAlgorithms,
 }
 
 #[derive(Clone, Debug)]
@@ -99,7 +101,32 @@ impl TlsSettings {
             None | Some("https") => true,
             Some(_) => return Err(KeyError::new(key, "must be https, or empty")),
         };
-        Ok(Self { keystore, truststore, policy: TlsPolicy { client_auth, checks_names } })
+        // A client's file is often shared with Java programs, and may list only algorithms that are weaker than ours.
+        let algorithms = Self::read_algorithms(lookup).unwrap_or_default();
+        Ok(Self { keystore, truststore, policy: TlsPolicy { client_auth, checks_names }, algorithms })
+    }
+
+    /// The supported versions and cipher suites that `ssl.enabled.protocols` and `ssl.cipher.suites` leave.
+    ///
+    /// # Errors
+    /// The key that leaves none.
+    pub fn read_algorithms(lookup: Lookup<'_>) -> Result<TlsAlgorithms, KeyError> {
+        let (versions_key, suites_key) = ("ssl.enabled.protocols", "ssl.cipher.suites");
+        let lists = [versions_key, suites_key].map(|key| lookup(key).unwrap_or_default());
+        let [versions, suites]: [Vec<_>; 2] = lists
+            .each_ref()
+            .map(|list| list.split(',').map(str::trim).filter(|name| !name.is_empty()).collect());
+        let algorithms = TlsAlgorithms::default()
+            .with_versions(&versions)
+            .ok_or_else(|| KeyError::new(versions_key, "must have TLSv1.3 or TLSv1.2"))?;
+        let (versions, usable) =
+            (algorithms.version_names().join(" or "), algorithms.suite_names().join(", "));
+        algorithms.with_suites(&suites).ok_or_else(|| {
+            KeyError::new(
+                suites_key,
+                format!("has no supported cipher suite of {versions}; list some of {usable}"),
+            )
+        })
     }
 
     /// Settings with these files, which have no password.
@@ -110,6 +137,7 @@ impl TlsSettings {
             keystore: keystore.into_iter().collect(),
             truststore: truststore.map(|path| store("ssl.truststore.location", path)),
             policy,
+            algorithms: TlsAlgorithms::default(),
         }
     }
 
@@ -197,8 +225,9 @@ impl ReloadingTls {
     /// Which store cannot be used, and why.
     pub fn open(settings: TlsSettings) -> Result<Self, String> {
         let contents = settings.contents()?;
-        let tls =
-            Arc::new(settings.with_identity(&contents, |identity| Tls::new(settings.policy, identity))?);
+        let tls = Arc::new(settings.with_identity(&contents, |identity| {
+            Tls::with_algorithms(settings.policy, settings.algorithms.clone(), identity)
+        })?);
         Ok(Self { settings, seen: (contents, Ok(())), tls })
     }
 

@@ -24,7 +24,7 @@ use model::{Instant, TimestampMs};
 pub use disk::{MachineDisk, MachineFile, MachineLock};
 pub use net::{MachineConn, MachineListener, MachineNet, MachineReader, MachineWriter};
 pub use socket_buffers::limit_socket_buffers;
-pub use tls::{ClientAuth, Tls, TlsError, TlsIdentity, TlsPolicy};
+pub use tls::{ClientAuth, Tls, TlsAlgorithms, TlsError, TlsIdentity, TlsPolicy};
 
 /// The maximum number of threads for blocking disk calls.
 pub const BLOCKING_THREADS_MAX: usize = 8;

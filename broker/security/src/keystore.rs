@@ -1,9 +1,14 @@
 //! Key stores and trust stores in PEM or PKCS#12, converted to plain PEM. The content decides the format, because Java
 //! also reads PKCS#12 files where the configured type is JKS.
 
+mod pkcs12_parts;
+#[cfg(test)]
+mod tests;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use p12_keystore::{KeyStore, Pkcs12Archive, Pkcs12ImportPolicy};
+use pkcs8::der::Decode;
 
 use crate::Secret;
 
@@ -43,16 +48,31 @@ pub fn truststore_to_pem(bytes: &[u8], password: Option<&Secret>) -> Result<Stri
     } else if x509_parser::parse_x509_certificate(bytes).is_ok() {
         pem(CERTIFICATE, bytes)
     } else {
-        let archive = Pkcs12Archive::from_pkcs12(bytes, password.map_or("", Secret::expose))
-            .map_err(|error| pkcs12_error(&error))?;
-        // Like Java, do not trust the rest of a private key's chain.
-        let trusted = archive
-            .certs
-            .iter()
-            .filter(|bag| bag.trusted || bag.local_key_id.is_some() || archive.keys.is_empty());
-        trusted.map(|bag| pem(CERTIFICATE, bag.cert.as_der())).collect()
+        trusted_certificates(bytes, password.map_or("", Secret::expose))?
     };
     if certificates.is_empty() { Err("it has no certificate".to_owned()) } else { Ok(certificates) }
+}
+
+/// As in Java, a store without a password gives the certificates that are not encrypted, and its MAC is not verified.
+fn trusted_certificates(store: &[u8], password: &str) -> Result<String, String> {
+    let trusted = |archive: Pkcs12Archive, is_whole: bool| -> String {
+        // Like Java, do not trust the rest of a private key's chain.
+        let has_no_key = is_whole && archive.keys.is_empty();
+        let bags = archive.certs.iter().filter(|bag| bag.trusted || bag.local_key_id.is_some() || has_no_key);
+        bags.map(|bag| pem(CERTIFICATE, bag.cert.as_der())).collect()
+    };
+    let error = match Pkcs12Archive::from_pkcs12(store, password) {
+        Ok(archive) => return Ok(trusted(archive, true)),
+        Err(error) => pkcs12_error(&error),
+    };
+    let Some(parts) = pkcs12_parts::unencrypted_certificates(store).ok().filter(|_| password.is_empty())
+    else {
+        return Err(error);
+    };
+    let archive = Pkcs12Archive::from_pkcs12(&parts.archive, "").map_err(|error| pkcs12_error(&error))?;
+    Some(trusted(archive, parts.is_whole))
+        .filter(|certificates| !certificates.is_empty())
+        .ok_or_else(|| "its certificates are encrypted; set ssl.truststore.password".to_owned())
 }
 
 fn pkcs12_error(error: &dyn std::fmt::Display) -> String {
@@ -102,67 +122,40 @@ fn decrypt(label: &str, der: &[u8], password: &str) -> Result<String, String> {
     if label != "ENCRYPTED PRIVATE KEY" {
         return Ok(pem(label, der));
     }
-    let key = pkcs8::EncryptedPrivateKeyInfoRef::try_from(der).ok().ok_or(
-        "its key's encryption is not supported; convert it with: openssl pkcs8 -topk8 -v2 aes256 -in OLD -out NEW",
-    )?;
-    let key = key.encryption_algorithm.decrypt(password, key.encrypted_data.as_bytes());
+    let key = match pkcs8::EncryptedPrivateKeyInfoRef::try_from(der) {
+        Ok(key) if key.encryption_algorithm.pbes2().is_some() => {
+            key.encryption_algorithm.decrypt(password, key.encrypted_data.as_bytes()).ok()
+        }
+        _ if has_pkcs12_encryption(der) => {
+            let archive = pkcs12_parts::with_key(der).ok();
+            let archive = archive.and_then(|archive| Pkcs12Archive::from_pkcs12(&archive, password).ok());
+            archive.and_then(|archive| Some(archive.keys.first()?.key.as_der().to_vec()))
+        }
+        _ => {
+            return Err(
+                "its key's encryption is not supported; convert it with: openssl pkcs8 -topk8 -v2 aes256 \
+                        -in OLD -out NEW"
+                    .to_owned(),
+            );
+        }
+    };
+    // One wrong password in 256 leaves a valid padding.
+    let key = key.filter(|key| pkcs8::PrivateKeyInfoRef::try_from(key.as_slice()).is_ok());
     Ok(pem(
         PRIVATE_KEY,
-        &key.map_err(|_| "its private key is encrypted, and ssl.key.password is missing or wrong")?,
+        &key.ok_or("its private key is encrypted, and ssl.key.password is missing or wrong")?,
     ))
+}
+
+/// Whether a PKCS#8 key is encrypted with PBE-SHA1-3DES or PBE-SHA1-RC2-40.
+fn has_pkcs12_encryption(der: &[u8]) -> bool {
+    let schemes =
+        [pkcs12::PKCS_12_PBE_WITH_SHAAND3_KEY_TRIPLE_DES_CBC, pkcs12::PKCS_12_PBEWITH_SHAAND40_BIT_RC2_CBC];
+    pkcs12::pbe_params::EncryptedPrivateKeyInfo::from_der(der)
+        .is_ok_and(|key| schemes.contains(&key.encryption_algorithm.oid))
 }
 
 fn pem(label: &str, der: &[u8]) -> String {
     let lines: String = der.chunks(48).map(|line| STANDARD.encode(line) + "\n").collect();
     format!("-----BEGIN {label}-----\n{lines}-----END {label}-----\n")
-}
-
-#[cfg(test)]
-mod tests {
-    use p12_keystore::{Certificate, KeyStoreEntry, PrivateKey, PrivateKeyChain};
-
-    use super::*;
-
-    #[test]
-    fn every_form_of_a_store_gives_the_same_pem() {
-        let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
-        let (key, certificate) = (made.signing_key.serialize_der(), made.cert.der().to_vec());
-        let trusted = pem(CERTIFICATE, &certificate);
-        let expected = pem(PRIVATE_KEY, &key) + &trusted;
-        let mut store = KeyStore::new();
-        let chain = PrivateKeyChain::new(
-            [1].as_slice(),
-            PrivateKey::from_der(&key).unwrap(),
-            [Certificate::from_der(&certificate).unwrap()],
-        );
-        store.add_entry("broker", KeyStoreEntry::PrivateKeyChain(chain));
-        let pkcs12 = store.writer("secret").encryption_iterations(1).mac_iterations(1).write().unwrap();
-        let utf16: Vec<u8> =
-            format!("\u{feff}{expected}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-        let password = Secret::from("secret");
-        for bytes in [
-            format!("\u{feff}Bag Attributes\r\n{}", expected.replace('\n', "\r\n")).into_bytes(),
-            expected.replace('\n', " ").into_bytes(),
-            expected.replace('\n', "").into_bytes(),
-            utf16,
-            pkcs12.clone(),
-        ] {
-            assert_eq!(keystore_to_pem(&bytes, Some(&password)).as_ref(), Ok(&expected));
-            assert_eq!(truststore_to_pem(&bytes, Some(&password)).as_ref(), Ok(&trusted));
-        }
-        assert_eq!(truststore_to_pem(&certificate, None), Ok(trusted));
-        assert!(keystore_to_pem(&pkcs12, None).unwrap_err().contains("check its password"));
-    }
-
-    #[test]
-    fn unreadable_stores_are_explained() {
-        for (bytes, expected) in [
-            (&b"\xfe\xed\xfe\xed\0\0\0\x02"[..], "keytool -importkeystore"),
-            (b"", "it is empty"),
-            (b"hello", "neither PEM nor PKCS#12"),
-            (b"-----BEGIN CERTIFICATE-----\nAAAA", "truncated"),
-        ] {
-            assert!(keystore_to_pem(bytes, None).unwrap_err().contains(expected), "{expected}");
-        }
-    }
 }

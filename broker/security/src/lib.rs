@@ -14,5 +14,5 @@ pub mod sasl;
 pub mod scram;
 mod secret;
 
-pub use principal::{Principal, Requester};
+pub use principal::{Principal, Requester, trim_like_java};
 pub use secret::Secret;

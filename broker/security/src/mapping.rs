@@ -1,5 +1,7 @@
 //! `ssl.principal.mapping.rules`: from a certificate's subject to a principal's name.
 
+mod pattern;
+
 use regex::{Captures, Regex, RegexBuilder};
 
 /// The memory that one compiled pattern may take.
@@ -53,7 +55,8 @@ impl MappingRules {
                         )
                     })
                 };
-                let (pattern, whole) = (compile(pattern)?, compile(&format!("^(?:{pattern})$"))?);
+                let pattern = pattern::translate(pattern);
+                let (pattern, whole) = (compile(&pattern)?, compile(&format!("^(?:{pattern})$"))?);
                 rules.push(Rule::Replace { whole, pattern, replacement: replacement.to_owned(), case });
                 rest = &after[usize::from(case.is_some())..];
             }
@@ -70,11 +73,11 @@ impl MappingRules {
         self.0.iter().find_map(|rule| match rule {
             Rule::Default => Some(subject.to_owned()),
             Rule::Replace { whole, pattern, replacement, case } => whole.is_match(subject).then(|| {
-                let name = pattern.replace_all(subject, |groups: &Captures<'_>| expand(replacement, groups));
+                let name = replace_all(pattern, subject, replacement);
                 match case {
                     Some('L') => name.to_lowercase(),
                     Some(_) => name.to_uppercase(),
-                    None => name.into_owned(),
+                    None => name,
                 }
             }),
         })
@@ -89,6 +92,21 @@ fn until_slash(text: &str) -> Option<(&str, &str)> {
         is_escaped = character == '\\' && !is_escaped;
         is_end
     })
+}
+
+/// Unlike `regex`, Java also replaces an empty match right after another match, so `.*` matches twice.
+fn replace_all(pattern: &Regex, subject: &str, replacement: &str) -> String {
+    let (mut name, mut copied, mut next) = (String::new(), 0, Some(0));
+    while let Some(groups) = next.and_then(|start| pattern.captures_at(subject, start)) {
+        let found = groups.get_match();
+        name += &subject[copied..found.start()];
+        name += &expand(replacement, &groups);
+        copied = found.end();
+        let after_one_character =
+            subject[copied..].chars().next().map(|character| copied + character.len_utf8());
+        next = if found.is_empty() { after_one_character } else { Some(copied) };
+    }
+    name + &subject[copied..]
 }
 
 /// Expands a replacement as Java does: `$12` is the longest group number that exists, and other `$` stay text.
@@ -136,6 +154,22 @@ mod tests {
             ("RULE:CN=(a)/$1/", "CN=a,O=b", None),
             ("RULE:CN=(a)/$12-$7/", "CN=a", Some("a2-$7")),
             (r"RULE:CN=(?<team>\w+)\/(\w+)/${team}\/\$$2/", "CN=a/b", Some("a/$b")),
+            ("RULE:.*/a/", "CN=b", Some("aa")),
+            (r"RULE:CN=(\w+)/$1/", "CN=zoë", None),
+            (r"RULE:(?U)CN=(\w+)/$1/", "CN=zoë", Some("zoë")),
+            (r"RULE:CN=([\w.]+)\s*/$1/", "CN=admin\u{a0}", None),
+            (r"RULE:CN=(\S+)/$1/", "CN=admin\u{a0}", Some("admin\u{a0}")),
+            (r"RULE:CN=(\p{Lower}+)\d*/$1/", "CN=admin\u{661}", None),
+            (r"RULE:CN=(\p{Lower}+)\d*/$1/", "CN=admin1", Some("admin")),
+            ("RULE:CN=(admin).*/$1/", "CN=admin\u{2028}", None),
+            ("RULE:(?s)CN=(admin).*/$1/", "CN=admin\u{2028}", Some("admin")),
+            ("RULE:(?i)cn=(kafka[a-z]{1,2})/$1/L", "CN=KAFKAS", Some("kafkas")),
+            ("RULE:(?i)cn=(kafka[a-z]?)/$1/L", "CN=\u{212a}afka", None),
+            ("RULE:(?i)cn=(kafka[a-z]?)/$1/U", "CN=kafka\u{17f}", None),
+            ("RULE:(?i)cn=(é[^,]+)/$1/", "CN=éë", Some("éë")),
+            ("RULE:(?i)cn=(é)/$1/", "CN=É", None),
+            ("RULE:(?iu)cn=(é)/$1/", "CN=É", Some("É")),
+            (r"RULE:CN=(\Qa.b\E)\<[]x]/$1/", "CN=a.b<]", Some("a.b")),
         ] {
             assert_eq!(MappingRules::parse(rules).unwrap().apply(subject).as_deref(), expected, "{rules}");
         }

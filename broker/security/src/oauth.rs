@@ -12,7 +12,7 @@ pub use keys::KeySet;
 use model::TimestampMs;
 use serde_json::{Map, Value};
 
-use crate::Secret;
+use crate::{Secret, trim_like_java};
 
 type Claims = Map<String, Value>;
 
@@ -86,6 +86,20 @@ fn time(claims: &Claims, name: &str) -> Option<i64> {
     Some((claims.get(name)?.as_f64()? * 1000.0) as i64)
 }
 
+/// Refuses a registered claim of the wrong type, which would otherwise count as absent.
+fn check_types(claims: &Claims) -> Result<(), TokenError> {
+    for (name, value) in claims.iter().filter(|(_, value)| !value.is_null()) {
+        let expected = match (name.as_str(), value) {
+            ("exp" | "iat" | "nbf", _) if !value.is_number() => "a number",
+            ("aud", Value::Array(values)) if values.iter().all(Value::is_string) => continue,
+            ("aud" | "iss" | "jti" | "sub", _) if !value.is_string() => "text",
+            _ => continue,
+        };
+        return Err(invalid(format!("has a claim '{name}' that is not {expected}")));
+    }
+    Ok(())
+}
+
 impl Validator {
     /// Verifies the signature and then the claims.
     ///
@@ -115,6 +129,9 @@ impl Validator {
 
     fn check_claims(&self, claims: &Claims, TimestampMs(now): TimestampMs) -> Result<ValidToken, TokenError> {
         let missing = |name: &str| invalid(format!("has no claim '{name}'"));
+        if !self.is_unsecured {
+            check_types(claims)?;
+        }
         let skew = i64::try_from(self.clock_skew.as_millis()).unwrap_or(i64::MAX);
         let expires_at = time(claims, "exp").ok_or_else(|| missing("exp"))?;
         if !self.is_unsecured && time(claims, "iat").is_none() {
@@ -125,6 +142,9 @@ impl Validator {
         }
         if time(claims, "nbf").is_some_and(|not_before| not_before > now.saturating_add(skew)) {
             return Err(invalid("is not valid yet (nbf)"));
+        }
+        if let Some(name) = ["iat", "nbf"].into_iter().find(|name| time(claims, name) > Some(expires_at)) {
+            return Err(invalid(format!("expires before its '{name}'")));
         }
         if let Some(issuer) = self.issuer.as_deref().filter(|issuer| text(claims, "iss") != Some(issuer)) {
             return Err(invalid(format!(
@@ -139,11 +159,14 @@ impl Validator {
             return Err(invalid(format!("has the audience {audiences:?}, none of {:?}", self.audiences)));
         }
         let scopes: Vec<_> =
-            texts(claims, &self.scope_claim).into_iter().flat_map(str::split_whitespace).collect();
+            texts(claims, &self.scope_claim).into_iter().flat_map(str::split_ascii_whitespace).collect();
         if let Some(scope) = self.required_scopes.iter().find(|scope| !scopes.contains(&scope.as_str())) {
             return Err(invalid(format!("lacks the scope {scope:?}")));
         }
-        let subject = text(claims, &self.subject_claim).map(str::trim).filter(|subject| !subject.is_empty());
+        let subject = text(claims, &self.subject_claim).filter(|subject| !trim_like_java(subject).is_empty());
+        // Kafka's unsecured validator does not trim.
+        let subject =
+            subject.map(|subject| if self.is_unsecured { subject } else { trim_like_java(subject) });
         let subject = subject.ok_or_else(|| missing(&self.subject_claim))?.to_owned();
         Ok(ValidToken { subject, expires_at: TimestampMs(expires_at) })
     }

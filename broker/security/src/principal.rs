@@ -68,6 +68,11 @@ impl fmt::Display for Principal {
     }
 }
 
+/// Removes spaces and control characters of ASCII from both ends. Other spaces are part of a name, as in Kafka.
+pub fn trim_like_java(text: &str) -> &str {
+    text.trim_matches(|character| character <= ' ')
+}
+
 /// A principal and the address that it connects from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Requester {

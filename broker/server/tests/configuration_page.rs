@@ -96,8 +96,6 @@ shorter timeouts detect a failed node sooner.
 const RESTRICTED: &[(&str, &str)] = &[
     ("principal.builder.class", "any class but Kafka's default; use `ssl.principal.mapping.rules`"),
     ("sasl.oauthbearer.jwt.validator.class", "any class outside `org.apache.kafka`"),
-    ("ssl.cipher.suites", "any value; only suites with forward secrecy and AEAD are enabled"),
-    ("ssl.enabled.protocols", "a list without `TLSv1.2`; TLS 1.3 and 1.2 are always enabled"),
     ("ssl.engine.factory.class", "any class"),
 ];
 

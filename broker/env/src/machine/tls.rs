@@ -1,8 +1,10 @@
 //! TLS for the machine's connections. Certificates can be replaced at run time; open connections keep the ones they
 //! started with.
 
+mod algorithms;
 mod explain;
 mod socket;
+mod trust;
 mod verify;
 
 use std::io;
@@ -16,15 +18,17 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, Wr
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
-use tokio_rustls::rustls::crypto::aws_lc_rs;
+use tokio_rustls::rustls::crypto::{CryptoProvider, aws_lc_rs};
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::{ClientConfig, ServerConfig};
 use tokio_rustls::{FallibleAccept, TlsAcceptor, TlsConnector, TlsStream};
 
+pub use algorithms::TlsAlgorithms;
 use explain::explain;
 use socket::Socket;
+use trust::TrustStore;
 use verify::Verifier;
 
 /// How long a handshake may take.
@@ -81,6 +85,7 @@ pub enum TlsError {
 #[derive(Debug)]
 pub struct Tls {
     policy: TlsPolicy,
+    algorithms: TlsAlgorithms,
     configs: ArcSwap<Configs>,
 }
 
@@ -97,7 +102,20 @@ impl Tls {
     /// # Errors
     /// [`TlsError`].
     pub fn new(policy: TlsPolicy, identity: TlsIdentity<'_>) -> Result<Self, TlsError> {
-        Ok(Self { policy, configs: ArcSwap::from_pointee(Configs::new(policy, identity)?) })
+        Self::with_algorithms(policy, TlsAlgorithms::default(), identity)
+    }
+
+    /// The same with only these versions and cipher suites.
+    ///
+    /// # Errors
+    /// [`TlsError`].
+    pub fn with_algorithms(
+        policy: TlsPolicy,
+        algorithms: TlsAlgorithms,
+        identity: TlsIdentity<'_>,
+    ) -> Result<Self, TlsError> {
+        let configs = ArcSwap::from_pointee(Configs::new(policy, &algorithms, identity)?);
+        Ok(Self { policy, algorithms, configs })
     }
 
     /// Uses this identity for new connections. Open connections are not affected.
@@ -105,7 +123,7 @@ impl Tls {
     /// # Errors
     /// [`TlsError`]; then the former identity stays.
     pub fn replace(&self, identity: TlsIdentity<'_>) -> Result<(), TlsError> {
-        let configs = Configs::new(self.policy, identity)?;
+        let configs = Configs::new(self.policy, &self.algorithms, identity)?;
         if configs.server.is_none() && self.configs.load().server.is_some() {
             return Err(TlsError::Key(tokio_rustls::rustls::pki_types::pem::Error::NoItemsFound));
         }
@@ -157,16 +175,31 @@ impl Tls {
 }
 
 impl Configs {
-    fn new(policy: TlsPolicy, identity: TlsIdentity<'_>) -> Result<Self, TlsError> {
+    fn new(
+        policy: TlsPolicy,
+        algorithms: &TlsAlgorithms,
+        identity: TlsIdentity<'_>,
+    ) -> Result<Self, TlsError> {
         let unusable = |error: &dyn std::fmt::Display| TlsError::Unusable(error.to_string());
-        let provider = Arc::new(aws_lc_rs::default_provider());
+        let provider = Arc::new(CryptoProvider {
+            cipher_suites: algorithms.suites.clone(),
+            ..aws_lc_rs::default_provider()
+        });
+        let versions: Vec<_> = algorithms.versions().map(|(_, version)| version).collect();
         let trusted = match identity.truststore {
             [] => Vec::new(),
             pem => certificates("truststore", pem)?,
         };
-        let verifier = Arc::new(Verifier::new(trusted, policy, Arc::clone(&provider))?);
+        if trusted.is_empty() && policy.client_auth != ClientAuth::None {
+            return Err(TlsError::Certificate("truststore"));
+        }
+        let verifier = Arc::new(Verifier {
+            trusted: TrustStore::new(trusted)?,
+            policy,
+            algorithms: provider.signature_verification_algorithms,
+        });
         let client = ClientConfig::builder_with_provider(Arc::clone(&provider))
-            .with_safe_default_protocol_versions()
+            .with_protocol_versions(&versions)
             .map_err(|error| unusable(&error))?
             .dangerous()
             .with_custom_certificate_verifier(verifier.clone());
@@ -180,7 +213,7 @@ impl Configs {
             _ => verifier,
         };
         let mut server = ServerConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()
+            .with_protocol_versions(&versions)
             .map_err(|error| unusable(&error))?
             .with_client_cert_verifier(clients)
             .with_single_cert(chain.clone(), key.clone_key())

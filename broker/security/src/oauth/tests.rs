@@ -43,6 +43,9 @@ fn only_a_signed_current_token_for_this_audience_is_accepted() {
         Ok(ValidToken { subject: "app".to_owned(), expires_at: TimestampMs(1_100_000) })
     );
     assert!(validate(&token(&key, &header, &json!({"exp": 971}))).is_ok(), "within the clock skew");
+    for (subject, user) in [("\t app\0", "app"), ("app\u{a0}", "app\u{a0}"), ("\u{2003}app", "\u{2003}app")] {
+        assert_eq!(validate(&token(&key, &header, &json!({"sub": subject}))).unwrap().subject, user);
+    }
     let unsigned =
         unsecured_token(json!({"sub": "app"}).as_object().unwrap().clone(), NOW, Duration::from_secs(60));
     for (token, expected) in [
@@ -58,6 +61,9 @@ fn only_a_signed_current_token_for_this_audience_is_accepted() {
         (token(&key, &header, &json!({"exp": null})), "no claim 'exp'"),
         (token(&key, &header, &json!({"iat": null})), "no claim 'iat'"),
         (token(&key, &header, &json!({"sub": " "})), "no claim 'sub'"),
+        (token(&key, &header, &json!({"nbf": "5000"})), "'nbf' that is not a number"),
+        (token(&key, &header, &json!({"aud": ["kafka", 1]})), "'aud' that is not text"),
+        (token(&key, &header, &json!({"iat": 1101})), "expires before its 'iat'"),
         ("opaque".to_owned(), "not a JSON Web Token"),
     ] {
         assert!(validate(&token).unwrap_err().contains(expected), "{expected}");

@@ -221,7 +221,7 @@ impl ServerExchange {
             .as_ref()
             .filter(|_| scheme.eq_ignore_ascii_case("bearer"))
             .ok_or_else(malformed)?;
-        match validator.validate(token.trim(), context.keys, context.now) {
+        match validator.validate(token.trim_ascii(), context.keys, context.now) {
             Ok(token) => {
                 check_authorization_id(header.authorization_id.as_deref(), &token.subject)?;
                 Ok(ServerStep::Success(

@@ -152,7 +152,7 @@ pub const OWN_KEYS: &[OwnKey] = &[
         is_per_listener: true,
         default: "",
         doc: "Comma-separated files with the serial numbers of refused client certificates, in \
-              hexadecimal, one on each line. A missing file is empty. Changes also end open sessions.",
+              hexadecimal, one on each line. A missing file is empty, and logged. Changes also end open sessions.",
     },
     OwnKey {
         name: PLAIN_USES_SCRAM,
@@ -183,7 +183,7 @@ pub const OWN_KEYS: &[OwnKey] = &[
 ];
 
 /// The own key that `name` sets, with or without a listener's and a mechanism's prefix.
-fn own_key(name: &str) -> Option<&'static OwnKey> {
+pub(super) fn own_key(name: &str) -> Option<&'static OwnKey> {
     let is_prefixed = |key: &OwnKey| {
         name.starts_with("listener.name.")
             && name.strip_suffix(key.name).is_some_and(|prefix| prefix.ends_with('.'))

@@ -1,6 +1,7 @@
 //! The keys of TLS, SASL, authorization and quotas. A configuration that would be less strict than it appears is
 //! rejected.
 
+mod ineffective;
 mod keys;
 mod sasl;
 #[cfg(test)]
@@ -11,11 +12,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use credentials::{JwksSettings, RefusedSerials, TlsSettings};
-use env::machine::ClientAuth;
+use env::machine::{ClientAuth, TlsAlgorithms};
 use node::{ListenerSecurity, QuotaWindows, SecurityConfig, SecurityProtocol};
-use security::Principal;
 use security::acl::AuthorizerConfig;
 use security::mapping::MappingRules;
+use security::{Principal, trim_like_java};
 
 use super::entries::Entries;
 use super::listeners::Listeners;
@@ -46,7 +47,7 @@ pub(super) fn read(
     for (name, protocol) in &listeners.protocols {
         let keys = ListenerKeys::new(entries, name);
         let is_bound = listeners.own.iter().any(|listener| listener.name == *name);
-        let tls = protocol.has_tls().then(|| tls(&keys, *protocol, is_bound)).transpose()?;
+        let tls = protocol.has_tls().then(|| tls(&keys, *protocol, is_bound, remarks)).transpose()?;
         let is_internal = internal.contains(name);
         let requires_certificate =
             tls.as_ref().is_some_and(|tls| tls.policy.client_auth == ClientAuth::Required);
@@ -85,29 +86,10 @@ pub(super) fn read(
             .map(|rate| f64::from(rate.max(1))),
         quota_windows: quota_windows(entries),
     };
-    remarks.extend(unused_keys(entries, listeners, config.authorizer.is_some()).map(Remark::Warning));
+    remarks.extend(
+        ineffective::warnings(entries, listeners, &config, &sources).into_iter().map(Remark::Warning),
+    );
     Ok((config, sources))
-}
-
-/// Warnings about keys that look like protection and give none.
-fn unused_keys<'a>(
-    entries: &'a Entries<'_>,
-    listeners: &'a Listeners,
-    has_authorizer: bool,
-) -> impl Iterator<Item = String> + 'a {
-    entries.properties.keys().filter_map(move |key| {
-        if !has_authorizer
-            && [own::SUPER_USERS, own::ALLOW_WITHOUT_ACLS, own::ENFORCE].contains(&key.as_str())
-        {
-            return Some(format!(
-                "{key} has no effect, and everything is allowed, because authorizer.class.name is not set"
-            ));
-        }
-        let (listener, rest) = key.strip_prefix("listener.name.")?.split_once('.')?;
-        let is_unknown = !listeners.mapped_names.contains(&listener.to_uppercase());
-        (is_unknown && (rest.contains("ssl.") || rest.contains("sasl.")))
-            .then(|| format!("{key} has no effect, because there is no listener {listener}"))
-    })
 }
 
 fn internal_listeners(entries: &Entries<'_>, listeners: &Listeners) -> Result<Vec<String>, ConfigError> {
@@ -130,21 +112,25 @@ fn tls(
     keys: &ListenerKeys<'_>,
     protocol: SecurityProtocol,
     is_bound: bool,
+    remarks: &mut Vec<Remark>,
 ) -> Result<TlsSettings, ConfigError> {
-    if keys.text("ssl.cipher.suites").is_some() {
-        return Err(keys.error(
-            "ssl.cipher.suites",
-            "cannot be changed; remove it: only suites with forward secrecy and AEAD are enabled",
-        ));
-    }
-    if keys
-        .text("ssl.enabled.protocols")
-        .is_some_and(|list| !split(&list, ',').any(|version| version == "TLSv1.2"))
-    {
-        return Err(keys.error(
-            "ssl.enabled.protocols",
-            "cannot be changed; remove it: TLS 1.3 and 1.2 are always enabled",
-        ));
+    let algorithms = TlsSettings::read_algorithms(&|key| keys.given(key))
+        .map_err(|error| keys.error(error.key, error.reason))?;
+    let all = TlsAlgorithms::default();
+    let versions = all.version_names().into_iter().map(str::to_owned).collect();
+    for (key, supported) in [("ssl.enabled.protocols", versions), ("ssl.cipher.suites", all.suite_names())] {
+        let list = keys.given(key).unwrap_or_default();
+        let others: Vec<_> =
+            split(&list, ',').filter(|name| !supported.iter().any(|it| it == name)).collect();
+        if !others.is_empty() {
+            remarks.push(Remark::Warning(format!(
+                "{key} of listener {}: ignoring {}, which are not supported; peers must use {} with one of {}",
+                keys.listener,
+                others.join(", "),
+                algorithms.version_names().join(" or "),
+                algorithms.suite_names().join(", ")
+            )));
+        }
     }
     // As in Kafka, a SASL listener asks for certificates only if its own key says so.
     let client_auth = keys
@@ -200,7 +186,9 @@ fn authorizer(entries: &Entries<'_>) -> Result<Option<AuthorizerConfig>, ConfigE
         }
     }
     let key = own::SUPER_USERS;
-    let super_users = split(entries.own_text(key), ';').map(|text| {
+    // A Unicode space at the end is part of the name, as in Kafka.
+    let names = entries.own_text(key).split(';').map(|text| trim_like_java(text.trim_start()));
+    let super_users = names.filter(|text| !text.is_empty()).map(|text| {
         Principal::parse(text).filter(|principal| !principal.name().contains(",User:")).ok_or_else(|| {
             entries.error(
                 key,

@@ -34,13 +34,20 @@ pub(super) fn describe(error: &Error) -> String {
         ) => "connect by one of the certificate's subject alternative names, or add this one to it",
         Error::InvalidCertificate(Certificate::Other(other)) => {
             return match other.to_string().as_str() {
-                "UnsupportedCertVersion" => "X.509 version 1 certificates are not supported; issue one with an extension such as subjectAltName".to_owned(),
-                "CaUsedAsEndEntity" => "invalid peer certificate: it is a CA's own; add exactly that certificate to the trust store".to_owned(),
+                // These two also come from this side's own certificate.
+                "UnsupportedCertVersion" => "X.509 version 1 certificates are not supported; reissue it with an extension such as subjectAltName".to_owned(),
+                "UnsupportedCriticalExtension" => "a certificate has a critical extension that is not supported, such as certificatePolicies; reissue it with that extension not marked as critical".to_owned(),
                 reason => format!("invalid peer certificate: {reason}"),
             };
         }
         Error::AlertReceived(Alert::CertificateRequired) | Error::NoCertificatesPresented => {
-            "the listener requires a client certificate; set ssl.keystore.location on the client"
+            "the listener requires a client certificate; set ssl.keystore.location on the client, with a \
+             certificate from a trusted CA and an RSA, ECDSA (P-256, P-384, P-521) or Ed25519 key, and reissue any other"
+        }
+        Error::PeerIncompatible(_)
+        | Error::AlertReceived(Alert::ProtocolVersion | Alert::HandshakeFailure) => {
+            "the two sides have no TLS version or cipher suite in common that fits the server's key; compare \
+             their ssl.enabled.protocols and ssl.cipher.suites"
         }
         Error::AlertReceived(
             Alert::UnknownCA
@@ -48,7 +55,9 @@ pub(super) fn describe(error: &Error) -> String {
             | Alert::CertificateUnknown
             | Alert::DecryptError
             | Alert::CertificateExpired,
-        ) => "the peer refused this side's certificate; check its issuer and its validity period",
+        ) => {
+            "the peer refused this side's certificate; check its issuer, its validity period and the peer's log"
+        }
         Error::InvalidMessage(_) => "the peer does not speak TLS; check security.protocol",
         Error::InconsistentKeys(_) => "the private key does not belong to the first certificate",
         _ => return error.to_string(),

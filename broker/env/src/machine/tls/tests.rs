@@ -1,5 +1,7 @@
 //! Connections over TLS between two ends of this machine.
 
+mod trust;
+
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -8,7 +10,7 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 
-use super::{ClientAuth, Tls, TlsError, TlsIdentity, TlsPolicy};
+use super::{ClientAuth, Tls, TlsAlgorithms, TlsError, TlsIdentity, TlsPolicy};
 use crate::machine::{Machine, MachineConn, MachineNet, MachineReader, MachineWriter, run};
 use crate::{Conn, ConnReader, ConnWriter, Disk, Env, File, Listener, Net, OpenMode, Part};
 
@@ -283,6 +285,28 @@ fn a_rejected_client_can_still_write_until_it_closes() {
         for _ in 0..100 {
             client.write_all(b"a request").await.unwrap();
             tokio::task::yield_now().await;
+        }
+    });
+}
+
+#[test]
+fn only_the_enabled_versions_and_cipher_suites_are_negotiated() {
+    check(|machine| async move {
+        let pem = Pem::new();
+        let with = |versions: &[&str], suites: &[&str]| {
+            let algorithms =
+                TlsAlgorithms::default().with_versions(versions).unwrap().with_suites(suites).unwrap();
+            machine.with_tls(Arc::new(Tls::with_algorithms(MUTUAL, algorithms, pem.identity()).unwrap()))
+        };
+        let (old, new) = (with(&["TLSv1.2"], &[]), with(&["TLSv1.3"], &[]));
+        let [short, long] =
+            ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384"].map(|name| with(&[], &[name]));
+        for (server, client) in [(&old, &old), (&new, &short), (&with(&[], &[]), &old)] {
+            greet(client, echo(server).await).await.unwrap();
+        }
+        for (server, client) in [(&new, &old), (&old, &new), (&long, &short), (&long, &old)] {
+            let error = greet(client, echo(server).await).await.unwrap_err().to_string();
+            assert!(error.contains("ssl.enabled.protocols"), "{error}");
         }
     });
 }

@@ -1,73 +1,29 @@
-//! Verification of the other side's certificate.
-//!
-//! As in Java, a certificate that is itself in the trust store is trusted, even if it is marked as a CA, which
-//! `openssl req -x509` does by default.
-
-use std::sync::{Arc, LazyLock};
+//! Verification of the other side of a handshake: its certificate, its name and its signature.
 
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use tokio_rustls::rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use tokio_rustls::rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
-use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use tokio_rustls::rustls::client::verify_server_name;
+use tokio_rustls::rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key};
+use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, UnixTime};
+use tokio_rustls::rustls::server::ParsedCertificate;
 use tokio_rustls::rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use tokio_rustls::rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use tokio_rustls::rustls::{
-    CertificateError, DigitallySignedStruct, DistinguishedName, Error, RootCertStore, SignatureScheme,
+    CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme,
 };
 
-use super::{ClientAuth, TlsError, TlsPolicy};
-
-/// The system's root certificates, or Mozilla's where it has none.
-static SYSTEM_ROOTS: LazyLock<RootCertStore> = LazyLock::new(|| {
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    if roots.is_empty() {
-        roots.add_parsable_certificates(webpki_root_certs::TLS_SERVER_ROOT_CERTS.iter().cloned());
-    }
-    roots
-});
+use super::trust::{self, Purpose, TrustStore};
+use super::{ClientAuth, TlsPolicy};
 
 /// Verifies servers and clients against one trust store.
 #[derive(Debug)]
 pub(super) struct Verifier {
-    trusted: Vec<CertificateDer<'static>>,
-    roots: Arc<RootCertStore>,
-    clients: Arc<dyn ClientCertVerifier>,
-    policy: TlsPolicy,
-    provider: Arc<CryptoProvider>,
+    pub(super) trusted: TrustStore,
+    pub(super) policy: TlsPolicy,
+    pub(super) algorithms: WebPkiSupportedAlgorithms,
 }
 
-impl Verifier {
-    pub(super) fn new(
-        trusted: Vec<CertificateDer<'static>>,
-        policy: TlsPolicy,
-        provider: Arc<CryptoProvider>,
-    ) -> Result<Self, TlsError> {
-        let mut roots = RootCertStore::empty();
-        if roots.add_parsable_certificates(trusted.iter().cloned()).0 == 0 && !trusted.is_empty() {
-            return Err(TlsError::Certificate("truststore"));
-        }
-        let roots = Arc::new(roots);
-        let clients = match policy.client_auth {
-            ClientAuth::None => WebPkiClientVerifier::no_client_auth(),
-            _ => WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider))
-                .build()
-                .map_err(|error| TlsError::Unusable(error.to_string()))?,
-        };
-        Ok(Self { trusted, roots, clients, policy, provider })
-    }
-
-    /// Passes over `error` for a certificate that is in the trust store. Its validity period is checked before these.
-    fn unless_trusted(&self, certificate: &CertificateDer<'_>, error: Error) -> Result<(), Error> {
-        let is_about_issuer = match &error {
-            Error::InvalidCertificate(CertificateError::UnknownIssuer) => true,
-            Error::InvalidCertificate(CertificateError::Other(other)) => {
-                other.to_string() == "CaUsedAsEndEntity"
-            }
-            _ => false,
-        };
-        if is_about_issuer && self.trusted.contains(certificate) { Ok(()) } else { Err(error) }
-    }
+/// Signatures are verified with the bare key, since an entry of the trust store need not be one that `webpki` can parse.
+fn public_key<'a>(certificate: &'a CertificateDer<'_>) -> Result<SubjectPublicKeyInfoDer<'a>, Error> {
+    Ok(trust::parse(certificate)?.tbs_certificate.subject_pki.raw.into())
 }
 
 impl ServerCertVerifier for Verifier {
@@ -79,15 +35,12 @@ impl ServerCertVerifier for Verifier {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let certificate = ParsedCertificate::try_from(end_entity)?;
         // Without the name, a public CA's signature would prove nothing.
-        let roots =
-            if self.trusted.is_empty() && self.policy.checks_names { &*SYSTEM_ROOTS } else { &self.roots };
-        let algorithms = self.provider.signature_verification_algorithms.all;
-        verify_server_cert_signed_by_trust_anchor(&certificate, roots, intermediates, now, algorithms)
-            .or_else(|error| self.unless_trusted(end_entity, error))?;
+        let trusted =
+            if self.trusted.is_empty() && self.policy.checks_names { &*trust::SYSTEM } else { &self.trusted };
+        trusted.verify(end_entity, intermediates, Purpose::Server, self.algorithms.all, now)?;
         if self.policy.checks_names {
-            verify_server_name(&certificate, server_name)?;
+            verify_server_name(&ParsedCertificate::try_from(end_entity)?, server_name)?;
         }
         Ok(ServerCertVerified::assertion())
     }
@@ -98,8 +51,18 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let algorithms = &self.provider.signature_verification_algorithms;
-        verify_tls12_signature(message, certificate, signature, algorithms)
+        let key = public_key(certificate)?;
+        let key = webpki::RawPublicKeyEntity::try_from(&key).map_err(|_| CertificateError::BadEncoding)?;
+        // In TLS 1.2, an ECDSA scheme leaves the curve open.
+        let of_scheme = self.algorithms.mapping.iter().filter(|(scheme, _)| *scheme == signature.scheme);
+        let mut candidates = of_scheme.flat_map(|(_, algorithms)| *algorithms);
+        if candidates
+            .any(|algorithm| key.verify_signature(*algorithm, message, signature.signature()).is_ok())
+        {
+            Ok(HandshakeSignatureValid::assertion())
+        } else {
+            Err(CertificateError::BadSignature.into())
+        }
     }
 
     fn verify_tls13_signature(
@@ -108,12 +71,11 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let algorithms = &self.provider.signature_verification_algorithms;
-        verify_tls13_signature(message, certificate, signature, algorithms)
+        verify_tls13_signature_with_raw_key(message, &public_key(certificate)?, signature, &self.algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.provider.signature_verification_algorithms.supported_schemes()
+        self.algorithms.supported_schemes()
     }
 }
 
@@ -123,7 +85,7 @@ impl ClientCertVerifier for Verifier {
     }
 
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        self.clients.root_hint_subjects()
+        self.trusted.subjects()
     }
 
     fn verify_client_cert(
@@ -132,9 +94,8 @@ impl ClientCertVerifier for Verifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        let verified = self.clients.verify_client_cert(end_entity, intermediates, now);
-        verified
-            .or_else(|error| self.unless_trusted(end_entity, error).map(|()| ClientCertVerified::assertion()))
+        self.trusted.verify(end_entity, intermediates, Purpose::Client, self.algorithms.all, now)?;
+        Ok(ClientCertVerified::assertion())
     }
 
     fn verify_tls12_signature(
@@ -143,7 +104,7 @@ impl ClientCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.clients.verify_tls12_signature(message, certificate, signature)
+        ServerCertVerifier::verify_tls12_signature(self, message, certificate, signature)
     }
 
     fn verify_tls13_signature(
@@ -152,10 +113,10 @@ impl ClientCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.clients.verify_tls13_signature(message, certificate, signature)
+        ServerCertVerifier::verify_tls13_signature(self, message, certificate, signature)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.clients.supported_verify_schemes()
+        self.algorithms.supported_schemes()
     }
 }

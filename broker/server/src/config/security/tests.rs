@@ -93,7 +93,12 @@ fn a_configuration_less_strict_than_it_appears_is_rejected() {
             "ssl.keystore.location=/k\nssl.client.auth=required".to_owned(),
             "ssl.client.auth: needs ssl.truststore.location",
         ),
-        ("SSL", format!("{STORES}ssl.enabled.protocols=TLSv1.3"), "ssl.enabled.protocols: cannot be changed"),
+        ("SSL", format!("{STORES}ssl.enabled.protocols=TLSv1.1"), "must have TLSv1.3 or TLSv1.2"),
+        (
+            "SSL",
+            format!("{STORES}ssl.enabled.protocols=TLSv1.2\nssl.cipher.suites=TLS_AES_128_GCM_SHA256"),
+            "has no supported cipher suite of TLSv1.2",
+        ),
         ("SSL", format!("{STORES}ssl.endpoint.identification.algorithm=ldap"), "must be https, or empty"),
         ("SSL", format!("{STORES}ssl.principal.mapping.rules=RULE:a"), "rule 1 is neither"),
         ("SSL", format!("{STORES}principal.builder.class=a.B"), "Java classes cannot be loaded"),
@@ -161,4 +166,46 @@ fn keys_that_protect_nothing_are_warned_about() {
         "super.users has no effect, and everything is allowed, because authorizer.class.name is not set",
     ];
     assert_eq!(remarks, warnings.map(|text| Remark::Warning(text.to_owned())));
+}
+
+fn warnings(protocol: &str, lines: &str) -> Vec<String> {
+    let text = |remark| match remark {
+        Remark::Warning(text) | Remark::Notice(text) => text,
+    };
+    read(protocol, lines).unwrap().remarks.into_iter().map(text).collect()
+}
+
+#[test]
+fn a_key_in_a_place_where_it_is_not_read_is_warned_about() {
+    const SCRAM: &str = "sasl.enabled.mechanisms=SCRAM-SHA-512\n";
+    for (protocol, line, expected) in [
+        (
+            "SSL",
+            "listener.name.apps.plain.ssl.client.auth=required",
+            "write listener.name.apps.ssl.client.auth",
+        ),
+        ("SASL_SSL", "listener.name.apps.scram-sha-512.ssl.client.auth=required", "has no such key"),
+        ("SASL_SSL", "ssl.client.auth=required", "reads only listener.name.apps.ssl.client.auth"),
+        ("SASL_SSL", "listener.name.apps.plain.connections.max.reauth.ms=5", "plain is not in sasl.enabled"),
+        ("SASL_SSL", "sasl.oauthbearer.expected.audience=a", "does not enable OAUTHBEARER"),
+        ("SSL", "listener.name.plaintext.ssl.client.auth=required", "listener PLAINTEXT does not use TLS"),
+        ("SSL", "listener.name.apps.sasl.enabled.mechanisms=PLAIN", "listener APPS does not use SASL"),
+        ("SSL", "ottla.ssl.refused.serials.location=/r", "does not ask for client certificates"),
+        ("SSL", "ssl.principal.mapping.rules=RULE:a/b/", "does not ask for client certificates"),
+        ("SSL", "ssl.enabled.protocols=TLSv1.1,TLSv1.2", "ignoring TLSv1.1"),
+        ("SSL", "ssl.cipher.suites=TLS_AES_128_GCM_SHA256, TLS_RSA_X", "ignoring TLS_RSA_X"),
+    ] {
+        let base = format!("{STORES}{}", if protocol == "SSL" { "" } else { SCRAM });
+        assert_eq!(warnings(protocol, &base), [""; 0]);
+        let warnings = warnings(protocol, &format!("{base}{line}"));
+        assert!(matches!(&warnings[..], [warning] if warning.contains(expected)), "{line}: {warnings:?}");
+    }
+}
+
+#[test]
+fn a_unicode_space_is_part_of_a_super_users_name() {
+    let lines = format!("authorizer.class.name={AUTHORIZER}\nsuper.users=User:a\u{a0};User:b");
+    let authorizer = read("PLAINTEXT", &lines).unwrap().node.security.authorizer.unwrap();
+    assert_eq!(authorizer.super_users, [Principal::user("a\u{a0}"), Principal::user("b")].into());
+    assert!(warnings("PLAINTEXT", &lines)[0].contains("space is part of the name"));
 }

@@ -1,0 +1,224 @@
+//! Which certificates a trust store vouches for. `webpki` builds and verifies the chains; the rest are Java's rules.
+
+use std::sync::{Arc, LazyLock};
+use std::time::Duration;
+
+use tokio_rustls::rustls::pki_types::{CertificateDer, SignatureVerificationAlgorithm, UnixTime};
+use tokio_rustls::rustls::{CertificateError, DistinguishedName, Error, OtherError, RootCertStore};
+use webpki::{EndEntityCert, ExtendedKeyUsageValidator, KeyPurposeId, KeyPurposeIdIter, VerifiedPath};
+use x509_parser::prelude::{FromDer, ParsedExtension, X509Certificate, X509Version};
+use x509_parser::public_key::PublicKey;
+
+use super::TlsError;
+
+/// The shortest RSA key that `webpki` verifies.
+const RSA_BITS_MIN: usize = 2048;
+const ANY_PURPOSE: KeyPurposeId<'static> = KeyPurposeId::new(&[0x55, 0x1d, 0x25, 0]);
+
+/// The system's root certificates, or Mozilla's where it has none.
+pub(super) static SYSTEM: LazyLock<TrustStore> = LazyLock::new(|| {
+    let mut anchors = RootCertStore::empty();
+    anchors.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    if anchors.is_empty() {
+        anchors.add_parsable_certificates(webpki_root_certs::TLS_SERVER_ROOT_CERTS.iter().cloned());
+    }
+    TrustStore { entries: Vec::new(), subjects: Vec::new(), anchors }
+});
+
+/// Every entry vouches for itself. Only CAs and self-signed version 1 roots vouch for what they sign.
+#[derive(Debug)]
+pub(super) struct TrustStore {
+    entries: Vec<CertificateDer<'static>>,
+    subjects: Vec<DistinguishedName>,
+    anchors: RootCertStore,
+}
+
+/// What a certificate is presented for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Server,
+    Client,
+}
+
+/// Why a certificate is refused, and what to do.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub(super) struct Refusal(String);
+
+impl TrustStore {
+    pub(super) fn new(entries: Vec<CertificateDer<'static>>) -> Result<Self, TlsError> {
+        let (mut subjects, mut anchors) = (Vec::new(), RootCertStore::empty());
+        for der in &entries {
+            let Ok(entry) = parse(der) else { continue };
+            subjects.push(DistinguishedName::from(entry.subject().as_raw().to_vec()));
+            anchors.add_parsable_certificates(may_sign(&entry).then(|| der.clone()));
+        }
+        if subjects.is_empty() && !entries.is_empty() {
+            return Err(TlsError::Certificate("truststore"));
+        }
+        Ok(Self { entries, subjects, anchors })
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
+    /// The subjects of all entries, by which a client chooses its certificate.
+    pub(super) fn subjects(&self) -> &[DistinguishedName] {
+        &self.subjects
+    }
+
+    pub(super) fn verify(
+        &self,
+        der: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        purpose: Purpose,
+        algorithms: &[&dyn SignatureVerificationAlgorithm],
+        now: UnixTime,
+    ) -> Result<(), Error> {
+        let leaf = parse(der)?;
+        check_validity(&leaf, now)?;
+        if has_short_key(&leaf) {
+            return Err(refusal(&leaf, "has an RSA key below 2048 bits; reissue it with a longer key"));
+        }
+        if self.entries.contains(der) {
+            return Ok(());
+        }
+        // `webpki` does not look at the key usage of CAs.
+        let check_issuers = |path: &VerifiedPath<'_>| {
+            let mut issuers = path.intermediate_certificates();
+            let is_valid = issuers.all(|issuer| parse(&issuer.der()).is_ok_and(|issuer| may_sign(&issuer)));
+            if is_valid { Ok(()) } else { Err(webpki::Error::EndEntityUsedAsCa) }
+        };
+        let verified = EndEntityCert::try_from(der).and_then(|certificate| {
+            let (anchors, check) =
+                (&self.anchors.roots, Some(&check_issuers as &dyn Fn(&VerifiedPath<'_>) -> _));
+            certificate
+                .verify_for_usage(algorithms, anchors, intermediates, now, purpose, None, check)
+                .map(drop)
+        });
+        verified.map_err(|error| self.explain(error, &leaf, intermediates, purpose))?;
+        if purpose == Purpose::Client { check_client_usage(&leaf) } else { Ok(()) }
+    }
+
+    fn explain(
+        &self,
+        error: webpki::Error,
+        leaf: &X509Certificate<'_>,
+        intermediates: &[CertificateDer<'_>],
+        purpose: Purpose,
+    ) -> Error {
+        use webpki::Error as Pki;
+        let sent: Vec<_> = intermediates.iter().filter_map(|der| parse(der).ok()).collect();
+        let entries: Vec<_> = self.entries.iter().filter_map(|der| parse(der).ok()).collect();
+        let has_signed = |issuer: &&X509Certificate<'_>| {
+            sent.iter().chain([leaf]).any(|signed| signed.issuer().as_raw() == issuer.subject().as_raw())
+        };
+        let mut issuers = entries.iter().chain(&sent).filter(has_signed);
+        let reason = match error {
+            Pki::UnknownIssuer if entries.iter().filter(has_signed).any(|entry| !may_sign(entry)) => {
+                "is signed by an entry of the trust store that is no CA; reissue it from a CA with \
+                 basicConstraints=CA:TRUE, or add this very certificate to the trust store"
+            }
+            Pki::InvalidSignatureForPublicKey if issuers.any(has_short_key) => {
+                "is signed by a CA with an RSA key below 2048 bits; reissue it from a CA with a longer key"
+            }
+            Pki::UnknownIssuer => return CertificateError::UnknownIssuer.into(),
+            Pki::InvalidSignatureForPublicKey => return CertificateError::BadSignature.into(),
+            Pki::CertExpired { .. } | Pki::CertNotValidYet { .. } => {
+                "has an intermediate CA that has expired or is not valid yet; renew that CA's certificate"
+            }
+            Pki::UnsupportedCertVersion => {
+                "or its intermediate CA is X.509 version 1; reissue it with an extension, such as extendedKeyUsage"
+            }
+            Pki::CaUsedAsEndEntity => {
+                "is marked as a CA; reissue it with basicConstraints=CA:FALSE, or add this very certificate to the \
+                 trust store"
+            }
+            Pki::EndEntityUsedAsCa => {
+                "is signed by a certificate without basicConstraints=CA:TRUE or the key usage keyCertSign; reissue \
+                 it from a CA"
+            }
+            Pki::UnsupportedCriticalExtension => {
+                "or its intermediate CA has a critical extension that is not supported, such as \
+                 certificatePolicies; reissue it with that extension not marked as critical"
+            }
+            Pki::RequiredEkuNotFoundContext(_) if purpose == Purpose::Client => {
+                "or its intermediate CA lacks the extended key usage clientAuth; reissue it with that usage"
+            }
+            Pki::RequiredEkuNotFoundContext(_) => {
+                "or its intermediate CA lacks the extended key usage serverAuth; reissue it with that usage"
+            }
+            Pki::UnsupportedSignatureAlgorithmContext(_)
+            | Pki::UnsupportedSignatureAlgorithmForPublicKeyContext(_) => {
+                "or its intermediate CA has a signature algorithm that is not supported, such as SHA-1 or DSA; \
+                 reissue it with SHA-256 and an RSA, ECDSA or Ed25519 key"
+            }
+            other => &format!("cannot be verified ({other}); reissue it"),
+        };
+        refusal(leaf, reason)
+    }
+}
+
+impl ExtendedKeyUsageValidator for Purpose {
+    fn validate(&self, listed: KeyPurposeIdIter<'_, '_>) -> Result<(), webpki::Error> {
+        let (oid, required) = match self {
+            Self::Server => (&[0x2b, 6, 1, 5, 5, 7, 3, 1], webpki::KeyUsage::server_auth()),
+            Self::Client => (&[0x2b, 6, 1, 5, 5, 7, 3, 2], webpki::KeyUsage::client_auth()),
+        };
+        let listed: Vec<_> = listed.collect::<Result<_, _>>()?;
+        if listed.is_empty() || listed.contains(&KeyPurposeId::new(oid)) || listed.contains(&ANY_PURPOSE) {
+            return Ok(());
+        }
+        let present = listed.iter().map(KeyPurposeId::to_decoded_oid).collect();
+        Err(webpki::Error::RequiredEkuNotFoundContext(webpki::RequiredEkuNotFoundContext {
+            required,
+            present,
+        }))
+    }
+}
+
+pub(super) fn parse<'a>(der: &'a CertificateDer<'_>) -> Result<X509Certificate<'a>, Error> {
+    X509Certificate::from_der(der).map(|(_, parsed)| parsed).map_err(|_| CertificateError::BadEncoding.into())
+}
+
+fn refusal(certificate: &X509Certificate<'_>, reason: &str) -> Error {
+    let subject: String = certificate.subject().to_string().chars().take(200).collect();
+    let refusal = Refusal(format!("the certificate of '{}' {reason}", subject.escape_debug()));
+    CertificateError::Other(OtherError(Arc::new(refusal))).into()
+}
+
+fn may_sign(certificate: &X509Certificate<'_>) -> bool {
+    if certificate.version() == X509Version::V1 {
+        return certificate.subject().as_raw() == certificate.issuer().as_raw();
+    }
+    let usage = certificate.key_usage();
+    certificate.is_ca() && usage.is_ok_and(|usage| usage.is_none_or(|usage| usage.value.key_cert_sign()))
+}
+
+fn has_short_key(certificate: &X509Certificate<'_>) -> bool {
+    let Ok(PublicKey::RSA(key)) = certificate.public_key().parsed() else { return false };
+    key.modulus.iter().skip_while(|byte| **byte == 0).count() * 8 < RSA_BITS_MIN
+}
+
+fn check_validity(certificate: &X509Certificate<'_>, time: UnixTime) -> Result<(), CertificateError> {
+    let validity = certificate.validity();
+    let [not_before, not_after] = [validity.not_before, validity.not_after].map(|bound| {
+        UnixTime::since_unix_epoch(Duration::from_secs(bound.timestamp().try_into().unwrap_or(0)))
+    });
+    if time < not_before {
+        return Err(CertificateError::NotValidYetContext { time, not_before });
+    }
+    if time > not_after { Err(CertificateError::ExpiredContext { time, not_after }) } else { Ok(()) }
+}
+
+fn check_client_usage(leaf: &X509Certificate<'_>) -> Result<(), Error> {
+    if !leaf.key_usage().is_ok_and(|usage| usage.is_none_or(|usage| usage.value.digital_signature())) {
+        return Err(refusal(leaf, "lacks the key usage digitalSignature; reissue it with that usage"));
+    }
+    let excludes_clients = |extension: &ParsedExtension<'_>| matches!(extension, ParsedExtension::NSCertType(kind) if !kind.ssl_client());
+    if leaf.extensions().iter().any(|extension| excludes_clients(extension.parsed_extension())) {
+        return Err(refusal(leaf, "has an nsCertType without client; reissue it without that extension"));
+    }
+    Ok(())
+}

@@ -1,0 +1,136 @@
+//! Warnings about security keys that are accepted, look like protection, and give none.
+
+use controller::config::broker_key_of_name;
+use env::machine::ClientAuth;
+use node::{SecurityConfig, SecurityProtocol};
+use security::sasl::Mechanism;
+
+use super::SecuritySources;
+use super::keys::ListenerKeys;
+use crate::config::entries::Entries;
+use crate::config::keys as own;
+use crate::config::listeners::Listeners;
+
+const LISTENER_PREFIX: &str = "listener.name.";
+const CLIENT_AUTH: &str = "ssl.client.auth";
+const MAPPING_RULES: &str = "ssl.principal.mapping.rules";
+const MECHANISMS: &str = "sasl.enabled.mechanisms";
+const REAUTHENTICATION: &str = "connections.max.reauth.ms";
+const JWKS_URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
+const EXPECTED_CLAIMS: [&str; 2] = ["sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.expected.audience"];
+
+struct Setup<'a> {
+    entries: &'a Entries<'a>,
+    listeners: &'a Listeners,
+    config: &'a SecurityConfig,
+    sources: &'a SecuritySources,
+}
+
+pub(super) fn warnings(
+    entries: &Entries<'_>,
+    listeners: &Listeners,
+    config: &SecurityConfig,
+    sources: &SecuritySources,
+) -> Vec<String> {
+    let setup = Setup { entries, listeners, config, sources };
+    let of_keys = entries.properties.iter().filter_map(|(name, entry)| setup.warning(name, &entry.value));
+    let super_users = config.authorizer.iter().flat_map(|authorizer| &authorizer.super_users);
+    let of_names = super_users.filter(|user| user.name() != user.name().trim()).map(|user| {
+        format!("{} has {:?}, whose space is part of the name; remove it", own::SUPER_USERS, user.as_str())
+    });
+    of_keys.chain(of_names).collect()
+}
+
+impl Setup<'_> {
+    fn warning(&self, name: &str, value: &str) -> Option<String> {
+        if [own::SUPER_USERS, own::ALLOW_WITHOUT_ACLS, own::ENFORCE].contains(&name) {
+            return self.config.authorizer.is_none().then(|| {
+                format!("{name} has no effect, and everything is allowed, because authorizer.class.name is not set")
+            });
+        }
+        let key = broker_key_of_name(name).map(|key| key.name).or_else(|| Some(own::own_key(name)?.name))?;
+        if !(key.contains("ssl.") || key.contains("sasl.") || key == REAUTHENTICATION) {
+            return None;
+        }
+        let asks_for_nothing = matches!(
+            (key, value),
+            (_, "") | (CLIENT_AUTH, "none") | (MAPPING_RULES, "DEFAULT") | (REAUTHENTICATION, "0")
+        );
+        let reason = match name.strip_suffix(key)?.strip_prefix(LISTENER_PREFIX) {
+            _ if asks_for_nothing => None,
+            Some(prefix) => self.why_not_with_prefix(prefix.strip_suffix('.')?, key),
+            None => self.why_not_anywhere(key),
+        }?;
+        Some(format!("{name} has no effect, because {reason}"))
+    }
+
+    /// `prefix` is a listener's name, and perhaps a mechanism's.
+    fn why_not_with_prefix(&self, prefix: &str, key: &str) -> Option<String> {
+        let is_known = |listener: &str| self.listeners.mapped_names.contains(&listener.to_uppercase());
+        let (listener, mechanism) = match prefix.split_once('.') {
+            Some((listener, mechanism)) if !is_known(prefix) => (listener, Some(mechanism)),
+            _ => (prefix, None),
+        };
+        if !is_known(listener) {
+            return Some(format!("there is no listener {listener}"));
+        }
+        if mechanism.is_some() && (key.contains("ssl.") || key == MECHANISMS) {
+            return Some(format!(
+                "a SASL mechanism has no such key; write {LISTENER_PREFIX}{listener}.{key}"
+            ));
+        }
+        // A file that brokers and controllers share also has keys of listeners that this node does not use.
+        let (name, protocol) = self.listeners.protocols.get_key_value(&listener.to_uppercase())?;
+        self.why_not_on(name, *protocol, key).or_else(|| {
+            let (mechanism, enabled) = (mechanism?, &self.config.listeners.get(name)?.sasl.mechanisms);
+            let is_enabled = enabled.iter().any(|it| it.name().eq_ignore_ascii_case(mechanism));
+            (!is_enabled).then(|| format!("{mechanism} is not in {MECHANISMS} of listener {name}"))
+        })
+    }
+
+    /// A key without a prefix is for all listeners, and one is enough.
+    fn why_not_anywhere(&self, key: &str) -> Option<String> {
+        let protects =
+            [CLIENT_AUTH, MAPPING_RULES, own::REFUSED_SERIALS, MECHANISMS, REAUTHENTICATION, JWKS_URL];
+        let encrypts =
+            ["ssl.keystore.location", "ssl.keystore.key", "ssl.enabled.protocols", "ssl.cipher.suites"];
+        if ![&protects[..], &encrypts, &EXPECTED_CLAIMS].iter().any(|keys| keys.contains(&key)) {
+            return None;
+        }
+        let reasons = self.listeners.protocols.iter().map(|(name, protocol)| {
+            let is_ignored = key == CLIENT_AUTH && *protocol == SecurityProtocol::SaslSsl;
+            if is_ignored && !ListenerKeys::new(self.entries, name).is_own(key) {
+                return Some(format!(
+                    "listener {name} uses SASL and reads only {LISTENER_PREFIX}{}.{key}",
+                    name.to_lowercase()
+                ));
+            }
+            self.why_not_on(name, *protocol, key)
+        });
+        Some(reasons.collect::<Option<Vec<_>>>()?.join(", and "))
+    }
+
+    fn why_not_on(&self, listener: &str, protocol: SecurityProtocol, key: &str) -> Option<String> {
+        let bound = self.config.listeners.get(listener);
+        let oauth = bound.map(|it| it.sasl.oauth.as_ref());
+        let asks_for_certificates =
+            self.sources.tls.get(listener).is_some_and(|tls| tls.policy.client_auth != ClientAuth::None);
+        let reason = match key {
+            _ if key.contains("ssl.") && !protocol.has_tls() => "does not use TLS",
+            _ if !key.contains("ssl.") && !protocol.has_sasl() => "does not use SASL",
+            _ if bound.is_none() => return None,
+            MAPPING_RULES | own::REFUSED_SERIALS if !asks_for_certificates => {
+                "does not ask for client certificates (ssl.client.auth)"
+            }
+            MAPPING_RULES if protocol.has_sasl() => "takes principals from SASL",
+            _ if key.contains("sasl.oauthbearer.") && matches!(oauth, Some(None)) => {
+                &format!("does not enable {}", Mechanism::OAuthBearer)
+            }
+            _ if EXPECTED_CLAIMS.contains(&key) && oauth.flatten().is_some_and(|it| it.is_unsecured) => {
+                "accepts unsigned tokens"
+            }
+            _ => return None,
+        };
+        Some(format!("listener {listener} {reason}"))
+    }
+}
