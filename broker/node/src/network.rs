@@ -22,7 +22,7 @@ use parking_lot::Mutex;
 use security::Requester;
 
 use crate::context::NodeContext;
-use crate::raft::ActiveController;
+use crate::raft::{ActiveController, MetadataCache};
 use acceptor::ConnectionCounts;
 use connection::Unauthenticated;
 use dispatch::RequestHandler;
@@ -44,6 +44,7 @@ pub(crate) struct SocketServer<E: Env> {
     node: Arc<NodeContext<E>>,
     /// Is notified when a broker's connection closes.
     controller: Arc<ActiveController<E>>,
+    metadata: Arc<MetadataCache>,
     client_quotas: Arc<ClientQuotas<E>>,
     credentials: Arc<ScramCredentials>,
     handler: RequestHandler<E>,
@@ -58,6 +59,7 @@ impl<E: Env> SocketServer<E> {
     pub(crate) fn new(
         node: Arc<NodeContext<E>>,
         controller: Arc<ActiveController<E>>,
+        metadata: Arc<MetadataCache>,
         client_quotas: Arc<ClientQuotas<E>>,
         credentials: Arc<ScramCredentials>,
         handler: RequestHandler<E>,
@@ -69,6 +71,7 @@ impl<E: Env> SocketServer<E> {
             unauthenticated: Mutex::default(),
             node,
             controller,
+            metadata,
             client_quotas,
             credentials,
             handler,

@@ -2,6 +2,7 @@
 
 use std::ops::Deref;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use env::Env;
@@ -9,9 +10,10 @@ use image::MetadataImage;
 use security::quota::QuotaKind;
 
 use super::authorization::{Access, AccessControl};
+use crate::config::ListenerRole;
 use crate::context::NodeContext;
-use crate::network::ClientQuotas;
 use crate::network::dispatch::RequestContext;
+use crate::network::{ClientQuotas, PeerKind};
 use crate::raft::{ControllerChannel, MetadataCache, MetadataLog};
 
 /// The parts that every node has, whatever its roles.
@@ -66,6 +68,21 @@ impl<E: Env> Call<E> {
     pub(super) fn may_replicate(&self) -> bool {
         let config = &self.node().config;
         !config.restricts_replica_fetches || self.peer.listener.name == config.inter_broker_listener
+    }
+
+    /// Records that the connection has made an authorized request that only nodes make.
+    pub(super) fn mark_as_node(&self) {
+        *self.peer.kind.lock() = PeerKind::Node;
+        if self.peer.is_node.load(Ordering::Relaxed) {
+            return;
+        }
+        let listener = &self.peer.listener;
+        let is_used_by_nodes = listener.role == ListenerRole::Controller
+            || listener.name == self.node().config.inter_broker_listener;
+        // An administrator may send WriteTxnMarkers without these rights.
+        let has_rights =
+            self.parts.access_control.as_ref().is_none_or(|control| control.has_node_rights(&self.requester));
+        self.peer.is_node.store(is_used_by_nodes && has_rights, Ordering::Relaxed);
     }
 
     pub(super) fn has_authorizer(&self) -> bool {

@@ -64,8 +64,10 @@ async fn fetch<E: Env>(
         return reply.encode(failure(ErrorCode::ClusterAuthorizationFailed), &[]);
     }
     peer.is_replica.store(follower.is_some(), Ordering::Relaxed);
-    if replica_id != ANY_REPLICA {
-        *peer.kind.lock() = if follower.is_some() { PeerKind::Node } else { PeerKind::Consumer };
+    if follower.is_some() {
+        call.mark_as_node();
+    } else if replica_id != ANY_REPLICA {
+        *peer.kind.lock() = PeerKind::Consumer;
     }
     // A response far beyond the quota would mute the connection for longer than the client waits.
     let quota = call.remaining_quota(QuotaKind::Fetch).filter(|_| follower.is_none());

@@ -14,7 +14,7 @@ use wire::{
 
 use super::Call;
 use crate::config::ListenerRole;
-use crate::raft::RecordError;
+use crate::raft::{ConnectionKind, RecordError};
 
 /// The version of Kafka's `DefaultPrincipalData`.
 const PRINCIPAL_VERSION: i16 = 0;
@@ -46,7 +46,7 @@ impl<E: Env> Call<E> {
             let envelope = envelope(frame.slice(SIZE_PREFIX_BYTES..), &self.requester)?;
             unwrap::<R>(connection.request(&envelope, self.node().config.request_timeout).await?, version)
         };
-        self.controller().with_controller(grace, exchange).await
+        self.controller().with_controller(ConnectionKind::Controller, grace, exchange).await
     }
 }
 

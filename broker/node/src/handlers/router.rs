@@ -11,8 +11,8 @@ use super::{Call, CommonParts, response_size};
 use crate::config::ListenerRole;
 use crate::coordinators::Coordinators;
 use crate::handlers as h;
+use crate::network::Demand;
 use crate::network::dispatch::{Outcome, RequestContext, start};
-use crate::network::{Demand, PeerKind};
 use crate::replicas::ReplicaManager;
 
 /// The parts of a node with the broker role.
@@ -192,7 +192,7 @@ fn authorize<R: RequiredRights, E: Env>(
         }
     }
     if is_node_request(&call) {
-        *call.peer.kind.lock() = PeerKind::Node;
+        call.mark_as_node();
     }
     Ok(handler(call, request, reply))
 }

@@ -62,6 +62,7 @@ impl<E: Env> Node<E> {
         let server = Arc::new(SocketServer::new(
             node.clone(),
             active,
+            metadata.clone(),
             client_quotas.clone(),
             credentials.clone(),
             handler,

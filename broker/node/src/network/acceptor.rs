@@ -52,15 +52,26 @@ pub(crate) async fn accept<E: Env>(
         let listener = Arc::clone(&listener);
         server.node.spawn("connection", async move {
             let server = &slot.server;
-            if is_for_nodes || server.client_quotas.admit_connection(address.ip()).await {
-                connection::serve(Arc::clone(server), listener, conn, login_slot).await;
-            } else {
-                server.node.metrics.connections_refused.add(1);
-                tracing::info!(peer = %address, "closed a new connection: its address exceeds the quota connection_creation_rate");
+            let mut excess =
+                if is_for_nodes { None } else { server.client_quotas.charge_connection(address.ip()) };
+            // Where no broker is expected, the connection costs no TLS handshake.
+            let is_admitted = match excess.take_if(|_| !expects_brokers(server, &listener)) {
+                Some(excess) => connection::wait_for_admission(server, address, excess).await,
+                None => true,
+            };
+            if is_admitted {
+                connection::serve(Arc::clone(server), listener, conn, login_slot, excess).await;
             }
             drop(slot);
         });
     }
+}
+
+/// Whether other brokers connect to this listener.
+fn expects_brokers<E: Env>(server: &SocketServer<E>, listener: &BoundListener) -> bool {
+    let config = &server.node.config;
+    listener.name == config.inter_broker_listener
+        && server.metadata.image().cluster.brokers.keys().any(|broker| *broker != config.node_id)
 }
 
 /// How many connections there are from each address.

@@ -1,4 +1,7 @@
 //! Applies client quotas: charges what a request uses, and stops reading from a connection while it is throttled.
+//!
+//! No quota applies to a node's own requests. Any client can send a node's client id, and without logins it also has a
+//! node's principal, so a connection counts as a node's only after a request that only nodes make.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -8,6 +11,7 @@ use std::time::Duration;
 use arc_swap::ArcSwapOption;
 use env::Env;
 use image::MetadataImage;
+use model::Instant;
 use parking_lot::Mutex;
 use security::quota::{Quota, QuotaKind, QuotaTable, Usage};
 
@@ -25,6 +29,15 @@ pub(crate) struct ClientQuotas<E: Env> {
     mutation_usage: Mutex<Usage>,
     /// The longest delay for request time or for a new connection.
     window: Duration,
+}
+
+/// A new connection beyond the `connection_creation_rate` of its address.
+#[derive(Clone, Copy)]
+pub(crate) struct ExcessConnection {
+    /// It waits until then, for at most one window.
+    pub(super) until: Instant,
+    /// Whether it is closed afterwards.
+    pub(super) is_refused: bool,
 }
 
 impl<E: Env> ClientQuotas<E> {
@@ -56,17 +69,17 @@ impl<E: Env> ClientQuotas<E> {
         self.table.load().is_some()
     }
 
-    /// Whether a new connection from `address` may be served. One beyond its quota first waits, for at most one window.
-    pub(crate) async fn admit_connection(&self, address: IpAddr) -> bool {
-        let Some(table) = self.table.load_full() else { return true };
+    /// Charges a new connection from `address`; `None` if it is within the quota.
+    pub(crate) fn charge_connection(&self, address: IpAddr) -> Option<ExcessConnection> {
+        let table = self.table.load_full()?;
         let address = address.to_canonical().to_string();
-        let Some(quota) = table.connection_quota(&address) else { return true };
+        let quota = table.connection_quota(&address)?;
         let delay = self.usage.lock().record(&quota, 1.0, self.node.env.now());
         if delay > self.window {
             self.usage.lock().record(&quota, -1.0, self.node.env.now());
         }
-        self.node.env.sleep(delay.min(self.window)).await;
-        delay <= self.window
+        let until = self.node.env.now() + delay.min(self.window);
+        (!delay.is_zero()).then_some(ExcessConnection { until, is_refused: delay > self.window })
     }
 
     /// How long to wait before accepting the next connection, for a broker-wide limit of `rate` per second.
@@ -82,7 +95,7 @@ impl<E: Env> ClientQuotas<E> {
         apply: impl FnOnce(&mut Usage, &Quota<'_>) -> T,
     ) -> Option<T> {
         let table = self.table.load();
-        let principal = Some(request.requester.principal()).filter(|principal| !principal.is_node())?;
+        let principal = Some(request.requester.principal()).filter(|_| !is_exempt(request, kind))?;
         let quota = table.as_ref()?.client_quota(kind, principal.name(), request.client_id())?;
         let usage = if kind == QuotaKind::ControllerMutations { &self.mutation_usage } else { &self.usage };
         Some(apply(&mut usage.lock(), &quota))
@@ -122,4 +135,16 @@ impl<E: Env> ClientQuotas<E> {
         }
         throttle
     }
+}
+
+/// Whether quotas of this kind do not apply to the request.
+fn is_exempt(request: &RequestContext, kind: QuotaKind) -> bool {
+    let is_used_by_nodes = match kind {
+        QuotaKind::RequestTime | QuotaKind::Fetch => true,
+        QuotaKind::ControllerMutations => request.peer.listener.role == ListenerRole::Controller,
+        QuotaKind::Produce | QuotaKind::Connections => false,
+    };
+    request.requester.principal().is_node()
+        || request.opens_connection
+        || is_used_by_nodes && !request.is_forwarded && request.peer.is_node.load(Ordering::Relaxed)
 }

@@ -5,6 +5,7 @@
 //! that are ready together share one write. A malformed frame closes only its own connection, and so does a client that
 //! does not read its responses.
 
+mod excess;
 mod login;
 mod session;
 mod unauthenticated;
@@ -20,12 +21,14 @@ use env::{Conn, ConnOf, ConnReader, ConnWriter, Env, FileOf, Part};
 use model::Instant;
 use tokio::sync::oneshot;
 
+use super::client_quotas::ExcessConnection;
 use super::dispatch::{self, Outcome};
 use super::frame_reader::{BudgetOf, Frame, FrameError, FrameReader};
 use super::memory::{Budget, RequestMemoryShare, UnsentCharge};
 use super::peer::Peer;
 use super::timeline::Timeline;
 use super::{BoundListener, SocketServer};
+pub(super) use excess::wait_for_admission;
 use session::{Admission, Session};
 pub(crate) use unauthenticated::Unauthenticated;
 use unauthenticated::UnauthenticatedSlot;
@@ -47,12 +50,13 @@ pub(crate) type EncodedResponse<E> = Vec<Part<FileOf<E>>>;
 pub(crate) type PendingResponse<E> = Pin<Box<dyn Future<Output = Option<EncodedResponse<E>>> + Send>>;
 
 /// Serves the connection until either side closes it. On a listener with TLS or SASL, it holds `slot` until it has
-/// authenticated.
+/// authenticated. With `excess`, it is delayed or closed unless it is another broker's.
 pub(crate) async fn serve<E: Env>(
     server: Arc<SocketServer<E>>,
     listener: Arc<BoundListener>,
     conn: ConnOf<E>,
     slot: Option<UnauthenticatedSlot>,
+    excess: Option<ExcessConnection>,
 ) {
     let peer = Arc::new(Peer::new(conn.peer_addr(), listener, server.request_memory.clone()));
     let (authenticated, has_authenticated) = oneshot::channel();
@@ -61,7 +65,13 @@ pub(crate) async fn serve<E: Env>(
         let mut connection = None;
         let served = async {
             let opened = Connection::open(&server, &peer, conn, authenticated).await?;
-            connection.insert(opened).run().await
+            let connection = connection.insert(opened);
+            if let Some(excess) = excess
+                && !connection.admit_excess(excess).await?
+            {
+                return Ok(());
+            }
+            connection.run().await
         };
         let ended = tokio::select! {
             biased;

@@ -63,6 +63,8 @@ pub(crate) struct RequestContext {
     pub(crate) requester: Arc<Requester>,
     /// Whether it came in an Envelope, so that `peer` is a broker and not the client.
     pub(crate) is_forwarded: bool,
+    /// Whether it is the first ApiVersions of its connection, before which no peer can show who it is.
+    pub(crate) opens_connection: bool,
     /// The request's memory. A handler whose wait time the client controls must release it on demand.
     pub(crate) memory: RequestMemoryShare,
     pub(crate) budget: Budget,
@@ -238,6 +240,7 @@ pub(super) fn handle<E: Env>(
         head,
         requester: Arc::clone(requester),
         is_forwarded: false,
+        opens_connection: key == ApiKey::ApiVersions && !peer.has_negotiated.swap(true, Ordering::Relaxed),
         memory,
         budget,
         received,

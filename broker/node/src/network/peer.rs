@@ -20,6 +20,10 @@ pub(crate) struct Peer {
     pub(crate) broker: Mutex<Option<(NodeId, BrokerEpoch)>>,
     /// Whether its last fetch was an authorized follower's, which no client quota applies to.
     pub(crate) is_replica: AtomicBool,
+    /// Whether it has made a request that only nodes make, with the rights of a node and on a listener that nodes use.
+    pub(crate) is_node: AtomicBool,
+    /// Whether it has sent ApiVersions.
+    pub(super) has_negotiated: AtomicBool,
     /// No request is read before this time, because the client has exceeded a quota.
     pub(crate) muted_until: Mutex<Option<Instant>>,
     /// Selects the memory budget of its requests.
@@ -46,6 +50,8 @@ impl Peer {
             listener,
             broker: Mutex::default(),
             is_replica: AtomicBool::new(false),
+            is_node: AtomicBool::new(false),
+            has_negotiated: AtomicBool::new(false),
             muted_until: Mutex::default(),
             kind: Mutex::new(PeerKind::Unknown),
             memory,

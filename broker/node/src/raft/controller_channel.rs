@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use controller::{Context, Decision};
 use env::Env;
+use wire::ApiKey;
 
 use super::log::ConnectionKind;
 use super::{ActiveController, MetadataLog, RecordError};
@@ -41,7 +42,11 @@ impl<E: Env> ControllerChannel<E> {
 
     /// Sends a request to the active controller under this node's own principal.
     async fn forward<R: wire::Request>(&self, request: &R) -> Result<R::Response, RecordError> {
-        self.with_controller(Duration::ZERO, |connection| async move {
+        let kind = match R::API_KEY {
+            ApiKey::CreateTopics => ConnectionKind::TopicCreation,
+            _ => ConnectionKind::Controller,
+        };
+        self.with_controller(kind, Duration::ZERO, |connection| async move {
             let version = connection.version_of::<R>(i16::MAX)?;
             Ok(connection.request_at(request, version, self.node.config.request_timeout).await?)
         })
@@ -51,6 +56,7 @@ impl<E: Env> ControllerChannel<E> {
     /// Runs `exchange` with the active controller. Fails `grace` after the quorum's leader has changed.
     pub(crate) async fn with_controller<T, F: Future<Output = Result<T, RecordError>>>(
         &self,
+        kind: ConnectionKind,
         grace: Duration,
         exchange: impl FnOnce(client::Connection<E>) -> F,
     ) -> Result<T, RecordError> {
@@ -58,8 +64,7 @@ impl<E: Env> ControllerChannel<E> {
         let target = *leader.borrow_and_update();
         let other =
             target.node.filter(|node| *node != self.node.config.node_id).ok_or(RecordError::NotLeader)?;
-        let response =
-            async { exchange(self.raft.connection(other, ConnectionKind::Controller).await?).await };
+        let response = async { exchange(self.raft.connection(other, kind).await?).await };
         let replaced = async {
             let _ = leader.wait_for(|leader| *leader != target).await;
             self.node.env.sleep(grace).await;

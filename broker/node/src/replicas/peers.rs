@@ -4,6 +4,8 @@ use client::{ClientError, Connection, ConnectionConfig};
 use env::Env;
 use image::MetadataImage;
 use model::NodeId;
+use wire::FetchRequest;
+use wire::fetch_request::ReplicaState;
 
 use super::Partition;
 use crate::context::NodeContext;
@@ -52,7 +54,22 @@ pub(crate) async fn connect_to_broker<E: Env>(
         ..ConnectionConfig::default()
     };
     let env = node.env.protected_as(&node.config.inter_broker_listener);
-    Connection::connect(&env, &endpoint.host, endpoint.port, &config).await
+    let connection = Connection::connect(&env, &endpoint.host, endpoint.port, &config).await?;
+    if !image.client_quotas.is_empty() {
+        identify_as_broker(node, &connection).await?;
+    }
+    Ok(connection)
+}
+
+/// Sends a follower's fetch of no partitions, which exempts the connection from client quotas. The requests that follow may
+/// look like a client's: those that truncate or repair a log, and those that move offsets.
+async fn identify_as_broker<E: Env>(
+    node: &NodeContext<E>,
+    connection: &Connection<E>,
+) -> Result<(), ClientError> {
+    let replica_state = ReplicaState { replica_id: node.config.node_id.0, replica_epoch: node.epoch().0 };
+    let request = FetchRequest { replica_state, session_epoch: -1, ..FetchRequest::default() };
+    connection.request(&request, node.config.request_timeout).await.map(drop)
 }
 
 /// The other in-sync replicas whose brokers are active.

@@ -29,6 +29,10 @@ pub(crate) enum ConnectionKind {
     Quorum,
     /// Requests to the active controller.
     Controller,
+    /// The topics that a broker creates in its own name. The identity check, which only nodes may send, always opens this
+    /// connection and so exempts it from client quotas. If a controller throttles it anyway, as Apache Kafka's does, no
+    /// heartbeat is delayed.
+    TopicCreation,
 }
 
 /// The error code of a controller's response, or why there was no response.
@@ -161,9 +165,9 @@ impl<E: Env> Peers<E> {
             return Ok(connection);
         }
         let is_ambiguous = addresses.len() > 1;
-        let must_verify = is_ambiguous || kind == ConnectionKind::Controller;
+        let must_verify = is_ambiguous || kind != ConnectionKind::Quorum;
         let mut attempts: FuturesUnordered<_> =
-            addresses.into_iter().map(|address| self.attempt(node, address, must_verify)).collect();
+            addresses.into_iter().map(|address| self.attempt(node, kind, address, must_verify)).collect();
         let mut failure = None;
         while let Some(attempt) = attempts.next().await {
             match attempt {
@@ -193,6 +197,10 @@ impl<E: Env> Peers<E> {
     ) -> Option<Connection<E>> {
         let mut connections = self.connections.lock();
         let Connected { address, connection, is_verified } = connections.get(&(node, kind))?;
+        if connection.is_closed() && kind == ConnectionKind::TopicCreation {
+            // It is rarely used, so the controller closes it as idle.
+            return None;
+        }
         if connection.is_closed() {
             // The peer may have exited, and a long poll on the quorum's connection may never notice.
             if let Some(quorum) = connections.remove(&(node, ConnectionKind::Quorum)) {
@@ -200,6 +208,7 @@ impl<E: Env> Peers<E> {
             }
             // The peer may also be only slow, so requests in flight continue. They fail if another leader is elected.
             connections.remove(&(node, ConnectionKind::Controller));
+            connections.remove(&(node, ConnectionKind::TopicCreation));
             return None;
         }
         if addresses.contains(address) && (*is_verified || addresses.len() == 1) {
@@ -212,11 +221,12 @@ impl<E: Env> Peers<E> {
     async fn attempt(
         &self,
         node: NodeId,
+        kind: ConnectionKind,
         address: ControllerAddress,
         must_verify: bool,
     ) -> Result<Connected<E>, ClientError> {
         let connection = self.connect(&address).await?;
-        if must_verify && !self.is_verified_at(node, &address) {
+        if kind == ConnectionKind::TopicCreation || must_verify && !self.is_verified_at(node, &address) {
             self.identity.verify(&connection, node).await?;
         }
         Ok(Connected { address, connection, is_verified: must_verify })
