@@ -3,7 +3,7 @@ apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}
 spec:
-  config: {ssl.enabled.protocols: TLSv1.3}
+  config: {ssl.client.auth: none}
   pools:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:

@@ -297,6 +297,11 @@ spec:
                     authentication:
                       description: How clients authenticate. If not set, every client is the user `ANONYMOUS`.
                       properties:
+                        allowUnverifiedAudience:
+                          description: |-
+                            For `oauth`, instead of `audience`: if true, tokens are accepted with any `aud` claim or none. That
+                            includes the tokens that the issuer made for other services.
+                          type: boolean
                         audience:
                           description: 'For `oauth`: a value that a token''s `aud` claim must contain.'
                           maxLength: 1024
@@ -306,7 +311,7 @@ spec:
                           description: |-
                             For `oauth`: the CA certificates that verify the JWKS endpoint, instead of the public roots. For
                             `tls`: CA certificates whose client certificates are accepted in addition to those of the cluster's
-                            clients CA.
+                            clients CA. An entry that is not a CA certificate matches only itself.
                           properties:
                             key:
                               description: Key in the Secret. Defaults to `ca.crt`.
@@ -364,9 +369,17 @@ spec:
                       - type
                       type: object
                       x-kubernetes-validations:
-                      - message: 'type oauth needs jwksUrl, issuer and audience: without them any token of the provider would be accepted'
+                      - message: 'type oauth needs jwksUrl, issuer and audience: without them any token of the provider would be accepted; for tokens without an aud claim, set allowUnverifiedAudience: true instead of audience'
                         reason: FieldValueForbidden
-                        rule: self.type != 'oauth' || (has(self.jwksUrl) && has(self.issuer) && has(self.audience))
+                        rule: self.type != 'oauth' || (has(self.jwksUrl) && has(self.issuer) && (has(self.audience) || (has(self.allowUnverifiedAudience) && self.allowUnverifiedAudience)))
+                      - fieldPath: .allowUnverifiedAudience
+                        message: 'this field applies only to type oauth: remove it'
+                        reason: FieldValueForbidden
+                        rule: self.type == 'oauth' || !has(self.allowUnverifiedAudience)
+                      - fieldPath: .allowUnverifiedAudience
+                        message: 'a listener either verifies the audience or does not: remove audience or allowUnverifiedAudience'
+                        reason: FieldValueForbidden
+                        rule: '!has(self.audience) || !has(self.allowUnverifiedAudience) || !self.allowUnverifiedAudience'
                       - message: 'jwksUrl, issuer, audience and userNameClaim apply only to type oauth: remove them'
                         reason: FieldValueForbidden
                         rule: self.type == 'oauth' || !(has(self.jwksUrl) || has(self.issuer) || has(self.audience) || has(self.userNameClaim))
@@ -649,6 +662,15 @@ spec:
                           maxProperties: 64
                           type: object
                       type: object
+                    minTlsVersion:
+                      description: |-
+                        The oldest TLS version that clients may use. Defaults to `TLSv1.2`.
+                        TLSv1.2: TLS 1.2.
+                        TLSv1.3: TLS 1.3.
+                      enum:
+                      - TLSv1.2
+                      - TLSv1.3
+                      type: string
                     name:
                       description: 'Name of the listener, unique within the cluster: lowercase letters and digits, starting with a letter.'
                       maxLength: 11
@@ -934,6 +956,10 @@ spec:
                     message: 'a certificate is used only with TLS: set tls: true, or remove the field'
                     reason: FieldValueForbidden
                     rule: self.tls || !has(self.certificate)
+                  - fieldPath: .minTlsVersion
+                    message: 'a minimum version applies only with TLS: set tls: true, or remove the field'
+                    reason: FieldValueForbidden
+                    rule: self.tls || !has(self.minTlsVersion)
                   - fieldPath: .authentication
                     message: 'client certificates need TLS: set tls: true'
                     reason: FieldValueForbidden
@@ -1017,7 +1043,8 @@ spec:
                     access:
                       description: |-
                         What the links may do: use the cluster as a source (`Read`) or a target (`Write`), and make its topics
-                        read-only during a promotion (`Fence`).
+                        read-only during a promotion (`Fence`). The credentials for `Write` also have the rights of `Read` and
+                        `Fence`.
                       items:
                         description: |-
                           What the links of another namespace may do with a cluster.
@@ -1569,7 +1596,7 @@ spec:
             - fieldPath: .config
               message: 'ssl.* and sasl.* keys would override the secured listeners: remove them, and use tls, certificate and authentication in spec.listeners'
               reason: FieldValueForbidden
-              rule: '!has(self.config) || !self.listeners.exists(listener, listener.tls || has(listener.authentication)) || self.config.all(key, !(key.startsWith(''ssl.'') || key.startsWith(''sasl.'') || key.startsWith(''ottla.ssl.'') || key.startsWith(''ottla.sasl.'')) || key in [''sasl.server.max.receive.size'', ''sasl.oauthbearer.clock.skew.seconds'', ''sasl.oauthbearer.jwks.endpoint.refresh.ms'', ''sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'', ''sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms''])'
+              rule: '!has(self.config) || !self.listeners.exists(listener, listener.tls || has(listener.authentication)) || self.config.all(key, !(key.startsWith(''ssl.'') || key.startsWith(''sasl.'') || key.startsWith(''ottla.ssl.'') || key.startsWith(''ottla.sasl.'')) || key in [''ssl.cipher.suites'', ''ssl.enabled.protocols'', ''sasl.server.max.receive.size'', ''sasl.oauthbearer.clock.skew.seconds'', ''sasl.oauthbearer.jwks.endpoint.refresh.ms'', ''sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'', ''sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms''])'
             - fieldPath: .config['process.roles']
               message: 'this key is set by Ottla: use spec.pools[].roles'
               reason: FieldValueForbidden

@@ -24,7 +24,7 @@ pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, is_label_key, violation
 pub use security::{
     CaSource, CertificateAuthorities, ClusterAuthorization, ClusterAuthorizationType, IssuerRef,
     ListenerAuthentication, ListenerAuthenticationType, ListenerCertificate, MirrorAccess, MirrorNamespace,
-    UserNamespace, security_protocol,
+    TlsVersion, UserNamespace, security_protocol,
 };
 
 /// Desired state of a Kafka cluster.

@@ -28,7 +28,9 @@ pub(crate) fn convert(config: &Field<'_>, scope: Scope, check: ConfigCheck<'_>) 
             }
         };
         let is_security = ["ssl.", "sasl.", "listener.name."].iter().any(|prefix| key.starts_with(prefix));
-        let reason = is_security.then(|| "spec.listeners has all settings of listeners".to_owned());
+        let requires_tls13 = key == "ssl.enabled.protocols" && text.trim() == "TLSv1.3";
+        let reason = (is_security && !requires_tls13)
+            .then(|| "spec.listeners has all settings of listeners".to_owned());
         if let Some(reason) = reason.or_else(|| check(scope, key, &text)) {
             field.dropped(reason);
             return None;

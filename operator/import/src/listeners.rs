@@ -105,7 +105,15 @@ fn authentication(field: &Field<'_>) -> Option<Value> {
     match field.get("type").text()? {
         kind @ ("tls" | "scram-sha-512") => Some(json!({"type": kind})),
         "oauth" if field.get("jwksEndpointUri").exists() && !field.get("customClaimCheck").exists() => {
-            let checks_audience = field.get("checkAudience").flag() == Some(true);
+            let check = field.get("checkAudience");
+            // A value that is not a boolean must not turn the check off.
+            let checks_audience = check.flag().unwrap_or(check.exists());
+            if !checks_audience {
+                field.get("type").changed(
+                    "as under Strimzi, the listener accepts the issuer's tokens for other services: if the tokens \
+                     have an aud claim, set audience instead of allowUnverifiedAudience",
+                );
+            }
             let trusted = field.get("tlsTrustedCertificates").items();
             let ca = trusted.first().map(|it| {
                 object([("secretName", it.get("secretName").take()), ("key", it.get("certificate").take())])
@@ -115,6 +123,7 @@ fn authentication(field: &Field<'_>) -> Option<Value> {
                 ("jwksUrl", field.get("jwksEndpointUri").take()),
                 ("issuer", field.get("validIssuerUri").take()),
                 ("audience", checks_audience.then(|| field.get("clientId").take()).into()),
+                ("allowUnverifiedAudience", (!checks_audience).then_some(true).into()),
                 ("userNameClaim", field.get("userNameClaim").take()),
                 ("ca", ca.into()),
             ]))

@@ -97,6 +97,26 @@ fn security_that_cannot_be_converted_is_never_weakened() {
 }
 
 #[test]
+fn the_audience_check_and_tls_1_3_only_are_kept() {
+    let cases = [
+        ("", json!([null, true])),
+        ("checkAudience: false", json!([null, true])),
+        ("checkAudience: true", json!(["kafka", null])),
+        ("checkAudience: ture", json!(["kafka", null])),
+    ];
+    for (check, expected) in cases {
+        let oauth = format!(
+            "type: oauth, jwksEndpointUri: 'https://id', validIssuerUri: id, clientId: kafka, {check}"
+        );
+        let result = edited("authentication: {type: tls}", &format!("authentication: {{{oauth}}}"));
+        let converted = resources(&result)[0]["spec"]["listeners"][0]["authentication"].take();
+        assert_eq!(json!([converted["audience"], converted["allowUnverifiedAudience"]]), expected, "{check}");
+    }
+    let result = edited("log.dirs: /data", "ssl.enabled.protocols: TLSv1.3");
+    assert_eq!(resources(&result)[0]["spec"]["config"]["ssl.enabled.protocols"], "TLSv1.3");
+}
+
+#[test]
 fn a_zookeeper_cluster_gets_controllers() {
     let result = import(
         "{apiVersion: kafka.strimzi.io/v1beta2, kind: Kafka, metadata: {name: old}, spec: {

@@ -166,6 +166,7 @@ mod tests {
             port: *port,
             kind: api::ListenerType::Internal,
             tls: false,
+            min_tls_version: None,
             certificate: None,
             authentication: None,
             advertised: None,

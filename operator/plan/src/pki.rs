@@ -441,6 +441,22 @@ mod tests {
         assert_eq!(ca_bundle(&huge, "ca.crt").unwrap_err().to_string(), "ca.crt is larger than 256 KiB");
     }
 
+    /// Brokers accept as issuers only CAs with keyCertSign, and only client certificates with digitalSignature.
+    #[test]
+    fn certificates_have_the_constraints_and_key_usages_that_brokers_require() {
+        let rights = |text: &str| {
+            let der = blocks(text, CERTIFICATE).unwrap().remove(0);
+            let (_, certificate) = x509_parser::parse_x509_certificate(&der).unwrap();
+            let usage = certificate.key_usage().unwrap().unwrap().value;
+            (certificate.is_ca(), usage.key_cert_sign(), usage.digital_signature())
+        };
+        let ca = CertifiedKey::new_ca("ca", now(), 1).unwrap();
+        assert_eq!(rights(&ca.certificate), (true, true, false));
+        for usage in [Usage::Client, Usage::Node, Usage::Server(&[])] {
+            assert_eq!(rights(&ca.issue("a", usage, now(), 1).unwrap().certificate), (false, false, true));
+        }
+    }
+
     #[test]
     fn stores_open_with_their_password() {
         let [ca, next] = ["a", "b"].map(|name| CertifiedKey::new_ca(name, now(), 1).unwrap());

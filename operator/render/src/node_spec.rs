@@ -10,10 +10,8 @@ use crate::NodeSecurity;
 /// The newest version that this crate writes and reads.
 ///
 /// A field that an older reader may ignore is added without a new version. A change that it must not ignore needs one.
-pub const NODE_SPEC_VERSION: u32 = 2;
-
-/// The version of a spec without [`NodeSpec::security`], which readers of this version would ignore.
-const UNSECURED_VERSION: u32 = 1;
+/// Version 2 added [`NodeSpec::security`], and version 3 listeners that refuse TLS 1.2 or accept any audience.
+pub const NODE_SPEC_VERSION: u32 = 3;
 
 /// The listener of the metadata quorum; no listener of a cluster has this name.
 pub const CONTROLLER_LISTENER: &str = "controller";
@@ -83,7 +81,7 @@ impl NodeSpec {
         let rack = spec.rack.as_ref().filter(|_| pool.roles.contains(&Role::Broker));
         let security = NodeSecurity::of(spec, pool.roles.contains(&Role::Broker));
         NodeSpec {
-            version: if security.is_empty() { UNSECURED_VERSION } else { NODE_SPEC_VERSION },
+            version: security.version(),
             security,
             cluster_name: cluster.metadata.name.clone(),
             roles: pool.roles.iter().map(|role| NodeRole::from(*role)).collect(),
@@ -155,8 +153,8 @@ mod tests {
     fn a_newer_writer_may_add_fields_but_not_change_the_rest() {
         let more = JSON.replacen('{', r#"{"later":{"a":[1]},"#, 1);
         assert_eq!(NodeSpec::from_json(&more).unwrap(), NodeSpec::from_json(JSON).unwrap());
-        let newer = r#"{"version":3,"everything":"else"}"#;
-        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 3 })));
+        let newer = r#"{"version":4,"everything":"else"}"#;
+        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 4 })));
         for bad in ["", "{}", r#"{"version":1}"#, &JSON.replace("[\"broker\"]", "[\"witness\"]")] {
             assert!(matches!(NodeSpec::from_json(bad), Err(NodeSpecError::Malformed(_))), "{bad}");
         }

@@ -29,6 +29,9 @@ pub struct NodeSecurity {
 pub struct ListenerSecurity {
     /// Whether it has TLS.
     pub tls: bool,
+    /// Whether it refuses TLS 1.2.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub requires_tls13: bool,
     /// How clients authenticate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authentication: Option<ListenerAuthenticationType>,
@@ -43,7 +46,9 @@ pub struct ListenerSecurity {
 pub struct OAuth {
     jwks_url: String,
     issuer: String,
-    audience: String,
+    /// `None` if any audience is accepted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    audience: Option<String>,
     user_name_claim: String,
     /// Whether [`ListenerFile::JwksCas`] verifies the JWKS endpoint.
     has_ca: bool,
@@ -134,6 +139,18 @@ impl NodeSecurity {
         *self == Self::default()
     }
 
+    /// The oldest version of the node spec that has these settings.
+    pub(crate) fn version(&self) -> u32 {
+        let needs_third = |listener: &ListenerSecurity| {
+            listener.requires_tls13 || listener.oauth.as_ref().is_some_and(|oauth| oauth.audience.is_none())
+        };
+        match self.listeners.values().any(needs_third) {
+            true => 3,
+            false if self.is_empty() => 1,
+            false => 2,
+        }
+    }
+
     /// The files without which the node does not start, each with its listener.
     pub fn files(&self) -> impl Iterator<Item = (&str, ListenerFile)> {
         self.listeners.iter().flat_map(|(name, listener)| {
@@ -180,11 +197,17 @@ impl ListenerSecurity {
         let oauth = oauth.map(|it| OAuth {
             jwks_url: it.jwks_url.clone().unwrap_or_default(),
             issuer: it.issuer.clone().unwrap_or_default(),
-            audience: it.audience.clone().unwrap_or_default(),
+            audience: (!listener.allows_unverified_audience())
+                .then(|| it.audience.clone().unwrap_or_default()),
             user_name_claim: it.user_name_claim.clone().unwrap_or_else(|| "sub".to_owned()),
             has_ca: it.ca.is_some(),
         });
-        Self { tls: listener.tls, authentication: listener.authentication_type(), oauth }
+        Self {
+            tls: listener.tls,
+            requires_tls13: listener.requires_tls13(),
+            authentication: listener.authentication_type(),
+            oauth,
+        }
     }
 
     /// The listener's keys, without their prefix.
@@ -196,6 +219,9 @@ impl ListenerSecurity {
             set("ssl.keystore.type", "PEM");
             set("ssl.keystore.location", &paths.file(name, ListenerFile::Keystore));
             set("ssl.client.auth", if is_mutual { "required" } else { "none" });
+        }
+        if self.requires_tls13 {
+            set("ssl.enabled.protocols", "TLSv1.3");
         }
         if is_mutual {
             set("ssl.truststore.type", "PEM");
@@ -211,7 +237,10 @@ impl ListenerSecurity {
         if let Some(oauth) = &self.oauth {
             set("sasl.oauthbearer.jwks.endpoint.url", &oauth.jwks_url);
             set("sasl.oauthbearer.expected.issuer", &oauth.issuer);
-            set("sasl.oauthbearer.expected.audience", &oauth.audience);
+            match &oauth.audience {
+                Some(audience) => set("sasl.oauthbearer.expected.audience", audience),
+                None => set("sasl.oauthbearer.allow.unverified.audience", "true"),
+            }
             set("sasl.oauthbearer.sub.claim.name", &oauth.user_name_claim);
             if oauth.has_ca {
                 set(

@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::listener_rules as rules;
-use super::{ListenerAuthentication, ListenerCertificate};
+use super::{ListenerAuthentication, ListenerCertificate, TlsVersion};
 use crate::rule::validations;
 
 pub use addresses::{canonical_host, expand_placeholders};
@@ -32,6 +32,9 @@ pub struct Listener {
     /// Enables TLS encryption.
     #[serde(default)]
     pub tls: bool,
+    /// The oldest TLS version that clients may use. Defaults to `TLSv1.2`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub min_tls_version: Option<TlsVersion>,
     /// The source of the TLS certificate. If not set, the cluster's listener CA issues it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certificate: Option<ListenerCertificate>,

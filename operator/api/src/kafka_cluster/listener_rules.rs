@@ -42,6 +42,12 @@ pub(super) const LISTENER: &[Rule<Listener>] = &[
         holds: |listener| listener.tls || listener.certificate.is_none(),
     },
     Rule {
+        field: "minTlsVersion",
+        message: "a minimum version applies only with TLS: set tls: true, or remove the field",
+        cel: "self.tls || !has(self.minTlsVersion)",
+        holds: |listener| listener.tls || listener.min_tls_version.is_none(),
+    },
+    Rule {
         field: "authentication",
         message: "client certificates need TLS: set tls: true",
         cel: "self.tls || !has(self.authentication) || self.authentication.type != 'tls'",

@@ -45,6 +45,17 @@ pub struct IssuerRef {
     pub group: Option<String>,
 }
 
+/// A version of TLS, by its name in Kafka's `ssl.enabled.protocols`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum TlsVersion {
+    /// TLS 1.2.
+    #[serde(rename = "TLSv1.2")]
+    Tls12,
+    /// TLS 1.3.
+    #[serde(rename = "TLSv1.3")]
+    Tls13,
+}
+
 /// How the clients of a listener authenticate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -65,13 +76,17 @@ pub struct ListenerAuthentication {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 1024))]
     pub audience: Option<String>,
+    /// For `oauth`, instead of `audience`: if true, tokens are accepted with any `aud` claim or none. That
+    /// includes the tokens that the issuer made for other services.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub allow_unverified_audience: Option<bool>,
     /// For `oauth`: the claim that holds the user name. Defaults to `sub`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 256))]
     pub user_name_claim: Option<String>,
     /// For `oauth`: the CA certificates that verify the JWKS endpoint, instead of the public roots. For
     /// `tls`: CA certificates whose client certificates are accepted in addition to those of the cluster's
-    /// clients CA.
+    /// clients CA. An entry that is not a CA certificate matches only itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca: Option<CaSource>,
 }
@@ -188,7 +203,8 @@ pub struct MirrorNamespace {
     #[schemars(extend("x-kubernetes-list-type" = "set"))]
     pub prefixes: Vec<String>,
     /// What the links may do: use the cluster as a source (`Read`) or a target (`Write`), and make its topics
-    /// read-only during a promotion (`Fence`).
+    /// read-only during a promotion (`Fence`). The credentials for `Write` also have the rights of `Read` and
+    /// `Fence`.
     #[schemars(length(min = 1, max = 3), extend("x-kubernetes-list-type" = "set"))]
     pub access: Vec<MirrorAccess>,
 }
@@ -240,6 +256,16 @@ impl Listener {
     /// Whether the listener has TLS or authentication.
     pub fn is_secured(&self) -> bool {
         self.tls || self.authentication.is_some()
+    }
+
+    /// Whether the listener refuses TLS 1.2.
+    pub fn requires_tls13(&self) -> bool {
+        self.min_tls_version == Some(TlsVersion::Tls13)
+    }
+
+    /// Whether the listener accepts tokens whatever their audience is.
+    pub fn allows_unverified_audience(&self) -> bool {
+        self.authentication.as_ref().is_some_and(|it| it.allow_unverified_audience == Some(true))
     }
 
     /// Whether the cluster's listener CA issues the listener's certificate.

@@ -11,7 +11,9 @@ use crate::rule::{Rule, check};
 /// Keys with these prefixes could change how a secured listener authenticates.
 const SECURITY_PREFIXES: [&str; 4] = ["ssl.", "sasl.", "ottla.ssl.", "ottla.sasl."];
 /// Keys with those prefixes that only tune a listener.
-const TUNING_KEYS: [&str; 5] = [
+const TUNING_KEYS: [&str; 7] = [
+    "ssl.cipher.suites",
+    "ssl.enabled.protocols",
     "sasl.server.max.receive.size",
     "sasl.oauthbearer.clock.skew.seconds",
     "sasl.oauthbearer.jwks.endpoint.refresh.ms",
@@ -26,6 +28,7 @@ pub(super) const SPEC: &[Rule<KafkaClusterSpec>] = &[Rule {
     cel: "!has(self.config) || !self.listeners.exists(listener, listener.tls || has(listener.authentication)) || \
           self.config.all(key, !(key.startsWith('ssl.') || key.startsWith('sasl.') || key.startsWith('ottla.ssl.') || \
           key.startsWith('ottla.sasl.')) || key in [\
+          'ssl.cipher.suites', 'ssl.enabled.protocols', \
           'sasl.server.max.receive.size', 'sasl.oauthbearer.clock.skew.seconds', \
           'sasl.oauthbearer.jwks.endpoint.refresh.ms', 'sasl.oauthbearer.jwks.endpoint.retry.backoff.ms', \
           'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'])",
@@ -97,11 +100,26 @@ pub(super) const CA_SOURCE: &[Rule<CaSource>] = &[
 pub(super) const AUTHENTICATION: &[Rule<ListenerAuthentication>] = &[
     Rule {
         field: "",
-        message: "type oauth needs jwksUrl, issuer and audience: without them any token of the provider would be accepted",
-        cel: "self.type != 'oauth' || (has(self.jwksUrl) && has(self.issuer) && has(self.audience))",
+        message: "type oauth needs jwksUrl, issuer and audience: without them any token of the provider would be \
+                  accepted; for tokens without an aud claim, set allowUnverifiedAudience: true instead of audience",
+        cel: "self.type != 'oauth' || (has(self.jwksUrl) && has(self.issuer) && \
+              (has(self.audience) || (has(self.allowUnverifiedAudience) && self.allowUnverifiedAudience)))",
         holds: |it| {
-            it.kind != Type::OAuth || (it.jwks_url.is_some() && it.issuer.is_some() && it.audience.is_some())
+            let names_audience = it.audience.is_some() || it.allow_unverified_audience == Some(true);
+            it.kind != Type::OAuth || (it.jwks_url.is_some() && it.issuer.is_some() && names_audience)
         },
+    },
+    Rule {
+        field: "allowUnverifiedAudience",
+        message: "this field applies only to type oauth: remove it",
+        cel: "self.type == 'oauth' || !has(self.allowUnverifiedAudience)",
+        holds: |it| it.kind == Type::OAuth || it.allow_unverified_audience.is_none(),
+    },
+    Rule {
+        field: "allowUnverifiedAudience",
+        message: "a listener either verifies the audience or does not: remove audience or allowUnverifiedAudience",
+        cel: "!has(self.audience) || !has(self.allowUnverifiedAudience) || !self.allowUnverifiedAudience",
+        holds: |it| it.audience.is_none() || it.allow_unverified_audience != Some(true),
     },
     Rule {
         field: "",

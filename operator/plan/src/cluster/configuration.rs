@@ -14,7 +14,7 @@ use super::{Facts, pods};
 use crate::object::ObjectExt;
 
 /// Keys that brokers accept dynamically, but apply only at startup (docs/reference/configuration.md).
-pub(super) const LATE_KEYS: [&str; 26] = [
+pub(super) const LATE_KEYS: [&str; 28] = [
     "group.consumer.assignment.interval.ms",
     "listener.security.protocol.map",
     "listeners",
@@ -29,7 +29,9 @@ pub(super) const LATE_KEYS: [&str; 26] = [
     "sasl.enabled.mechanisms",
     "sasl.jaas.config",
     "sasl.mechanism.inter.broker.protocol",
+    "ssl.cipher.suites",
     "ssl.client.auth",
+    "ssl.enabled.protocols",
     "ssl.endpoint.identification.algorithm",
     "ssl.key.password",
     "ssl.keystore.certificate.chain",
@@ -64,6 +66,8 @@ pub(super) fn has_prefix(key: &str, prefixes: &[&str]) -> bool {
 pub struct BrokerConfigs {
     /// All keys that it knows, with their types if it reports them.
     pub known_keys: BTreeMap<String, Option<ConfigType>>,
+    /// The keys that have an effect. An Ottla broker reports documentation for no others.
+    pub effective_keys: BTreeSet<String>,
     /// The keys that can be changed while it runs.
     pub dynamic_keys: BTreeSet<String>,
     /// The dynamic cluster-wide defaults.

@@ -1,13 +1,13 @@
 //! What pods need before they are rolled out: their files, and an image that knows the settings.
 
-use api::KafkaClusterSpec;
+use api::{KafkaClusterSpec, Listener};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use render::{NodeSecurity, NodeSpec, RELOAD_ADDRESSES_KEY};
 
 use super::exposure::addresses;
 use super::listeners::Files;
 use super::names::{NODE_SPEC, Names, broker_pools, node_ids};
-use super::{Concern, Facts, ObjectChange, Problem, image, pods};
+use super::{BrokerConfigs, Concern, Facts, ObjectChange, Problem, image, pods};
 use crate::Reason;
 use crate::object::{ObjectExt, Patch, PodExt, termination_messages};
 
@@ -16,26 +16,52 @@ struct Feature {
     /// The settings, for messages.
     name: &'static str,
     is_used: fn(&KafkaClusterSpec) -> bool,
-    /// A configuration key that exactly the brokers with the feature report.
-    key: &'static str,
-    /// What the agent of every release without the feature reports.
-    refusal: [&'static str; 2],
+    /// Whether a broker that reports this configuration has the feature.
+    is_supported: fn(&BrokerConfigs) -> bool,
+    /// What the agent of every release without the feature reports; `None` if it passes the settings on.
+    refusal: Option<[&'static str; 2]>,
 }
 
-const FEATURES: [Feature; 2] = [
+const ENABLED_PROTOCOLS: &str = "ssl.enabled.protocols";
+
+const FEATURES: [Feature; 4] = [
     Feature {
         name: "tls, authentication and authorization",
         is_used: KafkaClusterSpec::is_secured,
-        key: "ottla.internal.listeners",
-        refusal: ["node spec version", "is newer than"],
+        is_supported: |configs| configs.known_keys.contains_key("ottla.internal.listeners"),
+        refusal: Some(["node spec version", "is newer than 1,"]),
+    },
+    Feature {
+        name: "minTlsVersion and allowUnverifiedAudience",
+        is_used: |spec| {
+            spec.listeners.iter().any(Listener::requires_tls13)
+                || spec.listeners.iter().any(Listener::allows_unverified_audience)
+        },
+        is_supported: |configs| configs.effective_keys.contains(ENABLED_PROTOCOLS),
+        refusal: Some(["node spec version 3", "is newer than"]),
+    },
+    Feature {
+        name: "ssl.cipher.suites and ssl.enabled.protocols in spec.config",
+        is_used: restricts_tls,
+        is_supported: |configs| configs.effective_keys.contains(ENABLED_PROTOCOLS),
+        refusal: None,
     },
     Feature {
         name: "listeners of other types than internal and nodeport, and for their advertised addresses and fixed node ports",
         is_used: |spec| spec.listeners.iter().any(|listener| addresses::source(listener).is_some()),
-        key: RELOAD_ADDRESSES_KEY,
-        refusal: ["placement version", "is newer than"],
+        is_supported: |configs| configs.known_keys.contains_key(RELOAD_ADDRESSES_KEY),
+        refusal: Some(["placement version", "is newer than"]),
     },
 ];
+
+/// Whether `spec.config` has TLS settings with which the brokers of older releases do not start.
+fn restricts_tls(spec: &KafkaClusterSpec) -> bool {
+    let given =
+        |key: &str| spec.config.get(key).map(ToString::to_string).filter(|list| !list.trim().is_empty());
+    given("ssl.cipher.suites").is_some()
+        || given(ENABLED_PROTOCOLS)
+            .is_some_and(|list| list.split(',').all(|version| version.trim() != "TLSv1.2"))
+}
 
 /// On a pod: the version of the Secret with the listeners' files.
 const FILES_VERSION: &str = "ottla.dev/listener-files";
@@ -56,7 +82,7 @@ fn used_features(facts: &Facts) -> impl Iterator<Item = &'static Feature> {
 /// The stall of a cluster whose brokers run the requested image and do not report a feature that the spec uses.
 pub(super) fn running_image_too_old(facts: &Facts) -> Option<Problem> {
     let configs = facts.configs.as_ref()?;
-    let feature = used_features(facts).find(|feature| !configs.known_keys.contains_key(feature.key))?;
+    let feature = used_features(facts).find(|feature| !(feature.is_supported)(configs))?;
     // The first ready broker is the one that reports its configuration.
     let names = Names(&facts.cluster);
     let brokers =
@@ -70,9 +96,9 @@ pub(super) fn running_image_too_old(facts: &Facts) -> Option<Problem> {
 /// rolling restart.
 pub(super) fn requested_image_too_old(facts: &Facts) -> Option<Problem> {
     used_features(facts).find_map(|feature| {
+        let refusal = feature.refusal?;
         let refuses = |container: &ContainerStatus| {
-            termination_messages(container)
-                .any(|message| feature.refusal.iter().all(|part| message.contains(part)))
+            termination_messages(container).any(|message| refusal.iter().all(|part| message.contains(part)))
         };
         let (id, _) = pods::all(facts).find(|(_, pod)| {
             pod.init_container_statuses().iter().any(refuses) && image::requested(*pod) == Some(facts.image())

@@ -70,13 +70,16 @@ pub(super) fn connect<E: Env>(env: &E, brokers: &[Broker]) -> Option<Client<E>> 
 pub(super) async fn configs<E: Env>(client: &Client<E>, node_id: i32) -> Result<BrokerConfigs, ClientError> {
     let resource = ConfigResource::broker(Some(NodeId(node_id)));
     let mut configs = BrokerConfigs::default();
-    for (_, outcome) in client.describe_configs(&[resource], None, false).await {
+    for (_, outcome) in client.describe_configs(&[resource], None, true).await {
         for entry in outcome? {
             // Synonyms with other names are only fallbacks for a key that is not set.
             let own = entry.synonyms.into_iter().filter(|(name, ..)| *name == entry.name);
             let default = own.into_iter().find(|(.., source)| *source == ConfigSource::DynamicDefaultBroker);
             if let Some((_, value, _)) = default {
                 configs.defaults.insert(entry.name.clone(), value.unwrap_or_default());
+            }
+            if entry.documentation.is_some_and(|text| !text.is_empty()) {
+                configs.effective_keys.insert(entry.name.clone());
             }
             if !entry.is_read_only {
                 configs.dynamic_keys.insert(entry.name.clone());

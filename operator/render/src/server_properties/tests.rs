@@ -163,7 +163,11 @@ fn texts_are_escaped_as_java_unescapes_them() {
 
 /// The spec of the sample that has every security field, and facts for it.
 fn secured() -> (NodeSpec, LocalFacts) {
-    let documents = read_documents("f.yaml", include_str!("../../../../e2e/valid/secured.yaml")).unwrap();
+    sample(include_str!("../../../../e2e/valid/secured.yaml"))
+}
+
+fn sample(manifest: &str) -> (NodeSpec, LocalFacts) {
+    let documents = read_documents("f.yaml", manifest).unwrap();
     let AnyResource::KafkaCluster(cluster) = &documents[0].resource else { panic!("a cluster") };
     let spec = NodeSpec::of_pool(cluster, &cluster.spec.pools[0]);
     let mut facts = LocalFacts { certificates: Some(CertificateFiles::of_dir("/nodes")), ..facts() };
@@ -213,6 +217,28 @@ ottla.authorizer.enforce=false
 
 ";
     assert!(text.contains(expected), "{text}");
+}
+
+#[test]
+fn a_minimum_tls_version_and_an_unverified_audience() {
+    let (spec, facts) = sample(include_str!("../../../../e2e/valid/tls-versions-and-any-audience.yaml"));
+    let text = server_properties(&spec, &facts).unwrap();
+    let is_relevant = |line: &&str| line.contains("ssl.enabled.protocols") || line.contains("audience");
+    let mut lines: Vec<&str> = text.lines().filter(is_relevant).collect();
+    lines.sort_unstable();
+    let expected = [
+        "listener.name.newer.ssl.enabled.protocols=TLSv1.3",
+        "listener.name.oauth.sasl.oauthbearer.allow.unverified.audience=true",
+        "ssl.enabled.protocols=TLSv1.2,TLSv1.3",
+    ];
+    assert_eq!((spec.version, &lines[..]), (3, &expected[..]));
+}
+
+#[test]
+fn listeners_without_the_newer_fields_keep_their_node_spec() {
+    let json = secured().0.to_json();
+    let oauth = r#""oauth":{"tls":true,"authentication":"oauth","oauth":{"jwksUrl":"https://id.example.com:8443/realms/main/certs?v=1","issuer":"https://id.example.com/realms/main","audience":"kafka","userNameClaim":"preferred_username","hasCa":true}}"#;
+    assert!(json.starts_with(r#"{"version":2,"#) && json.contains(oauth), "{json}");
 }
 
 #[test]

@@ -359,3 +359,53 @@ fn an_old_agent_refuses_a_secured_pod_and_the_status_names_the_image() {
     assert_eq!(restarts(&world.settle()), ["demo-nodes-0: image ottla:2"]);
     assert_ne!(world.condition("Ready").unwrap().reason, "ImageTooOld");
 }
+
+const TLS13: &str = "tls: true, minTlsVersion: TLSv1.3";
+const ANY_AUDIENCE: &str = "tls: true, authentication: {type: oauth, jwksUrl: 'https://id', issuer: id, allowUnverifiedAudience: true}";
+
+#[test]
+fn tls_versions_and_any_audience_restart_only_brokers_that_honour_them() {
+    let changes = [
+        (TLS13, "", "listener security"),
+        (ANY_AUDIENCE, "", "listener security"),
+        ("tls: true", "config: {ssl.enabled.protocols: TLSv1.3}", "config ssl.enabled.protocols"),
+        ("tls: true", "config: {ssl.cipher.suites: TLS_AES_256_GCM_SHA384}", "config ssl.cipher.suites"),
+    ];
+    for (listener, more, reason) in changes {
+        let mut world = World::serving(cluster("tls: true", ""));
+        let keys = ["ssl.cipher.suites", "ssl.enabled.protocols"].map(str::to_owned);
+        world.facts.configs.as_mut().unwrap().known_keys.extend(keys.clone().map(|key| (key, None)));
+        let template = world.template();
+        world.facts.cluster = cluster(listener, more);
+        world.after_minutes(1);
+        assert_eq!((world.health().as_str(), world.template()), ("False ImageTooOld Stalled", template));
+
+        world.facts.configs.as_mut().unwrap().effective_keys.extend(keys);
+        assert_eq!(restarts(&world.settle()), [format!("demo-nodes-0: {reason}")]);
+    }
+}
+
+#[test]
+fn the_default_minimum_tls_version_restarts_nothing() {
+    let mut world = World::serving(cluster("tls: true", ""));
+    let template = world.template();
+    world.facts.cluster = cluster("tls: true, minTlsVersion: TLSv1.2", "");
+    world.after_minutes(1);
+    assert_eq!((world.health().as_str(), world.template()), ("True Ready -", template));
+}
+
+#[test]
+fn an_old_agent_refuses_a_minimum_tls_version_and_the_status_names_the_field() {
+    for listener in [TLS13, ANY_AUDIENCE] {
+        let mut world = World::secured(cluster(listener, "image: ottla:0"));
+        world.settle();
+        world.start_secured_pod();
+        assert!(annotation(&world.template(), names::NODE_SPEC).unwrap().starts_with(r#"{"version":3,"#));
+        let message = "node spec version 3 is newer than 2, the newest that this version understands";
+        world.facts.configs = None;
+        world.edit(Kind::Pod, "demo-nodes-0")["status"] = json!({"initContainerStatuses": [{"name": "agent", "state": {"terminated": {"message": message}}}]});
+        world.settle();
+        assert_eq!(world.health(), "False ImageTooOld Stalled");
+        assert!(world.message().contains("too old for minTlsVersion and"), "{}", world.message());
+    }
+}
