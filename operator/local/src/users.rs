@@ -65,7 +65,7 @@ pub(crate) async fn reconcile(
 
     // Nothing changes unless every user has a plan.
     let catalog = Catalog::read(client).await?;
-    let refused = refused::serials(&store.refused()?);
+    let refused = refused::RefusedList::parse(&store.refused()?, now);
     let (mut plans, mut errors) = (Vec::new(), Vec::new());
     for (id, user) in desired {
         let name = user.resource.principal_name();

@@ -24,8 +24,8 @@ pub(crate) use access::link_preference;
 pub use connection::{CREDENTIALS_LABEL, Connection, Files};
 pub use restore::HOME_NAMESPACE;
 pub use status::{Observed, Outcome, Stored};
-pub(crate) use user::user_denial;
 pub use user::{LINK_UID, LinkUser, UserStep};
+pub(crate) use user::{link_namespace, user_denial};
 pub use workers::{HTTP_PORT, LINK, Runtime, WorkerObjects, revision};
 
 /// The finalizer of a link that may have users.

@@ -299,6 +299,9 @@ reasons! {
         /// [signature](../concepts/users.md#namespace-grants), which can also result from an interrupted
         /// revocation. The resource has no effect; delete it and create it again.
         StatusUnverified,
+        /// The namespace has used [its share](../operations/revoke-a-certificate.md#limits) of the cluster's list of
+        /// refused certificates.
+        TooManyRevocations,
         /// Kafka has credentials, ACLs or quotas that this resource did not create. See [Adopt existing
         /// users](../operations/adopt-users.md).
         UserExists,

@@ -124,12 +124,15 @@ impl<'a> Store<'a> {
     /// Moves the certificates that a status is revoking to the list of refused ones.
     pub(super) fn revoke(&self, status: &mut KafkaUserStatus, now: Timestamp) -> Result<(), UpError> {
         let name = status.username.clone().unwrap_or_default();
-        let revoked = status.certificates.extract_if(.., |certificate| certificate.revoking);
-        let revoked: Vec<_> = revoked.map(|certificate| (name.clone(), certificate)).collect();
-        if revoked.is_empty() {
+        if !status.certificates.iter().any(|certificate| certificate.revoking) {
             return Ok(());
         }
-        write(self.refused_serials, refused::with(&self.refused()?, &revoked, now).as_bytes())
+        // A file has no size limit to share between tenants.
+        let mut list = refused::RefusedList::parse(&self.refused()?, now);
+        status
+            .certificates
+            .retain(|certificate| !(certificate.revoking && list.add(&name, None, certificate)));
+        write(self.refused_serials, list.text().as_bytes())
     }
 }
 

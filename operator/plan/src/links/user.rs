@@ -32,7 +32,12 @@ pub(super) fn is_reserved(name: &str) -> bool {
 
 /// Whether this is the name of a link's `KafkaUser`, and so of that user's Secret.
 pub(super) fn is_user_resource(name: &str) -> bool {
-    name.split_once('.').is_some_and(|(name, _)| is_reserved(name))
+    link_namespace(name).is_some()
+}
+
+/// The namespace of the link whose `KafkaUser` has this name.
+pub(crate) fn link_namespace(name: &str) -> Option<&str> {
+    name.split_once('.').filter(|(name, _)| is_reserved(name)).map(|(_, namespace)| namespace)
 }
 
 /// Why a user may not have its principal, if that is a link's. The grant is checked here as well, so that removing it

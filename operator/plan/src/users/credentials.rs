@@ -3,7 +3,6 @@
 use api::{IssuedCertificate, SecretKeyRef, UserAuthenticationType};
 use jiff::{SignedDuration, Timestamp};
 
-use super::refused::Serial;
 use super::secret::{self, Secret};
 use super::{Facts, KafkaUser, RENEW_CREDENTIALS, UserListener, account};
 use crate::Reason;
@@ -104,7 +103,7 @@ impl KafkaUser {
         } else {
             let ca = self.clients_ca(facts, listener)?;
             let event;
-            (key, event) = self.certificate(facts, ca, live, &mut certificates).map_err(failed)?;
+            (key, event) = self.certificate(facts, ca, live, &mut certificates)?;
             wanted.set(secret::USER_CERTIFICATE, key.certificate.as_str());
             wanted.set(secret::USER_KEY, key.key.as_str());
             let keys = [secret::USER_CERTIFICATE, secret::USER_STORE, secret::USER_STORE_PASSWORD];
@@ -177,7 +176,7 @@ impl KafkaUser {
         ca: &CertifiedKey,
         live: Option<&Secret>,
         issued: &mut Vec<IssuedCertificate>,
-    ) -> Result<(CertifiedKey, Option<ResourceEvent>), PkiError> {
+    ) -> Result<(CertifiedKey, Option<ResourceEvent>), Verdict> {
         let authentication = self.spec.authentication.as_ref();
         let validity = authentication.and_then(|spec| spec.validity_days).unwrap_or(VALIDITY_DAYS);
         let renewal = authentication.and_then(|spec| spec.renewal_days).unwrap_or(RENEWAL_DAYS);
@@ -195,14 +194,12 @@ impl KafkaUser {
             let is_own = known.any(|one| one.serial_number == info.serial && !one.revoking);
             is_own.then_some((key, info))
         });
-        let ca_info = CertificateInfo::parse(&ca.certificate)?;
+        let ca_info = CertificateInfo::parse(&ca.certificate).map_err(failed)?;
         let days_left = |info: &CertificateInfo| info.not_after.duration_since(facts.now);
         let (why, revokes) = match current {
             _ if is_forced => ("a renewal was requested", true),
             None => ("the Secret had no valid certificate", true),
-            Some((_, info))
-                if Serial::parse(&info.serial).is_some_and(|serial| facts.refused.contains(&serial)) =>
-            {
+            Some((_, info)) if facts.refused.contains(&info.serial) => {
                 ("the previous one is on the list of refused certificates", false)
             }
             Some((_, info)) if !info.is_issued_by(&ca_info) => ("the clients CA has changed", false),
@@ -215,10 +212,24 @@ impl KafkaUser {
         };
         let revoked =
             if revokes { issued.len() } else { (issued.len() + 1).saturating_sub(CERTIFICATES_MAX) };
+        // A regular renewal adds nothing to the list, and keeps the tenant's applications running.
+        if let Some(tenant) = self.tenant().filter(|tenant| !facts.refused.allows_issuing(tenant))
+            && (revokes || revoked > 0)
+        {
+            let message = format!(
+                "no certificate is issued, because namespace '{tenant}' has used its share of the revoked certificates \
+                 in the ConfigMap '{}' in {}: wait until some have expired, or see \
+                 docs/operations/revoke-a-certificate.md#limits; deleting this resource still revokes its certificates",
+                crate::security_names::refused_certificates(&self.spec.cluster),
+                self.cluster_location()
+            );
+            return Err(Verdict::stalled(Reason::TooManyRevocations, message));
+        }
         revoke(&mut issued[..revoked]);
         let common_name = self.spec.user_name.as_ref().unwrap_or(&self.name);
-        let key = ca.issue(common_name, Usage::Client, facts.now, validity.into())?;
-        let CertificateInfo { serial, not_after, .. } = CertificateInfo::parse(&key.certificate)?;
+        let key = ca.issue(common_name, Usage::Client, facts.now, validity.into()).map_err(failed)?;
+        let CertificateInfo { serial, not_after, .. } =
+            CertificateInfo::parse(&key.certificate).map_err(failed)?;
         let event = self.status.secret.is_some().then(|| {
             let earlier = if revokes { "; earlier certificates are revoked" } else { "" };
             let note = format!("issued the certificate with serial number {serial} because {why}{earlier}");

@@ -10,7 +10,7 @@ use jiff::Timestamp;
 
 use super::account::{self, Account, Changes, ITERATIONS};
 use super::credentials::{Credentials, revoke};
-use super::refused::Serial;
+use super::refused::RefusedList;
 use super::{ClusterFacts, KafkaUser, Secret};
 use crate::Reason;
 use crate::managed::{Grants, ResourceEvent, Verdict};
@@ -32,8 +32,8 @@ pub struct Facts<'a> {
     pub password_secret: Option<&'a Secret>,
     /// The names of the Secrets of all clusters in the resource's namespace.
     pub cluster_secrets: &'a [String],
-    /// The serial numbers that the cluster refuses.
-    pub refused: &'a BTreeSet<Serial>,
+    /// The certificates that the cluster refuses.
+    pub refused: &'a RefusedList,
     /// The time.
     pub now: Timestamp,
 }

@@ -1,37 +1,94 @@
 //! A cluster's list of refused certificates: one hexadecimal serial number on each line, and `#` starts a comment.
+//!
+//! The list is one ConfigMap, which all namespaces share. So that no tenant can fill it, the lines of another namespace
+//! than the cluster's never take more bytes than they leave free. From half of that on, the namespace gets no new
+//! certificates, which keeps the other half for revoking those that it has.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::IssuedCertificate;
 use jiff::{SignedDuration, Timestamp};
 pub use security::certificate::Serial;
 
+/// The limit of a ConfigMap's data.
+const LIST_BYTES_MAX: usize = 1 << 20;
+/// Precedes the tenant in the comment of a line that the operator wrote.
+const TENANT: &str = " of namespace ";
 /// Precedes the expiry in the comment of a line that the operator wrote.
 const EXPIRES: &str = " expires ";
 /// An expired certificate stays listed for this long, for brokers whose clocks are behind.
 const CLOCK_SKEW: SignedDuration = SignedDuration::from_hours(24);
 
-/// The serial numbers in a list. Other lines are ignored.
-pub fn serials(list: &str) -> BTreeSet<Serial> {
-    Serial::parse_list(list).0
+/// The list, without those of the operator's lines that have expired.
+#[derive(Clone, Debug, Default)]
+pub struct RefusedList {
+    text: String,
+    serials: BTreeSet<Serial>,
+    bytes_by_tenant: BTreeMap<String, usize>,
 }
 
-/// The list with these certificates, each given with its principal's name, and without those of the operator's lines
-/// that have expired. Other lines are kept.
-pub fn with(list: &str, certificates: &[(String, IssuedCertificate)], now: Timestamp) -> String {
-    let is_obsolete = |line: &str| {
-        let expiry = line.split_once('#').and_then(|(_, comment)| comment.rsplit_once(EXPIRES));
-        expiry.is_some_and(|(_, time)| has_expired(time, now))
-    };
-    let mut text: String =
-        list.lines().filter(|line| !is_obsolete(line)).flat_map(|line| [line, "\n"]).collect();
-    let mut listed = serials(&text);
-    for (name, IssuedCertificate { serial_number, not_after, .. }) in certificates {
-        if Serial::parse(serial_number).is_some_and(|serial| listed.insert(serial)) {
-            text += &format!("{serial_number} # {name}{EXPIRES}{not_after}\n");
+impl RefusedList {
+    /// Reads a list. Lines without a serial number are kept.
+    pub fn parse(text: &str, now: Timestamp) -> Self {
+        let mut list = Self::default();
+        for line in text.lines() {
+            let comment = line.split_once('#').and_then(|(_, comment)| comment.rsplit_once(EXPIRES));
+            if !comment.is_some_and(|(_, time)| has_expired(time, now)) {
+                let tenant = comment.and_then(|(user, _)| user.rsplit_once(TENANT));
+                list.push(line, tenant.map(|(_, tenant)| tenant));
+            }
+        }
+        list.serials = Serial::parse_list(&list.text).0;
+        list
+    }
+
+    /// The text to store.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// Whether the list has this hexadecimal serial number.
+    pub fn contains(&self, serial: &str) -> bool {
+        Serial::parse(serial).is_some_and(|serial| self.serials.contains(&serial))
+    }
+
+    /// Adds a principal's certificate. Returns false if that would exceed the share of its [tenant](super::KafkaUser::tenant).
+    pub fn add(&mut self, principal: &str, tenant: Option<&str>, certificate: &IssuedCertificate) -> bool {
+        let IssuedCertificate { serial_number, not_after, .. } = certificate;
+        let Some(serial) = Serial::parse(serial_number).filter(|serial| !self.serials.contains(serial))
+        else {
+            return true;
+        };
+        let owner = tenant.map(|tenant| format!("{TENANT}{tenant}")).unwrap_or_default();
+        let line = format!("{serial_number} # {principal}{owner}{EXPIRES}{not_after}")
+            .replace(char::is_control, " ");
+        if tenant.is_some_and(|tenant| self.bytes_of(tenant) + 2 * (line.len() + 1) > self.free_bytes()) {
+            return false;
+        }
+        self.push(&line, tenant);
+        self.serials.insert(serial);
+        true
+    }
+
+    /// Whether a tenant may get certificates that it could then revoke.
+    pub(super) fn allows_issuing(&self, tenant: &str) -> bool {
+        2 * self.bytes_of(tenant) <= self.free_bytes()
+    }
+
+    fn push(&mut self, line: &str, tenant: Option<&str>) {
+        self.text.extend([line, "\n"]);
+        if let Some(tenant) = tenant {
+            *self.bytes_by_tenant.entry(tenant.to_owned()).or_default() += line.len() + 1;
         }
     }
-    text
+
+    fn bytes_of(&self, tenant: &str) -> usize {
+        self.bytes_by_tenant.get(tenant).copied().unwrap_or_default()
+    }
+
+    fn free_bytes(&self) -> usize {
+        LIST_BYTES_MAX.saturating_sub(self.text.len())
+    }
 }
 
 /// Whether no broker accepts a certificate that is valid until this time, in RFC 3339.

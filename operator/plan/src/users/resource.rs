@@ -40,6 +40,14 @@ impl KafkaUser {
         self.status.username.clone().unwrap_or_else(|| self.spec.principal_name(&self.name))
     }
 
+    /// The namespace whose team controls the user, unless that is the cluster's. For a link's user it is the link's.
+    pub fn tenant(&self) -> Option<&str> {
+        if self.is_foreign() {
+            return Some(&self.namespace);
+        }
+        crate::links::link_namespace(&self.name).filter(|namespace| *namespace != self.namespace)
+    }
+
     /// Whether the resource owns its principal.
     pub fn is_owner(&self) -> bool {
         self.status.username.is_some() && (self.has_finalizer || !self.is_deleting)

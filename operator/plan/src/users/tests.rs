@@ -118,7 +118,7 @@ impl World {
             secret: self.secrets.get(&self.user.name),
             password_secret: self.user.spec.password_ref().and_then(|source| self.secrets.get(&source.name)),
             cluster_secrets: if self.user.is_foreign() { &[] } else { &self.cluster.secret_names },
-            refused: &refused::serials(&self.refused),
+            refused: &refused::RefusedList::parse(&self.refused, self.now),
             now: self.now,
         })
     }
@@ -171,9 +171,10 @@ impl World {
     }
 
     fn refuse(&mut self, record: &mut KafkaUserStatus) {
-        let revoked = record.certificates.extract_if(.., |certificate| certificate.revoking);
-        let revoked: Vec<_> = revoked.map(|certificate| (self.user.principal_name(), certificate)).collect();
-        self.refused = refused::with(&self.refused, &revoked, self.now);
+        let (mut list, name) =
+            (refused::RefusedList::parse(&self.refused, self.now), self.user.principal_name());
+        record.certificates.retain(|one| !(one.revoking && list.add(&name, self.user.tenant(), one)));
+        self.refused = list.text().to_owned();
     }
 
     /// Changes the user's Secret, which gets a new version.

@@ -2,8 +2,7 @@
 //!
 //! It has no owner: the clients CA can outlive its `KafkaCluster`, and a revoked certificate must stay revoked.
 
-use std::collections::BTreeSet;
-
+use api::IssuedCertificate;
 use env::Env;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
@@ -11,7 +10,7 @@ use kube::api::{ObjectMeta, Patch, PatchParams, PostParams};
 use plan::Reason;
 use plan::managed::Verdict;
 use plan::security_names::{REFUSED_SERIALS, refused_certificates};
-use plan::users::refused::{self, Serial};
+use plan::users::refused::RefusedList;
 use serde_json::json;
 
 use super::Report;
@@ -28,58 +27,80 @@ fn list(config_map: Option<&ConfigMap>) -> &str {
     config_map.and_then(|found| found.data.as_ref()?.get(REFUSED_SERIALS)).map_or("", String::as_str)
 }
 
-/// The serial numbers that a cluster refuses.
-pub(super) async fn read<E: Env>(context: &Context<E>, cluster: &Key) -> kube::Result<BTreeSet<Serial>> {
+/// The certificates that a cluster refuses.
+pub(super) async fn read<E: Env>(context: &Context<E>, cluster: &Key) -> kube::Result<RefusedList> {
     let found = config_maps(context, cluster).get_opt(&refused_certificates(&cluster.name)).await?;
-    Ok(refused::serials(list(found.as_ref())))
+    Ok(RefusedList::parse(list(found.as_ref()), context.timestamp()))
 }
 
 /// Adds the certificates that the reports of one cluster are revoking to its list, in one write, and removes them from
-/// the reports. If that fails, those reports say so and keep their finalizers.
+/// the reports. If that fails, or exceeds a tenant's share, those reports say so and keep their finalizers.
 pub(super) async fn revoke<E: Env>(context: &Context<E>, reports: &mut [Report]) {
-    let mut certificates = Vec::new();
-    let mut revoking: Vec<&mut Report> = Vec::new();
-    for report in reports {
-        let own = report.observed.iter().flat_map(|record| &record.certificates).filter(|one| one.revoking);
-        let count = certificates.len();
-        certificates.extend(own.map(|one| (report.resource.object.principal_name(), one.clone())));
-        if certificates.len() > count {
-            revoking.push(report);
-        }
-    }
+    let mut revoking: Vec<&mut Report> =
+        reports.iter_mut().filter(|report| revoked(report).next().is_some()).collect();
     let Some(cluster) = revoking.first().map(|report| report.resource.cluster()) else { return };
-    let (api, name) = (config_maps(context, &cluster), refused_certificates(&cluster.name));
-    let written = async {
-        let live = api.get_opt(&name).await?;
-        let serials = refused::with(list(live.as_ref()), &certificates, context.timestamp());
-        let field_manager = Some(FIELD_MANAGER.to_owned());
-        if let Some(live) = live {
-            let version = live.metadata.resource_version;
-            let patch = json!({"metadata": {"resourceVersion": version}, "data": {REFUSED_SERIALS: serials}});
-            let params = PatchParams { field_manager, ..PatchParams::default() };
-            return api.patch(&name, &params, &Patch::Merge(patch)).await;
-        }
-        let created = ConfigMap {
-            metadata: ObjectMeta { name: Some(name.clone()), ..ObjectMeta::default() },
-            data: Some([(REFUSED_SERIALS.to_owned(), serials)].into()),
-            ..ConfigMap::default()
-        };
-        api.create(&PostParams { field_manager, ..PostParams::default() }, &created).await
-    };
-    let failure = written.await.err().map(|error| {
-        let message = format!(
-            "failed to add the user's revoked certificates to the ConfigMap {}/{name}; retrying: {error}",
-            cluster.namespace
-        );
-        Verdict::reconciling(Reason::RevocationFails, message)
-    });
-    for report in revoking {
-        match (&failure, &mut report.observed) {
-            (None, Some(record)) => record.certificates.retain(|certificate| !certificate.revoking),
-            _ => {
-                (report.verdict, report.is_released, report.requeue) =
-                    (failure.clone(), false, Requeue::Failed)
+    let outcome = write(context, &cluster, &revoking).await;
+    let config_map = format!("{}/{}", cluster.namespace, refused_certificates(&cluster.name));
+    for (index, report) in revoking.iter_mut().enumerate() {
+        let failure = match &outcome {
+            Ok(added) if added[index] => {
+                report.observed.iter_mut().for_each(|record| record.certificates.retain(|one| !one.revoking));
+                continue;
             }
+            Ok(_) => Verdict::stalled(
+                Reason::TooManyRevocations,
+                format!(
+                    "the user's certificates are not revoked, because its namespace has used its share of the \
+                     ConfigMap {config_map}: see docs/operations/revoke-a-certificate.md#limits"
+                ),
+            ),
+            Err(error) => Verdict::reconciling(
+                Reason::RevocationFails,
+                format!(
+                    "failed to add the user's revoked certificates to the ConfigMap {config_map}; retrying: {error}"
+                ),
+            ),
+        };
+        (report.verdict, report.is_released, report.requeue) = (Some(failure), false, Requeue::Failed);
+    }
+}
+
+fn revoked(report: &Report) -> impl Iterator<Item = &IssuedCertificate> {
+    report.observed.iter().flat_map(|record| &record.certificates).filter(|one| one.revoking)
+}
+
+/// Returns for each report whether the list now has all that it is revoking.
+async fn write<E: Env>(
+    context: &Context<E>,
+    cluster: &Key,
+    reports: &[&mut Report],
+) -> kube::Result<Vec<bool>> {
+    let (api, name) = (config_maps(context, cluster), refused_certificates(&cluster.name));
+    let live = api.get_opt(&name).await?;
+    let mut refused = RefusedList::parse(list(live.as_ref()), context.timestamp());
+    let mut added = Vec::new();
+    for report in reports {
+        let (principal, tenant) = (report.resource.object.principal_name(), report.resource.object.tenant());
+        added.push(revoked(report).all(|certificate| refused.add(&principal, tenant, certificate)));
+    }
+    let field_manager = Some(FIELD_MANAGER.to_owned());
+    match live {
+        Some(live) if list(Some(&live)) == refused.text() => {}
+        Some(live) => {
+            let version = live.metadata.resource_version;
+            let patch =
+                json!({"metadata": {"resourceVersion": version}, "data": {REFUSED_SERIALS: refused.text()}});
+            let params = PatchParams { field_manager, ..PatchParams::default() };
+            api.patch(&name, &params, &Patch::Merge(patch)).await?;
+        }
+        None => {
+            let created = ConfigMap {
+                metadata: ObjectMeta { name: Some(name), ..ObjectMeta::default() },
+                data: Some([(REFUSED_SERIALS.to_owned(), refused.text().to_owned())].into()),
+                ..ConfigMap::default()
+            };
+            api.create(&PostParams { field_manager, ..PostParams::default() }, &created).await?;
         }
     }
+    Ok(added)
 }

@@ -1,15 +1,15 @@
 //! Creates and updates the users of one batch: observe, plan, record the claim, write the Secret, change Kafka.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use accounts::Catalog;
-use api::KafkaUserStatus;
+use api::{KafkaUserStatus, UserAuthenticationType};
 use env::Env;
 use plan::Health;
 use plan::Reason;
 use plan::managed::Verdict;
-use plan::users::refused::Serial;
+use plan::users::refused::RefusedList;
 use plan::users::{Facts, Plan, Secret};
 
 use super::seal::Sealer;
@@ -20,7 +20,7 @@ use crate::managed::{Batch, Requeue, add_finalizer, concurrently, set_status};
 struct Shared<'a, E: Env> {
     batch: &'a Batch<'a, E>,
     catalog: Catalog,
-    refused: BTreeSet<Serial>,
+    refused: RefusedList,
     sealer: Sealer,
 }
 
@@ -36,12 +36,14 @@ pub(super) async fn reconcile<E: Env>(
         Ok(catalog) => catalog,
         Err(error) => return Report::unreachable(resources, &error),
     };
-    let mut refused = BTreeSet::new();
-    if let Some(resource) = resources.iter().find(|resource| !resource.object.status.certificates.is_empty())
-    {
+    let mut refused = RefusedList::default();
+    let needs_list = |resource: &&Arc<Resource>| {
+        resource.object.spec.authentication_type() == Some(UserAuthenticationType::Tls)
+    };
+    if let Some(resource) = resources.iter().find(needs_list) {
         match refused::read(batch.context, &resource.cluster()).await {
-            Ok(serials) => refused = serials,
-            // The list only determines which certificates to reissue, which the next reconciliation can do.
+            Ok(list) => refused = list,
+            // The next reconciliation can reissue refused certificates, and a revocation checks the tenant's share again.
             Err(error) => {
                 tracing::warn!(%resource, %error, "failed to read the refused certificates of a user's cluster; retrying at the next reconciliation")
             }

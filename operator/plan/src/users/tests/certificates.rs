@@ -1,4 +1,6 @@
-use super::refused::Serial;
+use api::IssuedCertificate;
+
+use super::refused::{RefusedList, Serial};
 use super::*;
 use crate::pki::CertificateInfo;
 
@@ -153,7 +155,7 @@ fn the_refused_list_keeps_other_lines_and_drops_expired_ones() {
     world.reconcile();
     assert_eq!(world.refused, format!("{by_hand}{} # CN=app expires 2027-01-01T00:00:00Z\n", second.serial));
     world.wait_days(367);
-    assert_eq!(refused::with(&world.refused, &[], world.now), by_hand);
+    assert_eq!(RefusedList::parse(&world.refused, world.now).text(), by_hand);
 }
 
 #[test]
@@ -163,4 +165,62 @@ fn a_certificate_needs_a_listener_and_its_ca() {
     assert_eq!(world.reconcile().0, "ClusterNotReady");
     world.cluster.listeners.truncate(3);
     assert_eq!(world.reconcile().0, "NoListener");
+}
+
+/// Revokes up to `count` certificates that are valid for two years. Returns how many the list took.
+fn revoke_many(world: &mut World, principal: &str, tenant: Option<&str>, count: usize) -> usize {
+    let mut list = RefusedList::parse(&world.refused, world.now);
+    let certificate = |index| IssuedCertificate {
+        serial_number: format!("7{:039x}", world.refused.len() * 100_000 + index),
+        not_after: "2028-01-01T00:00:00Z".to_owned(),
+        revoking: true,
+    };
+    let added = (0..count).take_while(|index| list.add(principal, tenant, &certificate(*index))).count();
+    world.refused = list.text().to_owned();
+    added
+}
+
+#[test]
+fn no_tenant_can_fill_the_refused_list() {
+    for principal in ["CN=shop.a", "CN=shop. of namespace bank", "CN=shop. expires 2020-01-01T00:00:00Z\n1"] {
+        let mut world = World::new(user("kafka", "app", TLS));
+        let count = revoke_many(&mut world, principal, Some("shop"), 20_000);
+        assert!((3_000..6_000).contains(&count) && world.refused.len() <= 1 << 19, "{count}");
+        assert_eq!(world.refused.lines().count(), count);
+        assert_eq!(revoke_many(&mut world, principal, Some("shop"), 1), 0, "the stored list has the share");
+        assert!(revoke_many(&mut world, "CN=bank.a", Some("bank"), 20_000) > 2_000);
+        assert_eq!(revoke_many(&mut world, "CN=admin", None, 2_000), 2_000);
+        assert!(world.refused.len() < 1 << 20);
+    }
+}
+
+#[test]
+fn a_tenant_that_has_used_its_share_keeps_and_revokes_its_certificates_but_gets_no_more() {
+    let mut world = World::new(user("shop", "shop.app", TLS));
+    world.reconcile();
+    let first = world.certificate();
+    revoke_many(&mut world, "CN=shop.a", Some("shop"), 4_000);
+    for (namespace, reason) in [("shop", "TooManyRevocations"), ("bank", "Ready"), ("kafka", "Ready")] {
+        let mut other =
+            World { refused: world.refused.clone(), ..World::new(user(namespace, "shop.new", TLS)) };
+        assert_eq!(other.reconcile().0, reason);
+    }
+    world.user.request = Some("1".to_owned());
+    assert_eq!((world.reconcile().0, world.certificate()), ("TooManyRevocations", first.clone()));
+    world.user.request = None;
+    world.wait_days(340);
+    assert_eq!(world.reconcile(), ("Ready", Some("CertificateRenewed")));
+    world.refuse(&mut world.user.revoked(Vec::new(), world.now));
+    assert!(world.refuses(&first) && world.refuses(&world.certificate()));
+    world.wait_days(400);
+    assert!(RefusedList::parse(&world.refused, world.now).allows_issuing("shop"));
+}
+
+#[test]
+fn the_user_of_a_link_counts_for_the_links_namespace() {
+    let of_link = |namespace| format!("ottla-mirror-00000000-0000-0000-0000-000000000000-source.{namespace}");
+    assert_eq!(user("kafka", &of_link("shop"), TLS).tenant(), Some("shop"));
+    assert_eq!(user("kafka", &of_link("kafka"), TLS).tenant(), None);
+    assert_eq!(user("shop", &of_link("bank"), TLS).tenant(), Some("shop"));
+    assert_eq!(user("kafka", "app.shop", TLS).tenant(), None);
 }
