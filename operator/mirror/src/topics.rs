@@ -3,13 +3,14 @@
 mod decide;
 mod origins;
 mod prepare;
+mod provenance;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use api::kafka_mirror_link::{LinkState, StartFrom};
-use api::mirror_worker::{Problem, Reason, TopicReport, TopicState};
+use api::mirror_worker::{Problem, Reason, TopicReport, TopicState, origins_topic};
 use client::{Client, ClientError, Topic};
 use env::Env;
 
@@ -19,6 +20,7 @@ use crate::problem::{Side, is_unsupported, of_link, of_topic, some_of};
 use crate::promotion;
 pub(crate) use decide::ClusterSnapshot;
 use decide::{Decision, Facts};
+use provenance::Holds;
 
 const INTERVAL: Duration = Duration::from_secs(2);
 /// The interval while topics are being created or promoted.
@@ -29,8 +31,9 @@ const INITIALIZED: &str = "initialized";
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let (mut source, mut target) = (ClusterSnapshot::default(), ClusterSnapshot::default());
     let (mut was_failing, mut busy_rounds) = (false, 0);
+    let mut holds = Holds::default();
     loop {
-        let outcome = round(session, &mut source, &mut target).await;
+        let outcome = round(session, &mut source, &mut target, &mut holds).await;
         busy_rounds = if outcome == Ok(true) { busy_rounds + 1 } else { 0 };
         // One failure after a success may be a broker that restarts.
         if std::mem::replace(&mut was_failing, outcome.is_err())
@@ -67,6 +70,7 @@ async fn round<E: Env>(
     session: &Session<'_, E>,
     source: &mut ClusterSnapshot,
     target: &mut ClusterSnapshot,
+    holds: &mut Holds,
 ) -> Result<bool, Problem> {
     let link = session.link;
     observe(&link.source, source).await.map_err(|(action, error)| Side::Source.failed(action, &error))?;
@@ -93,10 +97,13 @@ async fn round<E: Env>(
     };
     let selected =
         source.metadata.topics.values().filter(|topic| !topic.is_internal && facts.selects(&topic.name));
-    let decisions: Vec<(&Topic, Decision)> = selected
-        .filter(|topic| !topic.partitions.is_empty())
-        .map(|topic| (&**topic, facts.decide(topic)))
-        .collect();
+    holds.retain(&source.metadata);
+    let (mut decisions, mut unconfirmed) = (Vec::<(&Topic, Decision)>::new(), Vec::new());
+    for topic in selected.filter(|topic| !topic.partitions.is_empty()) {
+        let mut provenance = holds.assess(&facts, topic, link.env().now());
+        unconfirmed.extend(provenance.warning.take().or_else(|| ignored_rival(&facts, topic)));
+        decisions.push((topic, facts.decide(topic, provenance)));
+    }
 
     let (mut routes, mut topics, mut problems) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
     for (topic, decision) in &decisions {
@@ -124,6 +131,7 @@ async fn round<E: Env>(
         );
     }
     let mut warnings = warnings(&facts, &routes, topics.is_empty());
+    warnings.extend(unconfirmed);
     for (name, problem) in without_source(&facts, &mut topics) {
         if link.config.settings.state_of(&name) == LinkState::Promoted {
             &mut problems
@@ -191,6 +199,19 @@ fn without_source(facts: &Facts<'_>, topics: &mut BTreeMap<String, TopicReport>)
         topics.insert(source.clone(), TopicReport { target: target.clone(), state, ..Default::default() });
     }
     problems
+}
+
+/// The warning about another link's record for a copy that belongs to this link.
+fn ignored_rival(facts: &Facts<'_>, topic: &Topic) -> Option<Problem> {
+    let copy = facts.target.metadata.topics.get(&facts.target_name(&topic.name))?;
+    let (other, _) = facts.rival(copy).filter(|(_, counts)| !counts)?;
+    let message = format!(
+        "the record for topic {} in {} on the target is ignored, because the topic is this link's copy; check who \
+         writes to that topic",
+        copy.name,
+        origins_topic(&other)
+    );
+    Some(of_topic(Reason::UnconfirmedOrigin, &topic.name, message))
 }
 
 fn warnings(facts: &Facts<'_>, routes: &BTreeMap<String, Arc<Route>>, is_empty: bool) -> Vec<Problem> {

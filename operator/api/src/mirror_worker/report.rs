@@ -172,6 +172,8 @@ pub enum Reason {
     AclsMissing,
     /// Warning: the worker may not compare users and ACLs.
     AccessNotCompared,
+    /// Warning: nothing confirms what another link has recorded about the origin of a topic.
+    UnconfirmedOrigin,
     /// A reason of a later release.
     #[serde(other)]
     Unknown,

@@ -11,6 +11,7 @@ use client::{Metadata, MirrorMark, MirrorTopic, Topic};
 use model::Uuid;
 
 use super::origins::{Origin, Origins};
+use super::provenance::Provenance;
 use crate::filters::{Filters, is_internal};
 use crate::link::Route;
 use crate::mark::{Ends, FENCE_SUFFIX, Info, STOPPING_SUFFIX, Stage};
@@ -43,18 +44,20 @@ impl ClusterSnapshot {
         })
     }
 
-    fn info(&self, topic: &Topic) -> Option<Info> {
+    pub(super) fn info(&self, topic: &Topic) -> Option<Info> {
         Info::parse(&self.marked(topic).mark.info)
     }
 
-    /// The links that fill a topic, each with the clusters that its records came through.
-    fn origins(&self, topic: &Topic) -> Vec<(String, Vec<String>)> {
-        let mirrored =
-            self.info(topic).filter(|info| matches!(info.stage, Stage::Mirroring | Stage::Adopting));
-        let claimed =
-            self.origins.of(&topic.name).filter(|(_, origin)| origin.topic_id == topic.id.to_string());
-        let claimed = claimed.map(|(link, origin)| (link.to_owned(), origin.origins.clone()));
-        mirrored.map(|info| (info.link, info.origins)).into_iter().chain(claimed).collect()
+    /// The link whose mirror topic this is.
+    fn marking_link(&self, topic: &Topic) -> Option<String> {
+        self.info(topic)
+            .filter(|info| matches!(info.stage, Stage::Mirroring | Stage::Adopting))
+            .map(|info| info.link)
+    }
+
+    /// The links whose records of origins have the topic's id.
+    fn claims<'a>(&'a self, topic: &'a Topic) -> impl Iterator<Item = (&'a str, &'a Origin)> {
+        self.origins.of(&topic.name).filter(|(_, origin)| origin.topic_id == topic.id.to_string())
     }
 }
 
@@ -97,11 +100,25 @@ impl Facts<'_> {
         self.mm2.map_or_else(|| topic.to_owned(), |names| names.target_name(topic))
     }
 
-    fn is_own(&self, copy: &Topic) -> bool {
-        self.target.origins(copy).iter().any(|(link, _)| *link == self.config.name)
+    pub(super) fn is_own(&self, copy: &Topic) -> bool {
+        self.target.marking_link(copy).as_ref() == Some(&self.config.name)
+            || self.target.claims(copy).any(|(link, _)| link == self.config.name)
     }
 
-    fn is_heartbeats(&self, topic: &str) -> bool {
+    /// Another link that claims a copy, and whether that counts. A record does not take a copy from a link that has its
+    /// mark, or that has had it uncontested.
+    pub(super) fn rival(&self, copy: &Topic) -> Option<(String, bool)> {
+        let (own, marking) = (&self.config.name, self.target.marking_link(copy));
+        if let Some(other) = marking.as_ref().filter(|link| *link != own) {
+            return Some((other.clone(), true));
+        }
+        let (other, _) = self.target.claims(copy).find(|(link, _)| link != own)?;
+        let is_uncontested =
+            self.target.claims(copy).any(|(link, origin)| link == own && origin.is_uncontested);
+        Some((other.to_owned(), marking.is_none() && !is_uncontested))
+    }
+
+    pub(super) fn is_heartbeats(&self, topic: &str) -> bool {
         self.mm2.is_some_and(|names| topic.rsplit(&names.settings.separator).next() == Some(HEARTBEATS_TOPIC))
     }
 
@@ -124,11 +141,10 @@ impl Facts<'_> {
         is_wanted && is_granted && !returns && !is_internal(topic, separator)
     }
 
-    pub(super) fn decide(&self, topic: &Topic) -> Decision {
+    pub(super) fn decide(&self, topic: &Topic, provenance: Provenance) -> Decision {
         let name = self.target_name(&topic.name);
         let refuse = |reason, message| Decision::Refuse(of_topic(reason, &topic.name, message));
-        let (other_link, mut origins) = self.source.origins(topic).into_iter().next().unwrap_or_default();
-        if origins.contains(&self.target.id) {
+        if let Some(other_link) = provenance.returned_by {
             if self.mm2.is_none() || name != topic.name {
                 return Decision::Ignore;
             }
@@ -145,18 +161,16 @@ impl Facts<'_> {
             );
             return refuse(Reason::TargetRefused, message);
         }
-        // Anyone may announce a copy without knowing its id, so that only holds up a topic that is not copied yet.
-        let is_announced = self.source.origins.of(&topic.name).any(|(_, origin)| origin.topic_id.is_empty());
-        if is_announced && !self.target.metadata.topics.get(&name).is_some_and(|copy| self.is_own(copy)) {
+        if provenance.is_pending {
             return Decision::Report(TopicState::Pending);
         }
+        let mut origins = provenance.clusters;
         origins.push(self.source.id.clone());
         let copy = self.target.metadata.topics.get(&name).map(Arc::as_ref);
-        let mut claims = copy.into_iter().flat_map(|copy| self.target.origins(copy));
-        if let Some((other, _)) = claims.find(|(link, _)| *link != self.config.name) {
+        if let Some((other, true)) = copy.and_then(|copy| self.rival(copy)) {
             let message = format!(
                 "topic {name} on the target is the copy of link {other}, and a topic has one origin; exclude it from \
-                 one of the links"
+                 one of the links, or if that link is gone, delete any topic {ORIGINS_PREFIX}{other} on the target"
             );
             return refuse(Reason::TopicHasAnotherOrigin, message);
         }
@@ -215,12 +229,7 @@ impl Facts<'_> {
     /// Mode MirrorMaker2.
     fn renumbered(&self, topic: &Topic, name: &str, copy: Option<&Topic>, new: Origin) -> Decision {
         let new = Origin { source_topic: topic.name.clone(), source_topic_id: topic.id.to_string(), ..new };
-        let stored = self
-            .target
-            .origins
-            .of(name)
-            .find(|(link, _)| *link == self.config.name)
-            .map(|(_, origin)| origin);
+        let stored = self.target.origins.get(&self.config.name, name);
         match (copy, stored) {
             (Some(copy), Some(stored)) if stored.topic_id == copy.id.to_string() => {
                 let cluster_id = stored.origins.last().map_or("", String::as_str);

@@ -64,11 +64,18 @@ pub(super) async fn prepare<E: Env>(
     let mut prepared = Prepared::default();
     let (mut creations, mut claims, mut changes, mut growths) =
         (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    let mut diverged = Vec::new();
+    let (mut diverged, mut origins) = (Vec::new(), Vec::new());
     for (topic, decision) in decisions {
         let name = facts.target_name(&topic.name);
         let copy = facts.target.metadata.topics.get(&name);
         let marked = copy.map(|copy| facts.target.marked(copy));
+        // A topic is copied only after a round that found no rival.
+        if let (Decision::Copy(_), Some(stored)) = (decision, facts.target.origins.get(link.id(), &name))
+            && !link.keeps_offsets()
+            && !stored.is_uncontested
+        {
+            origins.push((name.clone(), Origin { is_uncontested: true, ..stored.clone() }));
+        }
         match (decision, copy.zip(marked)) {
             (Decision::CreateMirror(info), _) => creations.push((*topic, name, Some(info.mark(link.id())))),
             (Decision::Claim(origin), copy) => {
@@ -128,13 +135,12 @@ pub(super) async fn prepare<E: Env>(
         }
     }
     // Before the topic exists, so that a link in the other direction never takes it for a local one.
-    let is_announced = |name: &str| facts.target.origins.of(name).any(|(other, _)| other == link.id());
+    let is_announced = |name: &str| facts.target.origins.get(link.id(), name).is_some();
     let announced = claims.iter().filter(|(name, _, id)| id.is_none() && !is_announced(name));
     let announced: Vec<(String, Origin)> =
         announced.map(|(name, origin, _)| (name.clone(), (*origin).clone())).collect();
     if store_origins(link, announced, &mut prepared).await {
         let created = create(link, creations, &mut prepared).await;
-        let mut origins = Vec::new();
         for (name, origin, id) in claims {
             let Some(id) = id.or(created.get(&name).copied()) else { continue };
             let copy_id = if id == Uuid::ZERO { Uuid::from_random(|| link.env().random_u64()) } else { id };

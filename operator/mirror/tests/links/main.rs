@@ -9,6 +9,7 @@ mod faults;
 mod groups;
 mod link;
 mod loops;
+mod origins;
 mod problems;
 mod source_transactions;
 mod switching;
