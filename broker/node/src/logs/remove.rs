@@ -27,6 +27,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             self.dirs.requested_dirs.lock().remove(&partition.key());
             let (dir, delay_ms) =
                 partition.with(|log| (self.dirs.of(log), log.config().file_delete_delay_ms));
+            // Decided before any of them is deleted, or the first to free space would delay the others.
+            let delay_ms = if dir.log_dir.space().is_low() { 0 } else { delay_ms };
             retiring.push((partition.at().clone(), dir, delay_ms));
         }
         for at in unopened {
