@@ -1,6 +1,8 @@
 //! `ottla users`: set, delete and list SCRAM credentials.
 
-use std::io::{IsTerminal, Read};
+mod lockout;
+
+use std::io::{IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
@@ -59,6 +61,9 @@ pub struct Delete {
     /// Only the password of this mechanism
     #[arg(long, value_parser = mechanism)]
     mechanism: Option<ScramMechanism>,
+    /// Do not ask on a terminal before deleting the nodes' own user or the last super user
+    #[arg(long)]
+    yes: bool,
 }
 
 /// List the users that have a SCRAM password.
@@ -87,8 +92,15 @@ pub async fn run(env: Machine, command: Users) -> Outcome {
             alter(&connect.client(env)?, &name, ScramChange::Set { mechanism, password, iterations }).await?;
             note(&format!("set the {mechanism} password of user {name}"));
         }
-        Users::Delete(Delete { connect, name, mechanism }) => {
+        Users::Delete(Delete { connect, name, mechanism, yes }) => {
             let client = connect.client(env)?;
+            let warnings = lockout::warnings(&client, &name, mechanism).await?;
+            warnings.iter().for_each(|warning| note(&format!("warning: {warning}")));
+            if !warnings.is_empty() && !yes && is_declined(&format!("Delete the password of user {name}?")) {
+                let only = mechanism.map(|only| format!(" --mechanism {only}")).unwrap_or_default();
+                let next = format!("ottla users delete {name}{only} --yes");
+                return Err(Failure::new(format!("user {name} was not deleted"), next));
+            }
             let mut is_found = false;
             for mechanism in
                 ScramMechanism::ALL.into_iter().filter(|each| mechanism.is_none_or(|only| only == *each))
@@ -122,6 +134,17 @@ pub async fn run(env: Machine, command: Users) -> Outcome {
         }
     }
     Ok(0)
+}
+
+/// Asks on a terminal, where every answer but yes declines. A script is not asked, and its input is not read.
+fn is_declined(question: &str) -> bool {
+    if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
+        return false;
+    }
+    let mut answer = String::new();
+    let asked =
+        write!(std::io::stderr(), "{question} [y/N] ").and_then(|()| std::io::stdin().read_line(&mut answer));
+    asked.is_err() || !matches!(answer.trim().to_lowercase().as_str(), "y" | "yes")
 }
 
 async fn alter(client: &Client<Machine>, user: &str, change: ScramChange) -> Result<(), client::ClientError> {

@@ -29,8 +29,8 @@ pub use admin::{
     ConfigSource, ControllerListener, CreateTopic, CreatedTopic, DescribedCluster, DescribedGroup,
     DescribedMember, DescribedPartition, DescribedTopic, DescribedTransaction, ElectionType, Feature,
     HangingTransaction, ListedGroup, ListedOffset, ListedTransaction, LogDir, LogDirReplica, MirrorChange,
-    MirrorMark, MirrorTopic, NewPartitions, OffsetCommit, OffsetSpec, Quorum, QuorumReplica, QuotaEntity,
-    Reassignment, ScramChange, ScramCredentials, TransactionFilter, UpgradeType,
+    MirrorMark, MirrorTopic, NewPartitions, OffsetCommit, OffsetSpec, PrivilegedUsers, Quorum, QuorumReplica,
+    QuotaEntity, Reassignment, ScramChange, ScramCredentials, TransactionFilter, UpgradeType,
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,

@@ -29,6 +29,7 @@ mod mutation_quota;
 mod offset_commit;
 mod offset_fetch;
 mod offset_for_leader_epoch;
+mod privileged_users;
 mod produce;
 mod quorum;
 mod reassignments;

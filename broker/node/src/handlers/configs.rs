@@ -17,7 +17,7 @@ use wire::{
 use wire::{alter_configs_response, incremental_alter_configs_response};
 
 use super::response_size::{COPY_COUNT, REPEAT_COUNT_MAX, RESULT_BYTES, at_most};
-use super::{Call, loggers};
+use super::{Call, loggers, privileged_users};
 use crate::config::ListenerRole;
 use crate::context::NodeContext;
 
@@ -55,7 +55,10 @@ pub(crate) async fn describe<E: Env>(
             None if size_bytes > bytes_max => {
                 Err((ErrorCode::PolicyViolation, TOO_MANY_RESOURCES.to_owned()))
             }
-            None => entries(call.node(), &image, resource),
+            None => entries(call.node(), &image, resource).map(|mut entries| {
+                entries.extend(privileged_users::describe(&call, resource));
+                entries
+            }),
         };
         let (entries, error) = match found {
             Ok(entries) => (entries, (ErrorCode::None, String::new())),

@@ -124,3 +124,25 @@ fn describe_configs_shows_no_password() {
         );
     });
 }
+
+#[test]
+fn a_broker_names_its_privileged_users_to_those_who_may_delete_them() {
+    with_cluster(
+        |_| {},
+        async |cluster| {
+            let expected = client::PrivilegedUsers {
+                super_users: ["admin".to_owned()].into(),
+                node_logins: [(Mechanism::Scram(MECHANISM), "admin".to_owned())].into(),
+            };
+            let shop = client(&cluster.env, Some(scram("shop")));
+            for (operation, expected) in
+                [(Operation::DescribeConfigs, Default::default()), (Operation::Alter, expected)]
+            {
+                cluster.grant(&[allow(operation, ResourceType::Cluster, security::acl::CLUSTER_NAME)]).await;
+                assert_eq!(shop.describe_privileged_users(NodeId(3)).await, Ok(expected));
+            }
+            let all = shop.describe_configs(&[ConfigResource::broker(Some(NodeId(3)))], None, false).await;
+            assert!(!format!("{all:?}").contains("ottla.node.logins"), "it is no key of server.properties");
+        },
+    );
+}
