@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
-use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, LOCATION, USER_AGENT};
+use hyper::header::{
+    ACCEPT, AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HOST, LOCATION, TRANSFER_ENCODING, USER_AGENT,
+};
 use hyper::{Method, Request, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -148,8 +150,9 @@ async fn request(
     tls: Option<&TlsSettings>,
     post: Option<(String, String)>,
 ) -> Result<Outcome, BoxError> {
+    let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
     let request = Request::builder()
-        .uri(uri.path_and_query().map_or("/", |path| path.as_str()))
+        .uri(format!("{}{query}", uri.path()))
         .header(HOST, uri.authority().map_or("", |authority| authority.as_str()))
         .header(ACCEPT, ACCEPTED_TYPES)
         .header(USER_AGENT, AGENT);
@@ -186,8 +189,18 @@ async fn exchange(
         if !response.status().is_success() {
             return Err(format!("the response has the status {}", response.status()).into());
         }
-        let body = Limited::new(response.into_body(), file::BYTES_MAX).collect().await?;
-        Ok(Outcome::Document(body.to_bytes().into()))
+        let ends_with_connection =
+            ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|name| response.headers().contains_key(name));
+        let (mut body, mut document) = (Limited::new(response.into_body(), file::BYTES_MAX), Vec::new());
+        while let Some(frame) = body.frame().await {
+            match frame {
+                Ok(frame) => document.extend(frame.into_data().unwrap_or_default()),
+                // Some servers close without TLS's `close_notify`. A document that was cut short is not valid JSON.
+                Err(error) if ends_with_connection && error.is::<hyper::Error>() => break,
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(Outcome::Document(document))
     };
     // The connection ends when the response is dropped, and its errors also reach the response.
     tokio::join!(response, connection).0

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use security::certificate::Serial;
 use tokio::sync::watch;
@@ -64,6 +64,10 @@ impl RefusedSerials {
         let missing: Vec<_> =
             self.paths.iter().filter(|path| matches!(path.try_exists(), Ok(false))).cloned().collect();
         for path in missing.iter().filter(|path| !reported.contains(path)) {
+            if is_in_empty_volume(path) {
+                tracing::info!(path = %path.display(), "no certificate is refused: the list's ConfigMap does not exist yet");
+                continue;
+            }
             tracing::warn!(
                 path = %path.display(),
                 "a file of ottla.ssl.refused.serials.location does not exist, so it refuses no certificate; correct \
@@ -72,4 +76,10 @@ impl RefusedSerials {
         }
         *reported = missing;
     }
+}
+
+/// Whether the directory is how the kubelet mounts an optional ConfigMap that does not exist. The operator creates its
+/// list with the first revocation.
+fn is_in_empty_volume(path: &Path) -> bool {
+    std::fs::read_dir(path.with_file_name("..data")).is_ok_and(|mut files| files.next().is_none())
 }

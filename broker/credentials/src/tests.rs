@@ -161,6 +161,7 @@ async fn a_token_is_requested_with_client_credentials_and_cached() {
 async fn a_few_redirects_that_keep_the_scheme_are_followed() {
     let endpoint = |url: &str| Endpoint::parse(url, TlsSettings::from_files(None, None, POLICY)).unwrap();
     let (other, _requests) = serve(vec![(200, "keys".to_owned())]).await;
+    let other = other.replace("/path", "?v=2");
     let moves = [(301, "/a/b/c"), (302, "../d?x=../1#y"), (307, "?z"), (308, &other)];
     let (url, mut requests) = serve(moves.map(|(status, to)| (status, to.to_owned())).into()).await;
     assert_eq!(endpoint(&url).fetch(None).await.unwrap(), b"keys");

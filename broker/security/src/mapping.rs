@@ -154,6 +154,7 @@ mod tests {
             ("RULE:CN=(a)/$1/", "CN=a,O=b", None),
             ("RULE:CN=(a)/$12-$7/", "CN=a", Some("a2-$7")),
             (r"RULE:CN=(?<team>\w+)\/(\w+)/${team}\/\$$2/", "CN=a/b", Some("a/$b")),
+            (r"RULE:CN=(\H+)\h\Z/$1/", "CN=a\u{a0}", Some("a")),
             ("RULE:.*/a/", "CN=b", Some("aa")),
             (r"RULE:CN=(\w+)/$1/", "CN=zoë", None),
             (r"RULE:(?U)CN=(\w+)/$1/", "CN=zoë", Some("zoë")),

@@ -1,5 +1,6 @@
 //! Validation of the JSON Web Tokens that OAUTHBEARER clients present.
 
+mod json;
 mod keys;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -16,8 +17,10 @@ use crate::{Secret, trim_like_java};
 
 type Claims = Map<String, Value>;
 
-/// The longest token.
-const TOKEN_BYTES_MAX: usize = 64 << 10;
+/// The longest token: the default of `sasl.server.max.receive.size`.
+const TOKEN_BYTES_MAX: usize = 512 << 10;
+/// Kafka counts a token's lifetime in nanoseconds, and fails beyond these 292 years.
+const LIFETIME_MS_MAX: i64 = i64::MAX / 1_000_000;
 
 /// What a token must satisfy.
 #[derive(Clone, Debug)]
@@ -67,7 +70,7 @@ fn decode(text: &str) -> Option<Vec<u8>> {
 }
 
 fn object(part: &str) -> Option<Claims> {
-    serde_json::from_slice(&decode(part)?).ok()
+    json::object(&decode(part)?)
 }
 
 fn text<'a>(object: &'a Claims, name: &str) -> Option<&'a str> {
@@ -140,6 +143,9 @@ impl Validator {
         if now.saturating_sub(skew) >= expires_at {
             return Err(invalid(format!("expired {} s ago", now.saturating_sub(expires_at) / 1000)));
         }
+        if !self.is_unsecured && expires_at.saturating_sub(now) > LIFETIME_MS_MAX {
+            return Err(invalid("expires in more than 292 years; 'exp' must be in seconds"));
+        }
         if time(claims, "nbf").is_some_and(|not_before| not_before > now.saturating_add(skew)) {
             return Err(invalid("is not valid yet (nbf)"));
         }
@@ -168,6 +174,9 @@ impl Validator {
         let subject =
             subject.map(|subject| if self.is_unsecured { subject } else { trim_like_java(subject) });
         let subject = subject.ok_or_else(|| missing(&self.subject_claim))?.to_owned();
+        if subject.contains(char::REPLACEMENT_CHARACTER) {
+            return Err(invalid(format!("has a claim '{}' that is not valid Unicode", self.subject_claim)));
+        }
         Ok(ValidToken { subject, expires_at: TimestampMs(expires_at) })
     }
 }

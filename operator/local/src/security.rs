@@ -146,6 +146,11 @@ impl Security {
             match (listener.authentication_type(), &clients_ca, given_cas) {
                 (Some(ListenerAuthenticationType::Tls), Some(ca), _) => {
                     write(ListenerFile::ClientCas, &(ca.bundle() + given_cas.unwrap_or_default()))?;
+                    // Brokers warn about a list that is missing.
+                    let refused = Path::new(&security.paths.refused_serials);
+                    if !refused.exists() {
+                        write_private(refused, "")?;
+                    }
                 }
                 (_, _, Some(cas)) => write(ListenerFile::JwksCas, cas)?,
                 _ => {}

@@ -111,6 +111,9 @@ fn class(token: &str, flags: Flags) -> String {
 fn escape(token: &str, flags: Flags) -> String {
     let name = match token {
         r"\<" | r"\>" => return token[1..].to_owned(),
+        r"\Z" => return r"\z".to_owned(),
+        r"\h" => return r"[\t\p{Zs}\x{180e}]".to_owned(),
+        r"\H" => return r"[^\t\p{Zs}\x{180e}]".to_owned(),
         _ if flags.has_unicode_classes => return token.to_owned(),
         r"\b" | r"\B" => return format!("(?-u:{token})"),
         r"\w" | r"\W" => "word",

@@ -74,7 +74,8 @@ impl Key {
         if text(entry, "use").is_some_and(|usage| usage != "sig") {
             return None;
         }
-        let bytes = |name: &str| decode(text(entry, name)?);
+        // Some providers use the standard Base64 alphabet, which Kafka reads too.
+        let bytes = |name: &str| decode(&text(entry, name)?.replace('+', "-").replace('/', "_"));
         // Some providers write a leading zero, as a signed integer has.
         let integer = |name: &str| Some(bytes(name)?.into_iter().skip_while(|byte| *byte == 0).collect());
         let curve = |point| Some(Material::Curve { name: text(entry, "crv")?.to_owned(), point });

@@ -32,7 +32,8 @@ fn token(key: &EcdsaKeyPair, header: &Value, changes: &Value) -> String {
 #[test]
 fn only_a_signed_current_token_for_this_audience_is_accepted() {
     let key = new_key();
-    let [x, y] = [1..33, 33..65].map(|range| URL_SAFE_NO_PAD.encode(&key.public_key().as_ref()[range]));
+    let x = URL_SAFE_NO_PAD.encode(&key.public_key().as_ref()[1..33]);
+    let y = base64::engine::general_purpose::STANDARD.encode(&key.public_key().as_ref()[33..]);
     let document = json!({"keys": [{"kty": "oct", "k": "AA"}, {"kty": "EC", "crv": "P-256", "kid": "a", "x": x, "y": y}]});
     let keys = KeySet::parse(document.to_string().as_bytes()).unwrap();
     let validate = |token: &str| validator().validate(token, &keys, NOW).map_err(|error| error.to_string());
@@ -64,6 +65,7 @@ fn only_a_signed_current_token_for_this_audience_is_accepted() {
         (token(&key, &header, &json!({"nbf": "5000"})), "'nbf' that is not a number"),
         (token(&key, &header, &json!({"aud": ["kafka", 1]})), "'aud' that is not text"),
         (token(&key, &header, &json!({"iat": 1101})), "expires before its 'iat'"),
+        (token(&key, &header, &json!({"exp": 1_800_000_000_000_i64})), "must be in seconds"),
         ("opaque".to_owned(), "not a JSON Web Token"),
     ] {
         assert!(validate(&token).unwrap_err().contains(expected), "{expected}");

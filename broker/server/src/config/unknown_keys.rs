@@ -150,6 +150,9 @@ fn hint(name: &str) -> Hint {
             .first()
             .map_or(Hint::Origin("a topic config"), |(default, _)| Hint::TopicConfig(default));
     }
+    if listener.is_some() && OWN_KEYS.iter().any(|own| own.name == key) {
+        return Hint::Origin("a key of the whole node, which cannot have a listener's prefix");
+    }
     let prefix = printable(&name[..name.len() - key.len()]);
     near_miss(key).map_or(Hint::Nothing, |known| Hint::NearMiss(format!("{prefix}{known}")))
 }
@@ -188,6 +191,7 @@ mod tests {
         for name in ["audit.topic.replication.factor", "log.retention.days", "num.threads", "rack.id", ""] {
             assert_eq!(hint(name), Hint::Nothing, "{name}");
         }
+        assert!(matches!(hint("listener.name.a.super.users"), Hint::Origin(_)));
         assert_eq!(hint("fetch.min.bytes"), Hint::Origin("a client config"), "not fetch.max.bytes");
         assert_eq!(hint("listener.name.a.confluent.x"), Hint::Origin("for Confluent Platform"));
     }

@@ -78,6 +78,8 @@ fn certificates_give_principals_until_their_serial_numbers_are_refused() {
         assert_eq!(is_super_user(&open).await, Ok(true));
         fs::write(dir.join("refused"), "serial=AB\n").unwrap();
         broker.read_until("message", "loaded the serial numbers of refused certificates");
+        let was_missed = |line: &Value| line["path"].as_str().is_some_and(|path| path.ends_with("/refused"));
+        assert!(broker.log.iter().any(was_missed), "the missing file is logged");
         assert!(is_super_user(&open).await.is_err() && rights(apps, &admin.1).await.is_err());
         assert!(
             broker

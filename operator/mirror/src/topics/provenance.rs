@@ -160,6 +160,7 @@ impl Facts<'_> {
             [original.id, Uuid::ZERO].iter().any(|id| id.to_string() == record.source_topic_id)
         };
         let original = self.target.metadata.topics.get(&record.source_topic);
+        let original = original.filter(|_| original_names(&topic.name).any(|it| it == record.source_topic));
         let has_original =
             is_direct && original.is_some_and(|original| has_id(original) && self.may_be_original(original));
         let expiring = if is_overdue { Effect::Disregard } else { Effect::Wait };
@@ -198,11 +199,17 @@ impl Facts<'_> {
     /// Whether the target has a topic from which a chain of links could have made this one: each link prefixes or keeps
     /// the name.
     fn has_ancestor(&self, topic: &Topic) -> bool {
-        let mut suffixes = topic.name.char_indices().map(|(start, _)| &topic.name[start..]);
-        suffixes.any(|name| {
+        original_names(&topic.name).any(|name| {
             self.target.metadata.topics.get(name).is_some_and(|found| self.may_be_original(found))
         })
     }
+}
+
+/// The name itself, and what follows each separator in it. Any suffix would let a tenant's topic `s` confirm a record for
+/// `payments`.
+fn original_names(copy: &str) -> impl Iterator<Item = &str> {
+    let separators = copy.match_indices(|character: char| !character.is_ascii_alphanumeric());
+    std::iter::once(copy).chain(separators.map(|(start, separator)| &copy[start + separator.len()..]))
 }
 
 /// The id of a `KafkaMirrorLink` is its namespace, a dot and its name.

@@ -121,6 +121,22 @@ fn a_record_that_may_prevent_a_loop_holds_and_is_reported_until_its_topic_is_del
 }
 
 #[test]
+fn a_topic_whose_name_is_merely_a_suffix_confirms_no_record() {
+    for is_direct in [true, false] {
+        with_clusters(1, 1, async |a, b| {
+            fill(a).await;
+            let (suffix, target) = (&TOPIC[1..], b.id().await);
+            b.create(suffix, 1, &[]).await;
+            let origins = if is_direct { vec![&*target] } else { vec![&*target, "elsewhere"] };
+            let mut forged = record(suffix, &origins, &a.topic_id(TOPIC).await);
+            forged["sourceTopicId"] = b.topic_id(suffix).await.into();
+            a.forge(TOPIC, &forged).await;
+            warns(&Link::start(a, b, PRESERVING, json!({})), "keeps the topic from being copied").await;
+        });
+    }
+}
+
+#[test]
 fn no_record_on_either_side_stops_a_running_copy() {
     for is_on_source in [true, false] {
         in_both_modes(async |a, b, mode| {

@@ -1,12 +1,15 @@
 //! Which certificates a trust store vouches for. `webpki` builds and verifies the chains; the rest are Java's rules.
 
+use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use tokio_rustls::rustls::pki_types::{CertificateDer, SignatureVerificationAlgorithm, UnixTime};
 use tokio_rustls::rustls::{CertificateError, DistinguishedName, Error, OtherError, RootCertStore};
 use webpki::{EndEntityCert, ExtendedKeyUsageValidator, KeyPurposeId, KeyPurposeIdIter, VerifiedPath};
-use x509_parser::prelude::{FromDer, ParsedExtension, X509Certificate, X509Version};
+use x509_parser::prelude::{
+    FromDer, GeneralName, GeneralSubtree, ParsedExtension, X509Certificate, X509Version,
+};
 use x509_parser::public_key::PublicKey;
 
 use super::TlsError;
@@ -84,11 +87,15 @@ impl TrustStore {
         if self.entries.contains(der) {
             return Ok(());
         }
-        // `webpki` does not look at the key usage of CAs.
+        // `webpki` looks neither at the key usage of CAs nor at the common name, which makes the principal.
         let check_issuers = |path: &VerifiedPath<'_>| {
-            let mut issuers = path.intermediate_certificates();
-            let is_valid = issuers.all(|issuer| parse(&issuer.der()).is_ok_and(|issuer| may_sign(&issuer)));
-            if is_valid { Ok(()) } else { Err(webpki::Error::EndEntityUsedAsCa) }
+            path.intermediate_certificates().try_for_each(|issuer| match parse(&issuer.der()) {
+                Ok(issuer) if !permits_common_name(&issuer, &leaf) => {
+                    Err(webpki::Error::NameConstraintViolation)
+                }
+                Ok(issuer) if may_sign(&issuer) => Ok(()),
+                _ => Err(webpki::Error::EndEntityUsedAsCa),
+            })
         };
         let verified = EndEntityCert::try_from(der).and_then(|certificate| {
             let (anchors, check) =
@@ -115,7 +122,18 @@ impl TrustStore {
             sent.iter().chain([leaf]).any(|signed| signed.issuer().as_raw() == issuer.subject().as_raw())
         };
         let mut issuers = entries.iter().chain(&sent).filter(has_signed);
+        let is_spelled_otherwise = |issuer: &X509Certificate<'_>| {
+            let name = issuer.subject();
+            let mut named = sent.iter().chain([leaf]).map(|signed| signed.issuer());
+            named.any(|it| {
+                it.as_raw() != name.as_raw() && it.to_string().eq_ignore_ascii_case(&name.to_string())
+            })
+        };
         let reason = match error {
+            Pki::UnknownIssuer if entries.iter().chain(&sent).any(is_spelled_otherwise) => {
+                "has its issuer's name in another case or encoding than the CA's own certificate; reissue it with \
+                 the CA's certificate that is in use"
+            }
             Pki::UnknownIssuer if entries.iter().filter(has_signed).any(|entry| !may_sign(entry)) => {
                 "is signed by an entry of the trust store that is no CA; reissue it from a CA with \
                  basicConstraints=CA:TRUE, or add this very certificate to the trust store"
@@ -127,6 +145,10 @@ impl TrustStore {
             Pki::InvalidSignatureForPublicKey => return CertificateError::BadSignature.into(),
             Pki::CertExpired { .. } | Pki::CertNotValidYet { .. } => {
                 "has an intermediate CA that has expired or is not valid yet; renew that CA's certificate"
+            }
+            Pki::NameConstraintViolation => {
+                "is outside the name constraints of a CA, or those are on other names than DNS names and IP \
+                 addresses, which is not supported; reissue it within them, or from a CA without such constraints"
             }
             Pki::UnsupportedCertVersion => {
                 "or its intermediate CA is X.509 version 1; reissue it with an extension, such as extendedKeyUsage"
@@ -196,9 +218,35 @@ fn may_sign(certificate: &X509Certificate<'_>) -> bool {
     certificate.is_ca() && usage.is_ok_and(|usage| usage.is_none_or(|usage| usage.value.key_cert_sign()))
 }
 
+/// As in Java, a common name that could be a DNS name counts as one, unless the certificate lists its DNS names.
+fn permits_common_name(issuer: &X509Certificate<'_>, leaf: &X509Certificate<'_>) -> bool {
+    let Ok(Some(constraints)) = issuer.name_constraints() else { return true };
+    let listed = leaf.subject_alternative_name().ok().flatten();
+    let lists_names = listed
+        .is_some_and(|it| it.value.general_names.iter().any(|name| matches!(name, GeneralName::DNSName(_))));
+    let is_dns_name = |name: &&str| {
+        name.bytes().all(|it| it.is_ascii_alphanumeric() || b".-".contains(&it))
+            && name.parse::<IpAddr>().is_err()
+    };
+    let name = leaf.subject().iter_common_name().last().and_then(|name| name.as_str().ok());
+    let Some(name) = name.filter(|name| !lists_names && is_dns_name(name)) else { return true };
+    let name = format!(".{}", name.to_lowercase());
+    let matches = |subtrees: &Option<Vec<GeneralSubtree<'_>>>| -> Vec<bool> {
+        let domains = subtrees.iter().flatten().filter_map(|subtree| match subtree.base {
+            GeneralName::DNSName(domain) => Some(domain.trim_start_matches('.').to_lowercase()),
+            _ => None,
+        });
+        domains.map(|domain| domain.is_empty() || name.ends_with(&format!(".{domain}"))).collect()
+    };
+    let permitted = matches(&constraints.value.permitted_subtrees);
+    (permitted.is_empty() || permitted.contains(&true))
+        && !matches(&constraints.value.excluded_subtrees).contains(&true)
+}
+
 fn has_short_key(certificate: &X509Certificate<'_>) -> bool {
     let Ok(PublicKey::RSA(key)) = certificate.public_key().parsed() else { return false };
-    key.modulus.iter().skip_while(|byte| **byte == 0).count() * 8 < RSA_BITS_MIN
+    let mut bytes = key.modulus.iter().skip_while(|byte| **byte == 0);
+    bytes.next().is_none_or(|first| first.ilog2() as usize + 1 + bytes.count() * 8 < RSA_BITS_MIN)
 }
 
 fn check_validity(certificate: &X509Certificate<'_>, time: UnixTime) -> Result<(), CertificateError> {

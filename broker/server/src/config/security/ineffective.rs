@@ -38,7 +38,8 @@ pub(super) fn warnings(
     let of_names = super_users.filter(|user| user.name() != user.name().trim()).map(|user| {
         format!("{} has {:?}, whose space is part of the name; remove it", own::SUPER_USERS, user.as_str())
     });
-    of_keys.chain(of_names).collect()
+    let of_listeners = config.listeners.keys().flat_map(|listener| setup.weaker_than_it_appears(listener));
+    of_keys.chain(of_names).chain(of_listeners).collect()
 }
 
 impl Setup<'_> {
@@ -62,6 +63,27 @@ impl Setup<'_> {
             None => self.why_not_anywhere(key),
         }?;
         Some(format!("{name} has no effect, because {reason}"))
+    }
+
+    /// Keys that do something elsewhere, but not what one would expect on this listener.
+    fn weaker_than_it_appears(&self, listener: &str) -> Vec<String> {
+        let (keys, protocol) =
+            (ListenerKeys::new(self.entries, listener), self.listeners.protocols[listener]);
+        let mut warnings = Vec::new();
+        let wants_certificates = keys.given(CLIENT_AUTH).is_some_and(|value| value.starts_with("requ"));
+        if protocol == SecurityProtocol::SaslSsl && wants_certificates && !keys.is_own(CLIENT_AUTH) {
+            warnings.push(format!(
+                "{CLIENT_AUTH} has no effect on listener {listener}, which uses SASL and reads only {}",
+                keys.full_name(CLIENT_AUTH)
+            ));
+        }
+        let names_a_version = keys.given("ssl.protocol").is_some_and(|version| version == "TLSv1.3");
+        if protocol.has_tls() && names_a_version && keys.given("ssl.enabled.protocols").is_none() {
+            warnings.push(format!(
+                "ssl.protocol has no effect, and listener {listener} accepts TLS 1.2 too; set ssl.enabled.protocols"
+            ));
+        }
+        warnings
     }
 
     /// `prefix` is a listener's name, and perhaps a mechanism's.
@@ -94,19 +116,14 @@ impl Setup<'_> {
             [CLIENT_AUTH, MAPPING_RULES, own::REFUSED_SERIALS, MECHANISMS, REAUTHENTICATION, JWKS_URL];
         let encrypts =
             ["ssl.keystore.location", "ssl.keystore.key", "ssl.enabled.protocols", "ssl.cipher.suites"];
-        if ![&protects[..], &encrypts, &EXPECTED_CLAIMS].iter().any(|keys| keys.contains(&key)) {
+        // A controller's file often has the brokers' keys too, without their listeners.
+        let is_shared =
+            self.listeners.inter_broker.is_empty() && ![CLIENT_AUTH, own::REFUSED_SERIALS].contains(&key);
+        if is_shared || ![&protects[..], &encrypts, &EXPECTED_CLAIMS].iter().any(|keys| keys.contains(&key)) {
             return None;
         }
-        let reasons = self.listeners.protocols.iter().map(|(name, protocol)| {
-            let is_ignored = key == CLIENT_AUTH && *protocol == SecurityProtocol::SaslSsl;
-            if is_ignored && !ListenerKeys::new(self.entries, name).is_own(key) {
-                return Some(format!(
-                    "listener {name} uses SASL and reads only {LISTENER_PREFIX}{}.{key}",
-                    name.to_lowercase()
-                ));
-            }
-            self.why_not_on(name, *protocol, key)
-        });
+        let reasons =
+            self.listeners.protocols.iter().map(|(name, protocol)| self.why_not_on(name, *protocol, key));
         Some(reasons.collect::<Option<Vec<_>>>()?.join(", and "))
     }
 

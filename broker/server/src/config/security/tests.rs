@@ -192,6 +192,7 @@ fn a_key_in_a_place_where_it_is_not_read_is_warned_about() {
         ("SSL", "listener.name.apps.sasl.enabled.mechanisms=PLAIN", "listener APPS does not use SASL"),
         ("SSL", "ottla.ssl.refused.serials.location=/r", "does not ask for client certificates"),
         ("SSL", "ssl.principal.mapping.rules=RULE:a/b/", "does not ask for client certificates"),
+        ("SSL", "ssl.protocol=TLSv1.3", "accepts TLS 1.2 too"),
         ("SSL", "ssl.enabled.protocols=TLSv1.1,TLSv1.2", "ignoring TLSv1.1"),
         ("SSL", "ssl.cipher.suites=TLS_AES_128_GCM_SHA256, TLS_RSA_X", "ignoring TLS_RSA_X"),
     ] {

@@ -9,13 +9,10 @@ use super::super::explain::describe;
 use super::super::trust::{Purpose, TrustStore};
 use super::*;
 
+type Change = fn(&mut CertificateParams);
 type Signer = Issuer<'static, KeyPair>;
 
-fn make(
-    name: &str,
-    issuer: Option<&Signer>,
-    change: fn(&mut CertificateParams),
-) -> (CertificateDer<'static>, Signer) {
+fn make(name: &str, issuer: Option<&Signer>, change: Change) -> (CertificateDer<'static>, Signer) {
     let (pem, signer) = issue(issuer, |params| {
         params.distinguished_name.push(DnType::CommonName, name);
         change(params);
@@ -57,7 +54,7 @@ fn verify(entry: &CertificateDer<'static>, chain: &[&CertificateDer<'static>]) -
 #[test]
 fn only_cas_and_version_1_roots_vouch_for_what_they_sign() {
     let (_, root) = make("root", None, ca);
-    let cases: [(fn(&mut CertificateParams), bool); 4] = [
+    let cases: [(Change, bool); 4] = [
         (ca, true),
         (|_| {}, false),
         (|params| params.is_ca = IsCa::ExplicitNoCa, false),
@@ -136,5 +133,22 @@ fn a_refused_client_certificate_has_its_cause_named() {
     ] {
         let error = verify(&root, &[&certificate]).unwrap_err();
         assert!([cause, "CN=shop", "reissue"].iter().all(|part| error.contains(part)), "{error}");
+    }
+}
+
+#[test]
+fn a_common_name_must_be_within_the_constraints_of_its_ca() {
+    let (root, signer) = make("root", None, ca);
+    let (intermediate, signer) = make("shop", Some(&signer), |params| {
+        ca(params);
+        let permitted_subtrees = vec![rcgen::GeneralSubtree::DnsName("shop.example".to_owned())];
+        params.name_constraints =
+            Some(rcgen::NameConstraints { permitted_subtrees, excluded_subtrees: Vec::new() });
+    });
+    for (name, is_within) in
+        [("App.Shop.example", true), ("The shop", true), ("admin", false), ("myshop.example", false)]
+    {
+        let (leaf, _) = make(name, Some(&signer), |params| params.subject_alt_names.clear());
+        assert_eq!(verify(&root, &[&leaf, &intermediate]).is_ok(), is_within, "{name}");
     }
 }
