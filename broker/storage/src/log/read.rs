@@ -159,6 +159,7 @@ impl<E: Env> Log<E> {
     ) -> Result<(ReadSlice<FileOf<E>>, Vec<AbortedTransaction>), ReadError> {
         // A derivation may have found an open transaction since the caller chose its bound.
         let upper_bound = request.upper_bound.min(self.last_stable_offset());
+        mistakes::inject!(OpenTransactionsAreRead => let upper_bound = upper_bound.max(request.upper_bound));
         let mut slice = self.read(&ReadRequest { upper_bound, ..*request }, pages)?;
         if slice.first_offset.is_some_and(|first| self.segments[self.segment_of(first)].has_transactions) {
             let aborted = self.aborted_transactions(request.offset..slice.end_offset, pages)?;
