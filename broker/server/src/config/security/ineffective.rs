@@ -7,6 +7,7 @@ use security::sasl::Mechanism;
 
 use super::SecuritySources;
 use super::keys::ListenerKeys;
+use super::sasl::{JWKS_URL, MECHANISMS};
 use crate::config::entries::Entries;
 use crate::config::keys as own;
 use crate::config::listeners::Listeners;
@@ -14,9 +15,7 @@ use crate::config::listeners::Listeners;
 const LISTENER_PREFIX: &str = "listener.name.";
 const CLIENT_AUTH: &str = "ssl.client.auth";
 const MAPPING_RULES: &str = "ssl.principal.mapping.rules";
-const MECHANISMS: &str = "sasl.enabled.mechanisms";
 const REAUTHENTICATION: &str = "connections.max.reauth.ms";
-const JWKS_URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 const EXPECTED_CLAIMS: [&str; 2] = ["sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.expected.audience"];
 
 struct Setup<'a> {

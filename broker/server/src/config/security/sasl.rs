@@ -15,10 +15,10 @@ use super::keys::ListenerKeys;
 use super::split;
 use crate::config::{ConfigError, Remark, keys as own};
 
-const MECHANISMS: &str = "sasl.enabled.mechanisms";
+pub(super) const MECHANISMS: &str = "sasl.enabled.mechanisms";
 const JAAS: &str = "sasl.jaas.config";
 const HANDLER: &str = "sasl.server.callback.handler.class";
-const JWKS_URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
+pub(super) const JWKS_URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 const UNSECURED_HANDLER: &str = "OAuthBearerUnsecuredValidatorCallbackHandler";
 /// Kafka's own server callback handlers.
 const HANDLERS: [&str; 4] = [
