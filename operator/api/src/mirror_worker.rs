@@ -16,7 +16,7 @@ pub use names::{
     HEARTBEATS_TOPIC, MirrorMaker2Names, ORIGINS_PREFIX, STATE_PREFIX, origins_topic, state_topic,
     transactional_id_prefix,
 };
-pub use report::{PROBLEMS_MAX, Problem, Reason, Recopy, Report, TopicReport, TopicState};
+pub use report::{KnownLag, PROBLEMS_MAX, Problem, Reason, Recopy, Report, TopicReport, TopicState};
 
 pub(crate) static SCHEMA: LazyLock<Value> = LazyLock::new(schema_of::<WorkerConfig>);
 
@@ -41,7 +41,7 @@ pub struct WorkerConfig {
     /// Limit on the bytes per second that all workers together read from the source.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_bytes_per_second: Option<Quantity>,
-    /// Approves the deletion of the diverged topics that [`Recopy::approval`] stands for.
+    /// Approves the deletion of the diverged topics that [`Recopy::approval`] stands for, or accepts stored warnings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 200))]
     pub approval: Option<String>,

@@ -100,6 +100,8 @@ pub(crate) struct Session<'a, E: Env> {
     pub(crate) store: Store<E>,
     /// `None` until the topics were discovered once.
     pub(crate) routes: watch::Sender<Option<Routes>>,
+    /// The source's topics that are copies of the target's, each with the name of its original.
+    pub(crate) returning: Mutex<BTreeMap<String, String>>,
     /// Held while group offsets are copied.
     pub(crate) group_sync: tokio::sync::Mutex<()>,
     /// Held while progress is stored.

@@ -169,8 +169,8 @@ async fn join<E: Env>(link: &Link<E>) -> Result<Session<'_, E>, (&'static str, C
     };
     // Only a claim that was written within the generation is ordered correctly against those of later owners.
     link.member.heartbeat(rank).await.map_err(during("stay in the workers' group"))?;
-    let (routes, group_sync, flushing, mm2_state) = Default::default();
-    Ok(Session { link, rank, store, routes, group_sync, flushing, mm2_state })
+    let (routes, returning, group_sync, flushing, mm2_state) = Default::default();
+    Ok(Session { link, rank, store, routes, returning, group_sync, flushing, mm2_state })
 }
 
 async fn claim<E: Env>(link: &Link<E>, rank: Rank) -> Result<Store<E>, ClientError> {

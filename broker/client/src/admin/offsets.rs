@@ -189,13 +189,34 @@ impl<E: Env> Client<E> {
         group: &str,
         partitions: Option<&[TopicPartition]>,
     ) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
+        self.request_offsets(group, partitions, false).await
+    }
+
+    /// [`Client::fetch_offsets`] once no open transaction has an offset of the group in these partitions; until then it
+    /// fails with `UNSTABLE_OFFSET_COMMIT`. Kafka before 2.5 does not wait.
+    pub async fn fetch_stable_offsets(
+        &self,
+        group: &str,
+        partitions: &[TopicPartition],
+    ) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
+        self.request_offsets(group, Some(partitions), true).await
+    }
+
+    async fn request_offsets(
+        &self,
+        group: &str,
+        partitions: Option<&[TopicPartition]>,
+        is_stable: bool,
+    ) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
         let build = |version| {
+            let require_stable = is_stable && version >= 7;
             let indexes = |key: &TopicPartition| key.partition.0;
             if version < 8 {
                 let topic = |(name, partition_indexes)| OffsetFetchRequestTopic { name, partition_indexes };
                 return OffsetFetchRequest {
                     group_id: group.to_owned(),
                     topics: partitions.map(|keys| by_topic(keys, indexes).map(topic).collect()),
+                    require_stable,
                     ..Default::default()
                 };
             }
@@ -206,7 +227,7 @@ impl<E: Env> Client<E> {
             };
             let topics = partitions.map(|keys| by_topic(keys, indexes).map(topic).collect());
             let group = OffsetFetchRequestGroup { group_id: group.to_owned(), topics, ..Default::default() };
-            OffsetFetchRequest { groups: vec![group], ..Default::default() }
+            OffsetFetchRequest { groups: vec![group], require_stable, ..Default::default() }
         };
         let check = |response: &wire::OffsetFetchResponse| {
             let code = response.groups.first().map_or(response.error_code, |group| group.error_code);

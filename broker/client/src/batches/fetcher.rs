@@ -1,5 +1,5 @@
-//! Fetches the committed batches of many partitions, with one fetch session for each leader. After a change of leader
-//! it checks that the new one still has what was read (KIP-320).
+//! Fetches the committed batches of many partitions, with one fetch session for each leader. Before the first fetch
+//! from a leader it checks that the leader has what was read (KIP-320).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -49,6 +49,9 @@ pub enum FetchFailure {
         /// The offset after what was read.
         position: Offset,
     },
+    /// The leader responds again after an error. It may have another log under the same leader epoch, as after a restore
+    /// from a backup, so the caller has to check the position.
+    Interrupted,
     /// The data at the position is not a record batch.
     Unreadable(Offset, BatchError),
     /// An error that is not retriable, or that persisted beyond the retry limit.
@@ -369,7 +372,9 @@ impl<E: Env> BatchFetcher<E> {
             return self.on_error(partition, error, results);
         }
         let Some(assigned) = self.partitions.get_mut(&partition) else { return };
-        assigned.failing = None;
+        if assigned.failing.is_some() {
+            return self.fail(partition, FetchFailure::Interrupted, results);
+        }
         let start = assigned.position.offset;
         match read(&partition, &mut assigned.position, data) {
             Ok(fetched) => {

@@ -39,6 +39,13 @@ pub struct IdempotentProducer {
     pub(super) epoch: ProducerEpoch,
 }
 
+impl IdempotentProducer {
+    /// The producer id in its batches.
+    pub fn id(&self) -> ProducerId {
+        self.id
+    }
+}
+
 /// A write that all in-sync replicas have.
 #[derive(Debug)]
 pub struct Acknowledged<T> {

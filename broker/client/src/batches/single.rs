@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use env::Env;
-use model::{LeaderEpoch, Offset, ProducerId, TopicPartition, Uuid};
+use model::{LeaderEpoch, Offset, PartitionIndex, ProducerId, TopicPartition, Uuid};
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::{FetchRequest, InitProducerIdRequest, InitProducerIdResponse, ProduceRequest};
 
 use super::fetcher::{NAMED_FETCH_VERSION, PARTITION_BYTES_MAX, read};
 use super::producer::{NAMED_PRODUCE_VERSION, produce_request, produce_results};
+use super::routing::by_topic;
 use super::{FetchPosition, IdempotentProducer};
 use crate::client::{Outcomes, Route};
 use crate::{Client, ClientError, FetchedPartition, IsolationLevel};
@@ -82,40 +83,65 @@ impl<E: Env> Client<E> {
         partition: &TopicPartition,
         offset: Offset,
     ) -> Result<FetchedPartition, ClientError> {
-        let outcomes =
-            self.each_by_leader("Fetch", vec![partition.clone()], |connection, _, limit| async move {
-                let leader = self.metadata().leader(&partition.topic, partition.partition);
-                let partitions = vec![FetchPartition {
-                    partition: partition.partition.0,
-                    current_leader_epoch: leader.map_or(-1, |(_, epoch)| epoch.0),
-                    fetch_offset: offset.0,
+        let offsets = BTreeMap::from([(partition.clone(), offset)]);
+        only("Fetch", partition, self.fetch_each(isolation, &offsets).await)
+    }
+
+    /// Fetches from each partition once, without waiting. A leader returns about 4 MiB, so partitions with records can
+    /// be returned without any, except for its first.
+    pub async fn fetch_each(
+        &self,
+        isolation: IsolationLevel,
+        offsets: &BTreeMap<TopicPartition, Offset>,
+    ) -> Outcomes<TopicPartition, FetchedPartition> {
+        self.each_by_leader(
+            "Fetch",
+            offsets.keys().cloned().collect(),
+            |connection, keys, limit| async move {
+                let metadata = self.metadata();
+                let item = |key: &TopicPartition| FetchPartition {
+                    partition: key.partition.0,
+                    current_leader_epoch: metadata
+                        .leader(&key.topic, key.partition)
+                        .map_or(-1, |(_, epoch)| epoch.0),
+                    fetch_offset: offsets[key].0,
                     partition_max_bytes: PARTITION_BYTES_MAX,
                     ..Default::default()
-                }];
+                };
+                let topics =
+                    by_topic(keys.iter().map(|key| (key, Uuid::ZERO, item(key))).collect()).into_iter();
                 let request = FetchRequest {
                     isolation_level: isolation as i8,
-                    topics: vec![FetchTopic {
-                        topic: partition.topic.clone(),
-                        topic_id: Uuid::ZERO,
-                        partitions,
-                    }],
+                    max_bytes: 4 * PARTITION_BYTES_MAX,
+                    topics: topics
+                        .map(|(topic, topic_id, partitions)| FetchTopic { topic, topic_id, partitions })
+                        .collect(),
                     ..Default::default()
                 };
                 let version = connection.version_of::<FetchRequest>(NAMED_FETCH_VERSION)?;
-                let response = connection.request_at(&request, version, limit).await?;
-                let Some(data) = response.responses.into_iter().flat_map(|topic| topic.partitions).next()
-                else {
-                    return Ok(Vec::new());
-                };
-                ClientError::check(|| format!("partition {partition}"), data.error_code, None)?;
-                let fetched = read(partition, &mut FetchPosition { offset, epoch: LeaderEpoch::NONE }, data)
-                    .map_err(|error| ClientError::Corrupt {
-                        partition: partition.to_string(),
-                        reason: error.to_string(),
-                    });
-                Ok(vec![(partition.clone(), fetched)])
-            });
-        only("Fetch", partition, outcomes.await)
+                let mut outcomes = Vec::new();
+                for topic in connection.request_at(&request, version, limit).await?.responses {
+                    for data in topic.partitions {
+                        let key =
+                            TopicPartition::new(topic.topic.clone(), PartitionIndex(data.partition_index));
+                        let Some(&offset) = offsets.get(&key) else { continue };
+                        let checked =
+                            ClientError::check(|| format!("partition {key}"), data.error_code, None);
+                        let fetched = checked.and_then(|()| {
+                            read(&key, &mut FetchPosition { offset, epoch: LeaderEpoch::NONE }, data).map_err(
+                                |error| ClientError::Corrupt {
+                                    partition: key.to_string(),
+                                    reason: error.to_string(),
+                                },
+                            )
+                        });
+                        outcomes.push((key, fetched));
+                    }
+                }
+                Ok(outcomes)
+            },
+        )
+        .await
     }
 
     /// Lists the open transactions of a partition. Kafka supports this from version 3.0.

@@ -55,10 +55,10 @@ pub(super) const SPEC: &[Rule<KafkaMirrorLinkSpec>] = &[
         message: "Promoted and FailedOver need mode OffsetPreserving; the topics of mode MirrorMaker2 are always \
                   writable, so use Paused",
         cel: "self.mode == 'OffsetPreserving' || !has(self.topics.overrides) || \
-              self.topics.overrides.all(topic, topic.state in ['Mirroring', 'Paused'])",
+              self.topics.overrides.all(topic, !has(topic.state) || topic.state in ['Mirroring', 'Paused'])",
         holds: |spec| {
             spec.settings.mode == MirrorMode::OffsetPreserving
-                || spec.settings.topics.overrides.iter().all(|topic| !is_final(topic.state))
+                || spec.settings.topics.overrides.iter().all(|topic| !topic.state.is_some_and(is_final))
         },
     },
     Rule {

@@ -45,12 +45,22 @@ pub struct LinkSettings {
 impl LinkSettings {
     /// The desired state of a source topic. A final state of the link also applies to topics with an override.
     pub fn state_of(&self, topic: &str) -> LinkState {
-        let own = self.topics.overrides.iter().find(|entry| entry.name == topic).map(|entry| entry.state);
+        let own = self.override_of(topic).and_then(|entry| entry.state);
         match (self.state, own) {
             (LinkState::FailedOver, _) | (_, Some(LinkState::FailedOver)) => LinkState::FailedOver,
             (LinkState::Promoted, _) => LinkState::Promoted,
             (link, own) => own.unwrap_or(link),
         }
+    }
+
+    /// What happens to a partition of a source topic that has a gap.
+    pub fn on_gap_of(&self, topic: &str) -> OnGap {
+        self.override_of(topic).and_then(|entry| entry.on_gap).unwrap_or(self.on_gap)
+    }
+
+    /// The entry of `topics.overrides` for a source topic.
+    pub fn override_of(&self, topic: &str) -> Option<&TopicOverride> {
+        self.topics.overrides.iter().find(|entry| entry.name == topic)
     }
 
     /// Whether the user has confirmed that nothing writes to a source topic. The link's own flag counts only for the
@@ -111,7 +121,7 @@ pub struct TopicSelection {
     /// Where the copy of a partition starts.
     #[serde(default)]
     pub start_from: StartFrom,
-    /// Topics whose state differs from the link's.
+    /// Topics whose `state` or `onGap` differs from the link's.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 1000), extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub overrides: Vec<TopicOverride>,
@@ -138,15 +148,21 @@ pub enum StartFrom {
     Latest,
 }
 
-/// The state of one topic.
+/// The settings of one topic.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TopicOverride {
     /// Name of the topic on the source.
     #[schemars(length(min = 1, max = 249))]
     pub name: String,
-    /// Its desired state.
-    pub state: LinkState,
+    /// Its desired state. Defaults to the link's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "LinkState")]
+    pub state: Option<LinkState>,
+    /// What happens when the source has deleted records of this topic that were not copied yet. Defaults to the link's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "OnGap")]
+    pub on_gap: Option<OnGap>,
     /// Confirms that nothing writes to this topic. Its promotion waits for it if the source cannot be made read-only.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub writers_stopped: bool,
@@ -311,6 +327,16 @@ pub struct TakeOver {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_override_changes_only_the_fields_that_it_has() {
+        let text = "{mode: OffsetPreserving, state: Paused, topics: {overrides: [{name: a, onGap: Skip}, {name: b, state: Mirroring}]}}";
+        let settings: LinkSettings = serde_yaml::from_str(text).unwrap();
+        assert_eq!(
+            ["a", "b"].map(|topic| (settings.state_of(topic), settings.on_gap_of(topic))),
+            [(LinkState::Paused, OnGap::Skip), (LinkState::Mirroring, OnGap::Stop)]
+        );
+    }
 
     #[test]
     fn writers_stopped_applies_only_to_the_promotion_that_it_is_set_with() {

@@ -23,14 +23,21 @@ pub struct Report {
     pub rank: u32,
     /// The size of the group; 0 while the worker is not a member.
     pub workers: u32,
-    /// Whether the worker has found the topics and measured their lag; after a merge, whether all workers have.
+    /// Whether the worker has read what is stored, compared the topics and measured their lag; after a merge, whether
+    /// all workers have.
     pub is_current: bool,
+    /// Whether this is the last report of a worker that was stopped; after a merge, whether any worker was.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_stopped: bool,
     /// The source's cluster id.
     pub source_cluster_id: Option<String>,
     /// The target's cluster id.
     pub target_cluster_id: Option<String>,
     /// The topics, by their names on the source.
     pub topics: BTreeMap<String, TopicReport>,
+    /// What earlier workers measured of the topics whose lag is not measured now. Use [`Report::known_lag`].
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub earlier_lags: BTreeMap<String, KnownLag>,
     /// When the offsets of all groups were last copied, in milliseconds since 1970.
     pub groups_synced_at_ms: Option<i64>,
     /// Problems that block copying or promotion, the most important first.
@@ -61,6 +68,22 @@ pub struct TopicReport {
     pub lag_records: u64,
     /// How long ago the copy was last known to be complete, in the slowest partition.
     pub lag_seconds: f64,
+    /// When the source's end was last seen, in the partition for which that is longest ago, in milliseconds since 1970.
+    /// It is 0 if one partition's was never seen, and absent without partitions and in reports of the first release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub measured_at_ms: Option<i64>,
+}
+
+/// The lag of a whole topic at one time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct KnownLag {
+    /// As [`TopicReport::lag_records`].
+    pub records: u64,
+    /// As [`TopicReport::lag_seconds`].
+    pub seconds: f64,
+    /// When it was measured, in milliseconds since 1970.
+    pub measured_at_ms: i64,
 }
 
 /// The state of a topic. When reports differ, the later variant wins.
@@ -124,15 +147,19 @@ pub enum Reason {
     SourceUnsupported,
     /// Source and target are the same cluster.
     SameCluster,
+    /// The workers of the link have different files.
+    WorkersDiffer,
     /// The source topic was deleted or recreated, or the source is another cluster.
     SourceChanged,
     /// The source lost records that were already copied.
     SourceTruncated,
+    /// The copy lost records, and `exactlyOnce` cannot copy them again.
+    TargetTruncated,
     /// The source deleted records that were not copied.
     RecordsLost,
     /// The target's topic has records that the source lacks.
     Diverged,
-    /// The target already has a topic of that name with other records.
+    /// The target already has a topic of that name, which is not what the link would create.
     TopicExists,
     /// The topic would be copied back to its origin, or its copy has another origin.
     TopicHasAnotherOrigin,
@@ -154,8 +181,20 @@ pub enum Reason {
     AclSyncFailed,
     /// Warning: `onGap: Skip` left out records.
     RecordsSkipped,
-    /// Warning: the lag of a compacted topic exceeds `delete.retention.ms`.
+    /// Warning: the lag of a compacted topic has exceeded `delete.retention.ms`.
     TombstonesAtRisk,
+    /// Warning: the copy may differ from its source, and the link cannot find out.
+    CopyMayDiffer,
+    /// Warning: the copy lost records, which were copied again at other offsets.
+    RecordsCopiedAgain,
+    /// Warning: a copy has records of other producers, and group offsets stay before them.
+    LocalRecords,
+    /// Warning: a selected topic is not copied.
+    TopicLeftOut,
+    /// Warning: the link's rights may hide groups from it.
+    GroupsMayBeHidden,
+    /// Warning: groups that read copies from the target get no offsets in the originals.
+    GroupsNotTranslatedBack,
     /// Warning: the filters match no topic.
     NoTopics,
     /// Warning: a group has members on the source, and would read some records again after a switch.
@@ -216,6 +255,11 @@ impl Report {
             merged.source_cluster_id = report.source_cluster_id.or(merged.source_cluster_id);
             merged.target_cluster_id = report.target_cluster_id.or(merged.target_cluster_id);
             merged.recopy = report.recopy.or(merged.recopy);
+            merged.has_stopped |= report.has_stopped;
+            for (name, lag) in report.earlier_lags {
+                let known = merged.earlier_lags.entry(name).or_insert(lag);
+                *known = if lag.measured_at_ms > known.measured_at_ms { lag } else { *known };
+            }
             merged.buffered_bytes = merged.buffered_bytes.saturating_add(report.buffered_bytes);
             left_out =
                 report.problem_count.saturating_sub(report.problems.len() as u64).saturating_add(left_out);
@@ -229,6 +273,7 @@ impl Report {
                 topic.source_records = topic.source_records.saturating_add(part.source_records);
                 topic.lag_records = topic.lag_records.saturating_add(part.lag_records);
                 topic.lag_seconds = topic.lag_seconds.max(part.lag_seconds);
+                topic.measured_at_ms = topic.measured_at_ms.into_iter().chain(part.measured_at_ms).min();
             }
         }
         merged.keep_most_important();
@@ -236,15 +281,32 @@ impl Report {
         merged
     }
 
-    /// Sorts and counts the problems and warnings, and keeps at most [`PROBLEMS_MAX`] of each.
+    /// Sorts and counts the problems and warnings, and keeps at most [`PROBLEMS_MAX`] of each, so that many of one
+    /// reason hide no other reason.
     pub fn keep_most_important(&mut self) {
         for list in [&mut self.problems, &mut self.warnings] {
             list.sort();
             list.dedup();
         }
         self.problem_count = self.problems.len() as u64;
-        self.problems.truncate(PROBLEMS_MAX);
-        self.warnings.truncate(PROBLEMS_MAX);
+        for list in [&mut self.problems, &mut self.warnings] {
+            let by_reason = list.chunk_by(|a, b| a.reason == b.reason);
+            let mut turns: Vec<_> = by_reason.flat_map(|same| same.iter().enumerate()).collect();
+            turns.sort();
+            *list = turns.into_iter().take(PROBLEMS_MAX).map(|(_, problem)| problem.clone()).collect();
+            list.sort();
+        }
+    }
+
+    /// The last lag that was measured in all partitions of a topic. This must be a merged report.
+    pub fn known_lag(&self, topic: &str) -> Option<KnownLag> {
+        let own = self.topics.get(topic).filter(|topic| self.is_current && topic.partitions > 0);
+        let own = own.map(|topic| KnownLag {
+            records: topic.lag_records,
+            seconds: topic.lag_seconds,
+            measured_at_ms: topic.measured_at_ms.unwrap_or(self.time_ms),
+        });
+        own.filter(|lag| lag.measured_at_ms > 0).or_else(|| self.earlier_lags.get(topic).copied())
     }
 
     /// The lag of all topics, in offsets.
@@ -264,5 +326,50 @@ impl Report {
             *counts.entry(topic.state).or_default() += 1;
         }
         counts
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn many_warnings_of_one_reason_hide_no_other() {
+        let warning = |reason, partition| Problem { reason, topic: None, partition, message: String::new() };
+        let mut report = Report { warnings: vec![warning(Reason::AclsMissing, None)], ..Report::default() };
+        report.warnings.extend((0..50).map(|index| warning(Reason::RecordsSkipped, Some(index))));
+        report.keep_most_important();
+        assert_eq!(report.warnings.len(), PROBLEMS_MAX);
+        assert_eq!(report.warnings[PROBLEMS_MAX - 1].reason, Reason::AclsMissing);
+    }
+
+    #[test]
+    fn a_lag_is_known_only_if_all_its_partitions_were_measured() {
+        let earlier = KnownLag { records: 500, seconds: 0.0, measured_at_ms: 1000 };
+        let worker = |rank, measured_at_ms| Report {
+            rank,
+            workers: 2,
+            is_current: true,
+            time_ms: 9000,
+            topics: [(
+                "t".to_owned(),
+                TopicReport { partitions: 1, lag_records: 3, measured_at_ms, ..Default::default() },
+            )]
+            .into(),
+            earlier_lags: [("t".to_owned(), earlier)].into(),
+            ..Report::default()
+        };
+        for (times, expected) in [
+            (&[Some(7000), Some(8000)][..], (6, 7000)),
+            (&[Some(7000), Some(0)], (500, 1000)),
+            (&[Some(7000)], (500, 1000)),
+            // The first release's.
+            (&[None, None], (6, 9000)),
+        ] {
+            let lag = Report::merge((0..).zip(times).map(|(rank, time)| worker(rank, *time)))
+                .known_lag("t")
+                .unwrap();
+            assert_eq!((lag.records, lag.measured_at_ms), expected, "{times:?}");
+        }
     }
 }

@@ -23,7 +23,7 @@ pub(super) fn truncated(at: &TopicPartition, offset: i64, end: i64) -> Problem {
 pub(super) fn fetch_problem(at: &TopicPartition, failure: FetchFailure) -> Problem {
     match failure {
         // The next start compares the offsets and names the range.
-        FetchFailure::OutOfRange => {
+        FetchFailure::OutOfRange | FetchFailure::Interrupted => {
             of_link(Reason::SourceUnavailable, format!("the position in {at} is outside the source's log"))
         }
         FetchFailure::Truncated { from, position } => truncated(at, from.0, position.0),
