@@ -8,8 +8,11 @@ use api::kafka_mirror_link::LinkState;
 use api::mirror_worker::{Problem, Reason};
 use client::{Client, ClientError};
 use env::Env;
+use futures::FutureExt;
 use model::ErrorCode;
-use security::acl::{Acl, AclFilter, Operation, PatternType, Permission, ResourceType, WILDCARD};
+use security::acl::{
+    Acl, AclFilter, Operation, PatternType, Permission, ResourceType, WILDCARD, WILDCARD_PRINCIPAL,
+};
 
 use crate::link::{Link, Route, Routes, Session};
 use crate::mark::digest;
@@ -27,30 +30,55 @@ const LINK_USERS: &str = "ottla-mirror";
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let link = session.link;
     let syncs = link.config.settings.acls.sync && link.config.settings.state != LinkState::Paused;
+    // `None` until a round has ended: the report is not current before that.
+    let mut warnings: Option<Vec<Problem>> = None;
     loop {
         let routes = session.routes().await;
-        let mut interval = if syncs || routes.is_empty() { SYNC_INTERVAL } else { COMPARE_INTERVAL };
+        let (mut interval, mut problems) = (SYNC_INTERVAL, Vec::new());
         match if routes.is_empty() { Ok(Vec::new()) } else { round(session, &routes, syncs).await } {
-            Ok(warnings) => link.monitor.set("acls", Vec::new(), warnings),
-            Err((side, error)) if syncs => {
-                let problem =
-                    Problem { reason: Reason::AclSyncFailed, ..side.failed("copy the ACLs", &error) };
-                link.monitor.set("acls", vec![problem], Vec::new());
+            Ok(_) if routes.is_empty() && warnings.is_none() => {}
+            Ok(found) => {
+                interval = if syncs { SYNC_INTERVAL } else { COMPARE_INTERVAL };
+                warnings = Some(found);
             }
+            Err(failure) if syncs => (problems, warnings) = (vec![sync_failed(failure)], Some(Vec::new())),
             Err((_, error)) if is_denied(&error) => {
-                interval = DENIED_INTERVAL;
                 let message = "the link may not describe both clusters, so it cannot tell whether the target has the \
                                source's users and ACLs; compare them yourself before a switch";
-                link.monitor.set(
-                    "acls",
-                    Vec::new(),
-                    vec![of_link(Reason::AccessNotCompared, message.to_owned())],
-                );
+                let warning = of_link(Reason::AccessNotCompared, message.to_owned());
+                link.monitor.set("acls", Vec::new(), warnings.insert(vec![warning]).clone());
+                link.env().sleep(DENIED_INTERVAL).await;
+                continue;
             }
-            Err((_, error)) => tracing::debug!(%error, "failed to compare users and ACLs; retrying"),
+            Err((_, error)) => {
+                tracing::debug!(%error, "failed to compare users and ACLs; retrying");
+                warnings.get_or_insert_default();
+            }
         }
-        link.env().sleep(interval).await;
+        if let Some(warnings) = &warnings {
+            link.monitor.set("acls", problems, warnings.clone());
+        }
+        env::timeout(link.env(), interval, topics_change(session, &routes).boxed()).await;
     }
+}
+
+/// Waits until the link copies other topics than those of `routes`.
+async fn topics_change<E: Env>(session: &Session<'_, E>, routes: &Routes) {
+    let differ = |now: &Option<Routes>| now.as_ref().is_some_and(|now| !now.keys().eq(routes.keys()));
+    // The session has the sender.
+    let _ = session.routes.subscribe().wait_for(differ).await;
+}
+
+fn sync_failed((side, error): (Side, ClientError)) -> Problem {
+    Problem { reason: Reason::AclSyncFailed, ..side.failed("copy the ACLs", &error) }
+}
+
+/// Copies the ACLs of these topics and of the groups now, if the link copies ACLs.
+pub(crate) async fn sync_once<E: Env>(session: &Session<'_, E>, routes: &Routes) -> Result<(), Problem> {
+    if !session.link.config.settings.acls.sync {
+        return Ok(());
+    }
+    round(session, routes, true).await.map(drop).map_err(sync_failed)
 }
 
 /// All ACLs; `None` on a cluster without an authorizer.
@@ -112,6 +140,23 @@ fn counterparts<E: Env>(link: &Link<E>, routes: &Routes, present: &BTreeSet<Acl>
     acls
 }
 
+/// The source's ACLs on transactional ids and for IdempotentWrite, of the principals that use the link's topics or
+/// groups. They are not copied, because they also apply to topics that are not the link's.
+fn of_producers<'a, E: Env>(link: &Link<E>, routes: &Routes, source: &'a BTreeSet<Acl>) -> Vec<&'a Acl> {
+    let concerns_link = |acl: &&Acl| !counterparts(link, routes, &BTreeSet::new(), (*acl).clone()).is_empty();
+    let users: BTreeSet<&str> =
+        source.iter().filter(concerns_link).map(|acl| acl.principal.as_str()).collect();
+    let is_user = |principal: &str| {
+        principal == WILDCARD_PRINCIPAL || users.contains(principal) || users.contains(WILDCARD_PRINCIPAL)
+    };
+    let is_of_producer = |acl: &&Acl| {
+        (acl.resource_type == ResourceType::TransactionalId || acl.operation == Operation::IdempotentWrite)
+            && is_user(&acl.principal)
+            && !acl.principal.contains(LINK_USERS)
+    };
+    source.iter().filter(is_of_producer).collect()
+}
+
 fn describe(acl: &Acl) -> String {
     let Acl { principal, permission, operation, resource_type, pattern_type, resource_name, host } = acl;
     format!(
@@ -148,6 +193,16 @@ async fn round<E: Env>(
             let message = format!(
                 "the target lacks ACLs of the source: {}; apply the same KafkaUser resources there, or set acls.sync",
                 some_of(missing.iter().map(describe))
+            );
+            warnings.push(of_link(Reason::AclsMissing, message));
+        }
+        let mut lacking = if link.keeps_offsets() { of_producers(link, routes, &source) } else { Vec::new() };
+        lacking.retain(|acl| !present.contains(acl));
+        if !lacking.is_empty() {
+            let message = format!(
+                "the target lacks ACLs that transactional or idempotent producers have on the source: {}; a link does \
+                 not copy them, so create them on the target before a switch",
+                some_of(lacking.into_iter().map(describe))
             );
             warnings.push(of_link(Reason::AclsMissing, message));
         }

@@ -6,14 +6,20 @@ use std::time::Duration;
 
 use api::kafka_mirror_link::LinkState;
 use api::mirror_worker::{Problem, Reason};
-use client::{AlterConfig, AlterConfigOp, Client, ClientError, ConfigEntry, ConfigResource, RetryClass};
+use client::{
+    AlterConfig, AlterConfigOp, Client, ClientError, ConfigEntry, ConfigResource, OffsetSpec, RetryClass,
+};
 use env::Env;
 
+use crate::lag::offsets;
 use crate::link::{Link, Route, Session};
-use crate::problem::{Side, is_denied, of_topic};
+use crate::partition::Progress;
+use crate::problem::{Side, is_denied, of_link, of_topic, some_of};
 
 const INTERVAL: Duration = Duration::from_secs(3);
 const TOPICS_PER_REQUEST: usize = 100;
+const DESCRIBE: &str = "describe the topic's configs";
+const ALTER: &str = "change the topic's configs";
 
 /// Keys that depend on the cluster, or that would make the target refuse or restamp old records.
 const NEVER_COPIED: [&str; 10] = [
@@ -31,7 +37,24 @@ const NEVER_COPIED: [&str; 10] = [
 const NEVER_COPIED_PREFIXES: [&str; 6] =
     ["confluent.", "local.retention.", "ottla.", "redpanda.", "remote.", "retention.local."];
 /// Keys that decide which records a copy keeps or accepts. They follow the source's broker defaults too.
-const INHERITED: [&str; 4] = ["cleanup.policy", "max.message.bytes", "retention.bytes", "retention.ms"];
+const INHERITED: [&str; 6] = [
+    "cleanup.policy",
+    "delete.retention.ms",
+    "max.message.bytes",
+    "min.compaction.lag.ms",
+    "retention.bytes",
+    "retention.ms",
+];
+/// Keys that decide how a promoted topic behaves, and that are not copied or do not follow the source's broker defaults.
+const COMPARED: [&str; 7] = [
+    "compression.type",
+    "max.compaction.lag.ms",
+    "message.timestamp.after.max.ms",
+    "message.timestamp.before.max.ms",
+    "message.timestamp.type",
+    "min.insync.replicas",
+    "unclean.leader.election.enable",
+];
 
 /// The keys that the link has set on a copy, each with whether it came from the source's broker defaults.
 type Applied = BTreeMap<String, bool>;
@@ -44,13 +67,13 @@ fn is_copied<E: Env>(link: &Link<E>, entry: &ConfigEntry) -> bool {
 }
 
 /// The values that a copy is to have as its own.
-fn wanted<E: Env>(link: &Link<E>, source: &[ConfigEntry]) -> BTreeMap<String, String> {
+fn desired<E: Env>(link: &Link<E>, source: &[ConfigEntry]) -> BTreeMap<String, String> {
     let own = source.iter().filter(|entry| entry.source.is_own() && is_copied(link, entry));
-    let mut wanted: BTreeMap<String, String> =
+    let mut desired: BTreeMap<String, String> =
         own.filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect();
-    wanted
+    desired
         .extend(link.config.settings.configs.set.iter().map(|(key, value)| (key.clone(), value.to_string())));
-    wanted
+    desired
 }
 
 async fn describe<E: Env>(
@@ -61,25 +84,78 @@ async fn describe<E: Env>(
     client.describe_configs(&resources, None, false).await.into_iter().map(|(_, entries)| entries).collect()
 }
 
-/// The configs to create copies with. The other keys follow, because the target may not know all of them.
+/// The values of the [`INHERITED`] keys that a copy is to have, and whether each is only a default of the source.
+fn essential<E: Env>(link: &Link<E>, source: &[ConfigEntry]) -> BTreeMap<String, (String, bool)> {
+    let defaults = source.iter().filter(|entry| is_copied(link, entry));
+    let defaults = defaults.filter_map(|entry| Some((entry.name.clone(), (entry.value.clone()?, true))));
+    let all = defaults.chain(desired(link, source).into_iter().map(|(key, value)| (key, (value, false))));
+    all.filter(|(key, _)| INHERITED.contains(&key.as_str())).collect()
+}
+
+/// The configs to create copies with, on a target with these defaults. The other keys follow, because the target may not
+/// know all of them.
 pub(crate) async fn initial<E: Env>(
     link: &Link<E>,
     topics: &[String],
+    defaults: &BTreeMap<String, Option<String>>,
 ) -> BTreeMap<String, Result<BTreeMap<String, String>, Problem>> {
+    let is_needed = |(key, (value, is_default)): &(String, (String, bool))| {
+        !is_default || defaults.get(key).and_then(Option::as_ref) != Some(value)
+    };
     let mut initial = BTreeMap::new();
     for (topic, entries) in topics.iter().zip(describe(&link.source, topics).await) {
-        let failed = |error| Problem {
-            topic: Some(topic.clone()),
-            ..Side::Source.failed("describe the topic's configs", &error)
+        let failed = |error| Problem { topic: Some(topic.clone()), ..Side::Source.failed(DESCRIBE, &error) };
+        let needed = |entries: Vec<_>| {
+            essential(link, &entries)
+                .into_iter()
+                .filter(is_needed)
+                .map(|(key, (value, _))| (key, value))
+                .collect()
         };
-        let mut configs = entries.map(|entries| wanted(link, &entries)).map_err(failed);
-        let is_essential = |key: &str| {
-            INHERITED.contains(&key) || ["delete.retention.ms", "min.compaction.lag.ms"].contains(&key)
-        };
-        configs.iter_mut().for_each(|configs| configs.retain(|key, _| is_essential(key)));
-        initial.insert(topic.clone(), configs);
+        initial.insert(topic.clone(), entries.map(needed).map_err(failed));
     }
     initial
+}
+
+/// Gives an empty topic of the target the configs that a new copy of `source` gets. If it has another value of its own for
+/// one of them, nothing is changed and that config is returned.
+pub(crate) async fn adopt<E: Env>(
+    link: &Link<E>,
+    source: &str,
+    target: &str,
+) -> Result<Option<String>, Problem> {
+    let one = async |client, side: Side, name: &str| {
+        describe(client, &[name.to_owned()])
+            .await
+            .pop()
+            .unwrap_or(Ok(Vec::new()))
+            .map_err(|error| side.failed(DESCRIBE, &error))
+    };
+    let essential = essential(link, &one(&link.source, Side::Source, source).await?);
+    let mut changes = Vec::new();
+    for entry in one(&link.target, Side::Target, target).await? {
+        match essential.get(&entry.name).filter(|(value, _)| entry.value.as_ref() != Some(value)) {
+            Some((value, _))
+                if entry.source.is_own() && !link.config.settings.configs.set.contains_key(&entry.name) =>
+            {
+                return Ok(Some(format!(
+                    "{}={} where the source has {value}",
+                    entry.name,
+                    entry.value.unwrap_or_default()
+                )));
+            }
+            Some((value, _)) => changes.push(AlterConfig {
+                name: entry.name,
+                op: AlterConfigOp::Set,
+                value: Some(value.clone()),
+            }),
+            None => {}
+        }
+    }
+    if !changes.is_empty() {
+        alter(&link.target, target, &changes).await.map_err(|error| Side::Target.failed(ALTER, &error))?;
+    }
+    Ok(None)
 }
 
 /// The changes for one copy, the keys that the link has set after them, and the keys that the target does not know.
@@ -87,28 +163,37 @@ fn plan<E: Env>(
     link: &Link<E>,
     source: &[ConfigEntry],
     target: &[ConfigEntry],
-    applied: &Applied,
+    applied: Option<&Applied>,
 ) -> (Vec<AlterConfig>, Applied, Vec<String>) {
-    let wanted = wanted(link, source);
+    let desired = desired(link, source);
     let unknown =
-        wanted.keys().filter(|key| target.iter().all(|entry| entry.name != **key)).cloned().collect();
+        desired.keys().filter(|key| target.iter().all(|entry| entry.name != **key)).cloned().collect();
     let (mut changes, mut set) = (Vec::new(), Applied::new());
     for current in target {
         let (key, is_own) = (&current.name, current.source.is_own());
         let upstream = source.iter().find(|entry| entry.name == *key);
         let inherited = upstream.filter(|entry| INHERITED.contains(&key.as_str()) && is_copied(link, entry));
-        let (value, is_inherited) =
-            match (wanted.get(key), inherited.and_then(|entry| entry.value.as_ref()), applied.get(key)) {
-                (Some(value), ..) => (value, false),
-                (None, Some(value), Some(true)) if is_own => (value, true),
-                (None, Some(value), _) if !is_own && current.value.as_ref() != Some(value) => (value, true),
-                // A key that was excluded later keeps its value.
-                (None, _, Some(_)) if is_own && !link.filters.excludes_config(key) => {
-                    changes.push(AlterConfig { name: key.clone(), op: AlterConfigOp::Delete, value: None });
-                    continue;
-                }
-                _ => continue,
-            };
+        let (value, is_inherited) = match (
+            desired.get(key),
+            inherited.and_then(|entry| entry.value.as_ref()),
+            applied.and_then(|applied| applied.get(key)),
+        ) {
+            (Some(value), ..) => (value, false),
+            (None, Some(value), Some(true)) if is_own => (value, true),
+            // The copy was created with it.
+            (None, Some(value), None)
+                if is_own && applied.is_none() && current.value.as_ref() == Some(value) =>
+            {
+                (value, true)
+            }
+            (None, Some(value), _) if !is_own && current.value.as_ref() != Some(value) => (value, true),
+            // A key that was excluded later keeps its value.
+            (None, _, Some(_)) if is_own && !link.filters.excludes_config(key) => {
+                changes.push(AlterConfig { name: key.clone(), op: AlterConfigOp::Delete, value: None });
+                continue;
+            }
+            _ => continue,
+        };
         set.insert(key.clone(), is_inherited);
         if !is_own || current.value.as_ref() != Some(value) {
             changes.push(AlterConfig {
@@ -121,21 +206,80 @@ fn plan<E: Env>(
     (changes, set, unknown)
 }
 
+/// What came of one round.
+#[derive(Default)]
+struct Synced {
+    /// Failed requests, and whether a right is missing for each.
+    failures: Vec<(Problem, bool)>,
+    warnings: Vec<Problem>,
+    /// For each of the [`COMPARED`] keys, the topics whose copies have another value.
+    differences: BTreeMap<&'static str, Vec<String>>,
+}
+
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let link = session.link;
     let mut changes = session.routes.subscribe();
     loop {
         changes.mark_unchanged();
-        let routes = session.routes().await;
-        let routes: Vec<&Arc<Route>> =
-            routes.values().filter(|route| route.state != LinkState::Paused).collect();
-        let (mut problems, mut warnings) = (Vec::new(), Vec::new());
-        for chunk in routes.chunks(TOPICS_PER_REQUEST) {
-            sync(session, chunk, &mut problems, &mut warnings).await;
+        let Synced { failures, mut warnings, differences } =
+            sync_all(session, &*session.routes().await).await;
+        for (key, topics) in differences {
+            let message = format!(
+                "config {key} is not copied, and differs for topics {}; set it on the copies or in configs.set before a \
+                 switch, or add it to configs.exclude",
+                some_of(topics)
+            );
+            warnings.push(of_link(Reason::ConfigNotCopied, message));
         }
-        link.monitor.set("configs", problems, warnings);
+        // An outage is reported by the discovery of topics.
+        let denied = failures.into_iter().filter_map(|(problem, is_denied)| is_denied.then_some(problem));
+        link.monitor.set("configs", denied.collect(), warnings);
         env::timeout(link.env(), INTERVAL, changes.changed()).await;
     }
+}
+
+/// Copies the configs of these topics now, and returns what has failed.
+pub(crate) async fn sync_once<E: Env>(
+    session: &Session<'_, E>,
+    routes: &BTreeMap<String, Arc<Route>>,
+) -> Vec<Problem> {
+    sync_all(session, routes).await.failures.into_iter().map(|(problem, _)| problem).collect()
+}
+
+async fn sync_all<E: Env>(session: &Session<'_, E>, routes: &BTreeMap<String, Arc<Route>>) -> Synced {
+    let mut synced = Synced::default();
+    for chunk in Vec::from_iter(routes.values()).chunks(TOPICS_PER_REQUEST) {
+        sync(session, chunk, &mut synced).await;
+    }
+    synced
+}
+
+fn value<'a>(entries: &'a [ConfigEntry], key: &str) -> Option<&'a str> {
+    entries.iter().find(|entry| entry.name == key)?.value.as_deref()
+}
+
+/// Whether a change can make the target delete records that it keeps now.
+fn deletes_more(change: &AlterConfig, current: &[ConfigEntry]) -> bool {
+    let limit =
+        |text: Option<&str>| text?.parse::<i64>().ok().map(|limit| u64::try_from(limit).unwrap_or(u64::MAX));
+    let (new, old) = (change.value.as_deref(), value(current, &change.name));
+    match change.name.as_str() {
+        "retention.ms" | "retention.bytes" => limit(new) < limit(old),
+        "cleanup.policy" => new.is_none_or(|new| {
+            new.split(',').any(|policy| !old.is_some_and(|old| old.contains(policy.trim())))
+        }),
+        _ => false,
+    }
+}
+
+/// Whether a copy still has records from before the link adopted it that the source lacks; `None` if that is not known yet.
+async fn has_history<E: Env>(session: &Session<'_, E>, route: &Route) -> Option<bool> {
+    let partitions = Vec::from_iter(route.source_partitions());
+    let mut has_history = false;
+    for (at, start) in offsets(&session.link.target, &partitions, OffsetSpec::Earliest).await {
+        has_history |= start.ok()? < Progress::stored(&session.store, route, at.partition.0)?.history_end;
+    }
+    Some(has_history)
 }
 
 async fn alter<E: Env>(client: &Client<E>, topic: &str, changes: &[AlterConfig]) -> Result<(), ClientError> {
@@ -143,39 +287,44 @@ async fn alter<E: Env>(client: &Client<E>, topic: &str, changes: &[AlterConfig])
     client.incremental_alter_configs(&changes, false).await.into_iter().try_for_each(|(_, outcome)| outcome)
 }
 
-async fn sync<E: Env>(
-    session: &Session<'_, E>,
-    routes: &[&Arc<Route>],
-    problems: &mut Vec<Problem>,
-    warnings: &mut Vec<Problem>,
-) {
-    let link = session.link;
+async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: &mut Synced) {
+    let (link, Synced { failures, warnings, differences }) = (session.link, synced);
     let sources: Vec<String> = routes.iter().map(|route| route.source.clone()).collect();
     let targets: Vec<String> = routes.iter().map(|route| route.target.clone()).collect();
     let (sources, targets) =
         futures::join!(describe(&link.source, &sources), describe(&link.target, &targets));
     for ((route, source), target) in routes.iter().zip(sources).zip(targets) {
-        // An outage is reported by the discovery of topics.
         let mut failed = |side: Side, action: &str, error: ClientError| {
-            problems.extend(
-                is_denied(&error)
-                    .then(|| Problem { topic: Some(route.source.clone()), ..side.failed(action, &error) }),
-            );
+            failures.push((
+                Problem { topic: Some(route.source.clone()), ..side.failed(action, &error) },
+                is_denied(&error),
+            ));
         };
-        let (source, target) = match (source, target) {
-            (Ok(source), Ok(target)) => (source, target),
-            (Err(error), _) => {
-                failed(Side::Source, "describe the topic's configs", error);
-                continue;
-            }
-            (_, Err(error)) => {
-                failed(Side::Target, "describe the topic's configs", error);
-                continue;
-            }
+        let source = source.map_err(|error| failed(Side::Source, DESCRIBE, error));
+        let (Ok(source), Ok(target)) =
+            (source, target.map_err(|error| failed(Side::Target, DESCRIBE, error)))
+        else {
+            continue;
         };
         let key = format!("configs/{}", route.copy_id);
-        let applied: Applied = session.store.get(&key).unwrap_or_default();
-        let (changes, mut set, unknown) = plan(link, &source, &target, &applied);
+        let stored: Option<Applied> = session.store.get(&key);
+        let (mut changes, mut set, unknown) = plan(link, &source, &target, stored.as_ref());
+        let applied = stored.clone().unwrap_or_default();
+        for key in COMPARED.into_iter().filter(|key| {
+            link.keeps_offsets() && !set.contains_key(*key) && !link.filters.excludes_config(key)
+        }) {
+            if let Some((source, copy)) =
+                value(&source, key).zip(value(&target, key)).filter(|(source, copy)| source != copy)
+            {
+                differences
+                    .entry(key)
+                    .or_default()
+                    .push(format!("{} ({source} on the source, {copy} on the target)", route.source));
+            }
+        }
+        if route.state == LinkState::Paused {
+            continue;
+        }
         let mut warn = |key: &str, why: String| {
             let message = format!(
                 "config {key} of topic {} was not copied: {why}; add it to configs.exclude",
@@ -184,6 +333,23 @@ async fn sync<E: Env>(
             warnings.push(of_topic(Reason::ConfigNotCopied, &route.source, message));
         };
         unknown.iter().for_each(|key| warn(key, "the target does not know it".to_owned()));
+        let is_harmful = |change: &AlterConfig| {
+            deletes_more(change, &target) && !link.config.settings.configs.set.contains_key(&change.name)
+        };
+        if link.keeps_offsets() && changes.iter().any(is_harmful) {
+            let history = has_history(session, route).await;
+            for change in changes.extract_if(.., |change| history != Some(false) && is_harmful(change)) {
+                set.remove(&change.name);
+                set.extend(applied.get_key_value(&change.name).map(|(key, was)| (key.clone(), *was)));
+                if history.is_some() {
+                    warn(
+                        &change.name,
+                        "it would delete older records that only the target has, unless you set it there"
+                            .to_owned(),
+                    );
+                }
+            }
+        }
         if !changes.is_empty() && alter(&link.target, &route.target, &changes).await.is_err() {
             // One refused value must not hold back the others.
             for change in &changes {
@@ -195,11 +361,11 @@ async fn sync<E: Env>(
                 match error.retry_class() == RetryClass::Never && error.code().is_some() && !is_denied(&error)
                 {
                     true if !error.is_timeout() => warn(&change.name, error.to_string()),
-                    _ => failed(Side::Target, "change the topic's configs", error),
+                    _ => failed(Side::Target, ALTER, error),
                 }
             }
         }
-        if set != applied
+        if stored.as_ref() != Some(&set)
             && let Err(error) = session.store.put(&[session.store.record(key, &set)]).await
         {
             failed(Side::Target, "write to the state topic", error);

@@ -5,9 +5,12 @@
 //! `mirrorMaker2.exactlyOnce` the writes go through transactions (`commit`).
 
 mod commit;
+mod compare;
 mod convert;
 mod flow;
+mod observe;
 mod problems;
+mod resume;
 mod start;
 
 use std::collections::BTreeMap;
@@ -25,9 +28,8 @@ use model::{Instant, Offset, TopicPartition};
 use tokio::sync::watch;
 
 use crate::link::{Route, Routes, Session};
-use crate::partition::{PartitionState, Progress};
+use crate::partition::PartitionState;
 use crate::problem::Side;
-use crate::store::{Pair, Store};
 use crate::transaction::Writer;
 use commit::{Outcome, Stored, Transactions};
 use convert::Contents;
@@ -41,24 +43,6 @@ const STALL: Duration = Duration::from_secs(2);
 const RETRY_LIMIT: Duration = Duration::from_secs(15);
 const RESTART_BACKOFF: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(5));
 const TICK: Duration = Duration::from_millis(200);
-
-/// The record that stores a partition's progress.
-pub(crate) fn progress_record<E: Env>(
-    session: &Session<'_, E>,
-    route: &Route,
-    at: &TopicPartition,
-    progress: &Progress,
-) -> Pair {
-    let key = Progress::key(route, at.partition.0);
-    match session.link.keeps_offsets() {
-        // Any worker may append, so the one that has seen the latest epoch is right.
-        true => {
-            let epoch = progress.epochs.last().map_or(-1, |(epoch, _)| i64::from(*epoch));
-            Store::<E>::versioned(key, (epoch, progress.next), progress)
-        }
-        false => session.store.record(key, progress),
-    }
-}
 
 /// A partition that is being copied.
 struct Copying {
@@ -75,11 +59,16 @@ struct Copying {
     /// Batches of a new leader epoch, which wait until that epoch is stored.
     held: Option<FetchedPartition>,
     /// What stops the partition once the batches before it are written.
-    obstacle: Option<Problem>,
+    obstacle: Option<Obstacle>,
     /// The writes that wait for the next transaction.
     unsent: Vec<(Vec<u8>, Tag)>,
     /// What transactions have stored.
     stored: Option<Stored>,
+}
+
+enum Obstacle {
+    Problem(Problem),
+    Restart,
 }
 
 enum Phase {
@@ -174,6 +163,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
             () = &mut tick => {
                 tick.set(env.sleep_until(env.now() + TICK));
                 copier.pause_stalled();
+                copier.restart_requested();
                 copier.start_due();
             }
             Some(done) = copier.tasks.next() => copier.on_done(done),
@@ -241,6 +231,18 @@ impl<'a, E: Env> Copier<'a, E> {
                 self.fetcher.set_paused(at, true);
             }
         }
+    }
+
+    fn restart_requested(&mut self) {
+        let mut requested = Vec::new();
+        for (at, partition) in &mut self.session.link.monitor.lock().partitions {
+            let is_running = || {
+                self.slots.get(at).is_some_and(|slot| matches!(slot.phase, Phase::Copying(_) | Phase::Paused))
+            };
+            requested
+                .extend((std::mem::take(&mut partition.needs_start) && is_running()).then(|| at.clone()));
+        }
+        requested.iter().for_each(|at| self.restart(at));
     }
 
     fn start_due(&mut self) {
@@ -378,6 +380,7 @@ impl<'a, E: Env> Copier<'a, E> {
             (partition.progress, partition.is_copying) = (Some(started.progress), !is_paused);
             partition.tombstone_ms = started.tombstone_ms;
         });
+        crate::lag::check_tombstones(self.session, at);
         if is_paused {
             return self.recover(at);
         }

@@ -3,7 +3,11 @@
 //! In mode OffsetPreserving the worker with rank 0 does it for all partitions; in mode MirrorMaker2 each worker does it
 //! for its own, because it has their offset maps.
 
+mod local_records;
+mod offset;
+
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,47 +18,35 @@ use env::Env;
 use futures::{FutureExt, StreamExt, stream};
 use model::{ErrorCode, LeaderEpoch, Offset, TopicPartition};
 
+use crate::flush::flush;
 use crate::link::{Route, Session};
+use crate::partition::Progress;
 use crate::problem::{Side, cause, is_denied, of_link, some_of};
-use crate::{lag, mm2, worker};
+use crate::returning::RETURNED_PREFIX;
+use crate::{lag, mm2};
+use offset::{Copied, Translation};
 
 const CONCURRENT_GROUPS: usize = 8;
+/// The most groups whose digests fit into a topic's mark.
+const DIGESTS_MAX: usize = 250;
 
 /// What came of one round.
 #[derive(Default)]
 pub(crate) struct Synced {
     pub(crate) problems: Vec<Problem>,
     warnings: Vec<Problem>,
+    /// After the last copy of a promotion, by topic: [`crate::mark::Info::groups`].
+    pub(crate) digests: BTreeMap<String, Vec<u32>>,
 }
 
 /// One group's offset in one partition.
 struct Translated {
     key: String,
     target: TopicPartition,
-    /// The source's offset, and the target's in `commit`.
-    source_offset: i64,
+    offsets: Translation,
     commit: OffsetCommit,
-    /// Both offsets as they were last copied.
-    previous: Option<(i64, i64)>,
-    /// Whether `previous` is in the state topic.
+    /// Whether the previous offsets are in the state topic.
     is_stored: bool,
-}
-
-impl Translated {
-    fn offsets(&self) -> (i64, i64) {
-        (self.source_offset, self.commit.offset.0)
-    }
-
-    fn is_rewind(&self) -> bool {
-        self.previous.is_some_and(|(source, _)| self.source_offset < source)
-    }
-
-    /// An offset on the target is rewound only with the source's, and only if no consumer there has moved it further.
-    fn replaces(&self, current: Option<i64>) -> bool {
-        let Some(current) = current else { return true };
-        let is_own = self.previous.is_some_and(|(_, target)| current <= target);
-        self.commit.offset.0 > current || (self.commit.offset.0 < current && self.is_rewind() && is_own)
-    }
 }
 
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
@@ -71,7 +63,8 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             route.state != LinkState::Paused && (session.leads() || !link.keeps_offsets())
         });
         let now = link.env().wall_clock().0;
-        let Synced { problems, warnings } = sync(session, &routes, &mut groups).await;
+        local_records::search_gaps(session).await;
+        let Synced { problems, warnings, .. } = sync(session, &routes, &mut groups, false).await;
         if problems.is_empty() && !is_paused {
             link.monitor.lock().base.groups_synced_at_ms = Some(now);
         }
@@ -87,11 +80,20 @@ fn failure(side: Side, action: &str, error: &ClientError) -> Problem {
     if is_denied(error) { problem } else { Problem { reason: Reason::GroupSyncFailed, ..problem } }
 }
 
+/// Copies the offsets in these topics for their promotion, once no open transaction has any of them.
+pub(crate) async fn sync_finally<E: Env>(
+    session: &Session<'_, E>,
+    routes: &BTreeMap<String, Arc<Route>>,
+) -> Synced {
+    sync(session, routes, &mut Vec::new(), true).await
+}
+
 /// Copies the offsets in these topics once. `groups` is the last list of the source's, which is used if listing fails.
-pub(crate) async fn sync<E: Env>(
+async fn sync<E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
     groups: &mut Vec<ListedGroup>,
+    is_final: bool,
 ) -> Synced {
     let (link, mut synced) = (session.link, Synced::default());
     if routes.is_empty() || link.config.settings.groups.include.is_empty() {
@@ -109,9 +111,15 @@ pub(crate) async fn sync<E: Env>(
             && link.config.source.allows(id)
             && link.config.target.allows(id)
     });
+    // Without a list, a response leaves out the partitions in which a group has only pending offsets.
+    let all: &Vec<TopicPartition> =
+        &routes.values().filter(|_| is_final).flat_map(|route| route.source_partitions()).collect();
     let mut fetches = Vec::new();
     for group in groups.iter() {
-        fetches.push(async move { (group, link.source.fetch_offsets(&group.id, None).await) }.boxed());
+        fetches.push(match is_final {
+            true => async move { (group, link.source.fetch_stable_offsets(&group.id, all).await) }.boxed(),
+            false => async move { (group, link.source.fetch_offsets(&group.id, None).await) }.boxed(),
+        });
     }
     let (mut committed, mut active) = (Vec::new(), Vec::new());
     for (group, offsets) in
@@ -119,9 +127,16 @@ pub(crate) async fn sync<E: Env>(
     {
         match offsets {
             Ok(mut offsets) => {
-                offsets.retain(|at, _| {
+                offsets.retain(|at, commit| {
                     routes.get(&at.topic).is_some_and(|route| at.partition.0 < route.partition_count)
+                        && !commit.metadata.starts_with(RETURNED_PREFIX)
                 });
+                for (topic, digest) in
+                    is_final.then(|| offset::digests(&group.id, &offsets)).into_iter().flatten()
+                {
+                    let digests = synced.digests.entry(topic).or_default();
+                    digests.extend((digests.len() < DIGESTS_MAX).then_some(digest));
+                }
                 if !offsets.is_empty() && !["", "Empty", "Dead"].contains(&group.state.as_str()) {
                     active.push(&group.id);
                 }
@@ -129,6 +144,13 @@ pub(crate) async fn sync<E: Env>(
                 committed.extend((!offsets.is_empty()).then_some((&group.id, offsets)));
             }
             Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => {}
+            Err(error) if error.code() == Some(ErrorCode::UnstableOffsetCommit) => {
+                let message = format!(
+                    "an open transaction has offsets of group {}; commit or abort it, or wait for its timeout",
+                    group.id
+                );
+                synced.problems.push(of_link(Reason::OpenTransaction, message));
+            }
             Err(error) => synced.problems.push(failure(Side::Source, "fetch offsets", &error)),
         }
     }
@@ -162,9 +184,7 @@ async fn copy<E: Env>(
     }
     if !link.keeps_offsets() {
         // A translation holds only if the next owner starts from these maps, and has not started yet.
-        worker::flush(session)
-            .await
-            .map_err(|error| failure(Side::Target, "write to the state topic", &error))?;
+        flush(session).await.map_err(|error| failure(Side::Target, "write to the state topic", &error))?;
         link.member
             .heartbeat(session.rank)
             .await
@@ -174,7 +194,7 @@ async fn copy<E: Env>(
     // one.
     let all =
         || translated.iter().flat_map(|(group, offsets)| offsets.iter().map(move |offset| (*group, offset)));
-    note(session, all().filter(|(_, offset)| !offset.is_rewind()).collect(), started).await?;
+    note(session, all().filter(|(_, offset)| !offset.offsets.is_rewind()).collect(), started).await?;
     let mut commits = Vec::new();
     for (group, offsets) in &translated {
         commits.push(async move { (*group, commit(session, group, offsets).await) }.boxed());
@@ -204,10 +224,76 @@ async fn copy<E: Env>(
     }
     note(
         session,
-        all().filter(|(group, offset)| offset.is_rewind() && !failed.contains(group)).collect(),
+        all().filter(|(group, offset)| offset.offsets.is_rewind() && !failed.contains(group)).collect(),
         started,
     )
     .await
+}
+
+/// The log starts and ends of the copies in which groups have offsets, by their partitions on the target.
+async fn logs<E: Env>(
+    session: &Session<'_, E>,
+    copies: &[TopicPartition],
+    synced: &mut Synced,
+) -> BTreeMap<TopicPartition, Range<i64>> {
+    let link = session.link;
+    let starts = lag::offsets(&link.target, copies, OffsetSpec::Earliest).await;
+    let ends = match link.keeps_offsets() {
+        // Only while the topic is a mirror does its log end say what was copied.
+        true => link
+            .target
+            .mirror_end_offsets(link.id(), copies)
+            .await
+            .into_iter()
+            .map(|(at, end)| (at, end.map(|end| end.0)))
+            .collect(),
+        false => lag::offsets(&link.target, copies, OffsetSpec::Latest).await,
+    };
+    let mut logs = BTreeMap::new();
+    for ((at, start), end) in starts.into_iter().zip(ends.into_values()) {
+        match start.and_then(|start| Ok(start..end?)) {
+            Ok(log) => drop(logs.insert(at, log)),
+            Err(error) => synced.problems.push(failure(Side::Target, "find the log end", &error)),
+        }
+    }
+    logs
+}
+
+fn key(route: &Route, at: &TopicPartition, group: &str) -> String {
+    format!("group/{}/{}/{group}", route.copy_id, at.partition)
+}
+
+async fn current_offsets<E: Env>(
+    session: &Session<'_, E>,
+    group: &str,
+) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
+    match session.link.target.fetch_offsets(group, None).await {
+        Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => Ok(BTreeMap::new()),
+        current => current,
+    }
+}
+
+/// A group's offsets on the target in the topics where it has not moved since they were the source of a promotion. Those
+/// count as copied, so that a reset after the promotion reaches them.
+async fn unmoved<E: Env>(
+    session: &Session<'_, E>,
+    routes: &BTreeMap<String, Arc<Route>>,
+    group: &str,
+    offsets: &BTreeMap<TopicPartition, OffsetCommit>,
+) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
+    let is_first = |at: &TopicPartition| {
+        let route = routes.get(&at.topic).filter(|route| !route.promoted_groups.is_empty());
+        route.is_some_and(|route| session.store.get::<Copied>(&key(route, at, group)).is_none())
+    };
+    if !offsets.keys().any(is_first) {
+        return Ok(BTreeMap::new());
+    }
+    let mut current = current_offsets(session, group).await?;
+    let digests = offset::digests(group, &current);
+    current.retain(|at, _| {
+        routes.get(&at.topic).is_some_and(|route| route.promoted_groups.contains(&digests[&at.topic]))
+    });
+    Ok(current)
 }
 
 async fn translate<'a, E: Env>(
@@ -218,76 +304,72 @@ async fn translate<'a, E: Env>(
 ) -> Result<Vec<(&'a String, Vec<Translated>)>, Problem> {
     let link = session.link;
     let peer = mm2::taken_over(session).await?;
-    // Only while the topic is a mirror does its log end say what was copied.
-    let mut ends = BTreeMap::new();
-    if link.keeps_offsets() {
-        let partitions: BTreeSet<&TopicPartition> =
-            committed.iter().flat_map(|(_, offsets)| offsets.keys()).collect();
-        let partitions: Vec<TopicPartition> = partitions.into_iter().cloned().collect();
-        for (at, end) in link.target.mirror_end_offsets(link.id(), &partitions).await {
-            match end {
-                Ok(end) => drop(ends.insert(at, end.0)),
-                Err(error) => synced.problems.push(failure(Side::Target, "find the log end", &error)),
-            }
-        }
-    }
-    // A map counts the marker of the last transaction, which may not be written yet.
-    if link.is_transactional() {
-        let sources = committed.iter().flat_map(|(_, offsets)| offsets.keys());
-        let copies: BTreeSet<TopicPartition> =
-            sources.filter_map(|at| Some(routes.get(&at.topic)?.target_of(at))).collect();
-        for (at, end) in lag::offsets(&link.target, &Vec::from_iter(copies), OffsetSpec::Latest).await {
-            match end {
-                Ok(end) => drop(ends.insert(at, end)),
-                Err(error) => synced.problems.push(failure(Side::Target, "find the log end", &error)),
-            }
-        }
-    }
-    let state = link.monitor.lock();
-    let translate = |group: &String, at: TopicPartition, commit: OffsetCommit| {
-        let (route, source_offset) = (routes.get(&at.topic)?, commit.offset.0);
+    let sources: BTreeSet<&TopicPartition> =
+        committed.iter().flat_map(|(_, offsets)| offsets.keys()).collect();
+    // Before the logs' ends, which then cover them.
+    let progress_of = |at: &&TopicPartition| {
+        let (state, route) = (link.monitor.lock(), routes.get(&at.topic).filter(|_| !link.keeps_offsets())?);
         let partition =
-            state.partitions.get(&at).filter(|partition| partition.route.copy_id == route.copy_id);
-        let progress = partition.and_then(|partition| partition.progress.as_ref());
-        let mut offset = match link.keeps_offsets() {
-            true => source_offset.min(*ends.get(&at)?),
-            false => progress?.map.translate(source_offset)?,
-        };
-        let (key, target) =
-            (format!("group/{}/{}/{group}", route.copy_id, at.partition), route.target_of(&at));
-        if link.is_transactional() {
-            offset = offset.min(*ends.get(&target)?);
-        }
-        let stored: Option<(i64, i64)> = session.store.get(&key);
-        let previous = stored.or_else(|| match link.keeps_offsets() {
-            // What an adopted topic has is from before the switch, so the first copy replaces it as a rewind would.
-            true => Some((i64::MAX, i64::MAX)),
-            false => {
-                let (checkpoint, progress) =
-                    (peer.as_ref()?.checkpoints.get(&(group.clone(), target.clone()))?, progress?);
-                Some(*checkpoint).filter(|(_, offset)| {
-                    !progress.ignores_peer && Some(*offset) <= progress.map.translate(i64::MAX)
-                })
+            state.partitions.get(*at).filter(|partition| partition.route.copy_id == route.copy_id)?;
+        Some(((*at).clone(), partition.progress.clone()?))
+    };
+    let progresses: BTreeMap<TopicPartition, Progress> = sources.iter().filter_map(progress_of).collect();
+    let copies: Vec<TopicPartition> =
+        sources.iter().filter_map(|at| Some(routes.get(&at.topic)?.target_of(at))).collect();
+    let logs = logs(session, &copies, synced).await;
+    let (mut translated, mut markers) = (Vec::new(), BTreeMap::new());
+    for (group, offsets) in committed {
+        let unmoved = unmoved(session, routes, group, &offsets).await;
+        let unmoved = unmoved.map_err(|error| failure(Side::Target, "fetch offsets", &error))?;
+        let mut of_group = Vec::new();
+        for (at, commit) in offsets {
+            let (Some(route), source, progress) =
+                (routes.get(&at.topic), commit.offset.0, progresses.get(&at))
+            else {
+                continue;
+            };
+            let (key, target) = (key(route, &at, group), route.target_of(&at));
+            let mapped = match progress {
+                None => link.keeps_offsets().then_some(Copied(source, source, 0)),
+                Some(progress) => {
+                    progress.map.translate(source).map(|mapped| Copied(source, mapped, progress.rewinds))
+                }
+            };
+            let (Some(mapped), Some(log)) = (mapped, logs.get(&target)) else { continue };
+            let stored: Option<Copied> = session.store.get(&key);
+            let previous = stored.or_else(|| match progress {
+                None => unmoved.get(&target).map(|current| Copied(current.offset.0, current.offset.0, 0)),
+                Some(progress) => {
+                    let (source, offset) =
+                        *peer.as_ref()?.checkpoints.get(&(group.clone(), target.clone()))?;
+                    (!progress.ignores_peer && offset <= progress.map.end())
+                        .then_some(Copied(source, offset, 0))
+                }
+            });
+            // Another producer's record may have got the offset that the map leaves for the last marker.
+            let marker = progress.and_then(|it| it.map.last_marker()).filter(|_| link.is_transactional());
+            let marker =
+                marker.filter(|marker| mapped.1 > *marker && previous.is_none_or(|it| it.1 <= *marker));
+            if let Some(marker) = marker.filter(|_| !markers.contains_key(&at)) {
+                markers.insert(
+                    at.clone(),
+                    local_records::search(session, route, &at, (marker, marker + 1), &[]).await,
+                );
             }
-        });
-        // A map that has forgotten runs must not take a checkpoint back.
-        if let Some((_, earlier)) =
-            previous.filter(|(source, _)| *source <= source_offset && !link.keeps_offsets())
-        {
-            offset = offset.max(earlier);
+            let limit = progress.and_then(|progress| local_records::limit(session, route, &at, progress));
+            let limit = limit.into_iter().chain(marker.filter(|_| !markers[&at])).min();
+            let offsets = Translation::new(mapped, previous, log, limit);
+            let commit = OffsetCommit {
+                offset: Offset(offsets.new.1),
+                leader_epoch: LeaderEpoch::NONE,
+                topic_id: route.target_id,
+                ..commit
+            };
+            of_group.push(Translated { key, target, offsets, commit, is_stored: stored.is_some() });
         }
-        let commit = OffsetCommit {
-            offset: Offset(offset),
-            leader_epoch: LeaderEpoch::NONE,
-            topic_id: route.target_id,
-            ..commit
-        };
-        Some(Translated { key, target, source_offset, commit, previous, is_stored: stored.is_some() })
-    };
-    let of_group = |(group, offsets): (&'a String, BTreeMap<_, _>)| {
-        (group, offsets.into_iter().filter_map(|(at, commit)| translate(group, at, commit)).collect())
-    };
-    Ok(committed.into_iter().map(of_group).collect())
+        translated.push((group, of_group));
+    }
+    Ok(translated)
 }
 
 /// Stores the offsets that have changed, and in mode MirrorMaker2 writes their checkpoints.
@@ -297,20 +379,21 @@ async fn note<E: Env>(
     started: i64,
 ) -> Result<(), Problem> {
     let link = session.link;
-    offsets.retain(|(_, offset)| !offset.is_stored || offset.previous != Some(offset.offsets()));
+    offsets.retain(|(_, offset)| !offset.is_stored || offset.offsets.previous != Some(offset.offsets.new));
     if offsets.is_empty() {
         return Ok(());
     }
     if let Some(names) = &link.mm2 {
         let checkpoint = |(group, offset): &(&String, &Translated)| {
-            mm2::formats::checkpoint(group, &offset.target, offset.offsets(), &offset.commit.metadata)
+            let Copied(source, target, _) = offset.offsets.new;
+            mm2::formats::checkpoint(group, &offset.target, (source, target), &offset.commit.metadata)
         };
         let checkpoints: Vec<_> = offsets.iter().map(checkpoint).collect();
         mm2::write(session, Side::Target, &names.checkpoints_topic(), &checkpoints).await?;
     }
     let records: Vec<_> = offsets
         .iter()
-        .map(|(_, offset)| session.store.record(offset.key.clone(), &offset.offsets()))
+        .map(|(_, offset)| session.store.record(offset.key.clone(), &offset.offsets.new))
         .collect();
     session
         .store
@@ -335,13 +418,10 @@ async fn commit<E: Env>(
     offsets: &[Translated],
 ) -> Result<(), ClientError> {
     let target = &session.link.target;
-    let current = match target.fetch_offsets(group, None).await {
-        Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => BTreeMap::new(),
-        current => current?,
-    };
+    let current = current_offsets(session, group).await?;
     let changed = offsets
         .iter()
-        .filter(|offset| offset.replaces(current.get(&offset.target).map(|commit| commit.offset.0)));
+        .filter(|offset| offset.offsets.replaces(current.get(&offset.target).map(|commit| commit.offset.0)));
     let commits: BTreeMap<_, _> =
         changed.map(|offset| (offset.target.clone(), offset.commit.clone())).collect();
     target.commit_offsets(group, &commits).await.into_iter().try_for_each(|(_, outcome)| outcome)

@@ -8,11 +8,15 @@
 //! Invariant: knows no Kubernetes, and reaches the clusters only through `Env`. All durable state is on the target.
 
 mod acls;
+mod beginning;
 mod buffers;
 mod configs;
 mod copier;
 mod filters;
+mod findings;
+mod flush;
 mod groups;
+mod hidden_groups;
 mod lag;
 mod link;
 mod mark;
@@ -20,8 +24,11 @@ mod mm2;
 mod monitor;
 mod offset_map;
 mod partition;
+mod peers;
 mod problem;
 mod promotion;
+mod returning;
+mod scope;
 mod store;
 mod switch;
 mod topics;
@@ -43,9 +50,11 @@ pub fn fuzz(data: &[u8]) {
     let _ = (mm2::formats::parse_sync(key, value), mm2::formats::parse_checkpoint(key, value));
     let _ = mm2::formats::parse_progress("MirrorSourceConnector", "a", key, value);
     let _ = store::parse_claim(key);
+    let _ = serde_json::from_slice(data).map(|finding: findings::Finding| finding.reported("topic"));
     let _ = mark::Info::parse(&String::from_utf8_lossy(data));
     if let Ok(progress) = serde_json::from_slice::<partition::Progress>(data) {
         let _ = (progress.map.translate(progress.next), progress.epoch_before(progress.next));
+        let _ = progress.clone().rewind(progress.next);
         let _ = partition::Progress::default().followed_by(Some(progress.since(progress.next)));
     }
     let _ = serde_json::from_slice(data).map(|report| api::mirror_worker::Report::merge([report]));

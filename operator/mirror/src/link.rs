@@ -8,11 +8,12 @@ use api::kafka_mirror_link::{LinkState, MirrorMode};
 use api::mirror_worker::{Endpoint, MirrorMaker2Names, WorkerConfig};
 use client::{Client, ClientConfig, Rank, RankedMember};
 use env::Env;
-use model::{PartitionIndex, TopicPartition, Uuid};
+use model::{Instant, PartitionIndex, TopicPartition, Uuid};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::filters::Filters;
+use crate::findings::{Finding, Findings};
 use crate::monitor::Monitor;
 use crate::store::Store;
 
@@ -78,6 +79,8 @@ pub(crate) struct Route {
     /// The partitions below this number start at the source's end.
     pub(crate) latest: i32,
     pub(crate) state: LinkState,
+    /// For a topic that was the source of a promotion: [`crate::mark::Info::groups`].
+    pub(crate) promoted_groups: Vec<u32>,
 }
 
 impl Route {
@@ -97,6 +100,8 @@ pub(crate) type Routes = Arc<BTreeMap<String, Arc<Route>>>;
 pub(crate) struct Session<'a, E: Env> {
     pub(crate) link: &'a Link<E>,
     pub(crate) rank: Rank,
+    /// Until then, no other worker can have its partitions.
+    pub(crate) member_until: Mutex<Instant>,
     pub(crate) store: Store<E>,
     /// `None` until the topics were discovered once.
     pub(crate) routes: watch::Sender<Option<Routes>>,
@@ -113,6 +118,15 @@ impl<E: Env> Session<'_, E> {
     /// Whether this worker does what is done once for the link.
     pub(crate) fn leads(&self) -> bool {
         self.rank.index == 0
+    }
+
+    pub(crate) fn findings<'b>(&'b self, copy_id: &'b str) -> Findings<'b, E> {
+        Findings { store: &self.store, copy_id }
+    }
+
+    /// Notes a finding about a copy, with the current time.
+    pub(crate) fn raise(&self, copy_id: &str, finding: &Finding) {
+        self.findings(copy_id).raise(finding, self.link.env().wall_clock().0);
     }
 
     /// Whether this worker copies the source's partition.

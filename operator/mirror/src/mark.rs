@@ -1,6 +1,7 @@
 //! The state of a topic in mode OffsetPreserving, which is stored in its mirror mark.
 
 use client::MirrorMark;
+use model::Uuid;
 use serde::{Deserialize, Serialize};
 
 /// Follows a link's id in the mark of a source topic that its promotion made read-only.
@@ -25,6 +26,26 @@ pub(crate) struct Info {
     pub(crate) ends: Option<Ends>,
     /// The partitions below this number start at the source's end.
     pub(crate) latest: i32,
+    /// On a copy: from before a promotion fences the source until it is complete, or the fence is lifted.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_promoting: bool,
+    /// A fence counts only while the copy has the same number. Raising the copy's cancels the promotion.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub(crate) attempt: u32,
+    /// On a fence: whether another link's promotion relies on it too, so that it is not lifted.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_shared: bool,
+    /// On a fence: the info that the topic gets back if the fence is lifted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) replaced: Option<Box<Info>>,
+    /// After a promotion, and on the topic that a link back adopts: a digest for each group of its offsets on the former
+    /// source at that time.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) groups: Vec<u32>,
+}
+
+fn is_zero(number: &u32) -> bool {
+    *number == 0
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,6 +67,15 @@ impl Info {
 
     pub(crate) fn has_switched(&self) -> bool {
         matches!(self.stage, Stage::Promoted | Stage::FailedOver)
+    }
+
+    pub(crate) fn is_mirror(&self) -> bool {
+        matches!(self.stage, Stage::Mirroring | Stage::Adopting)
+    }
+
+    /// Identifies the copy that is the topic with this id and this info.
+    pub(crate) fn copy_id(&self, topic_id: Uuid) -> String {
+        format!("{topic_id}.{}", self.generation)
     }
 
     /// The mark with this info; the topic is writable if `link` is empty.
@@ -75,8 +105,13 @@ impl Ends {
 
 /// FNV-1a. Its results are stored, so it must not change.
 pub(crate) fn digest(text: &str) -> u64 {
-    text.bytes()
-        .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
+    digest_bytes(text.as_bytes())
+}
+
+pub(crate) fn digest_bytes(bytes: &[u8]) -> u64 {
+    bytes
+        .iter()
+        .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3))
 }
 
 #[cfg(test)]

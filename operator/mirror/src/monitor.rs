@@ -3,16 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use api::mirror_worker::{Problem, Reason, Report, TopicReport, TopicState};
+use api::mirror_worker::{Problem, Report, TopicReport, TopicState};
 use model::{TimestampMs, TopicPartition};
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::partition::PartitionState;
-use crate::problem::{of_link, of_partition};
+use crate::problem::of_partition;
 
 const WINDOW_MS: i64 = 30_000;
-/// How long a skipped range is reported.
-const SKIPPED_MS: i64 = 24 * 3_600_000;
 
 /// A handle to a worker's state; clones share it.
 #[derive(Clone, Default)]
@@ -27,12 +25,14 @@ pub(crate) struct State {
     pub(crate) base: Report,
     pub(crate) is_discovered: bool,
     pub(crate) is_measured: bool,
+    /// The activities that have to report once before the report is current.
+    pub(crate) awaited: Vec<&'static str>,
     /// The worker's own partitions, by their names on the source.
     pub(crate) partitions: BTreeMap<TopicPartition, PartitionState>,
     /// By group and target partition.
     pub(crate) checkpoints: BTreeMap<(String, TopicPartition), Meter>,
     /// Problems and warnings, by the activity that found them.
-    findings: BTreeMap<&'static str, (Vec<Problem>, Vec<Problem>)>,
+    outcomes: BTreeMap<&'static str, (Vec<Problem>, Vec<Problem>)>,
 }
 
 /// The last, least, greatest and mean value of the past 30 to 60 seconds.
@@ -151,7 +151,7 @@ impl State {
     pub(crate) fn end_generation(&mut self) {
         (self.base.workers, self.base.buffered_bytes, self.base.recopy) = (0, 0, None);
         (self.is_discovered, self.is_measured) = (false, false);
-        self.findings.retain(|activity, _| ["group", "failover"].contains(activity));
+        self.outcomes.retain(|activity, _| ["group", "failover"].contains(activity));
         self.checkpoints.clear();
         for partition in self.partitions.values_mut() {
             (partition.progress, partition.is_dirty, partition.is_copying) = (None, false, false);
@@ -167,7 +167,8 @@ impl Monitor {
     /// Replaces what an activity has found, and logs what is new.
     pub(crate) fn set(&self, activity: &'static str, problems: Vec<Problem>, warnings: Vec<Problem>) {
         let mut state = self.lock();
-        let old = state.findings.entry(activity).or_default();
+        state.awaited.retain(|awaited| *awaited != activity);
+        let old = state.outcomes.entry(activity).or_default();
         let key = |problem: &Problem| (problem.reason, problem.topic.clone(), problem.partition);
         let known: std::collections::BTreeSet<_> = old.0.iter().chain(&old.1).map(key).collect();
         for new in problems.iter().chain(&warnings).filter(|new| !known.contains(&key(new))) {
@@ -185,8 +186,8 @@ impl Monitor {
     pub fn report(&self) -> Report {
         let state = self.lock();
         let mut report = Report { time_ms: state.now(), ..state.base.clone() };
-        report.is_current = state.is_discovered && state.is_measured;
-        for (problems, warnings) in state.findings.values() {
+        report.is_current = state.is_discovered && state.is_measured && state.awaited.is_empty();
+        for (problems, warnings) in state.outcomes.values() {
             report.problems.extend(problems.iter().cloned());
             report.warnings.extend(warnings.iter().cloned());
         }
@@ -200,6 +201,7 @@ impl Monitor {
             topic.partitions += 1;
             topic.source_records += u64::try_from(lag.source_end - lag.source_start).unwrap_or(0);
             topic.lag_records += lag.records();
+            topic.measured_at_ms = Some(topic.measured_at_ms.unwrap_or(i64::MAX).min(lag.measured_at));
             topic.lag_seconds = topic.lag_seconds.max(seconds);
             if let Some(problem) = &partition.problem {
                 topic.state = topic.state.max(TopicState::Failed);
@@ -207,23 +209,12 @@ impl Monitor {
             } else if partition.progress.is_none() {
                 topic.state = topic.state.max(TopicState::Pending);
             }
-            let mut warn = |reason, message| report.warnings.push(of_partition(at, of_link(reason, message)));
-            let skipped = partition.progress.as_ref().and_then(|progress| progress.skipped);
-            if let Some((from, to, _)) = skipped.filter(|(.., when)| report.time_ms - when < SKIPPED_MS) {
-                let message = format!(
-                    "skipped offsets {from} to {to} of {at}, which the source deleted before they were copied"
-                );
-                warn(Reason::RecordsSkipped, message);
-            }
-            if let Some(limit) =
-                partition.tombstone_ms.filter(|limit| lag.records() > 0 && seconds * 1000.0 > *limit as f64)
-            {
-                let message = format!(
-                    "the copy of {at} is further behind than delete.retention.ms ({limit}), so keys that were deleted on \
-                     the source may stay in the copy; raise that config, or see docs/concepts/mirroring.md#copying-a-topic-again"
-                );
-                warn(Reason::TombstonesAtRisk, message);
-            }
+        }
+        if report.is_current {
+            let is_unmeasured = |topic: &TopicReport| {
+                topic.measured_at_ms.map_or(topic.state == TopicState::Failed, |time| time == 0)
+            };
+            report.earlier_lags.retain(|name, _| report.topics.get(name).is_some_and(is_unmeasured));
         }
         report.keep_most_important();
         report

@@ -94,6 +94,35 @@ impl OffsetMap {
         Some(run.target + (offset - run.source).min(run.length))
     }
 
+    /// The target offset at which the next record is expected.
+    pub(crate) fn end(&self) -> i64 {
+        self.runs.last().map_or(0, |run| run.target + run.length)
+    }
+
+    /// The offset that [`OffsetMap::add_marker`] has left for the last marker, unless records follow it.
+    pub(crate) fn last_marker(&self) -> Option<i64> {
+        self.last_record().map(|(_, target)| target + 1).filter(|marker| marker + 1 == self.end())
+    }
+
+    /// Forgets the records from the target offset `end` on, and returns a source offset from which all of them are copied
+    /// again; `None` if there are none.
+    pub(crate) fn truncate(&mut self, end: i64) -> Option<i64> {
+        let index = self.runs.iter().position(|run| run.length > 0 && run.target + run.length > end)?;
+        let (run, before) = (self.runs[index], index.checked_sub(1).map(|index| self.runs[index]));
+        // An older run may be several that were merged, and what lies between two runs is not known.
+        let is_exact = self.runs.len() - index <= RUNS_MAX / 4;
+        let (source, target) = match before {
+            Some(before) if end < run.target && is_exact => {
+                (before.source + before.length, before.target + before.length)
+            }
+            Some(before) if !is_exact => (before.source, before.target),
+            _ if is_exact => (run.source + (end - run.target).max(0), end),
+            _ => (run.source, run.target),
+        };
+        self.add(source, target.min(end), 0);
+        Some(source)
+    }
+
     /// The offsets of the last copied record.
     pub(crate) fn last_record(&self) -> Option<(i64, i64)> {
         let run = self.runs.iter().rfind(|run| run.length > 0)?;
@@ -148,6 +177,19 @@ mod tests {
         let translated = [0, 10, 17, 20, 25, 30, 32, 99].map(|offset| map.translate(offset).unwrap());
         assert_eq!(translated, [100, 100, 107, 110, 110, 110, 112, 112]);
         assert_eq!(map.last_record(), Some((31, 111)));
+    }
+
+    #[test]
+    fn a_truncation_returns_a_source_offset_at_or_before_the_first_lost_record() {
+        let mut map = OffsetMap::default();
+        [(0, 0, 0), (10, 0, 5), (20, 5, 5), (25, 14, 5)].into_iter().for_each(|(s, t, n)| map.add(s, t, n));
+        for (end, source) in
+            [(19, None), (16, Some(27)), (12, Some(25)), (5, Some(20)), (3, Some(13)), (0, Some(10))]
+        {
+            let mut truncated = map.clone();
+            assert_eq!(truncated.truncate(end), source, "at {end}");
+            assert!(truncated.end() <= end, "{truncated:?} at {end}");
+        }
     }
 
     /// Transactions of 10 records, with a gap of `source_gap` after each on the source.

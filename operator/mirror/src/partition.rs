@@ -4,14 +4,18 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use api::mirror_worker::Problem;
+use env::Env;
 use model::LeaderEpoch;
 use serde::{Deserialize, Serialize};
 
 use crate::link::Route;
 use crate::monitor::Meter;
 use crate::offset_map::OffsetMap;
+use crate::store::Store;
 
 const END_SAMPLES_MAX: usize = 32;
+const GAPS_MAX: usize = 16;
+const PRODUCERS_MAX: usize = 16;
 
 /// The durable state of a partition's copy.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,17 +26,36 @@ pub(crate) struct Progress {
     /// The source's leader epochs from the one before `next` on, each with the first offset that was seen in it.
     pub(crate) epochs: Vec<(i32, i64)>,
     pub(crate) map: OffsetMap,
-    /// The last range that `onGap: Skip` left out, and when, in milliseconds since 1970.
+    /// From the first release: the last range that `onGap: Skip` left out, and when. It becomes a finding.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) skipped: Option<(i64, i64, i64)>,
     /// Whether MirrorMaker 2's progress and checkpoints are about an earlier copy, which was deleted.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) ignores_peer: bool,
+    /// When the copy began, in milliseconds since 1970; 0 if that is not known.
+    pub(crate) began_at_ms: i64,
+    /// Mode OffsetPreserving: an adopted topic had records before this offset that the source lacked.
+    pub(crate) history_end: i64,
+    /// The source offset from which this link has copied every record. Mode OffsetPreserving needs it only after a skip.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) exact_from: Option<i64>,
+    /// Mode MirrorMaker2: how often the copy has lost records that `map` had.
+    pub(crate) rewinds: i64,
+    /// Mode MirrorMaker2: the highest `next` before a rewind.
+    pub(crate) rewound_from: i64,
+    /// Mode MirrorMaker2: the ids of the link's last producers, whose records outside `map` are duplicates.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) producers: Vec<i64>,
+    /// Mode MirrorMaker2: ranges of the copy outside `map` that are still to be searched for other producers' records.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) gaps: Vec<(i64, i64)>,
+    /// The end of the last range that was added to `gaps`.
+    pub(crate) gaps_end: i64,
 }
 
 impl Progress {
-    pub(crate) fn key(route: &Route, partition: i32) -> String {
-        format!("progress/{}/{partition}", route.copy_id)
+    pub(crate) fn key(copy_id: &str, partition: i32) -> String {
+        format!("progress/{copy_id}/{partition}")
     }
 
     /// The key of what [`Progress::since`] returns.
@@ -40,9 +63,65 @@ impl Progress {
         format!("recent/{}/{partition}", route.copy_id)
     }
 
+    pub(crate) fn stored<E: Env>(store: &Store<E>, route: &Route, partition: i32) -> Option<Progress> {
+        let whole: Progress = store.get(&Self::key(&route.copy_id, partition))?;
+        Some(whole.followed_by(store.get(&Self::recent_key(route, partition))))
+    }
+
     /// This progress with only the part of its map from the source's `offset` on.
     pub(crate) fn since(&self, offset: i64) -> Progress {
-        Progress { map: self.map.since(offset), epochs: self.epochs.clone(), ..*self }
+        Progress {
+            map: self.map.since(offset),
+            epochs: self.epochs.clone(),
+            producers: self.producers.clone(),
+            gaps: self.gaps.clone(),
+            ..*self
+        }
+    }
+
+    /// Notes a batch that was written at `target`; see [`OffsetMap::add_batch`].
+    pub(crate) fn add_batch(&mut self, runs: &[(i64, i64)], target: i64) {
+        if !runs.is_empty() {
+            self.note_gap(target);
+        }
+        self.map.add_batch(runs, target);
+    }
+
+    /// Notes that the copy reaches `end`, possibly with records that the map lacks.
+    pub(crate) fn note_gap(&mut self, end: i64) {
+        if end <= self.map.end().max(self.gaps_end) {
+            return;
+        }
+        let from =
+            self.map.last_marker().unwrap_or(self.map.end()).max(std::mem::replace(&mut self.gaps_end, end));
+        let is_full = self.gaps.len() >= GAPS_MAX;
+        match self.gaps.last_mut().filter(|_| is_full) {
+            Some((_, last)) => *last = end,
+            None => self.gaps.push((from, end)),
+        }
+    }
+
+    pub(crate) fn note_producer(&mut self, id: i64) {
+        if id >= 0 && !self.producers.contains(&id) {
+            self.producers.drain(..self.producers.len().saturating_sub(PRODUCERS_MAX - 1));
+            self.producers.push(id);
+        }
+    }
+
+    /// The copy's offsets that are lost if it ends at `end`.
+    pub(crate) fn lost_from(&self, end: i64) -> Option<(i64, i64)> {
+        self.map.last_record().filter(|(_, last)| (0..=*last).contains(&end)).map(|(_, last)| (end, last + 1))
+    }
+
+    /// Goes back to copy again what the copy had from its offset `end` on, and returns the offsets that it has lost.
+    pub(crate) fn rewind(&mut self, end: i64) -> Option<(i64, i64)> {
+        let lost = self.lost_from(end)?;
+        self.rewound_from = self.rewound_from.max(std::mem::replace(&mut self.next, self.map.truncate(end)?));
+        self.epochs.retain(|(_, offset)| *offset < self.next);
+        self.gaps.retain(|(from, _)| *from < end);
+        (self.gaps_end, self.exact_from, self.rewinds) =
+            (end, Some(self.next), self.rewinds.saturating_add(1));
+        Some(lost)
     }
 
     /// This progress, continued by the `recent` part of a later one.
@@ -79,6 +158,8 @@ pub(crate) struct PartitionState {
     /// Whether `progress` has changed since it was stored.
     pub(crate) is_dirty: bool,
     pub(crate) is_copying: bool,
+    /// Whether the offsets of either side contradict the progress, so that the copier has to start it again.
+    pub(crate) needs_start: bool,
     pub(crate) problem: Option<Problem>,
     /// `delete.retention.ms` of a compacted source topic.
     pub(crate) tombstone_ms: Option<i64>,
@@ -105,6 +186,7 @@ impl PartitionState {
             progress: None,
             is_dirty: false,
             is_copying: false,
+            needs_start: false,
             problem: None,
             tombstone_ms: None,
             lag,
@@ -126,12 +208,19 @@ pub(crate) struct Lag {
     ends: VecDeque<(i64, i64)>,
     /// The latest time at which everything in the source is known to be in the copy.
     complete_at: Option<i64>,
+    /// The same by the workers' clocks alone, without the timestamps of records.
+    pub(crate) seen_complete_at: Option<i64>,
+    /// Whether the copy has reached an end of the source since the worker started.
+    pub(crate) has_caught_up: bool,
+    /// When the source's end was last seen; 0 if never.
+    pub(crate) measured_at: i64,
 }
 
 impl Lag {
     /// Notes the source's high watermark.
     pub(crate) fn observe(&mut self, end: i64, now: i64) {
-        self.source_end = end;
+        (self.source_end, self.measured_at) = (end, now);
+        self.seen_complete_at.get_or_insert(now);
         self.ends.pop_back_if(|(last, _)| *last >= end);
         if self.ends.len() >= END_SAMPLES_MAX {
             let mut index = 0;
@@ -159,7 +248,7 @@ impl Lag {
 
     fn settle(&mut self) {
         while let Some((_, at)) = self.ends.pop_front_if(|(end, _)| Some(*end) <= self.copied) {
-            self.complete_at = Some(at);
+            (self.complete_at, self.seen_complete_at, self.has_caught_up) = (Some(at), Some(at), true);
         }
     }
 

@@ -1,146 +1,299 @@
-//! Promotes mirror topics: makes the source read-only, waits until the copy is complete, copies the groups' offsets once
-//! more, and makes the copy writable. Every step is read from the clusters, so any worker can continue it.
+//! Promotes mirror topics: checks them, makes the source read-only, waits until the copies are complete, copies the
+//! groups' offsets once more, and makes the copies writable. Every step is read from the clusters, so any worker can
+//! continue it. `step` decides; this module observes and acts.
+
+mod fence;
+mod step;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::kafka_mirror_link::LinkState;
-use api::mirror_worker::{Problem, Reason};
-use client::{ClientError, MirrorChange, OffsetSpec};
+use api::mirror_worker::{Problem, Reason, TopicState};
+use client::{ClientError, MirrorChange, MirrorTopic, OffsetSpec};
 use env::Env;
 use futures::FutureExt;
 use futures::future::join_all;
-use model::{ErrorCode, TopicPartition};
+use model::{ErrorCode, Instant, TopicPartition};
 
-use crate::groups;
+use crate::findings::Finding;
 use crate::lag::{held_back, offsets};
-use crate::link::{Link, Route, Routes, Session};
+use crate::link::{Link, Route, Session};
 use crate::mark::{Ends, FENCE_SUFFIX, Info, Stage};
-use crate::problem::{Side, is_denied, is_unsupported, of_link};
+use crate::peers::{self, Health};
+use crate::problem::{Side, is_denied, is_unsupported};
+use crate::scope::Scope;
 use crate::switch::{change, final_ends, wait_until_writable};
-use crate::topics::ClusterSnapshot;
+use crate::topics::{Discovery, Round};
+use crate::{acls, configs, groups};
+use step::{Delay, Fence, Step, Topic, next_steps};
 
-/// Takes the topics that are to be promoted as far as they can go now, and returns what holds them up.
-pub(crate) async fn advance<E: Env>(
-    session: &Session<'_, E>,
-    source: &ClusterSnapshot,
-    target: &ClusterSnapshot,
-    routes: &Routes,
-) -> Vec<Problem> {
-    let link = session.link;
-    let promoted: Vec<&Arc<Route>> =
-        routes.values().filter(|route| route.state == LinkState::Promoted).collect();
-    let mut steps = Vec::new();
-    for route in &promoted {
-        steps.push(drained(link, source, route).boxed());
-    }
-    let (mut problems, mut complete) = (Vec::new(), BTreeMap::new());
-    let mut releases: Vec<MirrorChange> = Vec::new();
-    for (route, outcome) in promoted.into_iter().zip(join_all(steps).await) {
-        let marked = target.metadata.topics.get(&route.target).map(|copy| target.marked(copy));
-        match (outcome, marked.and_then(|marked| Some((Info::parse(&marked.mark.info)?, marked)))) {
-            (Ok(Some(ends)), Some((info, marked))) => {
-                complete.insert(route.source.clone(), Arc::clone(route));
-                releases.push(change(
-                    &marked,
-                    Info { stage: Stage::Promoted, ends: Some(ends), ..info }.mark(""),
-                ));
-            }
-            (Err(problem), _) => problems.push(Problem { topic: Some(route.source.clone()), ..problem }),
-            _ => {}
-        }
-    }
-    if releases.is_empty() {
-        return problems;
-    }
-    let synced = groups::sync(session, &complete, &mut Vec::new()).await;
-    if !synced.problems.is_empty() {
-        problems.extend(synced.problems);
-        return problems;
-    }
-    let mut names = Vec::new();
-    for (name, outcome) in link.target.alter_mirror_topics(&releases).await {
-        match outcome {
-            Ok(()) => {
-                tracing::info!(topic = name, "promoted; the topic is writable");
-                names.push(name);
-            }
-            Err(error) if error.code() == Some(ErrorCode::InvalidUpdateVersion) => {}
-            Err(error) => problems.push(Problem {
-                topic: Some(name),
-                ..Side::Target.failed("make the topic writable", &error)
-            }),
-        }
-    }
-    wait_until_writable(&link.target, link.id(), &names).await;
-    problems
+/// A read-only copy of the link that takes part in a promotion.
+struct Candidate {
+    copy: MirrorTopic,
+    info: Info,
+    /// The source's topic, if the source has marks.
+    source: Option<MirrorTopic>,
+    route: Option<Arc<Route>>,
+    topic: Topic,
+    ends: Option<Ends>,
 }
 
-/// Makes the source topic read-only, and returns the link of its mark; `None` if the user has stopped the writers.
-async fn fence<E: Env>(
-    link: &Link<E>,
-    source: &ClusterSnapshot,
-    route: &Route,
-) -> Result<Option<String>, Problem> {
-    let marked = source.metadata.topics.get(&route.source).map(|topic| source.marked(topic));
-    let obstacle = match marked.filter(|_| source.marks.is_some()) {
-        None => "it is not an Ottla cluster with mirror links".to_owned(),
-        Some(marked) if marked.mark.link.ends_with(FENCE_SUFFIX) => return Ok(Some(marked.mark.link)),
-        Some(marked) if !marked.mark.link.is_empty() => {
-            format!("link {} still writes to it", marked.mark.link)
+/// What rank 0 remembers between the rounds of a generation.
+#[derive(Default)]
+pub(crate) struct Promotion {
+    /// Why a source topic could not be fenced.
+    refusals: BTreeMap<String, &'static str>,
+    /// Since when something has held up the fenced topics, and whether that is only open transactions.
+    held_since: Option<(Instant, bool)>,
+}
+
+impl Promotion {
+    /// Takes one step with each topic, reports what holds them up, and returns whether a cluster was changed.
+    pub(crate) async fn advance<E: Env>(
+        &mut self,
+        session: &Session<'_, E>,
+        found: &Discovery,
+        round: &Round,
+    ) -> bool {
+        let (link, mut problems) = (session.link, Vec::new());
+        let settings = &link.config.settings;
+        let mut candidates = self.candidates(session, found, round, &mut problems);
+        let mut holding = measure(link, found, &mut candidates).await;
+        let is_complete = !round.states.iter().any(|(name, state)| {
+            *state == TopicState::Pending && settings.state_of(name) == LinkState::Promoted
+        });
+        let steps = next_steps(&Vec::from_iter(candidates.iter().map(|it| it.topic)), is_complete);
+        let taking =
+            |step| candidates.iter().zip(&steps).filter(move |(_, its)| **its == step).map(|(it, _)| it);
+
+        let on_copy = |it: &Candidate, is_promoting, raise: u32| {
+            let info = Info { is_promoting, attempt: it.info.attempt.wrapping_add(raise), ..it.info.clone() };
+            change(&it.copy, info.mark(link.id()))
+        };
+        let mut changes: Vec<MirrorChange> = taking(Step::Begin).map(|it| on_copy(it, true, 0)).collect();
+        changes.extend(taking(Step::Cancel).map(|it| on_copy(it, true, 1)));
+        // A fence that a slow worker still sets is then void.
+        changes.extend(taking(Step::End).map(|it| on_copy(it, false, 1)));
+        let mut changed = alter(link, Side::Target, &changes, "mark the promotion", &mut problems).await;
+        for it in taking(Step::Cancel).filter(|it| changed.contains(&it.copy.name)) {
+            tracing::warn!(topic = it.copy.name, "cancelled a promotion that was reverted and cannot finish");
         }
-        Some(_) if link.config.source.fence == Some(false) => "the link has no Fence access there".to_owned(),
-        Some(marked) => {
-            let fence = format!("{}{FENCE_SUFFIX}", link.id());
-            let generation = Info::parse(&marked.mark.info).map_or(0, |info| info.generation);
-            let info =
-                Info { link: link.id().to_owned(), stage: Stage::Fenced, generation, ..Info::default() };
-            let outcome = link.source.alter_mirror_topics(&[change(&marked, info.mark(&fence))]).await.pop();
-            match outcome.map_or(Ok(()), |(_, outcome)| outcome) {
+        let lifts = taking(Step::Lift)
+            .filter_map(|it| fence::lift(it.source.as_ref()?).map_err(|problem| problems.push(problem)).ok());
+        let lifts: Vec<MirrorChange> = lifts.collect();
+        for name in alter(link, Side::Source, &lifts, "make the topic writable again", &mut problems).await {
+            tracing::info!(topic = name, "made the source topic writable again");
+            changed.push(name);
+        }
+        // A right that is missing now may be granted later.
+        let is_refused = |it: &&Candidate| {
+            it.topic.fence == Fence::Impossible
+                && it.topic.is_desired
+                && it.topic.is_promoting
+                && it.topic.health == Health::Copying
+                && self.refusals.contains_key(&it.copy.name)
+        };
+        let fences = taking(Step::Fence).chain(candidates.iter().filter(is_refused));
+        let fences: Vec<MirrorChange> =
+            fences.filter_map(|it| Some(fence::raise(it.source.as_ref()?, &it.info))).collect();
+        let has_fenced = self.fence(link, &fences, &mut problems).await;
+
+        let releases: Vec<&Candidate> = taking(Step::Release).collect();
+        let is_over = is_complete
+            && candidates.is_empty()
+            && round.states.values().any(|it| *it == TopicState::Promoted);
+        let scope = match settings.state {
+            LinkState::Promoted if is_over || !releases.is_empty() => {
+                let is_open = |name: &&String| {
+                    round.states[*name] == TopicState::Failed || round.routes.contains_key(*name)
+                };
+                let is_released = |name: &&String| releases.iter().any(|it| it.copy.name == **name);
+                Some(Scope::Only(
+                    round.states.keys().filter(is_open).filter(|it| !is_released(it)).cloned().collect(),
+                ))
+            }
+            LinkState::Promoted => None,
+            _ => Some(Scope::All),
+        };
+        match async { scope?.store(session).await.err() }.await {
+            Some(error) => holding.push(Side::Target.failed("write to the state topic", &error)),
+            None if releases.is_empty() => {}
+            None => changed.extend(release(session, round, &releases, &mut holding).await),
+        }
+
+        let is_failing =
+            candidates.iter().any(|it| it.topic.is_fenced() && it.topic.health != Health::Copying);
+        let is_transaction =
+            !is_failing && holding.iter().all(|problem| problem.reason == Reason::OpenTransaction);
+        let earlier = self.held_since.filter(|(_, was_transaction)| *was_transaction == is_transaction);
+        self.held_since = (is_failing || !holding.is_empty())
+            .then(|| earlier.unwrap_or((link.env().now(), is_transaction)));
+        problems.extend(holding);
+        link.monitor.set("promotion", problems, Vec::new());
+        has_fenced || !changed.is_empty()
+    }
+
+    fn candidates<E: Env>(
+        &self,
+        session: &Session<'_, E>,
+        Discovery { source, target, .. }: &Discovery,
+        round: &Round,
+        problems: &mut Vec<Problem>,
+    ) -> Vec<Candidate> {
+        let (link, mut health) = (session.link, None);
+        let delay = self.held_since.map(|(since, is_transaction)| {
+            let time = link.env().now().saturating_since(since);
+            if is_transaction { Delay::Transaction(time) } else { Delay::Failure(time) }
+        });
+        let candidate = |copy: &MirrorTopic| {
+            let (name, info) =
+                (&copy.name, Info::parse(&copy.mark.info).filter(|info| info.stage == Stage::Mirroring)?);
+            let (route, original) = (round.routes.get(name), source.metadata.topics.get(name));
+            let marked = original.filter(|_| source.marks.is_some()).map(|topic| source.marked(topic));
+            let is_desired = link.config.settings.state_of(name) == LinkState::Promoted;
+            let is_fenced =
+                marked.as_ref().is_some_and(|it| it.mark.link.strip_suffix(FENCE_SUFFIX) == Some(link.id()));
+            // A failover keeps the fence, and is never held up.
+            if !(is_desired && route.is_some() || info.is_promoting || is_fenced)
+                || link.config.settings.state_of(name) == LinkState::FailedOver
+            {
+                return None;
+            }
+            let (fence, problem) =
+                fence::state(link, name, marked.as_ref(), &info, self.refusals.get(name).copied());
+            let health = match (route, health.get_or_insert_with(|| peers::health(session))) {
+                (None, _) if round.states.get(name) == Some(&TopicState::Pending) => Health::Starting,
+                (None, _) => Health::Stopped,
+                (Some(route), _)
+                    if session.findings(&route.copy_id).all().iter().any(Finding::is_problem) =>
+                {
+                    Health::Stopped
+                }
+                _ if round.states.get(name) == Some(&TopicState::Failed) => Health::Stopped,
+                (_, Some(topics)) => topics.get(name).copied().unwrap_or_default(),
+                (_, None) => Health::Starting,
+            };
+            problems.extend(problem.filter(|_| is_desired && route.is_some()));
+            let topic = Topic {
+                is_desired,
+                is_promoting: info.is_promoting,
+                fence,
+                health,
+                delay,
+                is_drained: false,
+            };
+            Some(Candidate {
+                copy: copy.clone(),
+                info,
+                source: marked,
+                route: route.cloned(),
+                topic,
+                ends: None,
+            })
+        };
+        target
+            .marks
+            .iter()
+            .flatten()
+            .map(|(_, copy)| copy)
+            .filter(|copy| copy.mark.link == link.id())
+            .filter_map(candidate)
+            .collect()
+    }
+
+    /// Returns whether the state of any fence has changed.
+    async fn fence<E: Env>(
+        &mut self,
+        link: &Link<E>,
+        fences: &[MirrorChange],
+        problems: &mut Vec<Problem>,
+    ) -> bool {
+        let mut has_changed = false;
+        for (name, outcome) in link.source.alter_mirror_topics(fences).await {
+            let refusal = match outcome {
                 Ok(()) => {
-                    tracing::info!(topic = route.source, "made the source topic read-only");
-                    return Ok(Some(fence));
+                    tracing::info!(topic = name, "made the source topic read-only");
+                    self.refusals.remove(&name);
+                    has_changed = true;
+                    continue;
                 }
-                Err(error) if is_denied(&error) => "the link lacks the right to alter the topic".to_owned(),
-                Err(error) if is_unsupported(&error) => {
-                    "one of its nodes has an image without mirror links".to_owned()
+                Err(error) if is_denied(&error) => "the link lacks the right to alter the topic",
+                Err(error) if is_unsupported(&error) => "one of its nodes has an image without mirror links",
+                Err(error) => {
+                    problems.extend(failure(Side::Source, "make the topic read-only", name, &error));
+                    continue;
                 }
-                Err(error) => return Err(Side::Source.failed("make the topic read-only", &error)),
-            }
+            };
+            has_changed |= self.refusals.insert(name, refusal).is_none();
         }
-    };
-    if link.config.settings.are_writers_stopped(&route.source) {
-        return Ok(None);
+        has_changed
     }
-    let place = match link.config.settings.state {
-        LinkState::Promoted => "beside the link's state",
-        _ => "in its entry of topics.overrides",
-    };
-    let message = format!(
-        "topic {} cannot be made read-only on the source, because {obstacle}; stop its producers, then set writersStopped: true {place}",
-        route.source
-    );
-    Err(of_link(Reason::WritersNotStopped, message))
 }
 
-/// The log ends of a topic once the source takes no more writes and the copy has everything.
+/// The problem of a change of a mark, unless the mark was only out of date.
+fn failure(side: Side, action: &str, topic: String, error: &ClientError) -> Option<Problem> {
+    (error.code() != Some(ErrorCode::InvalidUpdateVersion))
+        .then(|| Problem { topic: Some(topic), ..side.failed(action, error) })
+}
+
+/// Changes marks, and returns the names of the topics that have the new one.
+async fn alter<E: Env>(
+    link: &Link<E>,
+    side: Side,
+    changes: &[MirrorChange],
+    action: &str,
+    problems: &mut Vec<Problem>,
+) -> Vec<String> {
+    let mut changed = Vec::new();
+    for (name, outcome) in
+        if side == Side::Source { &link.source } else { &link.target }.alter_mirror_topics(changes).await
+    {
+        match outcome {
+            Ok(()) => changed.push(name),
+            Err(error) => problems.extend(failure(side, action, name, &error)),
+        }
+    }
+    changed
+}
+
+/// Finds out which of the fenced topics are drained, and returns what holds up the others.
+async fn measure<E: Env>(link: &Link<E>, found: &Discovery, candidates: &mut [Candidate]) -> Vec<Problem> {
+    let mut measurements = Vec::new();
+    for it in candidates.iter_mut().filter(|it| it.topic.is_fenced()) {
+        measurements.push(
+            async move {
+                let route = it.route.as_ref()?;
+                let fence = it
+                    .source
+                    .as_ref()
+                    .map(|source| &source.mark.link)
+                    .filter(|owner| owner.ends_with(FENCE_SUFFIX));
+                let count = found.source.metadata.topics.get(&route.source)?.partitions.len();
+                match drained(link, route, fence, count).await {
+                    Ok(ends) => (it.ends, it.topic.is_drained) = (ends, ends.is_some()),
+                    Err(problem) => return Some(Problem { topic: Some(route.source.clone()), ..problem }),
+                }
+                None
+            }
+            .boxed(),
+        );
+    }
+    join_all(measurements).await.into_iter().flatten().collect()
+}
+
+/// The log ends of a topic with `count` partitions once the copy has everything. `fence` is the link of the source's mark.
 async fn drained<E: Env>(
     link: &Link<E>,
-    source: &ClusterSnapshot,
     route: &Route,
+    fence: Option<&String>,
+    count: usize,
 ) -> Result<Option<Ends>, Problem> {
     let failed = |error: ClientError| Side::Source.failed("find the final offsets", &error);
     let partitions: Vec<TopicPartition> = route.source_partitions().collect();
-    let ends: Vec<i64> = match fence(link, source, route).await? {
-        Some(fence) => final_ends(&link.source, &fence, &route.source).await.map_err(failed)?,
-        None if source
-            .metadata
-            .topics
-            .get(&route.source)
-            .is_some_and(|topic| topic.partitions.len() > partitions.len()) =>
-        {
-            return Ok(None);
-        }
+    let ends: Vec<i64> = match fence {
+        Some(fence) => final_ends(&link.source, fence, &route.source).await.map_err(failed)?,
+        None if count > partitions.len() => return Ok(None),
         None => offsets(&link.source, &partitions, OffsetSpec::Latest)
             .await
             .into_values()
@@ -157,4 +310,35 @@ async fn drained<E: Env>(
     let positions = partitions.into_iter().zip(copied.into_iter().zip(ends));
     let behind = positions.filter(|(_, (copied, end))| copied < end).collect();
     held_back(&link.source, &behind).await.into_iter().next().map_or(Ok(None), Err)
+}
+
+/// Copies what belongs to the topics once more, makes them writable, and returns the names of those that are.
+async fn release<E: Env>(
+    session: &Session<'_, E>,
+    round: &Round,
+    topics: &[&Candidate],
+    problems: &mut Vec<Problem>,
+) -> Vec<String> {
+    let link = session.link;
+    let routes: BTreeMap<String, Arc<Route>> =
+        topics.iter().filter_map(|it| Some((it.copy.name.clone(), it.route.clone()?))).collect();
+    let mut failures = configs::sync_once(session, &routes).await;
+    failures.extend(acls::sync_once(session, &round.routes).await.err());
+    let mut synced = groups::sync_finally(session, &routes).await;
+    failures.append(&mut synced.problems);
+    if !failures.is_empty() {
+        problems.extend(failures);
+        return Vec::new();
+    }
+    let release = |it: &&Candidate| {
+        let groups = synced.digests.remove(&it.copy.name).unwrap_or_default();
+        let info =
+            Info { stage: Stage::Promoted, ends: it.ends, is_promoting: false, groups, ..it.info.clone() };
+        change(&it.copy, info.mark(""))
+    };
+    let releases: Vec<MirrorChange> = topics.iter().map(release).collect();
+    let names = alter(link, Side::Target, &releases, "make the topic writable", problems).await;
+    names.iter().for_each(|name| tracing::info!(topic = name, "promoted; the topic is writable"));
+    wait_until_writable(&link.target, link.id(), &names).await;
+    names
 }

@@ -33,17 +33,31 @@ pub(crate) fn first_partition(topic: &str) -> TopicPartition {
     TopicPartition::new(topic, PartitionIndex(0))
 }
 
-/// The replication factor for a new topic: the cluster's default, or `wanted` if that is more and the cluster has the
-/// brokers. `name` is a topic that does not exist yet.
-pub(crate) async fn replication_factor<E: Env>(
-    client: &Client<E>,
-    name: &str,
-) -> impl Fn(usize) -> Option<i16> + use<E> {
-    let probe = CreateTopic { name: name.to_owned(), ..Default::default() };
-    let probed = client.create_topics(&[probe], true).await.pop().and_then(|(_, created)| created.ok());
-    let default = probed.map(|created| created.replication_factor);
-    let brokers = client.metadata().brokers.len();
-    move |wanted| Some(default?.max(i16::try_from(wanted.min(brokers)).ok()?).max(1))
+/// What a cluster gives a new topic.
+pub(crate) struct Defaults {
+    replication_factor: Option<i16>,
+    brokers: usize,
+    /// Empty if the cluster does not report them.
+    pub(crate) configs: BTreeMap<String, Option<String>>,
+}
+
+impl Defaults {
+    /// `name` is a topic that does not exist yet.
+    pub(crate) async fn of<E: Env>(client: &Client<E>, name: &str) -> Self {
+        let probe = CreateTopic { name: name.to_owned(), ..Default::default() };
+        let probed = client.create_topics(&[probe], true).await.pop().and_then(|(_, created)| created.ok());
+        let (replication_factor, configs) = probed.map(|it| (it.replication_factor, it.configs)).unzip();
+        Self {
+            replication_factor,
+            brokers: client.metadata().brokers.len(),
+            configs: configs.unwrap_or_default(),
+        }
+    }
+
+    /// The cluster's default, or `desired` if that is more and the cluster has the brokers.
+    pub(crate) fn replication_factor(&self, desired: usize) -> Option<i16> {
+        Some(self.replication_factor?.max(i16::try_from(desired.min(self.brokers)).ok()?).max(1))
+    }
 }
 
 /// Creates a compacted topic with one partition, unless it exists.
@@ -60,7 +74,7 @@ pub(crate) async fn ensure_topic<E: Env>(client: &Client<E>, name: &str) -> Resu
     let topic = CreateTopic {
         name: name.to_owned(),
         partition_count: Some(1),
-        replication_factor: replication_factor(client, name).await(3),
+        replication_factor: Defaults::of(client, name).await.replication_factor(3),
         assignments: Vec::new(),
         configs: configs.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
     };
@@ -161,6 +175,8 @@ pub(crate) struct Store<E: Env> {
     writes: AtomicI64,
     position: tokio::sync::Mutex<Offset>,
     entries: Mutex<BTreeMap<String, (Version, Bytes)>>,
+    /// Records that count already, and that the next write stores first.
+    staged: Mutex<Vec<Pair>>,
 }
 
 impl<E: Env> Store<E> {
@@ -171,7 +187,7 @@ impl<E: Env> Store<E> {
         // With a key for each rank, compaction replaces a claim only by one to the same partitions.
         let key = format!("{CLAIM}/{}/{}", rank.index, rank.count);
         let claim = append(client, &partition, &[(key.into_bytes(), b"{}".to_vec())]).await?.0;
-        let (workers_max, writes, position, entries) = Default::default();
+        let (workers_max, writes, position, entries, staged) = Default::default();
         let (client, uncontested_until) = (client.clone(), Offset(claim + 1).into());
         let store = Self {
             client,
@@ -183,6 +199,7 @@ impl<E: Env> Store<E> {
             writes,
             position,
             entries,
+            staged,
         };
         store.catch_up().await?;
         Ok(store)
@@ -258,9 +275,7 @@ impl<E: Env> Store<E> {
             return;
         };
         let mut entries = self.entries.lock();
-        if entries.get(key).is_none_or(|(version, _)| *version < stored.version)
-            && !key.starts_with(REPORT_PREFIX)
-        {
+        if entries.get(key).is_none_or(|(version, _)| *version < stored.version) {
             entries.insert(key.to_owned(), (stored.version, Bytes::copy_from_slice(value)));
         }
     }
@@ -268,6 +283,26 @@ impl<E: Env> Store<E> {
     pub(crate) fn get<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
         let (_, bytes) = self.entries.lock().get(key)?.clone();
         serde_json::from_slice::<Stored<T>>(&bytes).ok().map(|stored| stored.value)
+    }
+
+    /// The values whose keys start with `prefix`.
+    pub(crate) fn values<T: DeserializeOwned>(&self, prefix: &str) -> Vec<T> {
+        let entries = self.entries.lock();
+        let found = entries.range(prefix.to_owned()..).take_while(|(key, _)| key.starts_with(prefix));
+        found
+            .filter_map(|(_, (_, bytes))| serde_json::from_slice::<Stored<T>>(bytes).ok())
+            .map(|it| it.value)
+            .collect()
+    }
+
+    /// Replaces the value of a key that any worker may write. It is durable after the next [`Store::put`].
+    pub(crate) fn stage(&self, key: String, value: &impl Serialize) {
+        let count = self.entries.lock().get(&key).map_or(0, |((count, _), _)| count.saturating_add(1));
+        let record = Self::versioned(key, (count, self.claim), value);
+        self.apply(&record.0, &record.1);
+        let mut staged = self.staged.lock();
+        staged.retain(|(key, _)| *key != record.0);
+        staged.push(record);
     }
 
     /// A record that supersedes every one that was made before.
@@ -281,6 +316,11 @@ impl<E: Env> Store<E> {
     }
 
     pub(crate) async fn put(&self, records: &[Pair]) -> Result<(), ClientError> {
+        let staged = self.staged.lock().clone();
+        if !staged.is_empty() {
+            append(&self.client, &self.partition, &staged).await?;
+            self.staged.lock().retain(|record| !staged.contains(record));
+        }
         append(&self.client, &self.partition, records).await?;
         self.remember(records);
         Ok(())

@@ -15,6 +15,8 @@ use crate::mark::{Ends, Info, STOPPING_SUFFIX, Stage};
 const ENDS_WAIT: Duration = Duration::from_secs(3);
 /// How often, and at what interval, a leader is asked whether it has seen a change of the mark.
 const PROPAGATION: (u32, Duration) = (40, Duration::from_millis(50));
+/// How often a failover starts again because a mark has changed.
+const CONFLICTS_MAX: u32 = 5;
 
 pub(crate) fn change(topic: &MirrorTopic, mark: MirrorMark) -> MirrorChange {
     MirrorChange {
@@ -74,11 +76,29 @@ pub async fn fail_over<E: Env>(
     link: &str,
     selects: impl Fn(&str) -> bool,
 ) -> Result<Vec<String>, ClientError> {
+    let (mut names, mut attempts) = (Vec::new(), CONFLICTS_MAX);
+    loop {
+        match try_fail_over(target, link, &selects, &mut names).await {
+            // A step of a promotion has changed a mark meanwhile.
+            Err(error) if error.code() == Some(ErrorCode::InvalidUpdateVersion) && attempts > 0 => {
+                attempts -= 1
+            }
+            outcome => return outcome.map(|()| names),
+        }
+    }
+}
+
+async fn try_fail_over<E: Env>(
+    target: &Client<E>,
+    link: &str,
+    selects: impl Fn(&str) -> bool,
+    done: &mut Vec<String>,
+) -> Result<(), ClientError> {
     let stopping = format!("{link}{STOPPING_SUFFIX}");
     let mut topics = target.describe_mirror_topics().await?;
     topics.retain(|topic| topic.mark.link == stopping || (topic.mark.link == link && selects(&topic.name)));
     if topics.is_empty() {
-        return Ok(Vec::new());
+        return Ok(());
     }
     let stop = |topic: &MirrorTopic| {
         change(topic, MirrorMark { link: stopping.clone(), info: topic.mark.info.clone() })
@@ -108,7 +128,15 @@ pub async fn fail_over<E: Env>(
         let info = Info::parse(&topic.mark.info).unwrap_or_default();
         releases.push(change(
             topic,
-            Info { link: link.to_owned(), stage: Stage::FailedOver, ends, ..info }.mark(""),
+            Info {
+                link: link.to_owned(),
+                stage: Stage::FailedOver,
+                ends,
+                is_promoting: false,
+                groups: Vec::new(),
+                ..info
+            }
+            .mark(""),
         ));
     }
     let mut names = Vec::new();
@@ -123,7 +151,8 @@ pub async fn fail_over<E: Env>(
     }
     names.extend(failed_over_by_others(target, link, &mut errors).await);
     wait_until_writable(target, &stopping, &names).await;
-    errors.into_iter().next().map_or(Ok(names), |(_, error)| Err(error))
+    done.extend(names);
+    errors.into_iter().next().map_or(Ok(()), |(_, error)| Err(error))
 }
 
 /// Takes out of `errors` the topics whose mark changed because another caller has failed them over. A running worker does
@@ -149,18 +178,23 @@ async fn failed_over_by_others<E: Env>(
     names
 }
 
-/// The link's topics on the target, by their stored state. `Mirroring` stands for every topic that is still read-only.
+/// The link's topics on the target, by their stored state. A read-only topic is `Promoting` while its source may be
+/// fenced, and otherwise `Mirroring`.
 pub async fn switched_topics<E: Env>(
     target: &Client<E>,
     link: &str,
 ) -> Result<BTreeMap<String, TopicState>, ClientError> {
-    let state =
-        |topic: MirrorTopic| match Info::parse(&topic.mark.info).filter(|info| info.link == link)?.stage {
-            Stage::Adopting | Stage::Mirroring => Some((topic.name, TopicState::Mirroring)),
-            Stage::Promoted => Some((topic.name, TopicState::Promoted)),
-            Stage::FailedOver => Some((topic.name, TopicState::FailedOver)),
-            Stage::Fenced => None,
+    let state = |topic: MirrorTopic| {
+        let info = Info::parse(&topic.mark.info).filter(|info| info.link == link)?;
+        let state = match info.stage {
+            Stage::Mirroring if info.is_promoting => TopicState::Promoting,
+            Stage::Adopting | Stage::Mirroring => TopicState::Mirroring,
+            Stage::Promoted => TopicState::Promoted,
+            Stage::FailedOver => TopicState::FailedOver,
+            Stage::Fenced => return None,
         };
+        Some((topic.name, state))
+    };
     Ok(target.describe_mirror_topics().await?.into_iter().filter_map(state).collect())
 }
 

@@ -1,49 +1,48 @@
 //! Discovers the topics of a link, and publishes the routes of those whose copies are ready.
 
 mod decide;
+mod existing;
+mod left_out;
 mod origins;
 mod prepare;
 mod provenance;
+mod recopy;
+mod stored;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use api::kafka_mirror_link::{LinkState, StartFrom};
 use api::mirror_worker::{Problem, Reason, TopicReport, TopicState, origins_topic};
 use client::{Client, ClientError, Topic};
 use env::Env;
 
-use crate::link::{Route, Session};
-use crate::mark::{Info, Stage};
+use crate::beginning::{self, Beginning};
+use crate::findings::keep_advice;
+use crate::link::{Route, Routes, Session};
+use crate::mark::Stage;
 use crate::problem::{Side, is_unsupported, of_link, of_topic, some_of};
-use crate::promotion;
+use crate::scope::Scope;
 pub(crate) use decide::ClusterSnapshot;
 use decide::{Decision, Facts};
 use provenance::Holds;
+use stored::Copy;
 
-const INTERVAL: Duration = Duration::from_secs(2);
-/// The interval while topics are being created or promoted.
-const BUSY_INTERVAL: Duration = Duration::from_millis(200);
-/// The state record that says that the link has created the copies of the topics that it first found.
-const INITIALIZED: &str = "initialized";
+/// What a worker knows of the topics of both clusters.
+#[derive(Default)]
+pub(crate) struct Discovery {
+    pub(crate) source: ClusterSnapshot,
+    pub(crate) target: ClusterSnapshot,
+    holds: Holds,
+}
 
-pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
-    let (mut source, mut target) = (ClusterSnapshot::default(), ClusterSnapshot::default());
-    let (mut was_failing, mut busy_rounds) = (false, 0);
-    let mut holds = Holds::default();
-    loop {
-        let outcome = round(session, &mut source, &mut target, &mut holds).await;
-        busy_rounds = if outcome == Ok(true) { busy_rounds + 1 } else { 0 };
-        // One failure after a success may be a broker that restarts.
-        if std::mem::replace(&mut was_failing, outcome.is_err())
-            || outcome.is_ok()
-            || session.routes.borrow().is_none()
-        {
-            session.link.monitor.set_outcome("discovery", outcome);
-        }
-        session.link.env().sleep(if (1..50).contains(&busy_rounds) { BUSY_INTERVAL } else { INTERVAL }).await;
-    }
+/// What came of one round of discovery.
+pub(crate) struct Round {
+    pub(crate) routes: Routes,
+    /// The selected topics, by their names on the source.
+    pub(crate) states: BTreeMap<String, TopicState>,
+    /// Whether the next round should follow soon.
+    pub(crate) is_busy: bool,
 }
 
 /// Reads marks and origins after the topics, so that no copy is taken for a local topic.
@@ -65,19 +64,32 @@ async fn observe<E: Env>(
         .map_err(|error| ("read the topics of origins", error))
 }
 
-/// One round of discovery. It returns whether the next should follow soon.
-async fn round<E: Env>(
+/// Reads the topics of both clusters, publishes the routes, and on rank 0 prepares the copies.
+pub(crate) async fn discover<E: Env>(
     session: &Session<'_, E>,
-    source: &mut ClusterSnapshot,
-    target: &mut ClusterSnapshot,
-    holds: &mut Holds,
-) -> Result<bool, Problem> {
-    let link = session.link;
-    observe(&link.source, source).await.map_err(|(action, error)| Side::Source.failed(action, &error))?;
-    observe(&link.target, target).await.map_err(|(action, error)| Side::Target.failed(action, &error))?;
+    discovery: &mut Discovery,
+) -> Result<Round, Problem> {
+    let (link, Discovery { source, target, holds }) = (session.link, discovery);
+    let has_source =
+        observe(&link.source, source).await.map_err(|(action, error)| Side::Source.failed(action, &error));
+    let has_target =
+        observe(&link.target, target).await.map_err(|(action, error)| Side::Target.failed(action, &error));
+    has_target.map_err(|problem| has_source.clone().err().unwrap_or(problem))?;
+    let has_state =
+        session.store.catch_up().await.map_err(|error| Side::Target.failed("read the state topic", &error));
+    let facts =
+        Facts { config: &link.config, filters: &link.filters, mm2: link.mm2.as_ref(), source, target };
+    let copies = facts.copies();
+    // What is stored matters most when the source is lost.
+    if session.leads() {
+        stored::report(session, &copies);
+    }
+    has_source.and(has_state)?;
     if link.keeps_offsets() && target.marks.is_none() {
         let error = link.target.describe_mirror_topics().await.err();
-        return error.map_or(Ok(true), |error| Err(Side::Target.failed("list the mirror topics", &error)));
+        let unknown =
+            || ClientError::NotAvailable("the brokers do not all support mirror topics yet".to_owned());
+        return Err(Side::Target.failed("list the mirror topics", &error.unwrap_or_else(unknown)));
     }
     if source.id == target.id {
         let message = format!(
@@ -86,29 +98,40 @@ async fn round<E: Env>(
         );
         return Err(of_link(Reason::SameCluster, message));
     }
-    let is_initialized = session.store.get::<bool>(INITIALIZED).is_some();
-    let facts = Facts {
-        config: &link.config,
-        filters: &link.filters,
-        mm2: link.mm2.as_ref(),
-        source,
-        target,
-        starts_at_end: link.config.settings.topics.start_from == StartFrom::Latest && !is_initialized,
-    };
-    let selected =
-        source.metadata.topics.values().filter(|topic| !topic.is_internal && facts.selects(&topic.name));
+    let is_selected =
+        |topic: &&Topic| !topic.is_internal && !topic.partitions.is_empty() && facts.selects(&topic.name);
+    let selected: Vec<&Topic> =
+        source.metadata.topics.values().map(Arc::as_ref).filter(is_selected).collect();
+    let not_stored = |error| Side::Target.failed("write to the state topic", &error);
+    if session.leads() {
+        let skips = link.config.settings.topics.start_from == StartFrom::Latest && copies.is_empty();
+        beginning::initialize(session, if skips { &selected } else { &[] }).await.map_err(not_stored)?;
+    }
     holds.retain(&source.metadata);
+    let stages: Vec<Stage> = copies.iter().map(|copy| copy.stage).collect();
+    let scope = Scope::read(session, &stages);
     let (mut decisions, mut unconfirmed) = (Vec::<(&Topic, Decision)>::new(), Vec::new());
-    for topic in selected.filter(|topic| !topic.partitions.is_empty()) {
+    for topic in selected {
         let mut provenance = holds.assess(&facts, topic, link.env().now());
         unconfirmed.extend(provenance.warning.take().or_else(|| ignored_rival(&facts, topic)));
-        decisions.push((topic, facts.decide(topic, provenance)));
+        let latest = match link.config.settings.topics.start_from {
+            StartFrom::Latest => Beginning::partitions(&session.store, topic),
+            StartFrom::Earliest => 0,
+        };
+        decisions.push(match facts.decide(topic, provenance, latest) {
+            Decision::CreateMirror(_) | Decision::Adopt { .. }
+                if !scope.has(&link.config.settings, &topic.name) =>
+            {
+                (topic, Decision::AfterPromotion)
+            }
+            decision => (topic, decision),
+        });
     }
 
     let (mut routes, mut topics, mut problems) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
     for (topic, decision) in &decisions {
         let state = match decision {
-            Decision::Ignore => continue,
+            Decision::Ignore | Decision::AfterPromotion => continue,
             Decision::Copy(route) => {
                 routes.insert(topic.name.clone(), Arc::new(route.clone()));
                 match route.state {
@@ -131,74 +154,75 @@ async fn round<E: Env>(
         );
     }
     let mut warnings = warnings(&facts, &routes, topics.is_empty());
-    warnings.extend(unconfirmed);
-    for (name, problem) in without_source(&facts, &mut topics) {
-        if link.config.settings.state_of(&name) == LinkState::Promoted {
-            &mut problems
-        } else {
-            &mut warnings
-        }
-        .push(problem);
-    }
+    warnings.extend(unconfirmed.into_iter().chain(facts.left_out(&decisions)));
+    let deleted = without_source(&facts, &copies, &mut topics);
     let routes = Arc::new(routes);
     session.routes.send_if_modified(|current| current.replace(Arc::clone(&routes)).as_ref() != Some(&routes));
+    *session.returning.lock() = facts.returning();
 
     let mut is_busy =
         topics.values().any(|topic| matches!(topic.state, TopicState::Pending | TopicState::Promoting));
     let mut recopy = None;
     if session.leads() {
-        let prepared = prepare::prepare(link, &facts, &decisions).await;
-        if !is_initialized && prepared.problems.is_empty() {
-            let stored = session.store.put(&[session.store.record(INITIALIZED.to_owned(), &true)]).await;
-            stored.map_err(|error| Side::Target.failed("write to the state topic", &error))?;
+        let by_source: BTreeMap<&str, &Copy> =
+            copies.iter().map(|copy| (copy.source.as_str(), copy)).collect();
+        let decided = decisions.iter().map(|(topic, decision)| (topic.name.as_str(), decision));
+        for (name, decision) in decided.chain(deleted.iter().map(|(name, decision)| (*name, decision))) {
+            by_source.get(name).into_iter().for_each(|copy| stored::note_source(session, copy, decision));
         }
+        let begun = routes
+            .values()
+            .filter_map(|route| Beginning::used(&session.store, &route.source, route.source_id));
+        session.store.put(&begun.collect::<Vec<_>>()).await.map_err(not_stored)?;
+        stored::report(session, &copies);
+        let prepared = prepare::prepare(session, &facts, &decisions, &by_source).await;
         for topic in prepared.problems.iter().filter_map(|problem| problem.topic.as_ref()) {
             topics.entry(topic.clone()).and_modify(|topic| topic.state = TopicState::Failed);
         }
-        is_busy = prepared.has_changed || (is_busy && prepared.problems.is_empty());
+        is_busy = prepared.has_changed
+            || topics.values().any(|topic| topic.state == TopicState::Promoting)
+            || (is_busy && prepared.problems.is_empty());
         recopy = prepared.recopy;
         problems.extend(prepared.problems);
-        problems.extend(promotion::advance(session, source, target, &routes).await);
     }
     link.monitor.set("topics", problems, if session.leads() { warnings } else { Vec::new() });
+    let states = topics.iter().map(|(name, topic)| (name.clone(), topic.state)).collect();
     let mut state = link.monitor.lock();
     (state.base.source_cluster_id, state.base.target_cluster_id) =
         (Some(source.id.clone()), Some(target.id.clone()));
     (state.base.topics, state.base.recopy, state.is_discovered) = (topics, recopy, true);
-    Ok(is_busy)
+    Ok(Round { routes, states, is_busy })
 }
 
-/// Adds the link's copies whose source topics are gone to `topics`, and returns a problem for each that is not switched.
-fn without_source(facts: &Facts<'_>, topics: &mut BTreeMap<String, TopicReport>) -> Vec<(String, Problem)> {
-    let link = &facts.config.name;
-    let marked = facts.target.marks.iter().flatten().filter_map(|(name, marked)| {
-        Info::parse(&marked.mark.info).filter(|info| info.link == *link).map(|info| (name, name, info.stage))
-    });
-    let claimed = facts
-        .target
-        .origins
-        .of_link(link)
-        .map(|(name, origin)| (&origin.source_topic, name, Stage::Mirroring));
-    let mut problems = Vec::new();
-    for (source, target, stage) in marked.chain(claimed) {
-        let is_reported = facts.selects(source) && facts.target.metadata.topics.contains_key(target);
+/// Adds the link's copies whose source topics are gone to `topics`, and refuses each that is not switched.
+fn without_source<'a>(
+    facts: &Facts<'_>,
+    copies: &'a [Copy],
+    topics: &mut BTreeMap<String, TopicReport>,
+) -> Vec<(&'a str, Decision)> {
+    let mut refused = Vec::new();
+    for Copy { source, target, stage, .. } in copies {
         let state = match stage {
-            _ if !is_reported || topics.contains_key(source) => continue,
+            _ if topics.contains_key(source) => continue,
             Stage::Promoted => TopicState::Promoted,
             Stage::FailedOver => TopicState::FailedOver,
-            Stage::Adopting | Stage::Mirroring if !facts.source.metadata.topics.contains_key(source) => {
+            _ if !facts.source.metadata.topics.contains_key(source) => {
                 let message = format!(
-                    "topic {source} was deleted on the source, or the link may not describe it; its copy {target} stays \
-                     until you delete it or fail it over"
+                    "topic {source} was deleted on the source, or the link may not describe it; delete its copy {target}, \
+                     or {}",
+                    keep_advice(facts.config.settings.mode)
                 );
-                problems.push((source.clone(), of_topic(Reason::SourceChanged, source, message)));
+                refused.push((
+                    source.as_str(),
+                    Decision::Refuse(of_topic(Reason::SourceChanged, source, message)),
+                ));
                 TopicState::Failed
             }
             _ => continue,
         };
         topics.insert(source.clone(), TopicReport { target: target.clone(), state, ..Default::default() });
     }
-    problems
+    refused
 }
 
 /// The warning about another link's record for a copy that belongs to this link.

@@ -11,11 +11,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::kafka_mirror_link::MirrorMode;
 use api::mirror_worker::{Problem, Reason, transactional_id_prefix};
 use client::{BatchProducer, ClientError, Epoch, Rank, TransactionalProducer};
 use env::Env;
 use model::{ErrorCode, Offset, TopicPartition};
 
+use crate::findings::{Difference, Finding, finding};
 use crate::link::{Link, Route, Session};
 use crate::partition::Progress;
 use crate::problem::{Side, cause, is_denied, is_unsupported, of_link};
@@ -119,7 +121,7 @@ impl<E: Env> Writer<E> {
             return Err(aborted("begin a transaction", &error));
         };
         current.begin(session, &shares).await?;
-        let offsets = current.write_records(&mut shares).await?;
+        let offsets = current.write_records(session, &mut shares).await?;
         let records: Vec<Pair> =
             shares.iter().map(|share| session.store.record(share.key.clone(), &share.progress)).collect();
         let stored_at = current.write_progress(session, &records).await?;
@@ -163,7 +165,11 @@ impl<E: Env> Current<E> {
     }
 
     /// Writes the batches, and adds them to the offset maps.
-    async fn write_records(&mut self, shares: &mut [Share]) -> Result<Vec<Vec<Offset>>, Failure> {
+    async fn write_records(
+        &mut self,
+        session: &Session<'_, E>,
+        shares: &mut [Share],
+    ) -> Result<Vec<Vec<Offset>>, Failure> {
         let mut remaining = 0;
         for (index, share) in shares.iter_mut().enumerate() {
             let partition = share.route.target_of(&share.source);
@@ -189,8 +195,16 @@ impl<E: Env> Current<E> {
             }
         }
         for (share, offsets) in shares.iter_mut().zip(&offsets).filter(|(_, offsets)| !offsets.is_empty()) {
+            // The target has put a batch where earlier records were, so it has lost those.
+            if let Some((from, to)) = share.progress.lost_from(offsets[0].0) {
+                let found =
+                    finding(MirrorMode::MirrorMaker2, &share.source, Difference::TargetTruncated(from, to));
+                let problem = found.reported(&share.source.topic);
+                session.raise(&share.route.copy_id, &Finding { is_final: true, ..found });
+                return Err(Failure::Aborted(problem));
+            }
             for (piece, offset) in share.batches.iter().zip(offsets) {
-                share.progress.map.add_batch(&piece.runs, offset.0);
+                share.progress.add_batch(&piece.runs, offset.0);
             }
             share.progress.map.add_marker();
         }

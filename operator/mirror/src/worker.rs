@@ -1,6 +1,7 @@
 //! A worker's life: it joins the link's group, and runs everything else for one generation at a time.
 
 use std::pin::pin;
+use std::task::Poll;
 use std::time::Duration;
 
 use api::kafka_mirror_link::LinkState;
@@ -9,21 +10,29 @@ use client::{Client, ClientError, Rank, RankedMember};
 use env::Env;
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all, maybe_done};
-use model::ErrorCode;
+use model::{ErrorCode, Instant};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::buffers::Buffers;
 use crate::filters::Filters;
+use crate::flush::flush;
 use crate::link::{Link, Session};
 use crate::monitor::{Monitor, State};
 use crate::problem::{Side, of_link};
-use crate::store::{REPORT_PREFIX, Store, ensure_topic};
-use crate::{acls, configs, copier, groups, lag, mm2, switch, topics, transaction};
+use crate::promotion::Promotion;
+use crate::store::{Pair, REPORT_PREFIX, Store, ensure_topic};
+use crate::{
+    acls, configs, copier, groups, hidden_groups, lag, mm2, peers, returning, switch, topics, transaction,
+};
 
 const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_secs(1);
 const STORE_INTERVAL: Duration = Duration::from_secs(2);
+const DISCOVERY_INTERVAL: Duration = Duration::from_secs(2);
+/// The same while topics are being created or promoted.
+const BUSY_INTERVAL: Duration = Duration::from_millis(200);
 /// How long the end of a generation waits for writes in flight, and again for storing the progress.
 const DRAIN_LIMIT: Duration = Duration::from_secs(4);
 
@@ -162,15 +171,16 @@ async fn join<E: Env>(link: &Link<E>) -> Result<Session<'_, E>, (&'static str, C
     }
     ensure_topic(&link.target, &state_topic(link.id())).await.map_err(during("create the state topic"))?;
     let rank = link.member.join().await.map_err(during("join the workers' group"))?;
+    let member_until = Mutex::new(link.env().now() + SESSION_TIMEOUT);
     let store = tokio::select! {
         biased;
         store = claim(link, rank).boxed() => store.map_err(during("read the state topic"))?,
-        error = heartbeat(link, rank).boxed() => return Err(("stay in the workers' group", error)),
+        error = heartbeat(link, rank, &member_until).boxed() => return Err(("stay in the workers' group", error)),
     };
     // Only a claim that was written within the generation is ordered correctly against those of later owners.
-    link.member.heartbeat(rank).await.map_err(during("stay in the workers' group"))?;
+    confirm(link, rank, &member_until).await.map_err(during("stay in the workers' group"))?;
     let (routes, returning, group_sync, flushing, mm2_state) = Default::default();
-    Ok(Session { link, rank, store, routes, returning, group_sync, flushing, mm2_state })
+    Ok(Session { link, rank, member_until, store, routes, returning, group_sync, flushing, mm2_state })
 }
 
 async fn claim<E: Env>(link: &Link<E>, rank: Rank) -> Result<Store<E>, ClientError> {
@@ -185,15 +195,23 @@ async fn claim<E: Env>(link: &Link<E>, rank: Rank) -> Result<Store<E>, ClientErr
     Ok(store)
 }
 
+/// Sends one heartbeat. The coordinator counts the session from when it arrives, which is not before it was sent.
+async fn confirm<E: Env>(
+    link: &Link<E>,
+    rank: Rank,
+    member_until: &Mutex<Instant>,
+) -> Result<(), ClientError> {
+    let sent_at = link.env().now();
+    link.member.heartbeat(rank).await.map(|()| *member_until.lock() = sent_at + SESSION_TIMEOUT)
+}
+
 /// Sends heartbeats until the generation is over, and returns why.
-async fn heartbeat<E: Env>(link: &Link<E>, rank: Rank) -> ClientError {
-    let mut confirmed_at = link.env().now();
+async fn heartbeat<E: Env>(link: &Link<E>, rank: Rank, member_until: &Mutex<Instant>) -> ClientError {
     loop {
         link.env().sleep(HEARTBEAT_INTERVAL).await;
-        match link.member.heartbeat(rank).await {
-            Ok(()) => confirmed_at = link.env().now(),
-            Err(error) if is_rebalance(&error) => return error,
-            Err(error) if link.env().now().saturating_since(confirmed_at) > SESSION_TIMEOUT => return error,
+        match confirm(link, rank, member_until).await {
+            Ok(()) => {}
+            Err(error) if is_rebalance(&error) || link.env().now() > *member_until.lock() => return error,
             Err(error) => tracing::debug!(%error, "failed to send a heartbeat; retrying"),
         }
     }
@@ -212,15 +230,26 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
         (state.base.generation, state.base.rank, state.base.workers) =
             (rank.generation, rank.index, rank.count);
         state.partitions.retain(|partition, _| session.owns(partition));
+        let earlier = Report::merge(session.store.values(REPORT_PREFIX));
+        let names = earlier.topics.keys().chain(earlier.earlier_lags.keys());
+        state.base.earlier_lags =
+            names.filter_map(|name| Some((name.clone(), earlier.known_lag(name)?))).collect();
+        state.awaited = if session.leads() { vec!["peers", "configs", "acls"] } else { vec!["peers"] };
     }
     let (draining, is_draining) = watch::channel(false);
-    let mut copying = pin!(maybe_done(copier::run(session, is_draining).boxed()));
-    let mut activities: Vec<BoxFuture<'_, ()>> =
-        vec![topics::run(session).boxed(), lag::run(session).boxed(), groups::run(session).boxed()];
+    let mut copying = pin!(maybe_done(copy_while_member(session, is_draining).boxed()));
+    let mut activities: Vec<BoxFuture<'_, ()>> = vec![
+        follow_topics(session).boxed(),
+        peers::run(session).boxed(),
+        lag::run(session).boxed(),
+        groups::run(session).boxed(),
+    ];
     if session.leads() {
         activities.extend([
             configs::run(session).boxed(),
             acls::run(session).boxed(),
+            hidden_groups::run(session).boxed(),
+            returning::run(session).boxed(),
             mm2::heartbeats(session).boxed(),
         ]);
     }
@@ -229,13 +258,17 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
     let ended = tokio::select! {
         biased;
         () = raised(is_stopping) => None,
-        error = heartbeat(link, rank).boxed() => Some(error),
+        error = heartbeat(link, rank, &session.member_until).boxed() => Some(error),
         error = keep_stored(session).boxed() => Some(error),
         _ = futures::StreamExt::count(activities) => None,
         () = &mut copying => None,
     };
     if let Some(error) = ended {
         tracing::info!(%error, "the generation has ended; joining the link's group again");
+        // Only a rebalance that is still in progress waits for this worker.
+        if is_rebalance(&error) && error.code() != Some(ErrorCode::RebalanceInProgress) {
+            *session.member_until.lock() = Instant::default();
+        }
     }
     draining.send_replace(true);
     env::timeout(link.env(), DRAIN_LIMIT, copying).await;
@@ -244,17 +277,76 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
             "failed to store the final progress on the target; the next worker starts from the stored one"
         );
     }
+    if *is_stopping.borrow() {
+        let last = [report_record(session, &Report { has_stopped: true, ..link.monitor.report() })];
+        env::timeout(link.env(), RETRY, session.store.put(&last).boxed()).await;
+    }
+}
+
+/// Runs the copier. Where nothing on the target rejects a former owner's batches, it is dropped with its queue before it
+/// can write after the membership has expired, as after a pause of the process.
+async fn copy_while_member<E: Env>(session: &Session<'_, E>, is_draining: watch::Receiver<bool>) {
+    let link = session.link;
+    let mut copying = pin!(copier::run(session, is_draining));
+    std::future::poll_fn(|context| {
+        if link.keeps_offsets() || link.is_transactional() || link.env().now() < *session.member_until.lock()
+        {
+            return copying.as_mut().poll(context);
+        }
+        tracing::warn!(
+            "this worker's membership in the link's group has expired; dropping its queue and joining again"
+        );
+        Poll::Ready(())
+    })
+    .await;
+}
+
+/// Discovers the topics at intervals. After each round, rank 0 takes the next step of their promotions.
+async fn follow_topics<E: Env>(session: &Session<'_, E>) {
+    let (link, mut discovery, mut promotion) =
+        (session.link, topics::Discovery::default(), Promotion::default());
+    let (mut was_failing, mut busy_rounds) = (false, 0);
+    loop {
+        let outcome = topics::discover(session, &mut discovery).await;
+        busy_rounds = match &outcome {
+            Ok(round)
+                if session.leads()
+                    && link.keeps_offsets()
+                    && promotion.advance(session, &discovery, round).await =>
+            {
+                1
+            }
+            Ok(round) if round.is_busy => busy_rounds + 1,
+            _ => 0,
+        };
+        // One failure after a success may be a broker that restarts.
+        if std::mem::replace(&mut was_failing, outcome.is_err())
+            || outcome.is_ok()
+            || session.routes.borrow().is_none()
+        {
+            link.monitor.set_outcome("discovery", outcome);
+        }
+        link.env()
+            .sleep(if (1..50).contains(&busy_rounds) { BUSY_INTERVAL } else { DISCOVERY_INTERVAL })
+            .await;
+    }
+}
+
+fn report_record<E: Env>(session: &Session<'_, E>, report: &Report) -> Pair {
+    session.store.record(format!("{REPORT_PREFIX}{}", session.rank.index), report)
 }
 
 /// Stores the progress and the report at intervals. It ends if the state topic is gone.
 async fn keep_stored<E: Env>(session: &Session<'_, E>) -> ClientError {
     let link = session.link;
-    let mut was_failing = false;
+    let (mut was_failing, mut is_first) = (false, true);
     loop {
         let report = link.monitor.report();
-        let record = session.store.record(format!("{REPORT_PREFIX}{}", session.rank.index), &report);
         let is_worth_storing = report.is_current || !report.problems.is_empty();
-        let records = Vec::from_iter(is_worth_storing.then_some(record));
+        // The first report replaces one that may no longer be true.
+        let records = Vec::from_iter(
+            (std::mem::take(&mut is_first) || is_worth_storing).then(|| report_record(session, &report)),
+        );
         let stored = join_all([flush(session).boxed(), session.store.put(&records).boxed()]).await;
         let outcome: Result<(), Problem> = match stored.into_iter().collect() {
             Err::<(), ClientError>(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => {
@@ -268,35 +360,4 @@ async fn keep_stored<E: Env>(session: &Session<'_, E>) -> ClientError {
         let interval = STORE_INTERVAL + Duration::from_millis(4 * report.topics.len() as u64);
         link.env().sleep(if is_worth_storing { interval } else { RETRY / 4 }).await;
     }
-}
-
-/// Stores the progress of the partitions that have changed, and publishes it in MirrorMaker 2's topics.
-pub(crate) async fn flush<E: Env>(session: &Session<'_, E>) -> Result<(), ClientError> {
-    let _one_at_a_time = session.flushing.lock().await;
-    let (mut records, mut changed) = (Vec::new(), Vec::new());
-    for (at, partition) in
-        session.link.monitor.lock().partitions.iter().filter(|(_, partition)| partition.is_dirty)
-    {
-        if let Some(progress) = &partition.progress {
-            // Transactions store the progress themselves.
-            if !session.link.is_transactional() {
-                records.push(copier::progress_record(session, &partition.route, at, progress));
-            }
-            changed.push(mm2::Copied {
-                partition: at.clone(),
-                next: progress.next,
-                last: progress.map.last_record(),
-            });
-        }
-    }
-    session.store.put(&records).await?;
-    for copied in &changed {
-        let mut state = session.link.monitor.lock();
-        if let Some(partition) = state.partitions.get_mut(&copied.partition) {
-            let now = partition.progress.as_ref().map(|progress| (progress.next, progress.map.last_record()));
-            partition.is_dirty = !session.link.keeps_offsets() && now != Some((copied.next, copied.last));
-        }
-    }
-    mm2::publish(session, changed).await;
-    Ok(())
 }

@@ -112,13 +112,14 @@ impl<E: Env> Copier<'_, E> {
                 continue;
             };
             let whole = copying.stored.map(|stored| stored.whole);
-            let (key, progress, whole) =
-                match whole.filter(|(_, at)| now.saturating_since(*at) < WHOLE_INTERVAL) {
-                    Some(whole) => {
-                        (Progress::recent_key(&slot.route, at.partition.0), progress.since(whole.0), whole)
-                    }
-                    None => (Progress::key(&slot.route, at.partition.0), progress.clone(), (next, now)),
-                };
+            let (key, progress, whole) = match whole
+                .filter(|(_, at)| now.saturating_since(*at) < WHOLE_INTERVAL)
+            {
+                Some(whole) => {
+                    (Progress::recent_key(&slot.route, at.partition.0), progress.since(whole.0), whole)
+                }
+                None => (Progress::key(&slot.route.copy_id, at.partition.0), progress.clone(), (next, now)),
+            };
             let split =
                 |(bytes, tag): (Vec<u8>, Tag)| (Piece { bytes, runs: tag.contents.runs.clone() }, tag);
             let (batches, tags) = copying.unsent.drain(..).map(split).unzip();

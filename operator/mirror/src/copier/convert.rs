@@ -61,7 +61,7 @@ fn checked(bytes: &Bytes) -> Result<(BatchHeader, Compression), BatchError> {
 }
 
 /// Passes the records of a batch from `from` on to `visit`.
-fn open(
+pub(super) fn open(
     bytes: &Bytes,
     from: i64,
     mut visit: impl FnMut(&RecordView<'_>) -> Result<(), Failure>,

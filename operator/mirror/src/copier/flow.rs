@@ -11,7 +11,9 @@ use records::Batches;
 
 use super::convert::{self, Contents};
 use super::problems::{conversion_problem, fetch_problem, write_problem};
-use super::{Copier, Done, Phase, Slot, TICK, Tag, progress_record};
+use super::{Copier, Done, Obstacle, Phase, Slot, TICK, Tag};
+use crate::findings::{Difference, Finding, finding};
+use crate::flush::progress_record;
 use crate::partition::PartitionState;
 
 impl<E: Env> Copier<'_, E> {
@@ -24,6 +26,15 @@ impl<E: Env> Copier<'_, E> {
         for result in results {
             let fetched = match result {
                 Ok(fetched) => fetched,
+                Err((at, FetchFailure::Interrupted)) => {
+                    self.restart(&at);
+                    continue;
+                }
+                Err((at, FetchFailure::Truncated { from, position })) => {
+                    self.raise(&at, Difference::SourceTruncated(from.0, position.0));
+                    self.restart(&at);
+                    continue;
+                }
                 Err((at, failure)) => {
                     self.obstruct(&at, fetch_problem(&at, failure));
                     continue;
@@ -72,9 +83,25 @@ impl<E: Env> Copier<'_, E> {
     fn obstruct(&mut self, at: &TopicPartition, problem: Problem) {
         self.fetcher.remove(at);
         match self.copying(at) {
-            Some(copying) if copying.writes > 0 => copying.obstacle = Some(problem),
+            Some(copying) if copying.writes > 0 => copying.obstacle = Some(Obstacle::Problem(problem)),
             _ => self.fail(at, problem),
         }
+    }
+
+    /// Starts a partition again once what is queued has been written, which compares it with its source.
+    pub(super) fn restart(&mut self, at: &TopicPartition) {
+        self.fetcher.remove(at);
+        match self.copying(at) {
+            Some(copying) if copying.writes > 0 => drop(copying.obstacle.get_or_insert(Obstacle::Restart)),
+            _ => self.halt(at, Phase::Waiting(self.session.link.env().now())),
+        }
+    }
+
+    /// Notes a difference that the leaders themselves have confirmed. The next start stores it.
+    fn raise(&self, at: &TopicPartition, difference: Difference) {
+        let found =
+            Finding { is_final: true, ..finding(self.session.link.config.settings.mode, at, difference) };
+        self.slots.get(at).into_iter().for_each(|slot| self.session.raise(&slot.route.copy_id, &found));
     }
 
     pub(super) fn enqueue(&mut self, fetched: &FetchedPartition) {
@@ -181,6 +208,14 @@ impl<E: Env> Copier<'_, E> {
                     continue;
                 }
             };
+            // The target has put a batch where earlier records were, so it has lost those.
+            if self.copying(&at).is_some()
+                && let Some((from, to)) =
+                    self.update(&at, |it| it.progress.as_mut()?.rewind(offset.0)).flatten()
+            {
+                self.raise(&at, Difference::CopiedAgain(from, to));
+                self.halt(&at, Phase::Waiting(instant));
+            }
             let Some(copying) = self.copying(&at) else { continue };
             (copying.writes, copying.written_at) = (copying.writes - 1, instant);
             // Markers and aborted batches after the last write count as copied too.
@@ -188,7 +223,7 @@ impl<E: Env> Copier<'_, E> {
             let obstacle = if copying.writes == 0 { copying.obstacle.take() } else { None };
             self.advance(&at, next, |partition| {
                 if let Some(progress) = &mut partition.progress {
-                    progress.map.add_batch(&contents.runs, offset.0);
+                    progress.add_batch(&contents.runs, offset.0);
                 }
                 partition.record_count += contents.record_count;
                 partition.byte_count += size_bytes as u64;
@@ -200,7 +235,8 @@ impl<E: Env> Copier<'_, E> {
             });
             self.unbuffer(&at, size_bytes);
             match obstacle {
-                Some(problem) => self.fail(&at, problem),
+                Some(Obstacle::Problem(problem)) => self.fail(&at, problem),
+                Some(Obstacle::Restart) => self.restart(&at),
                 None if size_bytes > 0 => self.recover(&at),
                 None => {}
             }

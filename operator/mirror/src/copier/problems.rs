@@ -8,25 +8,12 @@ use records::BatchError;
 use super::convert::Failure;
 use crate::problem::{Side, of_link};
 
-/// The copy may have the only remaining records, so no message advises deleting it.
-pub(super) const START_AFRESH: &str =
-    "exclude the topic, or see docs/concepts/mirroring.md#copying-a-topic-again";
-
-pub(super) fn truncated(at: &TopicPartition, offset: i64, end: i64) -> Problem {
-    let range = format!("at offsets {offset} to {}", end - 1);
-    let message = format!(
-        "the source was truncated: the copy of {at} has records {range} that the source has lost; {START_AFRESH}"
-    );
-    of_link(Reason::SourceTruncated, message)
-}
-
 pub(super) fn fetch_problem(at: &TopicPartition, failure: FetchFailure) -> Problem {
     match failure {
         // The next start compares the offsets and names the range.
-        FetchFailure::OutOfRange | FetchFailure::Interrupted => {
+        FetchFailure::OutOfRange | FetchFailure::Interrupted | FetchFailure::Truncated { .. } => {
             of_link(Reason::SourceUnavailable, format!("the position in {at} is outside the source's log"))
         }
-        FetchFailure::Truncated { from, position } => truncated(at, from.0, position.0),
         FetchFailure::Unreadable(offset, error) => {
             conversion_problem(at, Failure::Unreadable(offset.0, error))
         }

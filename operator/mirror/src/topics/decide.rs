@@ -13,6 +13,7 @@ use model::Uuid;
 use super::origins::{Origin, Origins};
 use super::provenance::Provenance;
 use crate::filters::{Filters, is_internal};
+use crate::findings::ways_out;
 use crate::link::Route;
 use crate::mark::{Ends, FENCE_SUFFIX, Info, STOPPING_SUFFIX, Stage};
 use crate::problem::of_topic;
@@ -44,19 +45,17 @@ impl ClusterSnapshot {
         })
     }
 
-    pub(super) fn info(&self, topic: &Topic) -> Option<Info> {
+    pub(crate) fn info(&self, topic: &Topic) -> Option<Info> {
         Info::parse(&self.marked(topic).mark.info)
     }
 
     /// The link whose mirror topic this is.
     fn marking_link(&self, topic: &Topic) -> Option<String> {
-        self.info(topic)
-            .filter(|info| matches!(info.stage, Stage::Mirroring | Stage::Adopting))
-            .map(|info| info.link)
+        self.info(topic).filter(Info::is_mirror).map(|info| info.link)
     }
 
     /// The links whose records of origins have the topic's id.
-    fn claims<'a>(&'a self, topic: &'a Topic) -> impl Iterator<Item = (&'a str, &'a Origin)> {
+    pub(super) fn claims<'a>(&'a self, topic: &'a Topic) -> impl Iterator<Item = (&'a str, &'a Origin)> {
         self.origins.of(&topic.name).filter(|(_, origin)| origin.topic_id == topic.id.to_string())
     }
 }
@@ -79,6 +78,8 @@ pub(super) enum Decision {
     Claim(Origin),
     /// Complete an interrupted failover.
     FinishFailover,
+    /// Leave it alone, because the source has got it after the link's promotion.
+    AfterPromotion,
     Report(TopicState),
     Refuse(Problem),
     Ignore,
@@ -91,8 +92,6 @@ pub(super) struct Facts<'a> {
     pub(super) mm2: Option<&'a MirrorMaker2Names>,
     pub(super) source: &'a ClusterSnapshot,
     pub(super) target: &'a ClusterSnapshot,
-    /// Whether new copies start at the source's end.
-    pub(super) starts_at_end: bool,
 }
 
 impl Facts<'_> {
@@ -122,26 +121,33 @@ impl Facts<'_> {
         self.mm2.is_some_and(|names| topic.rsplit(&names.settings.separator).next() == Some(HEARTBEATS_TOPIC))
     }
 
-    pub(super) fn selects(&self, topic: &str) -> bool {
+    /// Whether the topic is copied, unless it has come from the target.
+    pub(super) fn is_candidate(&self, topic: &str) -> bool {
         let separator = self.mm2.map_or(".", |names| &names.settings.separator);
-        let is_wanted = match self.mm2 {
-            Some(names) if self.is_heartbeats(topic) => names.settings.heartbeats,
-            _ => self.filters.includes_topic(topic),
-        };
-        // MirrorMaker 2 leaves no origins, so its own rule applies too: no alias in the name is the target's.
-        let returns = self.mm2.is_some_and(|names| {
-            let mut aliases = topic.rsplit(separator).skip(1);
-            (names.settings.naming == Naming::Prefixed || self.is_heartbeats(topic))
-                && aliases.any(|alias| alias == names.target_alias)
-                || topic.starts_with(&format!("{}{separator}", names.target_alias))
-                    && names.settings.naming == Naming::Prefixed
-        });
+        let is_included = self.filters.includes_topic(topic)
+            || self.is_heartbeats(topic) && self.mm2.is_some_and(|names| names.settings.heartbeats);
         let is_granted =
             self.config.source.allows(topic) && self.config.target.allows(&self.target_name(topic));
-        is_wanted && is_granted && !returns && !is_internal(topic, separator)
+        is_included && is_granted && !is_internal(topic, separator)
     }
 
-    pub(super) fn decide(&self, topic: &Topic, provenance: Provenance) -> Decision {
+    /// MirrorMaker 2 leaves no origins, so its own rule for copies from the target applies too.
+    pub(super) fn has_target_alias(&self, topic: &str) -> bool {
+        self.mm2.is_some_and(|names| {
+            let (separator, is_prefixed) =
+                (&names.settings.separator, names.settings.naming == Naming::Prefixed);
+            let mut aliases = topic.rsplit(separator).skip(1);
+            (is_prefixed || self.is_heartbeats(topic)) && aliases.any(|alias| alias == names.target_alias)
+                || is_prefixed && topic.starts_with(&format!("{}{separator}", names.target_alias))
+        })
+    }
+
+    pub(super) fn selects(&self, topic: &str) -> bool {
+        self.is_candidate(topic) && !self.has_target_alias(topic)
+    }
+
+    /// A new copy starts at the source's end in the partitions below `latest`.
+    pub(super) fn decide(&self, topic: &Topic, provenance: Provenance, latest: i32) -> Decision {
         let name = self.target_name(&topic.name);
         let refuse = |reason, message| Decision::Refuse(of_topic(reason, &topic.name, message));
         if let Some(other_link) = provenance.returned_by {
@@ -174,7 +180,6 @@ impl Facts<'_> {
             );
             return refuse(Reason::TopicHasAnotherOrigin, message);
         }
-        let latest = if self.starts_at_end { topic.partitions.len() as i32 } else { 0 };
         match self.mm2 {
             Some(_) => self.renumbered(topic, &name, copy, Origin { origins, latest, ..Origin::default() }),
             None => self.mirrored(topic, copy, Info { origins, latest, ..Info::default() }),
@@ -182,11 +187,13 @@ impl Facts<'_> {
     }
 
     fn route(&self, topic: &Topic, copy: &Topic, copy_id: String, latest: i32) -> Decision {
-        let is_fenced =
-            self.source.marked(topic).mark.link.strip_suffix(FENCE_SUFFIX) == Some(&self.config.name);
+        let info = self.target.info(copy).unwrap_or_default();
+        let is_fenced = self.source.marked(topic).mark.link.strip_suffix(FENCE_SUFFIX)
+            == Some(&self.config.name)
+            && self.source.info(topic).is_some_and(|fence| fence.attempt == info.attempt);
         let state = match self.config.settings.state_of(&topic.name) {
             LinkState::FailedOver => return Decision::Report(TopicState::Pending),
-            // Otherwise a revert would leave both sides read-only.
+            // After a revert, a promotion still finishes if it can.
             _ if is_fenced && self.mm2.is_none() => LinkState::Promoted,
             state => state,
         };
@@ -199,6 +206,7 @@ impl Facts<'_> {
             partition_count: topic.partitions.len().min(copy.partitions.len()) as i32,
             latest,
             state,
+            promoted_groups: info.groups,
         })
     }
 
@@ -219,9 +227,9 @@ impl Facts<'_> {
             () => return None,
         };
         let message = format!(
-            "the copy of topic {} was made from {change}, so none of its records, from offset 0 on, are copied; \
-             exclude the topic, or see docs/concepts/mirroring.md#copying-a-topic-again",
-            topic.name
+            "the copy of topic {} was made from {change}, so none of its records, from offset 0 on, are copied; {}",
+            topic.name,
+            ways_out(self.config.settings.mode)
         );
         Some(Decision::Refuse(of_topic(Reason::SourceChanged, &topic.name, message)))
     }
@@ -270,7 +278,7 @@ impl Facts<'_> {
             return self.changed(topic, &info.source_cluster_id, &info.source_topic_id).unwrap_or_else(
                 || match info.stage {
                     Stage::Adopting => Decision::Verify(info.clone()),
-                    _ => self.route(topic, copy, format!("{}.{}", copy.id, info.generation), info.latest),
+                    _ => self.route(topic, copy, info.copy_id(copy.id), info.latest),
                 },
             );
         }
@@ -280,16 +288,16 @@ impl Facts<'_> {
                     == (&self.target.id, &copy.id.to_string())
                 && upstream.generation > info.as_ref().map_or(0, |info| info.generation)
         });
-        let adopt = |ends, is_reversal| {
+        let adopt = |ends, groups, is_reversal| {
             let latest = if is_reversal { 0 } else { new.latest };
             Decision::Adopt {
-                info: Info { stage: Stage::Adopting, ends, latest, ..new.clone() },
+                info: Info { stage: Stage::Adopting, ends, latest, groups, ..new.clone() },
                 is_reversal,
             }
         };
         match (reversed, info) {
             (Some(upstream), _) if matches!(desired, LinkState::Mirroring | LinkState::Paused) => {
-                adopt(upstream.ends, true)
+                adopt(upstream.ends, upstream.groups, true)
             }
             (_, Some(info))
                 if info.has_switched()
@@ -302,17 +310,10 @@ impl Facts<'_> {
                 })
             }
             _ if desired == LinkState::FailedOver => Decision::Ignore,
-            (None, None) if mark.link.is_empty() => adopt(Some(Ends::default()), false),
+            (None, None) if mark.link.is_empty() => adopt(Some(Ends::default()), Vec::new(), false),
             // A later link in the other direction was promoted; this one's work is done.
             (Some(_), _) => Decision::Report(TopicState::Promoted),
-            _ => Decision::Refuse(exists(name)),
+            _ => Decision::Refuse(self.exists(name, "has been part of another link")),
         }
     }
-}
-
-pub(super) fn exists(topic: &str) -> Problem {
-    let message = format!(
-        "topic {topic} exists on the target and is not a copy of the source's; exclude it from the link, or use naming Prefixed"
-    );
-    of_topic(Reason::TopicExists, topic, message)
 }

@@ -7,13 +7,17 @@ use client::{ClientError, CreateTopic, MirrorChange, MirrorMark, NewPartitions, 
 use env::Env;
 use model::{ErrorCode, TopicPartition, Uuid};
 
-use super::decide::{Decision, Facts, exists};
+use super::decide::{Decision, Facts};
+use super::existing;
 use super::origins::Origin;
+use super::recopy::{Cause, Diverged, recopy};
+use super::stored::Copy;
+use crate::findings::Finding;
 use crate::lag::offsets;
-use crate::link::Link;
-use crate::mark::{Ends, Info, Stage, digest};
-use crate::problem::{Side, of_topic};
-use crate::store::{append, first_partition, replication_factor};
+use crate::link::{Link, Session};
+use crate::mark::{Ends, Info, Stage};
+use crate::problem::Side;
+use crate::store::{Defaults, append, first_partition};
 use crate::{configs, switch};
 
 /// The most topics and partitions in one request; a controller limits the records of a request.
@@ -29,7 +33,12 @@ pub(super) struct Prepared {
 }
 
 impl Prepared {
-    fn note<T>(&mut self, topic: &str, action: &str, outcome: Result<T, ClientError>) -> Option<T> {
+    pub(super) fn note<T>(
+        &mut self,
+        topic: &str,
+        action: &str,
+        outcome: Result<T, ClientError>,
+    ) -> Option<T> {
         use ErrorCode::{InvalidPartitions, InvalidUpdateVersion, TopicAlreadyExists};
         match outcome {
             Ok(value) => {
@@ -57,11 +66,12 @@ impl Prepared {
 }
 
 pub(super) async fn prepare<E: Env>(
-    link: &Link<E>,
+    session: &Session<'_, E>,
     facts: &Facts<'_>,
     decisions: &[(&Topic, Decision)],
+    copies: &BTreeMap<&str, &Copy>,
 ) -> Prepared {
-    let mut prepared = Prepared::default();
+    let (link, mut prepared) = (session.link, Prepared::default());
     let (mut creations, mut claims, mut changes, mut growths) =
         (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     let (mut diverged, mut origins) = (Vec::new(), Vec::new());
@@ -75,6 +85,20 @@ pub(super) async fn prepare<E: Env>(
             && !stored.is_uncontested
         {
             origins.push((name.clone(), Origin { is_uncontested: true, ..stored.clone() }));
+        }
+        if let (Some(own), Some(copy), Decision::Copy(_) | Decision::Refuse(_)) =
+            (copies.get(topic.name.as_str()), copy, decision)
+            && own.stage == Stage::Mirroring
+            && session.findings(&own.id).all().iter().any(Finding::is_problem)
+        {
+            diverged.push(Diverged { source: topic, copy, cause: Cause::Findings(own.id.clone()) });
+        }
+        if let (Decision::Claim(_) | Decision::Adopt { is_reversal: false, .. }, Some(copy)) =
+            (decision, copy)
+            && let Err(problem) = existing::take(session, facts, topic, copy).await
+        {
+            prepared.problems.push(problem);
+            continue;
         }
         match (decision, copy.zip(marked)) {
             (Decision::CreateMirror(info), _) => creations.push((*topic, name, Some(info.mark(link.id())))),
@@ -97,8 +121,10 @@ pub(super) async fn prepare<E: Env>(
                     Ok(ends) if Some(Ends::of(&ends)) == info.ends => {
                         changes.push(switch::change(&marked, info.mark(link.id())))
                     }
-                    Ok(ends) if *is_reversal => diverged.push((*topic, copy, ends, info.ends)),
-                    Ok(_) => prepared.problems.push(exists(&name)),
+                    Ok(_) if *is_reversal => {
+                        diverged.push(Diverged { source: topic, copy, cause: Cause::Reversal(info.ends) })
+                    }
+                    Ok(_) => prepared.problems.push(facts.exists(&name, "has had records of its own")),
                     Err(error) => drop(prepared.note::<()>(&name, "list offsets", Err(error))),
                 }
             }
@@ -151,11 +177,11 @@ pub(super) async fn prepare<E: Env>(
         }
         store_origins(link, origins, &mut prepared).await;
     }
-    recopy(link, diverged, &mut prepared).await;
+    recopy(session, &diverged, &mut prepared).await;
     prepared
 }
 
-async fn log_offsets<E: Env>(
+pub(super) async fn log_offsets<E: Env>(
     client: &client::Client<E>,
     topic: &Topic,
     spec: OffsetSpec,
@@ -196,8 +222,8 @@ async fn create<E: Env>(
         let (chunk, later) = rest.split_at_mut(fits.count().max(1));
         rest = later;
         let names: Vec<String> = chunk.iter().map(|(topic, ..)| topic.name.clone()).collect();
-        let mut configs = configs::initial(link, &names).await;
-        let factor = replication_factor(&link.target, &chunk[0].1).await;
+        let defaults = Defaults::of(&link.target, &chunk[0].1).await;
+        let mut configs = configs::initial(link, &names, &defaults.configs).await;
         let (mut topics, mut sources) = (Vec::new(), BTreeMap::new());
         for (topic, name, mark) in chunk {
             let mut configs = match configs.remove(&topic.name) {
@@ -217,7 +243,7 @@ async fn create<E: Env>(
             topics.push(CreateTopic {
                 name: name.clone(),
                 partition_count: Some(topic.partitions.len() as i32),
-                replication_factor: factor(replicas(topic)),
+                replication_factor: defaults.replication_factor(replicas(topic)),
                 assignments: Vec::new(),
                 configs,
             });
@@ -236,61 +262,4 @@ async fn create<E: Env>(
 /// A topic's replication factor; a reassignment adds replicas for a while.
 pub(super) fn replicas(topic: &Topic) -> usize {
     topic.partitions.iter().map(|partition| partition.replicas.len()).min().unwrap_or(1)
-}
-
-type Diverged<'a> = (&'a Topic, &'a std::sync::Arc<Topic>, Vec<i64>, Option<Ends>);
-
-/// Reports diverged topics with the records that a new copy loses, and deletes them if exactly that was approved.
-async fn recopy<E: Env>(link: &Link<E>, diverged: Vec<Diverged<'_>>, prepared: &mut Prepared) {
-    let (mut recopy, mut contents) = (Recopy::default(), String::new());
-    for (topic, copy, ends, at_switch) in diverged {
-        let own = log_offsets(&link.target, copy, OffsetSpec::Earliest)
-            .await
-            .map_err(|error| (Side::Target, error));
-        let upstream = log_offsets(&link.source, topic, OffsetSpec::Earliest)
-            .await
-            .map_err(|error| (Side::Source, error));
-        let (starts, source_starts) = match own.and_then(|own| Ok((own, upstream?))) {
-            Ok(starts) => starts,
-            Err((side, error)) => return prepared.problems.push(side.failed("list offsets", &error)),
-        };
-        let total = Ends::of(&ends).sum;
-        let present = total.saturating_sub(Ends::of(&starts).sum);
-        // Records that the source has deleted, or never had, do not come back either.
-        let older = starts
-            .iter()
-            .zip(&ends)
-            .zip(&source_starts)
-            .map(|((start, end), source)| (*source.min(end) - start).max(0));
-        let newer = total.saturating_sub(at_switch.map_or(0, |ends| ends.sum));
-        recopy.topics.insert(copy.name.clone(), (newer + older.sum::<i64>().unsigned_abs()).min(present));
-        contents.push_str(&format!("{}:{ends:?};", copy.id));
-    }
-    if recopy.topics.is_empty() {
-        return;
-    }
-    recopy.records_lost = recopy.topics.values().sum();
-    recopy.approval = format!("lose-{}-{:08x}", recopy.records_lost, digest(&contents) as u32);
-    if link.config.approval.as_ref() == Some(&recopy.approval) {
-        let names: Vec<String> = recopy.topics.keys().cloned().collect();
-        for (name, outcome) in link.target.delete_topics(&names).await {
-            if prepared.note(&name, "delete the diverged topic", outcome).is_some() {
-                tracing::warn!(
-                    topic = name,
-                    records_lost = recopy.topics[&name],
-                    "deleted a diverged topic, as approved"
-                );
-            }
-        }
-        return;
-    }
-    for (name, lost) in &recopy.topics {
-        let message = format!(
-            "topic {name} on the target has diverged: {lost} of its records are not on the source. Stop its writers and \
-             save what you need; then approve '{}' to delete it and copy it afresh",
-            recopy.approval
-        );
-        prepared.problems.push(of_topic(Reason::Diverged, name, message));
-    }
-    prepared.recopy = Some(recopy);
 }

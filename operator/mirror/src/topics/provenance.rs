@@ -19,7 +19,7 @@ use model::{Instant, Uuid};
 
 use super::decide::Facts;
 use super::origins::{CLUSTERS_MAX, Origin};
-use crate::mark::Stage;
+use crate::mark::Info;
 use crate::problem::of_topic;
 
 /// How long unconfirmed records hold up a topic. A link confirms its announcement right after it has created the copy.
@@ -93,8 +93,7 @@ impl Facts<'_> {
         let mut provenance = Provenance::default();
         let warn = |text: String| Some(of_topic(Reason::UnconfirmedOrigin, &topic.name, text));
         let name = &topic.name;
-        let mark =
-            self.source.info(topic).filter(|info| matches!(info.stage, Stage::Mirroring | Stage::Adopting));
+        let mark = self.source.info(topic).filter(Info::is_mirror);
         let is_marked = mark.is_some();
         if let Some(info) = mark {
             if info.origins.contains(&self.target.id) {

@@ -1,0 +1,79 @@
+//! Where copies begin with `startFrom: Latest`: at the ends that the source's partitions had when the link first ran.
+
+use client::{ClientError, Topic};
+use env::Env;
+use model::{TopicPartition, Uuid};
+use serde::{Deserialize, Serialize};
+
+use crate::lag::stable_offsets;
+use crate::link::Session;
+use crate::store::{Pair, Store};
+
+/// The state record that says that the link has run.
+const INITIALIZED: &str = "initialized";
+
+/// The ends of one topic.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Beginning {
+    source_topic_id: String,
+    /// By partition; -1 if it was unavailable, and begins wherever it ends when it is started.
+    offsets: Vec<i64>,
+    /// Whether a copy has begun there. A later copy of the topic gets all records.
+    is_used: bool,
+}
+
+fn key(topic: &str) -> String {
+    format!("beginning/{topic}")
+}
+
+impl Beginning {
+    pub(crate) fn of<E: Env>(store: &Store<E>, topic: &str, id: Uuid) -> Option<Self> {
+        store.get::<Self>(&key(topic)).filter(|beginning| beginning.source_topic_id == id.to_string())
+    }
+
+    pub(crate) fn offset(&self, partition: i32) -> Option<i64> {
+        self.offsets.get(usize::try_from(partition).ok()?).copied().filter(|offset| *offset >= 0)
+    }
+
+    /// The number of partitions in which a new copy of the topic skips records.
+    pub(crate) fn partitions<E: Env>(store: &Store<E>, topic: &Topic) -> i32 {
+        Self::of(store, &topic.name, topic.id)
+            .filter(|it| !it.is_used)
+            .map_or(0, |it| it.offsets.len() as i32)
+    }
+
+    /// The record to store once a copy of the topic exists, unless it is stored.
+    pub(crate) fn used<E: Env>(store: &Store<E>, topic: &str, id: Uuid) -> Option<Pair> {
+        let unused = Self::of(store, topic, id).filter(|it| !it.is_used)?;
+        Some(store.record(key(topic), &Self { is_used: true, ..unused }))
+    }
+}
+
+/// At the link's first run, stores the ends of `topics`.
+pub(crate) async fn initialize<E: Env>(
+    session: &Session<'_, E>,
+    topics: &[&Topic],
+) -> Result<(), ClientError> {
+    let store = &session.store;
+    if store.get::<bool>(INITIALIZED).is_some() {
+        return Ok(());
+    }
+    let partitions = |topic: &Topic| {
+        Vec::from_iter(
+            topic.partitions.iter().map(|partition| TopicPartition::new(&topic.name, partition.index)),
+        )
+    };
+    let all: Vec<TopicPartition> = topics.iter().flat_map(|topic| partitions(topic)).collect();
+    let ends = stable_offsets(&session.link.source, &all).await;
+    let record = |topic: &&Topic| {
+        let end = |at| ends.get(at).and_then(|end| end.clone().ok()).unwrap_or(-1);
+        let offsets = partitions(topic).iter().map(end).collect();
+        store.record(
+            key(&topic.name),
+            &Beginning { source_topic_id: topic.id.to_string(), offsets, is_used: false },
+        )
+    };
+    let records = topics.iter().map(record).chain([store.record(INITIALIZED.to_owned(), &true)]);
+    store.put(&records.collect::<Vec<_>>()).await
+}

@@ -1,0 +1,174 @@
+//! Compares the last copied record of partitions with the source's. Offsets and leader epochs do not show that a source
+//! was restored from a backup and has grown again, or that a topic without an id was recreated.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use client::{Client, ClientError, FetchedPartition, IsolationLevel};
+use env::Env;
+use model::{ErrorCode, Offset, TopicPartition};
+use records::{BatchHeader, Batches, RecordView, TimestampType};
+
+use super::convert::open;
+use super::resume::Comparison;
+use crate::mark::digest_bytes;
+
+const PARTITIONS_PER_REQUEST: usize = 256;
+/// How many batches without committed records are passed on the way back to a copy's last record.
+const STEPS_MAX: usize = 8;
+
+pub(super) type Results<T> = BTreeMap<TopicPartition, Result<T, ClientError>>;
+
+/// What identifies a record of a copy.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Fingerprint {
+    pub(super) offset: i64,
+    pub(super) producer_id: i64,
+    /// `None` if the target has replaced it.
+    timestamp: Option<i64>,
+    contents: [Option<u64>; 2],
+}
+
+fn contents(record: &RecordView<'_>) -> [Option<u64>; 2] {
+    [record.key.map(digest_bytes), record.value.map(digest_bytes)]
+}
+
+/// Passes what each partition has at an offset to `inspect`. The result is `None` if the offset is not in the log.
+async fn probe<E: Env, T>(
+    client: &Client<E>,
+    isolation: IsolationLevel,
+    offsets: impl IntoIterator<Item = (TopicPartition, i64)>,
+    inspect: impl Fn(&FetchedPartition) -> T,
+) -> Results<Option<T>> {
+    let (mut open, mut results) = (Vec::from_iter(offsets), Results::new());
+    while !open.is_empty() {
+        let chunk = open.split_off(open.len().saturating_sub(PARTITIONS_PER_REQUEST));
+        let chunk = chunk.into_iter().map(|(at, offset)| (at, Offset(offset))).collect();
+        let outcomes = client.fetch_each(isolation, &chunk).await;
+        let may_be_full =
+            outcomes.iter().any(|(_, fetched)| fetched.as_ref().is_ok_and(|it| !it.bytes.is_empty()));
+        for (at, fetched) in outcomes {
+            match fetched {
+                Ok(it) if may_be_full && it.bytes.is_empty() && it.first_offset < it.high_watermark => {
+                    open.push((at, it.first_offset.0));
+                }
+                Err(error) if error.code() == Some(ErrorCode::OffsetOutOfRange) => {
+                    drop(results.insert(at, Ok(None)))
+                }
+                fetched => drop(results.insert(at, fetched.map(|fetched| Some(inspect(&fetched))))),
+            }
+        }
+    }
+    results
+}
+
+/// Whether the logs end before these offsets. A high watermark does not show that, because a new leader's lags.
+pub(super) async fn ends_before<E: Env>(
+    client: &Client<E>,
+    offsets: Vec<(TopicPartition, i64)>,
+) -> Results<bool> {
+    let probed = probe(client, IsolationLevel::ReadUncommitted, offsets, |_| ()).await;
+    probed.into_iter().map(|(at, found)| (at, found.map(|found| found.is_none()))).collect()
+}
+
+/// The first batch, and its bytes if it has committed records.
+fn first_batch(fetched: &FetchedPartition) -> Option<(BatchHeader, Option<Bytes>)> {
+    let header = Batches::new(&fetched.bytes).map_while(Result::ok).map(|batch| batch.header);
+    let header = header.into_iter().find(|header| header.next_offset() > fetched.first_offset)?;
+    let first = fetched.committed_batches().ok()?.into_iter().next();
+    let is_it =
+        |bytes: &Bytes| BatchHeader::parse(bytes).is_ok_and(|it| it.base_offset == header.base_offset);
+    Some((header, first.filter(|bytes| header.record_count > 0 && is_it(bytes))))
+}
+
+/// The last record at or before the requested offset in its batch, or else the offset before that batch.
+fn last_in_batch(fetched: &FetchedPartition, keeps_offsets: bool) -> Option<Result<Fingerprint, i64>> {
+    let (header, bytes) = first_batch(fetched)?;
+    let is_stamped = !keeps_offsets && header.attributes.timestamp_type() != TimestampType::CreateTime;
+    let mut last = None;
+    if let Some(bytes) = bytes {
+        let visit = |record: &RecordView<'_>| {
+            if record.offset <= fetched.first_offset {
+                let timestamp = (!is_stamped).then_some(record.timestamp.0);
+                let (offset, producer_id) = (record.offset.0, header.producer_id.0);
+                last = Some(Fingerprint { offset, producer_id, timestamp, contents: contents(record) });
+            }
+            Ok(())
+        };
+        open(&bytes, fetched.log_start_offset.0, visit).ok()?;
+    }
+    Some(last.ok_or(header.base_offset.min(fetched.first_offset).0 - 1))
+}
+
+/// The records of copies at these offsets. Where offsets are kept, it is the last committed one up to there.
+pub(super) async fn fingerprints<E: Env>(
+    target: &Client<E>,
+    mut offsets: Vec<(TopicPartition, i64)>,
+    keeps_offsets: bool,
+) -> Results<Fingerprint> {
+    let isolation =
+        if keeps_offsets { IsolationLevel::ReadCommitted } else { IsolationLevel::ReadUncommitted };
+    let mut results = Results::new();
+    for _ in 0..STEPS_MAX {
+        let inspect = |fetched: &FetchedPartition| {
+            let is_usable = |last: &Result<Fingerprint, i64>| match last {
+                Ok(last) => keeps_offsets || last.offset == fetched.first_offset.0,
+                Err(earlier) => keeps_offsets && *earlier >= fetched.log_start_offset.0,
+            };
+            last_in_batch(fetched, keeps_offsets).filter(is_usable)
+        };
+        for (at, last) in probe(target, isolation, std::mem::take(&mut offsets), inspect).await {
+            match last.map(Option::flatten) {
+                Ok(Some(Ok(last))) => drop(results.insert(at, Ok(last))),
+                Ok(Some(Err(earlier))) => offsets.push((at, earlier)),
+                Ok(None) => {}
+                Err(error) => drop(results.insert(at, Err(error))),
+            }
+        }
+    }
+    results
+}
+
+/// Compares each record, which has its source offset, with the source's. No other record may follow it before the offset
+/// beside it. The result is `None` if the source does not serve that offset yet.
+pub(super) async fn compare<E: Env>(
+    source: &Client<E>,
+    last: &BTreeMap<TopicPartition, (Fingerprint, i64)>,
+) -> Results<Option<Comparison>> {
+    let offsets: Vec<_> = last.iter().map(|(at, (record, _))| (at.clone(), record.offset)).collect();
+    let inspect = |fetched: &FetchedPartition| {
+        let (copied, next) = last.get(&fetched.partition)?;
+        (!fetched.bytes.is_empty())
+            .then(|| compare_one(fetched, copied, *next).unwrap_or(Comparison::Unknown))
+    };
+    let probed = probe(source, IsolationLevel::ReadCommitted, offsets, inspect).await;
+    probed
+        .into_iter()
+        .map(|(at, found)| (at, found.map(|found| found.unwrap_or(Some(Comparison::Unknown)))))
+        .collect()
+}
+
+fn compare_one(fetched: &FetchedPartition, copied: &Fingerprint, next: i64) -> Option<Comparison> {
+    let (first, committed) = first_batch(fetched)?;
+    if first.base_offset.0 <= copied.offset && first.record_count > 0 && committed.is_none() {
+        return Some(Comparison::Differs(copied.offset));
+    }
+    // Compaction may have removed the record.
+    let mut comparison = Comparison::Unknown;
+    let is_relevant =
+        |bytes: &Bytes| BatchHeader::parse(bytes).is_ok_and(|header| header.base_offset.0 < next);
+    for bytes in fetched.committed_batches().ok()?.into_iter().take_while(is_relevant) {
+        let visit = |record: &RecordView<'_>| {
+            let offset = record.offset.0;
+            if offset < next && !matches!(comparison, Comparison::Differs(_)) {
+                let is_same = offset == copied.offset
+                    && copied.timestamp.is_none_or(|timestamp| timestamp == record.timestamp.0)
+                    && copied.contents == contents(record);
+                comparison = if is_same { Comparison::Equal } else { Comparison::Differs(offset) };
+            }
+            Ok(())
+        };
+        open(&bytes, copied.offset, visit).ok()?;
+    }
+    Some(comparison)
+}

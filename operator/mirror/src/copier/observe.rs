@@ -1,0 +1,196 @@
+//! Reads from both clusters what decides where the copies of partitions resume.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use api::kafka_mirror_link::LinkState;
+use api::mirror_worker::{Problem, Reason};
+use client::{Client, ClientError, ConfigResource, OffsetSpec};
+use env::Env;
+use model::{ErrorCode, TopicPartition};
+
+use super::compare::{Fingerprint, Results, compare, fingerprints};
+use super::resume::{Comparison, Logs};
+use crate::beginning::Beginning;
+use crate::lag::{Offsets, offsets, stable_offsets};
+use crate::link::{Route, Session};
+use crate::partition::Progress;
+use crate::problem::{Side, cause, is_denied};
+
+/// A partition that is to be started.
+pub(super) struct Observed {
+    pub(super) logs: Logs,
+    /// The progress of this generation, or else the stored one.
+    pub(super) known: Option<Progress>,
+    /// The copy's `max.message.bytes`, where it applies.
+    pub(super) batch_bytes_max: Option<i64>,
+    /// `delete.retention.ms` of a compacted source topic.
+    pub(super) tombstone_ms: Option<i64>,
+}
+
+type Configs = BTreeMap<String, Result<BTreeMap<String, String>, ClientError>>;
+
+async fn configs<E: Env>(client: &Client<E>, partitions: &[TopicPartition], keys: &[&str]) -> Configs {
+    let topics: BTreeSet<&String> = partitions.iter().map(|partition| &partition.topic).collect();
+    let resources: Vec<ConfigResource> = topics.into_iter().map(ConfigResource::topic).collect();
+    let keys: Vec<String> = keys.iter().map(ToString::to_string).collect();
+    let mut configs = Configs::new();
+    for (resource, entries) in client.describe_configs(&resources, Some(&keys), false).await {
+        let values = entries.map(|entries| {
+            entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect()
+        });
+        configs.insert(resource.name, values);
+    }
+    configs
+}
+
+pub(super) fn found<K: Ord + std::fmt::Display, V: Clone>(
+    results: &BTreeMap<K, Result<V, ClientError>>,
+    key: &K,
+    (side, action): (Side, &str),
+) -> Result<V, Problem> {
+    let missing = || Err(ClientError::NotAvailable(format!("no response about {key}")));
+    results.get(key).cloned().unwrap_or_else(missing).map_err(|error| match side.failed(action, &error) {
+        // A leader has not seen the mark yet, or no longer has it.
+        problem if error.code() == Some(ErrorCode::ProducerFenced) => {
+            Problem { reason: Reason::TargetUnavailable, ..problem }
+        }
+        problem => problem,
+    })
+}
+
+/// The problem of a leader that does not serve an offset that it has.
+pub(super) fn lagging(side: Side, at: &TopicPartition) -> Problem {
+    let error = ClientError::NotAvailable(format!("the leader of {at} does not serve what was copied yet"));
+    side.failed("find the log end", &error)
+}
+
+/// The result of reading one record, unless it is corrupt or the link may not read it. Those cannot be compared.
+fn readable<V: Clone>(results: &Results<V>, at: &TopicPartition, side: Side) -> Result<Option<V>, Problem> {
+    let is_lasting = |error: &ClientError| {
+        is_denied(error)
+            || matches!(cause(error), ClientError::Corrupt { .. })
+            || error.code() == Some(ErrorCode::CorruptMessage)
+    };
+    match results.get(at) {
+        Some(Err(error)) if !is_lasting(error) => Err(side.failed("read the last copied record", error)),
+        result => Ok(result.cloned().and_then(Result::ok)),
+    }
+}
+
+fn known_progress<E: Env>(session: &Session<'_, E>, at: &TopicPartition, route: &Route) -> Option<Progress> {
+    let is_current = !session.link.keeps_offsets() && route.state != LinkState::Paused;
+    let own = session.link.monitor.lock().partitions.get(at).and_then(|partition| partition.progress.clone());
+    own.filter(|_| is_current).or_else(|| Progress::stored(&session.store, route, at.partition.0))
+}
+
+/// Returns one result for each of `due`.
+pub(super) async fn observe<E: Env>(
+    session: &Session<'_, E>,
+    due: &[(TopicPartition, Arc<Route>)],
+) -> Result<Vec<Result<Observed, Problem>>, Problem> {
+    let (link, keeps_offsets) = (session.link, session.link.keeps_offsets());
+    let sources: Vec<TopicPartition> = due.iter().map(|(at, _)| at.clone()).collect();
+    let targets: Vec<TopicPartition> = due.iter().map(|(at, route)| route.target_of(at)).collect();
+    let target_ends = async {
+        if !keeps_offsets {
+            return offsets(&link.target, &targets, OffsetSpec::Latest).await;
+        }
+        let ends = link.target.mirror_end_offsets(link.id(), &targets).await;
+        ends.into_iter().map(|(at, end)| (at, end.map(|end| end.0))).collect::<Offsets>()
+    };
+    let (target_starts, target_ends, target_configs) = futures::join!(
+        offsets(&link.target, &targets, OffsetSpec::Earliest),
+        target_ends,
+        configs(&link.target, &targets, &["cleanup.policy", "max.message.bytes"]),
+    );
+    // The worker that appended stored the epoch first.
+    session.store.catch_up().await.map_err(|error| Side::Target.failed("read the state topic", &error))?;
+    let known: Vec<Option<Progress>> =
+        due.iter().map(|(at, route)| known_progress(session, at, route)).collect();
+    let last_offsets = targets.iter().zip(&known).filter_map(|(at, known)| {
+        let log = *target_starts.get(at)?.as_ref().ok()?..*target_ends.get(at)?.as_ref().ok()?;
+        let last = if keeps_offsets { log.end - 1 } else { known.as_ref()?.map.last_record()?.1 };
+        log.contains(&last).then(|| (at.clone(), last))
+    });
+    let last_records = fingerprints(&link.target, last_offsets.collect(), keeps_offsets).await;
+
+    // After the target's, so that a copy is never ahead of them merely because another worker went on.
+    let (starts, ends, source_configs) = futures::join!(
+        offsets(&link.source, &sources, OffsetSpec::Earliest),
+        offsets(&link.source, &sources, OffsetSpec::Latest),
+        configs(&link.source, &sources, &["cleanup.policy", "delete.retention.ms"]),
+    );
+    // A copy that started inside an open transaction would have only its last part.
+    let from_latest = due
+        .iter()
+        .zip(&known)
+        .filter(|((at, route), known)| at.partition.0 < route.latest && (keeps_offsets || known.is_none()));
+    let from_latest: Vec<TopicPartition> = from_latest.map(|((at, _), _)| at.clone()).collect();
+    let stable_ends = stable_offsets(&link.source, &from_latest).await;
+    let value =
+        |configs: &Configs, topic: &str, key: &str| configs.get(topic)?.as_ref().ok()?.get(key).cloned();
+    let is_compacted = |configs: &Configs, topic: &str| {
+        value(configs, topic, "cleanup.policy").map(|policy| policy.contains("compact"))
+    };
+    let compared = sources.iter().zip(&targets).zip(&known).filter_map(|((at, target), known)| {
+        let (mut record, known): (Fingerprint, _) =
+            (*last_records.get(target)?.as_ref().ok()?, known.as_ref());
+        let mut next = *target_ends.get(target)?.as_ref().ok()?;
+        if !keeps_offsets {
+            (record.offset, next) = (known?.map.last_record()?.0, known?.next);
+        }
+        // Compaction may have removed a final tombstone from the copy.
+        if is_compacted(&target_configs, &target.topic) != Some(false) {
+            next = record.offset + 1;
+        }
+        let is_exact =
+            known.and_then(|known| known.exact_from).map_or(keeps_offsets, |from| record.offset >= from);
+        (is_exact && record.offset < *ends.get(at)?.as_ref().ok()?).then(|| (at.clone(), (record, next)))
+    });
+    let comparisons = compare(&link.source, &compared.collect()).await;
+
+    let now = link.env().wall_clock().0;
+    let mut beginnings = BTreeMap::new();
+    let observe_one = |((at, route), mut known): (&(TopicPartition, Arc<Route>), Option<Progress>)| {
+        let (target, listing) = (route.target_of(at), |side| (side, "list offsets"));
+        let source = found(&starts, at, listing(Side::Source))?..found(&ends, at, listing(Side::Source))?;
+        if let Some(partition) = link.monitor.lock().partitions.get_mut(at) {
+            partition.lag.source_start = source.start;
+            partition.lag.observe(source.end, now);
+        }
+        let target_end = found(&target_ends, &target, (Side::Target, "find the log end"))?;
+        let target_log = found(&target_starts, &target, listing(Side::Target))?..target_end;
+        let mut first = source.start;
+        if stable_ends.contains_key(at) {
+            let beginning = beginnings
+                .entry(at.topic.clone())
+                .or_insert_with(|| Beginning::of(&session.store, &at.topic, route.source_id));
+            let noted = beginning.as_ref().and_then(|beginning| beginning.offset(at.partition.0));
+            first = noted
+                .map_or_else(|| found(&stable_ends, at, listing(Side::Source)), Ok)?
+                .min(source.end)
+                .max(first);
+        }
+        if let (Some(known), Some(last)) = (&mut known, readable(&last_records, &target, Side::Target)?) {
+            known.note_producer(if keeps_offsets { -1 } else { last.producer_id });
+        }
+        let last_record = readable(&comparisons, at, Side::Source)?.unwrap_or(Some(Comparison::Unknown));
+        let last_record = last_record.ok_or_else(|| lagging(Side::Source, at))?;
+        if !keeps_offsets {
+            found(&target_configs, &target.topic, (Side::Target, "describe the topic's configs"))?;
+        }
+        let number =
+            |configs: &Configs, topic: &str, key: &str| value(configs, topic, key)?.parse::<i64>().ok();
+        let on_gap = link.config.settings.on_gap_of(&at.topic);
+        Ok(Observed {
+            logs: Logs { source, target: target_log, first, last_record, on_gap },
+            known,
+            batch_bytes_max: number(&target_configs, &route.target, "max.message.bytes")
+                .filter(|_| !keeps_offsets),
+            tombstone_ms: number(&source_configs, &at.topic, "delete.retention.ms")
+                .filter(|_| is_compacted(&source_configs, &at.topic) == Some(true)),
+        })
+    };
+    Ok(due.iter().zip(known).map(observe_one).collect())
+}

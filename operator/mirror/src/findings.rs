@@ -1,0 +1,144 @@
+//! What has made a copy differ from its source, or may have. A finding is stored under the copy's id, so it outlasts
+//! workers and its own symptom, and ends with the copy.
+
+mod difference;
+
+use api::kafka_mirror_link::MirrorMode;
+use api::mirror_worker::{Problem, Reason};
+use env::Env;
+use model::TopicPartition;
+use serde::{Deserialize, Serialize};
+
+use crate::store::Store;
+pub(crate) use difference::{Difference, finding};
+
+/// Starts an approval that clears the warnings up to a time, in milliseconds since 1970.
+const ACCEPT: &str = "accept-";
+
+/// A stored problem, which stops its partition or topic, or a stored warning.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Finding {
+    pub(crate) reason: Reason,
+    /// `None` if it concerns the topic.
+    pub(crate) partition: Option<i32>,
+    pub(crate) message: String,
+    /// When it was found, in milliseconds since 1970.
+    pub(crate) at_ms: i64,
+    /// The first offset that it concerns, and the one after the last. `TargetTruncated`, `RecordsCopiedAgain` and
+    /// `LocalRecords` have the copy's offsets.
+    pub(crate) offsets: (i64, i64),
+    /// Whether it stays even if the last copied record turns out to be the same on both sides.
+    #[serde(default)]
+    pub(crate) is_final: bool,
+}
+
+impl Finding {
+    pub(crate) fn new(reason: Reason, at: &TopicPartition, offsets: (i64, i64), message: String) -> Self {
+        Self { partition: Some(at.partition.0), offsets, ..Self::of_topic(reason, message) }
+    }
+
+    pub(crate) fn of_topic(reason: Reason, message: String) -> Self {
+        Self { reason, partition: None, message, at_ms: 0, offsets: (0, 0), is_final: false }
+    }
+
+    pub(crate) fn is_problem(&self) -> bool {
+        use Reason::{RecordsLost, SourceChanged, SourceTruncated, TargetTruncated};
+        matches!(self.reason, SourceChanged | SourceTruncated | TargetTruncated | RecordsLost)
+    }
+
+    /// Whether it is a warning that the link's `approval` clears.
+    pub(crate) fn is_accepted(&self, approval: Option<&str>) -> bool {
+        let until = approval.and_then(|value| value.strip_prefix(ACCEPT)?.parse::<i64>().ok());
+        !self.is_problem() && until.is_some_and(|until| self.at_ms <= until)
+    }
+
+    /// Its entry in a report; `topic` is the name on the source.
+    pub(crate) fn reported(&self, topic: &str) -> Problem {
+        let message = match self.is_problem() {
+            true => self.message.clone(),
+            false => format!(
+                "{}; the approval '{ACCEPT}{}' clears this and older warnings",
+                self.message, self.at_ms
+            ),
+        };
+        Problem { reason: self.reason, topic: Some(topic.to_owned()), partition: self.partition, message }
+    }
+}
+
+/// How a person ends the problem of a copy without deleting it. It may have the only remaining records.
+pub(crate) fn keep_advice(mode: MirrorMode) -> &'static str {
+    match mode {
+        MirrorMode::OffsetPreserving => "fail the topic over to keep the copy",
+        MirrorMode::MirrorMaker2 => "exclude the topic to keep the copy",
+    }
+}
+
+/// What a person can do about a copy that cannot continue.
+pub(crate) fn ways_out(mode: MirrorMode) -> String {
+    format!("{}, or approve a new copy (docs/concepts/mirroring.md#copying-a-topic-again)", keep_advice(mode))
+}
+
+/// The findings of one copy.
+pub(crate) struct Findings<'a, E: Env> {
+    pub(crate) store: &'a Store<E>,
+    pub(crate) copy_id: &'a str,
+}
+
+impl<E: Env> Findings<'_, E> {
+    fn key(&self, partition: Option<i32>, reason: Reason) -> String {
+        format!("finding/{}/{}/{reason:?}", self.copy_id, partition.unwrap_or(-1))
+    }
+
+    pub(crate) fn all(&self) -> Vec<Finding> {
+        self.store.values(&format!("finding/{}/", self.copy_id))
+    }
+
+    pub(crate) fn get(&self, partition: Option<i32>, reason: Reason) -> Option<Finding> {
+        self.store.get(&self.key(partition, reason))
+    }
+
+    /// Whether there is or was such a finding.
+    pub(crate) fn was_raised(&self, partition: Option<i32>, reason: Reason) -> bool {
+        self.store.get::<serde::de::IgnoredAny>(&self.key(partition, reason)).is_some()
+    }
+
+    /// The problems that stop a partition.
+    pub(crate) fn problems(&self, partition: i32) -> Vec<Finding> {
+        let all: Vec<Finding> = self.store.values(&format!("finding/{}/{partition}/", self.copy_id));
+        all.into_iter().filter(Finding::is_problem).collect()
+    }
+
+    /// Notes a finding in place of an earlier one of its reason. The next write to the state topic stores it.
+    pub(crate) fn raise(&self, finding: &Finding, now: i64) {
+        let known = self.get(finding.partition, finding.reason);
+        if known.is_none_or(|known| known.message != finding.message) {
+            self.store.stage(
+                self.key(finding.partition, finding.reason),
+                &Finding { at_ms: now, ..finding.clone() },
+            );
+        }
+    }
+
+    pub(crate) fn clear(&self, finding: &Finding) {
+        tracing::info!(reason = ?finding.reason, "cleared: {}", finding.message);
+        self.store.stage(self.key(finding.partition, finding.reason), &());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_acceptance_clears_only_warnings_up_to_its_time() {
+        let found = |reason| Finding { at_ms: 100, ..Finding::of_topic(reason, String::new()) };
+        let approvals =
+            [Some("accept-100"), Some("accept-99"), Some("accept-"), Some("lose-3-00000100"), None];
+        assert_eq!(
+            approvals.map(|it| found(Reason::RecordsSkipped).is_accepted(it)),
+            [true, false, false, false, false]
+        );
+        assert!(!found(Reason::RecordsLost).is_accepted(Some("accept-100")));
+    }
+}

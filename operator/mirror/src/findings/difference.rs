@@ -1,0 +1,90 @@
+//! The ways in which the copy of a partition can differ from its source, and their messages.
+
+use api::kafka_mirror_link::MirrorMode;
+use api::mirror_worker::Reason;
+use model::TopicPartition;
+
+use super::{Finding, ways_out};
+
+/// How a copy differs from its source, with the first offset and the one after the last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Difference {
+    SourceTruncated(i64, i64),
+    /// The two have other records at this source offset, and possibly before it.
+    RecordDiffers(i64, i64),
+    RecordsLost(i64, i64),
+    RecordsSkipped(i64, i64),
+    /// The source has deleted one offset after MirrorMaker 2's last record, which is a marker if that was transactional.
+    MarkerExpired(i64),
+    /// In the copy's offsets.
+    TargetTruncated(i64, i64),
+    /// In the copy's offsets.
+    CopiedAgain(i64, i64),
+}
+
+/// The finding that stores a difference.
+pub(crate) fn finding(mode: MirrorMode, at: &TopicPartition, difference: Difference) -> Finding {
+    let range = |from: i64, to: i64| format!("offsets {from} to {}", to - 1);
+    let ways_out = ways_out(mode);
+    let (reason, offsets, message) = match difference {
+        Difference::SourceTruncated(from, to) => (
+            Reason::SourceTruncated,
+            (from, to),
+            format!(
+                "the source was truncated: the copy of {at} has records at {} that the source has lost; {ways_out}",
+                range(from, to)
+            ),
+        ),
+        Difference::RecordDiffers(from, to) => {
+            let cause = match mode {
+                MirrorMode::OffsetPreserving => "the source was",
+                MirrorMode::MirrorMaker2 => "the source or the copy was",
+            };
+            let message = format!(
+                "the copy of {at} differs from the source at offset {from} and possibly before it, so {cause} truncated, \
+                 restored or recreated; {ways_out}"
+            );
+            (Reason::SourceTruncated, (from, to), message)
+        }
+        Difference::RecordsLost(from, to) => (
+            Reason::RecordsLost,
+            (from, to),
+            format!(
+                "the source deleted {} of {at} before they were copied; set onGap: Skip on the link or in the topic's \
+                 entry of topics.overrides to continue after them, {ways_out}",
+                range(from, to)
+            ),
+        ),
+        Difference::RecordsSkipped(from, to) => (
+            Reason::RecordsSkipped,
+            (from, to),
+            format!("skipped {} of {at}, which the source deleted before they were copied", range(from, to)),
+        ),
+        Difference::MarkerExpired(offset) => (
+            Reason::CopyMayDiffer,
+            (offset, offset + 1),
+            format!(
+                "the source deleted offset {offset} of {at} after MirrorMaker 2 had stopped; it was a transaction's marker \
+                 if the topic's producers are transactional, and otherwise a record that the copy lacks"
+            ),
+        ),
+        Difference::TargetTruncated(from, to) => (
+            Reason::TargetTruncated,
+            (from, to),
+            format!(
+                "the copy of {at} has lost its {}, and exactlyOnce cannot copy them again; {ways_out}",
+                range(from, to)
+            ),
+        ),
+        Difference::CopiedAgain(from, to) => (
+            Reason::RecordsCopiedAgain,
+            (from, to),
+            format!(
+                "the copy of {at} lost its {}, and their records are copied again; reset groups that have read the copy \
+                 beyond offset {from} on the target to that offset",
+                range(from, to)
+            ),
+        ),
+    };
+    Finding::new(reason, at, offsets, message)
+}

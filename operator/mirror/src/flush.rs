@@ -1,0 +1,59 @@
+//! Stores the progress of a worker's partitions.
+
+use client::ClientError;
+use env::Env;
+use model::TopicPartition;
+
+use crate::link::{Route, Session};
+use crate::mm2;
+use crate::partition::Progress;
+use crate::store::{Pair, Store};
+
+/// The record that stores a partition's progress.
+pub(crate) fn progress_record<E: Env>(
+    session: &Session<'_, E>,
+    route: &Route,
+    at: &TopicPartition,
+    progress: &Progress,
+) -> Pair {
+    let key = Progress::key(&route.copy_id, at.partition.0);
+    match session.link.keeps_offsets() {
+        // Any worker may append, so the one that has seen the latest epoch is right.
+        true => {
+            let epoch = progress.epochs.last().map_or(-1, |(epoch, _)| i64::from(*epoch));
+            Store::<E>::versioned(key, (epoch, progress.next), progress)
+        }
+        false => session.store.record(key, progress),
+    }
+}
+
+/// Stores the progress of the partitions that have changed, and publishes it in MirrorMaker 2's topics.
+pub(crate) async fn flush<E: Env>(session: &Session<'_, E>) -> Result<(), ClientError> {
+    let _one_at_a_time = session.flushing.lock().await;
+    let (mut records, mut changed) = (Vec::new(), Vec::new());
+    for (at, partition) in
+        session.link.monitor.lock().partitions.iter().filter(|(_, partition)| partition.is_dirty)
+    {
+        if let Some(progress) = &partition.progress {
+            // Transactions store the progress themselves.
+            if !session.link.is_transactional() {
+                records.push(progress_record(session, &partition.route, at, progress));
+            }
+            changed.push(mm2::Copied {
+                partition: at.clone(),
+                next: progress.next,
+                last: progress.map.last_record(),
+            });
+        }
+    }
+    session.store.put(&records).await?;
+    for copied in &changed {
+        let mut state = session.link.monitor.lock();
+        if let Some(partition) = state.partitions.get_mut(&copied.partition) {
+            let now = partition.progress.as_ref().map(|progress| (progress.next, progress.map.last_record()));
+            partition.is_dirty = !session.link.keeps_offsets() && now != Some((copied.next, copied.last));
+        }
+    }
+    mm2::publish(session, changed).await;
+    Ok(())
+}

@@ -1,0 +1,121 @@
+//! Finds the first record that another producer has written to a copy, in mode MirrorMaker2. No group has read it on the
+//! source, so no offset may pass it.
+
+use api::mirror_worker::{HEARTBEATS_TOPIC, Reason};
+use client::{Client, ClientError};
+use env::Env;
+use model::{ErrorCode, Offset, TopicPartition};
+use records::BatchHeader;
+
+use crate::findings::Finding;
+use crate::link::{Route, Session};
+use crate::partition::Progress;
+use crate::problem::is_denied;
+
+/// The first committed record in a range of offsets whose producer is not one of `own`.
+async fn first_local<E: Env>(
+    target: &Client<E>,
+    at: &TopicPartition,
+    (mut from, to): (i64, i64),
+    own: &[i64],
+) -> Result<Option<i64>, ClientError> {
+    while from < to {
+        let fetched = match target.fetch_batches(at, Offset(from)).await {
+            Err(error) if error.code() == Some(ErrorCode::OffsetOutOfRange) => {
+                let start =
+                    crate::lag::offsets(target, std::slice::from_ref(at), client::OffsetSpec::Earliest).await;
+                let start = start.into_values().next().unwrap_or(Err(error))?;
+                // Otherwise the copy has lost the range.
+                from = if start > from { start } else { to };
+                continue;
+            }
+            // Such a link cannot commit offsets in the copy either.
+            Err(error) if is_denied(&error) => return Ok(None),
+            fetched => fetched?,
+        };
+        let corrupt = |error: records::BatchError| ClientError::Corrupt {
+            partition: at.to_string(),
+            reason: error.to_string(),
+        };
+        for batch in fetched.committed_batches().map_err(corrupt)? {
+            let header = BatchHeader::parse(&batch).map_err(corrupt)?;
+            if header.base_offset.0 < to && header.record_count > 0 && !own.contains(&header.producer_id.0) {
+                return Ok(Some(header.base_offset.0.max(from)));
+            }
+        }
+        if fetched.next_offset.0 <= from {
+            return Err(ClientError::NotAvailable(format!("{at} is not readable at offset {from} yet")));
+        }
+        from = fetched.next_offset.0;
+    }
+    Ok(None)
+}
+
+/// Searches one range of a copy, and returns whether that is done.
+pub(super) async fn search<E: Env>(
+    session: &Session<'_, E>,
+    route: &Route,
+    at: &TopicPartition,
+    range: (i64, i64),
+    own: &[i64],
+) -> bool {
+    let (target, findings) = (route.target_of(at), session.findings(&route.copy_id));
+    // Links write to these topics themselves.
+    if at.topic == HEARTBEATS_TOPIC || findings.get(Some(at.partition.0), Reason::LocalRecords).is_some() {
+        return true;
+    }
+    match first_local(&session.link.target, &target, range, own).await {
+        Ok(Some(offset)) => {
+            let message = format!(
+                "another producer has written to {target} on the target, first at offset {offset}; the offsets of groups \
+                 stay before that record, so a group that moves reads everything after it"
+            );
+            session.raise(
+                &route.copy_id,
+                &Finding::new(Reason::LocalRecords, at, (offset, offset + 1), message),
+            );
+            true
+        }
+        Ok(None) => true,
+        Err(error) => {
+            tracing::debug!(%error, partition = %target, "failed to search the copy for other producers' records; retrying");
+            false
+        }
+    }
+}
+
+/// Searches the gaps in the maps of this worker's partitions.
+pub(super) async fn search_gaps<E: Env>(session: &Session<'_, E>) {
+    let mut open = Vec::new();
+    for (at, partition) in &session.link.monitor.lock().partitions {
+        let progress = partition.progress.as_ref().filter(|progress| !progress.gaps.is_empty());
+        open.extend(
+            progress.map(|it| (at.clone(), partition.route.clone(), it.gaps.clone(), it.producers.clone())),
+        );
+    }
+    for (at, route, gaps, own) in open {
+        for gap in gaps {
+            if !search(session, &route, &at, gap, &own).await {
+                break;
+            }
+            if let Some(partition) = session.link.monitor.lock().partitions.get_mut(&at) {
+                partition
+                    .progress
+                    .iter_mut()
+                    .for_each(|progress| progress.gaps.retain(|other| *other != gap));
+                partition.is_dirty |= partition.is_copying;
+            }
+        }
+    }
+}
+
+/// The offset of a copy that no group may pass: another producer's first record, or a gap that may have one.
+pub(super) fn limit<E: Env>(
+    session: &Session<'_, E>,
+    route: &Route,
+    at: &TopicPartition,
+    progress: &Progress,
+) -> Option<i64> {
+    let found = session.findings(&route.copy_id).get(Some(at.partition.0), Reason::LocalRecords);
+    found.map(|found| found.offsets.0).into_iter().chain(progress.gaps.first().map(|(from, _)| *from)).min()
+}

@@ -1,0 +1,176 @@
+//! Decides the next step of each topic's promotion. It makes no requests.
+//!
+//! A copy becomes writable only by a compare-and-set of the mark that has its fence's `attempt`. A cancellation raises
+//! that number first and lifts the fence afterwards, so both sides are never writable.
+
+use std::time::Duration;
+
+use crate::peers::Health;
+
+/// After a revert, how long a failure that may pass holds up a promotion before it is cancelled.
+const FAILURE_LIMIT: Duration = Duration::from_secs(30);
+/// The same for an open transaction. It is Kafka's default `transaction.max.timeout.ms`.
+const TRANSACTION_LIMIT: Duration = Duration::from_secs(15 * 60);
+
+/// Whether the source's topic takes writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Fence {
+    /// It does, and this link can change that.
+    Absent,
+    /// It does, and only a person can change that.
+    Impossible,
+    /// It has this promotion's fence.
+    Own,
+    /// It has the fence of a promotion that was cancelled.
+    Void,
+    /// It has another link's fence, or a person has confirmed that its writers are stopped.
+    Other,
+}
+
+/// Something other than the topic's health that keeps it from being released, and for how long it has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Delay {
+    Failure(Duration),
+    Transaction(Duration),
+}
+
+/// A read-only copy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Topic {
+    /// Whether the link's file says to promote it.
+    pub(super) is_desired: bool,
+    /// Whether its mark says that a promotion has begun.
+    pub(super) is_promoting: bool,
+    pub(super) fence: Fence,
+    pub(super) health: Health,
+    pub(super) delay: Option<Delay>,
+    /// Whether the source takes no writes and the copy has everything.
+    pub(super) is_drained: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Step {
+    Wait,
+    /// Mark the copy, so that the link keeps its right to lift the fence.
+    Begin,
+    Fence,
+    /// Copy the configs and the groups' offsets once more, and make the copy writable.
+    Release,
+    /// Raise the copy's `attempt`.
+    Cancel,
+    Lift,
+    /// Take back [`Step::Begin`].
+    End,
+}
+
+impl Topic {
+    /// Whether the source is read-only for this promotion.
+    pub(super) fn is_fenced(&self) -> bool {
+        self.fence == Fence::Own || self.fence == Fence::Other && self.is_desired && self.is_promoting
+    }
+
+    fn is_stuck(&self) -> bool {
+        self.health == Health::Stopped
+            || matches!(self.delay, Some(Delay::Failure(time)) if time >= FAILURE_LIMIT)
+            || matches!(self.delay, Some(Delay::Transaction(time)) if time >= TRANSACTION_LIMIT)
+    }
+
+    /// Whether it is promoted together with the others. One that needs a person before it is fenced is left behind.
+    fn is_member(&self) -> bool {
+        self.is_fenced()
+            || self.is_desired && self.health != Health::Stopped && self.fence != Fence::Impossible
+    }
+}
+
+/// The step of each topic. `is_complete` is false while a topic that is to be promoted has no copy yet.
+///
+/// The members are fenced when all are healthy, and released when all are drained, because a transaction can span them.
+pub(super) fn next_steps(topics: &[Topic], is_complete: bool) -> Vec<Step> {
+    let members = || topics.iter().filter(|topic| topic.is_member());
+    let is_ready = is_complete && members().all(|topic| topic.health == Health::Copying);
+    let is_drained = is_ready && members().all(|topic| topic.is_fenced() && topic.is_drained);
+    let is_stuck = members().any(Topic::is_stuck);
+    let step = |topic: &Topic| match topic.fence {
+        Fence::Void => Step::Lift,
+        Fence::Own if !topic.is_promoting => Step::Begin,
+        Fence::Own if !topic.is_desired && is_stuck => Step::Cancel,
+        _ if !topic.is_member() && topic.is_promoting && !topic.is_desired => Step::End,
+        _ if !topic.is_member() || !is_ready => Step::Wait,
+        _ if !topic.is_promoting => Step::Begin,
+        Fence::Absent => Step::Fence,
+        _ if is_drained => Step::Release,
+        _ => Step::Wait,
+    };
+    topics.iter().map(step).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use Step::{Begin, Cancel, End, Lift, Release, Wait};
+
+    use super::*;
+
+    const NEW: Topic = Topic {
+        is_desired: true,
+        is_promoting: false,
+        fence: Fence::Absent,
+        health: Health::Copying,
+        delay: None,
+        is_drained: false,
+    };
+    const BEGUN: Topic = Topic { is_promoting: true, ..NEW };
+    const FENCED: Topic = Topic { fence: Fence::Own, ..BEGUN };
+    const DRAINED: Topic = Topic { is_drained: true, ..FENCED };
+
+    #[test]
+    fn the_next_step_of_a_promotion() {
+        let with = |health, topic| Topic { health, ..topic };
+        let reverted = |topic| Topic { is_desired: false, ..topic };
+        let delayed = |delay: fn(Duration) -> Delay, seconds, topic| Topic {
+            delay: Some(delay(Duration::from_secs(seconds))),
+            ..topic
+        };
+        let cases: &[(&str, &[Topic], &[Step])] = &[
+            ("not requested", &[reverted(NEW)], &[Wait]),
+            ("requested", &[NEW], &[Begin]),
+            ("begun", &[BEGUN], &[Step::Fence]),
+            ("fenced", &[FENCED], &[Wait]),
+            ("drained", &[DRAINED], &[Release]),
+            ("fenced by the first release", &[Topic { is_promoting: false, ..DRAINED }], &[Begin]),
+            ("writers stopped", &[Topic { fence: Fence::Other, ..DRAINED }], &[Release]),
+            ("not compared yet", &[with(Health::Starting, BEGUN), BEGUN], &[Wait, Wait]),
+            ("a problem before the fence", &[with(Health::Stopped, BEGUN), DRAINED], &[Wait, Release]),
+            (
+                "writers not stopped",
+                &[Topic { fence: Fence::Impossible, ..BEGUN }, DRAINED],
+                &[Wait, Release],
+            ),
+            ("a problem after the fence", &[with(Health::Stopped, DRAINED), DRAINED], &[Wait, Wait]),
+            ("a transaction in one of two", &[FENCED, DRAINED], &[Wait, Wait]),
+            ("one of two is not fenced yet", &[BEGUN, DRAINED], &[Step::Fence, Wait]),
+            ("reverted before the fence", &[reverted(BEGUN)], &[End]),
+            ("reverted, can finish", &[reverted(DRAINED)], &[Release]),
+            ("reverted, writers were stopped", &[reverted(Topic { fence: Fence::Other, ..DRAINED })], &[End]),
+            (
+                "reverted, cannot finish",
+                &[reverted(with(Health::Stopped, FENCED)), reverted(DRAINED)],
+                &[Cancel, Cancel],
+            ),
+            ("reverted, short failure", &[reverted(delayed(Delay::Failure, 5, FENCED))], &[Wait]),
+            ("reverted, long failure", &[reverted(delayed(Delay::Failure, 30, DRAINED))], &[Cancel]),
+            ("reverted, open transaction", &[reverted(delayed(Delay::Transaction, 60, FENCED))], &[Wait]),
+            (
+                "reverted, hanging transaction",
+                &[reverted(delayed(Delay::Transaction, 900, FENCED))],
+                &[Cancel],
+            ),
+            ("not reverted, long failure", &[delayed(Delay::Failure, 900, FENCED)], &[Wait]),
+            ("cancelled", &[reverted(Topic { fence: Fence::Void, ..DRAINED })], &[Lift]),
+            ("cancelled, and requested again", &[Topic { fence: Fence::Void, ..DRAINED }], &[Lift]),
+        ];
+        for (name, topics, expected) in cases {
+            assert_eq!(next_steps(topics, true), *expected, "{name}");
+        }
+        assert_eq!(next_steps(&[NEW], false), [Wait], "another topic has no copy yet");
+    }
+}

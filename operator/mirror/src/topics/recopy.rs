@@ -1,0 +1,111 @@
+//! Offers to delete and copy again the topics that have diverged from their sources, and does so once that is approved.
+
+use api::mirror_worker::{Problem, Reason, Recopy};
+use client::{OffsetSpec, Topic};
+use env::Env;
+
+use super::prepare::{Prepared, log_offsets};
+use crate::link::Session;
+use crate::mark::{Ends, digest};
+use crate::partition::Progress;
+use crate::problem::{Side, of_topic};
+
+/// A topic of the target that has records which its source lacks.
+pub(super) struct Diverged<'a> {
+    pub(super) source: &'a Topic,
+    pub(super) copy: &'a Topic,
+    pub(super) cause: Cause,
+}
+
+pub(super) enum Cause {
+    /// It is the former source, and was written to after the switch at these ends.
+    Reversal(Option<Ends>),
+    /// It is the copy with this id, which has a stored problem.
+    Findings(String),
+}
+
+/// How many records only the copy has, at most, and a text that changes with them.
+async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<(u64, String), Problem> {
+    let link = session.link;
+    let failed = |side: Side| move |error| side.failed("list offsets", &error);
+    let starts =
+        log_offsets(&link.target, topic.copy, OffsetSpec::Earliest).await.map_err(failed(Side::Target))?;
+    let mut ends =
+        log_offsets(&link.target, topic.copy, OffsetSpec::Latest).await.map_err(failed(Side::Target))?;
+    let mut kept =
+        log_offsets(&link.source, topic.source, OffsetSpec::Earliest).await.map_err(failed(Side::Source))?;
+    let (total, mut newer) = (Ends::of(&ends).sum, 0);
+    let present = total.saturating_sub(Ends::of(&starts).sum);
+    match &topic.cause {
+        Cause::Reversal(at_switch) => newer = total.saturating_sub(at_switch.map_or(0, |ends| ends.sum)),
+        Cause::Findings(copy_id) => {
+            let mut findings = session.findings(copy_id).all();
+            findings.retain(|it| matches!(it.reason, Reason::LocalRecords) || it.is_problem());
+            kept.resize(ends.len(), i64::MAX);
+            for (index, first) in (0..).zip(&mut kept) {
+                if findings.iter().any(|it| it.partition.is_none_or(|partition| partition == index)) {
+                    *first = i64::MAX;
+                } else if !link.keeps_offsets() {
+                    let progress: Option<Progress> = session.store.get(&Progress::key(copy_id, index));
+                    *first = progress.and_then(|progress| progress.map.translate(*first)).unwrap_or(0);
+                }
+            }
+            // The other partitions are still copied, and their growth must not void an approval.
+            ends.iter_mut().zip(&kept).for_each(|(end, first)| *end = (*end).min(*first));
+        }
+    }
+    // Records that the source has deleted, or never had, do not come back either.
+    let older =
+        starts.iter().zip(&ends).zip(&kept).map(|((start, end), first)| (*first.min(end) - start).max(0));
+    Ok(((newer + older.sum::<i64>().unsigned_abs()).min(present), format!("{}:{ends:?};", topic.copy.id)))
+}
+
+/// Reports the records that new copies lose, and deletes the topics if exactly that was approved.
+pub(super) async fn recopy<E: Env>(
+    session: &Session<'_, E>,
+    diverged: &[Diverged<'_>],
+    prepared: &mut Prepared,
+) {
+    let link = session.link;
+    let (mut recopy, mut contents) = (Recopy::default(), String::new());
+    for topic in diverged {
+        match loss(session, topic).await {
+            Ok((count, text)) => {
+                recopy.topics.insert(topic.copy.name.clone(), count);
+                contents.push_str(&text);
+            }
+            Err(problem) => return prepared.problems.push(problem),
+        }
+    }
+    if recopy.topics.is_empty() {
+        return;
+    }
+    recopy.records_lost = recopy.topics.values().sum();
+    recopy.approval = format!("lose-{}-{:08x}", recopy.records_lost, digest(&contents) as u32);
+    if link.config.approval.as_ref() == Some(&recopy.approval) {
+        let names: Vec<String> = recopy.topics.keys().cloned().collect();
+        let problems = prepared.problems.len();
+        for (name, outcome) in link.target.delete_topics(&names).await {
+            let source = diverged.iter().find(|it| it.copy.name == name).map_or(&name, |it| &it.source.name);
+            if prepared.note(source, "delete the diverged topic", outcome).is_some() {
+                tracing::warn!(
+                    topic = name,
+                    records_lost = recopy.topics[&name],
+                    "deleted a diverged topic, as approved"
+                );
+            }
+        }
+        // The operator grants the right to delete the topics while they are reported.
+        prepared.recopy = (prepared.problems.len() > problems).then_some(recopy);
+        return;
+    }
+    for Diverged { copy, .. } in diverged.iter().filter(|topic| matches!(topic.cause, Cause::Reversal(_))) {
+        let message = format!(
+            "topic {} on the target has diverged: {} of its records are not on the source. Stop its writers and save what \
+             you need; then approve '{}' to delete it and copy it afresh",
+            copy.name, recopy.topics[&copy.name], recopy.approval
+        );
+        prepared.problems.push(of_topic(Reason::Diverged, &copy.name, message));
+    }
+    prepared.recopy = Some(recopy);
+}
