@@ -1,6 +1,6 @@
 //! A simulated cluster, and what its applications and administrators do.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::ops::Range;
 use std::path::Path;
 
@@ -9,9 +9,9 @@ use client::{
     FetcherConfig, IsolationLevel, OffsetCommit, OffsetSpec, OpenTransaction, Producer, ProducerConfig,
     ProducerRecord,
 };
-use model::{NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
+use model::{ErrorCode, NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
 use node::{ListenerConfig, ListenerRole, Node, NodeConfig, SecurityProtocol};
-use security::acl::AuthorizerConfig;
+use security::acl::{Acl, AuthorizerConfig, Operation, PatternType, Permission, ResourceType};
 use sim::{Host, SimEnv, World};
 use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
 
@@ -32,8 +32,12 @@ pub struct Cluster {
     pub name: &'static str,
     pub hosts: Vec<Host>,
     pub client: Client<SimEnv>,
+    /// The client that reads. A restore replaces it, because a client does not accept lower leader epochs.
+    pub reader: RefCell<Client<SimEnv>>,
     /// `transaction.state.log.replication.factor` of the nodes that start from now on.
     pub transaction_log_replicas: Cell<i16>,
+    /// Whether the nodes that start from now on apply ACLs to the tests' clients.
+    pub enforces_acls: Cell<bool>,
 }
 
 pub fn at(topic: &str, partition: i32) -> TopicPartition {
@@ -50,6 +54,19 @@ pub fn record(topic: &str, partition: i32, number: u64, size_bytes: usize) -> Pr
         key: Some(number.to_string().into()),
         value: Some(value.into()),
         ..ProducerRecord::default()
+    }
+}
+
+/// Lets `User:shop` read a resource.
+pub fn acl(resource_type: ResourceType, name: &str) -> Acl {
+    Acl {
+        resource_type,
+        resource_name: name.to_owned(),
+        pattern_type: PatternType::Literal,
+        principal: "User:shop".to_owned(),
+        host: "*".to_owned(),
+        operation: Operation::Read,
+        permission: Permission::Allow,
     }
 }
 
@@ -73,8 +90,10 @@ impl Cluster {
             world: world.clone(),
             name,
             hosts,
+            reader: RefCell::new(client.clone()),
             client,
             transaction_log_replicas: Cell::new(size as i16),
+            enforces_acls: Cell::new(false),
         };
         for (index, host) in cluster.hosts.iter().enumerate() {
             let format = Format {
@@ -129,8 +148,8 @@ impl Cluster {
         for (key, value) in [("default.replication.factor", size), ("min.insync.replicas", size.min(2))] {
             config.static_config.insert(key.to_owned(), value.to_string());
         }
-        // ACLs can be stored, and restrict none of the tests' clients.
-        let super_users = [security::Principal::user("ANONYMOUS")].into();
+        let clients = (!self.enforces_acls.get()).then(|| security::Principal::user("ANONYMOUS"));
+        let super_users = clients.into_iter().collect();
         config.security.authorizer = Some(AuthorizerConfig { super_users, ..AuthorizerConfig::default() });
         host.start(|env| async move {
             let node = Node::start(env, config).await.unwrap();
@@ -169,10 +188,23 @@ impl Cluster {
 
     /// Sets a topic config, or with `None` removes it.
     pub async fn set_config(&self, topic: &str, key: &str, value: Option<&str>) {
+        self.alter(ConfigResource::topic(topic), key, value).await;
+    }
+
+    /// Sets a config of all brokers.
+    pub async fn set_default(&self, key: &str, value: &str) {
+        self.alter(ConfigResource::broker(None), key, Some(value)).await;
+    }
+
+    async fn alter(&self, resource: ConfigResource, key: &str, value: Option<&str>) {
         let op = if value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
         let change = AlterConfig { name: key.to_owned(), op, value: value.map(str::to_owned) };
-        let changes = [(ConfigResource::topic(topic), vec![change])].into();
+        let changes = [(resource, vec![change])].into();
         self.client.incremental_alter_configs(&changes, false).await.remove(0).1.unwrap();
+    }
+
+    pub async fn create_acls(&self, acls: &[Acl]) {
+        self.client.create_acls(acls).await.into_iter().for_each(|(_, created)| created.unwrap());
     }
 
     /// Sends records with a new idempotent producer.
@@ -202,6 +234,13 @@ impl Cluster {
         self.try_write(topic, partition, numbers).await.unwrap();
     }
 
+    /// Tries to write the number 999 to the first partition.
+    pub async fn is_writable(&self, topic: &str) -> bool {
+        let refusal = self.try_write(topic, 0, 999..1000).await.err();
+        assert!(refusal.iter().all(|error| error.code() == Some(ErrorCode::PolicyViolation)), "{refusal:?}");
+        refusal.is_none()
+    }
+
     pub async fn delete_records(&self, topic: &str, partition: i32, before: i64) {
         let before = [(at(topic, partition), Some(Offset(before)))].into();
         self.client.delete_records(&before).await.remove(0).1.unwrap();
@@ -209,10 +248,11 @@ impl Cluster {
 
     /// The log start offset and the high watermark; `None` if the partition does not exist or is unavailable.
     pub async fn offsets(&self, topic: &str, partition: i32) -> Option<Range<i64>> {
-        self.client.all_topics().await.ok()?.topics.get(topic)?.partition(PartitionIndex(partition))?;
+        let reader = self.reader.borrow().clone();
+        reader.all_topics().await.ok()?.topics.get(topic)?.partition(PartitionIndex(partition))?;
         let list = async |spec| {
             let wanted = [(at(topic, partition), spec)].into();
-            let mut listed = self.client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await;
+            let mut listed = reader.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await;
             Some(listed.remove(0).1.ok()?.offset?.0)
         };
         Some(list(OffsetSpec::Earliest).await?..list(OffsetSpec::Latest).await?)
@@ -233,7 +273,7 @@ impl Cluster {
         let Some(offsets) = self.offsets(topic, partition).await else { return Vec::new() };
         let (at, mut rows) = (at(topic, partition), Vec::new());
         let config = FetcherConfig { isolation: IsolationLevel::ReadCommitted, ..FetcherConfig::default() };
-        let mut fetcher = Fetcher::new(self.client.clone(), config);
+        let mut fetcher = Fetcher::new(self.reader.borrow().clone(), config);
         fetcher.assign(at.clone(), Offset(offsets.start));
         let deadline = self.world.now() + LIMIT;
         while fetcher.position(&at) < Some(Offset(offsets.end)) {
@@ -265,6 +305,12 @@ impl Cluster {
 
     pub async fn commit(&self, group: &str, topic: &str, partition: i32, offset: i64) {
         self.try_commit(group, at(topic, partition), offset).await.unwrap();
+    }
+
+    /// The number of the record that a group would read next.
+    pub async fn next_number(&self, group: &str, topic: &str, partition: i32) -> Option<u64> {
+        let offset = self.committed(group, topic, partition).await?;
+        self.read(topic, partition).await.iter().find(|row| row.offset >= offset).map(|row| row.number)
     }
 
     pub async fn committed(&self, group: &str, topic: &str, partition: i32) -> Option<i64> {

@@ -4,12 +4,12 @@ use api::mirror_worker::{Reason, TopicState};
 use client::{MirrorChange, MirrorMark, NewPartitions, ScramChange};
 use model::{ErrorCode, LeaderEpoch, Offset, TimestampMs, Uuid};
 use records::{BatchBuilder, BatchHeader};
-use security::acl::{Acl, AclFilter, Operation, PatternType, Permission, ResourceType};
+use security::acl::{AclFilter, ResourceType};
 use security::scram::ScramMechanism;
 use serde_json::json;
 use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendRequest, MirrorAppendTopic};
 
-use crate::cluster::{at, record};
+use crate::cluster::{acl, at, record};
 use crate::link::Link;
 use crate::*;
 
@@ -175,18 +175,6 @@ fn complaint_11_the_log_start_follows_the_source_and_never_passes_it() {
     });
 }
 
-fn acl(resource_type: ResourceType, name: &str) -> Acl {
-    Acl {
-        resource_type,
-        resource_name: name.to_owned(),
-        pattern_type: PatternType::Literal,
-        principal: "User:shop".to_owned(),
-        host: "*".to_owned(),
-        operation: Operation::Read,
-        permission: Permission::Allow,
-    }
-}
-
 #[test]
 fn complaint_12_missing_users_and_acls_are_reported_and_acls_can_be_synced() {
     in_both_modes(async |a, b, mode| {
@@ -196,7 +184,7 @@ fn complaint_12_missing_users_and_acls_are_reported_and_acls_can_be_synced() {
             acl(ResourceType::Group, GROUP),
             acl(ResourceType::Topic, "other"),
         ];
-        a.client.create_acls(&acls).await.into_iter().for_each(|(_, created)| created.unwrap());
+        a.create_acls(&acls).await;
         let user = ScramChange::Set {
             mechanism: ScramMechanism::Sha256,
             password: "secret".into(),

@@ -2,19 +2,19 @@
 //!
 //! The source's final log is the truth. The copy must lose, duplicate and reorder none of it (mode MirrorMaker2 may
 //! duplicate, unless it has `exactlyOnce`), and no offset that a group ever had on the target may skip a record.
-//!
-//! `OTTLA_LINK_SEEDS` selects the seeds: a count, or a range such as `17..18`.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use api::mirror_worker::TopicState;
+use api::kafka_mirror_link::LinkState;
+use api::mirror_worker::{Reason, TopicState};
 use client::{ElectionType, Producer, ProducerConfig};
 use model::ErrorCode;
 use serde_json::json;
 
 use crate::cluster::{Row, at, record};
+use crate::invariants::{STOPPING, STORED_WARNINGS};
 use crate::link::Link;
 use crate::*;
 
@@ -114,7 +114,7 @@ impl Workload<'_> {
         let (cluster, node, worker) = ([self.a, self.b][below(2)], below(self.a.hosts.len()), below(WORKERS));
         let host = link.workers[worker].host.clone();
         let lasts = self.pause(SECOND / 10..[2, 12, 30][below(3)] * SECOND);
-        let fault = below(8);
+        let fault = below(9);
         tracing::info!(fault, cluster = cluster.name, node, worker, "injecting a fault");
         match fault {
             0 => {
@@ -156,11 +156,18 @@ impl Workload<'_> {
                 lasts.await;
                 link.replace(worker);
             }
+            // A pause would be a revert of the promotion.
+            7 if link.config().settings.state == LinkState::Mirroring => {
+                link.restart(json!({"state": "Paused"})).await;
+                lasts.await;
+                link.restart(json!({"state": "Mirroring"})).await;
+            }
             // Fails for partitions whose preferred replica is not in sync.
             _ => drop(cluster.client.elect_leaders(ElectionType::Preferred, None).await),
         }
         world.heal();
         self.pause(SECOND / 10..5 * SECOND).await;
+        check_findings(link);
     }
 
     fn check_positions(&self, partition: usize, source: &[Row], copy: &[Row]) {
@@ -174,10 +181,15 @@ impl Workload<'_> {
     }
 }
 
+/// These faults lose no record, and only the link writes to the copy, so nothing may say that the copy differs.
+fn check_findings(link: &Link) {
+    let is_stored = |reason: &Reason| STOPPING.contains(reason) || STORED_WARNINGS.contains(reason);
+    assert_eq!(link.findings().into_iter().find(|finding| is_stored(&finding.reason)), None);
+}
+
 /// The numbers and timestamps of the records, without repetitions.
-fn first_copies(rows: &[Row]) -> Vec<(u64, i64)> {
-    let mut seen = BTreeSet::new();
-    rows.iter().filter(|row| seen.insert(row.number)).map(|row| (row.number, row.timestamp)).collect()
+fn originals(rows: &[Row]) -> Vec<(u64, i64)> {
+    first_copies(&Vec::from_iter(rows.iter().map(|row| (row.number, row.timestamp))))
 }
 
 async fn run(a: &Cluster, b: &Cluster, mode: &str, is_transactional: bool, ending: Ending) {
@@ -227,14 +239,14 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, is_transactional: bool, endin
     let producers = futures::future::join_all((0..PARTITIONS).map(|partition| workload.produce(partition)));
     futures::join!(producers, consumer, workload.observe(), operations);
     a.world.sleep(15 * SECOND).await;
+    check_findings(&link);
 
     for (partition, index) in (0..PARTITIONS).zip(0..) {
         let source = a.read(TOPIC, index).await;
         let stored: BTreeMap<i64, u64> = source.iter().map(|row| (row.offset, row.number)).collect();
         assert!(workload.acknowledged.borrow()[partition].iter().all(|(at, n)| stored.get(at) == Some(n)));
         if ending == Ending::CatchUp {
-            link.expect(first_copies(&source), async || first_copies(&b.read(&workload.copy, index).await))
-                .await;
+            link.expect(originals(&source), async || originals(&b.read(&workload.copy, index).await)).await;
         }
         let (copy, commit) = (b.read(&workload.copy, index).await, workload.commits.borrow()[partition]);
         workload.check_positions(partition, &source, &copy);
@@ -260,11 +272,7 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, is_transactional: bool, endin
 }
 
 fn run_seeds(mode: &str, is_transactional: bool, ending: Ending) {
-    let text = std::env::var("OTTLA_LINK_SEEDS").unwrap_or_else(|_| "1".to_owned());
-    let (first, end) = text.split_once("..").unwrap_or(("0", &text));
-    let number =
-        |text: &str| text.parse::<u64>().expect("OTTLA_LINK_SEEDS is a count, or a range such as 17..18");
-    for seed in number(first)..number(end) {
+    for seed in seeds() {
         // Clusters of one node have no leader changes, but cost much less for each fault of a worker.
         let size = if seed.is_multiple_of(4) { 3 } else { 1 };
         with_clusters(seed, size, async |a, b| run(a, b, mode, is_transactional, ending).await);

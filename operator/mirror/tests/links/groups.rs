@@ -1,9 +1,9 @@
 //! The offsets of consumer groups on the target.
 
-use api::mirror_worker::Reason;
+use api::mirror_worker::{Reason, TopicState};
 use serde_json::json;
 
-use crate::link::Link;
+use crate::link::{Link, Outage};
 use crate::*;
 
 /// The source's log starts at 100, so that offsets differ in mode MirrorMaker2. Returns that difference.
@@ -123,5 +123,78 @@ fn a_copy_that_is_deleted_after_a_takeover_starts_afresh() {
         let link = Link::start(a, b, MM2, json!({"mirrorMaker2": {"takeOver": {}}}));
         link.copied(b, TOPIC, 0, 0..10).await;
         link.expect(Some(4), async || b.committed(GROUP, &link.copy(TOPIC), 0).await).await;
+    });
+}
+
+#[test]
+fn a_group_does_not_pass_the_records_of_a_producer_on_the_target() {
+    for (settings, outage) in
+        [(json!({}), Outage::None), (json!({}), Outage::Stopped), (exactly_once::on(), Outage::Killed)]
+    {
+        with_clusters(1, 1, async |a, b| {
+            let mut link = Link::with_ten_records(a, b, MM2, settings).await;
+            let copy = link.copy(TOPIC);
+            a.commit(GROUP, TOPIC, 0, 10).await;
+            b.write(&copy, 0, 100..105).await;
+            link.interrupt(outage).await;
+            link.resume(outage);
+            link.expect(Some(100), async || b.next_number(GROUP, &copy, 0).await).await;
+            // Nor once the group has read records that come after them in the copy.
+            a.write(TOPIC, 0, 10..15).await;
+            a.commit(GROUP, TOPIC, 0, 15).await;
+            link.reports(Reason::LocalRecords).await;
+            link.restart(json!({})).await;
+            a.world.sleep(15 * SECOND).await;
+            assert_eq!(b.next_number(GROUP, &copy, 0).await, Some(100), "{outage:?}");
+        });
+    }
+}
+
+#[test]
+fn the_duplicates_of_a_killed_worker_hold_no_group_back() {
+    with_clusters(1, 1, async |a, b| {
+        let mut link = Link::with_ten_records(a, b, MM2, json!({})).await;
+        let copy = link.copy(TOPIC);
+        for end in [20, 30] {
+            a.write(TOPIC, 0, end - 10..end).await;
+            link.expect(Some(end - 1), async || b.numbers(&copy, 0).await.pop()).await;
+            link.replace(0);
+        }
+        a.write(TOPIC, 0, 30..40).await;
+        a.commit(GROUP, TOPIC, 0, 35).await;
+        link.expect(Some(35), async || b.next_number(GROUP, &copy, 0).await).await;
+        assert!(b.numbers(&copy, 0).await.len() > 40, "the worker was killed too late to leave duplicates");
+        assert!(!link.has(Reason::LocalRecords), "{:?}", link.report());
+    });
+}
+
+#[test]
+fn an_offset_before_the_copy_becomes_its_log_start() {
+    in_both_modes(async |a, b, mode| {
+        let shift = shifted_topic(a, mode).await;
+        a.write(TOPIC, 0, 100..110).await;
+        a.commit(GROUP, TOPIC, 0, 7).await;
+        let link = Link::start(a, b, mode, json!({}));
+        link.expect(Some(100 - shift), async || b.committed(GROUP, &link.copy(TOPIC), 0).await).await;
+    });
+}
+
+#[test]
+fn a_link_back_does_not_rewind_a_group_that_stayed_on_the_old_source() {
+    with_clusters(1, 1, async |a, b| {
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+        a.commit(GROUP, TOPIC, 0, 2).await;
+        link.restart(json!({"state": "Promoted"})).await;
+        link.reaches(TOPIC, TopicState::Promoted).await;
+        link.stop().await;
+        a.commit(GROUP, TOPIC, 0, 10).await;
+        b.commit("moved", TOPIC, 0, 5).await;
+        let mut back = Link::start(b, a, PRESERVING, json!({}));
+        back.expect(Some(5), async || a.committed("moved", TOPIC, 0).await).await;
+        for _ in 0..2 {
+            a.world.sleep(10 * SECOND).await;
+            assert_eq!(a.committed(GROUP, TOPIC, 0).await, Some(10));
+            back.restart(json!({})).await;
+        }
     });
 }

@@ -12,7 +12,7 @@ use sim::{Host, Process, World};
 use tokio::sync::Notify;
 
 use crate::cluster::Cluster;
-use crate::{LIMIT, MM2, SECOND};
+use crate::{LIMIT, MM2, SECOND, TOPIC};
 
 pub struct Link {
     world: World,
@@ -25,6 +25,15 @@ pub struct Worker {
     process: Process,
     monitor: Monitor,
     stop: Arc<Notify>,
+}
+
+/// What happens to all workers of a link while a test changes a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outage {
+    None,
+    Stopped,
+    Killed,
+    Hung,
 }
 
 impl Worker {
@@ -59,6 +68,15 @@ impl Link {
         merge(&mut file, settings);
         let mut link = Self { world: source.world.clone(), file, workers: Vec::new() };
         link.add_worker();
+        link
+    }
+
+    /// Creates the topic with the numbers 0 to 9 in one partition, and starts a link that has copied them.
+    pub async fn with_ten_records(source: &Cluster, target: &Cluster, mode: &str, settings: Value) -> Self {
+        source.create(TOPIC, 1, &[]).await;
+        source.write(TOPIC, 0, 0..10).await;
+        let link = Self::start(source, target, mode, settings);
+        link.copied(target, TOPIC, 0, 0..10).await;
         link
     }
 
@@ -108,8 +126,57 @@ impl Link {
     /// Stops the workers, and starts them with `settings` merged into their file.
     pub async fn restart(&mut self, settings: Value) {
         self.stop().await;
+        self.edit(settings);
+        self.resume(Outage::Stopped);
+    }
+
+    /// Merges `settings` into the file of the workers that start from now on.
+    pub fn edit(&mut self, settings: Value) {
         merge(&mut self.file, settings);
-        (0..self.workers.len()).for_each(|index| self.replace(index));
+    }
+
+    pub async fn interrupt(&self, outage: Outage) {
+        match outage {
+            Outage::None => {}
+            Outage::Stopped => self.stop().await,
+            Outage::Killed => self.workers.iter().for_each(|worker| worker.host.kill()),
+            Outage::Hung => self.workers.iter().for_each(|worker| worker.host.pause()),
+        }
+    }
+
+    pub fn resume(&mut self, outage: Outage) {
+        match outage {
+            Outage::None => {}
+            Outage::Stopped | Outage::Killed => (0..self.workers.len()).for_each(|index| self.replace(index)),
+            Outage::Hung => self.workers.iter().for_each(|worker| worker.host.resume()),
+        }
+    }
+
+    /// Waits until the link offers to delete copies and copy them again, and approves that.
+    pub async fn approve_recopy(&mut self) {
+        self.until("a new copy is offered", async || self.report().recopy.is_some()).await;
+        self.restart(json!({"approval": self.report().recopy.unwrap().approval})).await;
+    }
+
+    /// Sets the approval that the message of a stored warning names.
+    pub async fn accept(&mut self, warning: &Problem) {
+        let (_, rest) = warning.message.split_once("accept-").expect(&warning.message);
+        let time: String = rest.chars().take_while(char::is_ascii_digit).collect();
+        self.restart(json!({"approval": format!("accept-{time}")})).await;
+    }
+
+    /// The report's problems and warnings.
+    pub fn findings(&self) -> Vec<Problem> {
+        let report = self.report();
+        [report.problems, report.warnings].concat()
+    }
+
+    pub fn has(&self, reason: Reason) -> bool {
+        self.findings().iter().any(|finding| finding.reason == reason)
+    }
+
+    pub fn topics_with(&self, reason: Reason) -> Vec<String> {
+        self.findings().into_iter().filter(|it| it.reason == reason).filter_map(|it| it.topic).collect()
     }
 
     pub fn report(&self) -> Report {
@@ -169,10 +236,7 @@ impl Link {
 
     /// Waits for a problem or warning.
     pub async fn reports(&self, reason: Reason) -> Problem {
-        let find = || {
-            let report = self.report();
-            report.problems.into_iter().chain(report.warnings).find(|problem| problem.reason == reason)
-        };
+        let find = || self.findings().into_iter().find(|problem| problem.reason == reason);
         self.expect(Some(reason), async || find().map(|problem| problem.reason)).await;
         find().unwrap()
     }

@@ -1,22 +1,32 @@
-//! Links between simulated clusters. `faults` runs random seeds; the other modules are deterministic scenarios.
+//! Links between simulated clusters. `faults` and `disasters` run random seeds; the other tests are fixed scenarios.
 //!
 //! Tests named `complaint_N` are the failures of other replication tools that users report most.
 
+mod active_active;
 mod cluster;
 mod copying;
+mod disasters;
+mod disks;
+mod divergence;
 mod exactly_once;
+mod existing_topics;
 mod faults;
 mod groups;
+mod invariants;
 mod link;
 mod loops;
 mod origins;
 mod problems;
+mod promotions;
+mod rights;
+mod selection;
 mod source_transactions;
 mod switching;
 mod transactor;
 
 use std::time::Duration;
 
+use serde_json::{Value, json};
 use sim::World;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
@@ -60,4 +70,26 @@ fn in_both_modes(test: impl AsyncFn(&Cluster, &Cluster, &'static str)) {
     for mode in [PRESERVING, MM2] {
         with_clusters(1, 1, async |a, b| test(a, b, mode).await);
     }
+}
+
+/// Runs `test` for both modes and with `exactlyOnce`, each with the settings for it, with clusters of one node.
+fn in_every_way(test: impl AsyncFn(&Cluster, &Cluster, &'static str, Value)) {
+    for (mode, settings) in [(PRESERVING, json!({})), (MM2, json!({})), (MM2, exactly_once::on())] {
+        with_clusters(1, 1, async |a, b| test(a, b, mode, settings).await);
+    }
+}
+
+/// The items without their repetitions.
+fn first_copies<T: Copy + Ord>(items: &[T]) -> Vec<T> {
+    let mut seen = std::collections::BTreeSet::new();
+    items.iter().copied().filter(|item| seen.insert(*item)).collect()
+}
+
+/// The seeds that `OTTLA_LINK_SEEDS` selects: a count, or a range such as `17..18`.
+fn seeds() -> std::ops::Range<u64> {
+    let text = std::env::var("OTTLA_LINK_SEEDS").unwrap_or_else(|_| "1".to_owned());
+    let (first, end) = text.split_once("..").unwrap_or(("0", &text));
+    let number =
+        |text: &str| text.parse::<u64>().expect("OTTLA_LINK_SEEDS is a count, or a range such as 17..18");
+    number(first)..number(end)
 }

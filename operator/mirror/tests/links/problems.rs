@@ -1,12 +1,9 @@
 //! Sources that lose or replace records, and records that the target refuses: the partition stops and says why.
 
-use std::path::Path;
-
 use api::mirror_worker::{Reason, TopicState};
-use env::{Disk, Env, File, OpenMode};
 use serde_json::json;
 
-use crate::cluster::{LOG_DIR, record};
+use crate::cluster::record;
 use crate::link::Link;
 use crate::*;
 
@@ -74,10 +71,7 @@ fn a_truncated_source_stops_the_partition_even_if_it_has_grown_again() {
     for written_again in [0, 30] {
         in_both_modes(async |a, b, mode| {
             let mut link = stopped_link(a, b, mode).await;
-            a.kill();
-            let segment = Path::new(LOG_DIR).join(format!("{TOPIC}-0/{:020}.log", 0));
-            a.hosts[0].boot().disk().open(&segment, OpenMode::Create).unwrap().set_size(0).unwrap();
-            a.start_again();
+            a.lose_tail(TOPIC, 0, 0).await;
             a.write(TOPIC, 1, 10..20).await;
             a.write(TOPIC, 0, 100..100 + written_again).await;
             link.restart(json!({"onGap": "Skip"})).await;

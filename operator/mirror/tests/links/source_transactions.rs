@@ -2,22 +2,12 @@
 
 use api::mirror_worker::{Reason, TopicState};
 use model::ErrorCode;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::cluster::at;
 use crate::link::Link;
 use crate::transactor::Transactor;
 use crate::*;
-
-/// Runs `test` for both modes and with `exactlyOnce`, each with the settings for it, and a topic on the source.
-fn in_every_way(test: impl AsyncFn(&Cluster, &Cluster, &'static str, Value)) {
-    for (mode, settings) in [(PRESERVING, json!({})), (MM2, json!({})), (MM2, exactly_once::on())] {
-        with_clusters(1, 1, async |a, b| {
-            a.create(TOPIC, 1, &[]).await;
-            test(a, b, mode, settings).await;
-        });
-    }
-}
 
 /// A link that has copied the numbers 0 to 9, and an open transaction with 10 to 14 on its source.
 async fn held_back<'a>(a: &'a Cluster, b: &Cluster) -> (Link, Transactor<'a>) {
@@ -33,6 +23,7 @@ async fn held_back<'a>(a: &'a Cluster, b: &Cluster) -> (Link, Transactor<'a>) {
 #[test]
 fn only_committed_records_are_copied_and_groups_resume_at_the_same_record() {
     in_every_way(async |a, b, mode, settings| {
+        a.create(TOPIC, 1, &[]).await;
         let (mut first, mut second) = (Transactor::new(a, "first").await, Transactor::new(a, "second").await);
         let partition = at(TOPIC, 0);
         a.write(TOPIC, 0, 0..5).await;
@@ -77,6 +68,7 @@ fn only_committed_records_are_copied_and_groups_resume_at_the_same_record() {
 #[test]
 fn a_copy_that_starts_at_the_end_has_all_of_an_open_transaction() {
     in_every_way(async |a, b, mode, mut settings| {
+        a.create(TOPIC, 1, &[]).await;
         a.write(TOPIC, 0, 0..10).await;
         let mut open = Transactor::new(a, "open").await;
         open.write(&at(TOPIC, 0), 10..15).await.unwrap();

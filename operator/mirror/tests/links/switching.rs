@@ -1,39 +1,22 @@
 //! Promotion, failover, and the link in the other direction afterwards.
 
 use api::mirror_worker::{Reason, TopicState};
-use model::ErrorCode;
 use serde_json::json;
 
 use crate::link::Link;
 use crate::*;
 
-/// A link that has copied the numbers 0 to 9.
-async fn mirroring(a: &Cluster, b: &Cluster) -> Link {
-    a.create(TOPIC, 1, &[]).await;
-    a.write(TOPIC, 0, 0..10).await;
-    let link = Link::start(a, b, PRESERVING, json!({}));
-    link.copied(b, TOPIC, 0, 0..10).await;
-    link
-}
-
-async fn is_read_only(cluster: &Cluster, topic: &str) -> bool {
-    cluster
-        .try_write(topic, 0, 999..1000)
-        .await
-        .is_err_and(|error| error.code() == Some(ErrorCode::PolicyViolation))
-}
-
 #[test]
 fn a_promotion_fences_drains_and_syncs_and_the_reverse_link_reuses_the_old_topic() {
     with_clusters(1, 1, async |a, b| {
-        let mut link = mirroring(a, b).await;
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         link.stop().await;
         a.write(TOPIC, 0, 10..20).await;
         a.commit(GROUP, TOPIC, 0, 17).await;
         link.restart(json!({"state": "Promoted"})).await;
         link.reaches(TOPIC, TopicState::Promoted).await;
         assert_eq!(b.committed(GROUP, TOPIC, 0).await, Some(17));
-        assert!(is_read_only(a, TOPIC).await);
+        assert!(!a.is_writable(TOPIC).await);
         b.write(TOPIC, 0, 20..30).await;
         b.commit(GROUP, TOPIC, 0, 25).await;
 
@@ -48,19 +31,19 @@ fn a_promotion_fences_drains_and_syncs_and_the_reverse_link_reuses_the_old_topic
         reverse.reaches(TOPIC, TopicState::Promoted).await;
         a.world.sleep(20 * SECOND).await;
         a.write(TOPIC, 0, 30..31).await;
-        assert!(is_read_only(b, TOPIC).await);
+        assert!(!b.is_writable(TOPIC).await);
     });
 }
 
 #[test]
 fn a_source_that_is_not_fenced_is_promoted_only_after_its_writers_have_stopped() {
     with_clusters(1, 1, async |a, b| {
-        let mut link = mirroring(a, b).await;
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         link.restart(json!({"state": "Promoted", "source": {"fence": false}})).await;
         link.reports(Reason::WritersNotStopped).await;
         a.write(TOPIC, 0, 10..15).await;
         link.copied(b, TOPIC, 0, 0..15).await;
-        assert!(is_read_only(b, TOPIC).await);
+        assert!(!b.is_writable(TOPIC).await);
         link.restart(json!({"writersStopped": true})).await;
         link.reaches(TOPIC, TopicState::Promoted).await;
         b.write(TOPIC, 0, 15..16).await;
@@ -72,7 +55,7 @@ fn a_single_topic_switches_and_a_git_revert_does_not_make_it_a_mirror_again() {
     for (desired, state) in [("Promoted", TopicState::Promoted), ("FailedOver", TopicState::FailedOver)] {
         with_clusters(1, 1, async |a, b| {
             a.create("other", 1, &[]).await;
-            let mut link = mirroring(a, b).await;
+            let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
             link.restart(json!({"topics": {"overrides": [{"name": TOPIC, "state": desired}]}})).await;
             link.reaches(TOPIC, state).await;
             // The same link reverted, and then one with another name.
@@ -83,7 +66,7 @@ fn a_single_topic_switches_and_a_git_revert_does_not_make_it_a_mirror_again() {
                 a.world.sleep(30 * SECOND).await;
                 b.write(TOPIC, 0, end - 1..end).await;
                 link.copied(b, TOPIC, 0, 0..end).await;
-                assert!(is_read_only(b, "other").await);
+                assert!(!b.is_writable("other").await);
             }
         });
     }
@@ -92,7 +75,7 @@ fn a_single_topic_switches_and_a_git_revert_does_not_make_it_a_mirror_again() {
 #[test]
 fn complaint_1_a_new_producer_is_not_taken_for_a_mirrored_one_after_a_failover() {
     with_clusters(1, 1, async |a, b| {
-        let link = mirroring(a, b).await;
+        let link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         link.workers[0].host.kill();
         a.kill();
         let name = link.config().name;
@@ -112,7 +95,7 @@ fn complaint_1_a_new_producer_is_not_taken_for_a_mirrored_one_after_a_failover()
 #[test]
 fn a_worker_fails_over_without_its_source() {
     with_clusters(1, 1, async |a, b| {
-        let mut link = mirroring(a, b).await;
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         a.kill();
         link.restart(json!({"state": "FailedOver"})).await;
         link.reaches(TOPIC, TopicState::FailedOver).await;
@@ -124,7 +107,7 @@ fn a_worker_fails_over_without_its_source() {
 fn overlapping_failovers_all_succeed() {
     for delay_ms in [0, 1, 2, 4, 8, 16, 32] {
         with_clusters(1, 1, async |a, b| {
-            let link = mirroring(a, b).await;
+            let link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
             link.stop().await;
             let name = link.config().name.clone();
             let fail_over = async |delay_ms| {
@@ -140,7 +123,7 @@ fn overlapping_failovers_all_succeed() {
 #[test]
 fn a_diverged_topic_is_copied_afresh_only_with_an_approval_of_its_current_loss() {
     with_clusters(1, 1, async |a, b| {
-        let link = mirroring(a, b).await;
+        let link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         link.stop().await;
         a.write(TOPIC, 0, 100..104).await;
         ottla_mirror::fail_over(&b.client, &link.config().name, |_| true).await.unwrap();
@@ -167,7 +150,7 @@ fn a_diverged_topic_is_copied_afresh_only_with_an_approval_of_its_current_loss()
 #[test]
 fn a_topic_switches_back_and_forth_under_the_same_link_names() {
     with_clusters(1, 1, async |a, b| {
-        let (mut link, mut end) = (mirroring(a, b).await, 10);
+        let (mut link, mut end) = (Link::with_ten_records(a, b, PRESERVING, json!({})).await, 10);
         for (from, to) in [(a, b), (b, a), (a, b)] {
             link.restart(json!({"state": "Promoted"})).await;
             link.reaches(TOPIC, TopicState::Promoted).await;
@@ -193,7 +176,7 @@ fn a_topic_switches_back_and_forth_under_the_same_link_names() {
 #[test]
 fn a_group_that_was_rewound_after_a_promotion_is_rewound_by_the_reverse_link() {
     with_clusters(1, 1, async |a, b| {
-        let mut link = mirroring(a, b).await;
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         a.commit(GROUP, TOPIC, 0, 8).await;
         link.restart(json!({"state": "Promoted"})).await;
         link.reaches(TOPIC, TopicState::Promoted).await;

@@ -4,6 +4,8 @@ use client::{BatchProducer, ClientError, TransactionalProducer};
 use model::TopicPartition;
 use records::BatchBuilder;
 use sim::SimEnv;
+use wire::txn_offset_commit_request::{TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic};
+use wire::{AddOffsetsToTxnRequest, TxnOffsetCommitRequest};
 
 use crate::cluster::Cluster;
 use crate::{LIMIT, SECOND};
@@ -42,6 +44,35 @@ impl<'a> Transactor<'a> {
         }
         self.batches.produce(at, builder.build().into(), ());
         self.batches.next().await.remove(0).1.map(drop)
+    }
+
+    /// Adds a group's offset to the open transaction, or to a new one. Only for a cluster with one node.
+    pub async fn commit_offset(&self, group: &str, at: &TopicPartition, offset: i64) {
+        let client = &self.cluster.client;
+        let described = client.describe_transaction(self.id).await.unwrap();
+        let (producer_id, producer_epoch) = (described.producer_id.0, described.producer_epoch.0);
+        let (transactional_id, group_id) = (self.id.to_owned(), group.to_owned());
+        let broker = client.any_broker().await.unwrap();
+        let add = AddOffsetsToTxnRequest { transactional_id, producer_id, producer_epoch, group_id };
+        assert_eq!(broker.request_at(&add, 3, LIMIT).await.unwrap().error_code, 0);
+        let partitions = vec![TxnOffsetCommitRequestPartition {
+            partition_index: at.partition.0,
+            committed_offset: offset,
+            ..Default::default()
+        }];
+        let commit = TxnOffsetCommitRequest {
+            transactional_id: add.transactional_id,
+            group_id: add.group_id,
+            producer_id,
+            producer_epoch,
+            topics: vec![TxnOffsetCommitRequestTopic {
+                name: at.topic.clone(),
+                partitions,
+                ..Default::default()
+            }],
+            ..Default::default()
+        };
+        assert_eq!(broker.request_at(&commit, 3, LIMIT).await.unwrap().topics[0].partitions[0].error_code, 0);
     }
 
     /// Commits or aborts, and waits until the markers are written.

@@ -1,0 +1,140 @@
+//! A promotion checks before it fences, and either completes or can be reverted.
+
+use api::mirror_worker::{Reason, TopicState};
+use serde_json::json;
+
+use crate::cluster::at;
+use crate::link::Link;
+use crate::transactor::Transactor;
+use crate::*;
+
+/// Whether the source and the target accept writes.
+async fn writable(a: &Cluster, b: &Cluster, topic: &str) -> [bool; 2] {
+    let on_target = b.is_writable(topic).await;
+    let sides = [a.is_writable(topic).await, on_target];
+    assert_ne!(sides, [true, true], "both sides of {topic} are writable");
+    sides
+}
+
+/// A link whose promotion has fenced the source, and waits for a transaction with the numbers 10 to 14.
+async fn waiting<'a>(a: &'a Cluster, b: &Cluster) -> (Link, Transactor<'a>) {
+    let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+    let mut open = Transactor::new(a, "open").await;
+    open.write(&at(TOPIC, 0), 10..15).await.unwrap();
+    link.restart(json!({"state": "Promoted"})).await;
+    link.expect([false, false], async || writable(a, b, TOPIC).await).await;
+    (link, open)
+}
+
+#[test]
+fn a_topic_with_a_gap_is_not_fenced_and_the_others_are_promoted() {
+    with_clusters(1, 1, async |a, b| {
+        a.create("healthy", 1, &[]).await;
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+        // No worker has seen the gap when the promotion starts.
+        link.stop().await;
+        a.write(TOPIC, 0, 10..40).await;
+        a.delete_records(TOPIC, 0, 25).await;
+        link.restart(json!({"state": "Promoted"})).await;
+        let is_promoted = async || {
+            assert_eq!(writable(a, b, TOPIC).await, [true, false]);
+            writable(a, b, "healthy").await == [false, true]
+        };
+        link.until("the healthy topic is promoted", is_promoted).await;
+        link.reports(Reason::RecordsLost).await;
+        link.restart(json!({"state": "FailedOver"})).await;
+        link.reaches(TOPIC, TopicState::FailedOver).await;
+        assert!(b.is_writable(TOPIC).await);
+    });
+}
+
+#[test]
+fn a_reverted_promotion_finishes_if_it_can() {
+    with_clusters(1, 1, async |a, b| {
+        let (mut link, open) = waiting(a, b).await;
+        link.restart(json!({"state": "Mirroring"})).await;
+        a.world.sleep(10 * SECOND).await;
+        open.end(true).await;
+        link.expect([false, true], async || writable(a, b, TOPIC).await).await;
+        assert_eq!(b.numbers(TOPIC, 0).await[..15], Vec::from_iter(0..15));
+    });
+}
+
+#[test]
+fn a_reverted_promotion_that_cannot_finish_lifts_its_fence() {
+    for state in ["Mirroring", "Paused"] {
+        with_clusters(1, 1, async |a, b| {
+            let (mut link, open) = waiting(a, b).await;
+            link.stop().await;
+            open.end(true).await;
+            // The fenced source loses what was copied.
+            a.lose_tail(TOPIC, 0, 0).await;
+            link.restart(json!({})).await;
+            link.reports(Reason::SourceTruncated).await;
+            assert!(!b.is_writable(TOPIC).await);
+            link.restart(json!({"state": state})).await;
+            link.expect_within(20 * SECOND, [true, false], async || writable(a, b, TOPIC).await).await;
+            a.world.sleep(10 * SECOND).await;
+            assert_eq!(writable(a, b, TOPIC).await, [true, false]);
+        });
+    }
+}
+
+#[test]
+fn a_transaction_arrives_with_its_group_offsets() {
+    for (commits, has_output) in [(true, true), (false, true), (true, false)] {
+        with_clusters(1, 1, async |a, b| {
+            a.create("output", 1, &[]).await;
+            let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+            a.commit(GROUP, TOPIC, 0, 0).await;
+            let mut open = Transactor::new(a, "open").await;
+            if has_output {
+                open.write(&at("output", 0), 0..1).await.unwrap();
+            }
+            open.commit_offset(GROUP, &at(TOPIC, 0), 10).await;
+            link.restart(json!({"state": "Promoted"})).await;
+            a.world.sleep(15 * SECOND).await;
+            assert!(!b.is_writable(TOPIC).await, "the input is promoted before its group's offset is known");
+            open.end(commits).await;
+            for topic in [TOPIC, "output"] {
+                link.reaches(topic, TopicState::Promoted).await;
+            }
+            assert_eq!(b.numbers("output", 0).await.len(), usize::from(commits && has_output));
+            assert_eq!(b.committed(GROUP, TOPIC, 0).await, Some(if commits { 10 } else { 0 }));
+        });
+    }
+}
+
+#[test]
+fn a_topic_that_is_created_after_the_promotion_is_not_fenced() {
+    with_clusters(1, 1, async |a, b| {
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+        link.restart(json!({"state": "Promoted"})).await;
+        link.reaches(TOPIC, TopicState::Promoted).await;
+        a.create("later", 1, &[]).await;
+        for _ in 0..2 {
+            assert!(link.reports(Reason::TopicLeftOut).await.message.contains("later"));
+            a.world.sleep(10 * SECOND).await;
+            assert!(a.is_writable("later").await && !b.topics().await.contains_key("later"));
+            link.replace(0);
+        }
+    });
+}
+
+#[test]
+fn configs_that_are_not_copied_are_named_before_a_promotion() {
+    with_clusters(1, 1, async |a, b| {
+        let configs = [("message.timestamp.type", "LogAppendTime"), ("min.insync.replicas", "2")];
+        a.create(TOPIC, 1, &configs).await;
+        let link = Link::start(a, b, PRESERVING, json!({}));
+        link.until("the report is current", async || link.report().is_current).await;
+        let report = link.report();
+        let mut named = report.warnings.iter().filter(|warning| warning.reason == Reason::ConfigNotCopied);
+        let text: String = named.by_ref().map(|warning| warning.message.as_str()).collect();
+        assert!(configs.iter().all(|(key, _)| text.contains(key)), "{report:?}");
+        for (key, value) in configs {
+            b.set_config(TOPIC, key, Some(value)).await;
+        }
+        link.until("the warning is gone", async || !link.has(Reason::ConfigNotCopied)).await;
+    });
+}
