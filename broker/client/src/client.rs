@@ -210,8 +210,7 @@ impl<E: Env> Client<E> {
             .collect();
         let complete = matches!(topics, Topics::All);
         let mut cached = self.inner.metadata.lock();
-        cached.metadata =
-            Arc::new(cached.metadata.merged(response, complete, self.config().metadata_topics_max, now));
+        cached.metadata = Arc::new(cached.metadata.merged(response, complete, self.config(), now));
         cached.version += 1;
         let alive: BTreeSet<NodeId> = cached.metadata.brokers.keys().copied().collect();
         drop(cached);

@@ -35,6 +35,9 @@ pub struct ClientConfig {
     pub auto_create_topics: bool,
     /// The most topics in the metadata cache. The least recently refreshed are evicted first.
     pub metadata_topics_max: usize,
+    /// How long brokers must report a lower leader epoch than the cached one before it is accepted, as after a restore of
+    /// the cluster from a backup. By default it never is.
+    pub lower_epochs_after: Duration,
     /// The most coordinators in the cache.
     pub coordinators_max: usize,
 }
@@ -55,6 +58,7 @@ impl Default for ClientConfig {
             unknown_topic_patience: Duration::from_secs(2),
             auto_create_topics: false,
             metadata_topics_max: 10_000,
+            lower_epochs_after: Duration::MAX,
             coordinators_max: 1_000,
         }
     }

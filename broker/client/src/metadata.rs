@@ -3,9 +3,12 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use model::{ErrorCode, Instant, LeaderEpoch, NodeId, PartitionIndex, Uuid};
 use wire::metadata_response::{MetadataResponse, MetadataResponseTopic};
+
+use crate::ClientConfig;
 
 /// A broker's address.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +36,8 @@ pub struct Topic {
     pub partitions: Vec<Partition>,
     /// When this metadata was requested.
     pub fetched_at: Instant,
+    /// Since when every response has had a lower leader epoch than the cached one for some partition.
+    has_lower_epochs_since: Option<Instant>,
 }
 
 /// A partition of a topic.
@@ -73,13 +78,13 @@ impl Metadata {
     }
 
     /// This metadata with a response merged in. The brokers are replaced, and the response's topics are updated, or
-    /// removed if they have an error. `complete` means that the response has all topics. Only the `topics_max` most
-    /// recently fetched topics are kept.
+    /// removed if they have an error. `complete` means that the response has all topics. Only the most recently
+    /// fetched topics are kept.
     pub(crate) fn merged(
         &self,
         response: MetadataResponse,
         complete: bool,
-        topics_max: usize,
+        config: &ClientConfig,
         now: Instant,
     ) -> Metadata {
         let brokers = response.brokers.into_iter().filter_map(|broker| {
@@ -94,7 +99,7 @@ impl Metadata {
                 ErrorCode::None | ErrorCode::LeaderNotAvailable => {
                     let mut topic = Topic::from_response(name.clone(), topic, now);
                     if let Some(known) = self.topics.get(&name) {
-                        topic.keep_newer_leaders(known);
+                        topic.keep_newer_leaders(known, config.lower_epochs_after);
                     }
                     topics.insert(name, Arc::new(topic));
                 }
@@ -103,7 +108,7 @@ impl Metadata {
                 }
             }
         }
-        while topics.len() > topics_max {
+        while topics.len() > config.metadata_topics_max {
             let oldest =
                 topics.iter().min_by_key(|(_, topic)| topic.fetched_at).map(|(name, _)| name.clone());
             if let Some(name) = oldest {
@@ -159,13 +164,14 @@ impl Topic {
     /// Keeps the cached state of partitions that have a newer leader epoch than this response. A broker that was
     /// partitioned from the cluster may still report itself as leader, and lack records that consumers have read
     /// (KIP-320).
-    fn keep_newer_leaders(&mut self, known: &Topic) {
-        if known.id != self.id {
+    fn keep_newer_leaders(&mut self, known: &Topic, limit: Duration) {
+        let since = known.has_lower_epochs_since.unwrap_or(self.fetched_at);
+        if known.id != self.id || self.fetched_at.saturating_since(since) >= limit {
             return;
         }
         for (partition, known) in self.partitions.iter_mut().zip(&known.partitions) {
             if known.leader_epoch > partition.leader_epoch {
-                *partition = known.clone();
+                (*partition, self.has_lower_epochs_since) = (known.clone(), Some(since));
             }
         }
     }
@@ -189,7 +195,14 @@ impl Topic {
         let contiguous =
             partitions.iter().enumerate().take_while(|(index, p)| p.index.0 as usize == *index).count();
         partitions.truncate(contiguous);
-        Topic { name, id: topic.topic_id, is_internal: topic.is_internal, partitions, fetched_at }
+        Topic {
+            name,
+            id: topic.topic_id,
+            is_internal: topic.is_internal,
+            partitions,
+            fetched_at,
+            has_lower_epochs_since: None,
+        }
     }
 }
 
@@ -213,10 +226,27 @@ mod tests {
     }
 
     #[test]
+    fn a_lasting_lower_epoch_is_accepted_on_request() {
+        let config = ClientConfig { lower_epochs_after: Duration::from_secs(10), ..ClientConfig::default() };
+        let mut known = Metadata::default();
+        for (seconds, reported, expected) in
+            [(0, 5, 5), (20, 4, 5), (25, 5, 5), (31, 4, 5), (40, 4, 5), (41, 4, 4)]
+        {
+            let now = Instant::default() + Duration::from_secs(seconds);
+            known = known.merged(response(Uuid([1; 16]), 1, reported), false, &config, now);
+            assert_eq!(
+                known.leader("t", PartitionIndex(0)).unwrap().1,
+                LeaderEpoch(expected),
+                "at {seconds} s"
+            );
+        }
+    }
+
+    #[test]
     fn a_stale_leader_epoch_is_ignored() {
         let leader_after = |responses: &[MetadataResponse]| {
             let merge = |known: Metadata, response: &MetadataResponse| {
-                known.merged(response.clone(), false, 10, Instant::default())
+                known.merged(response.clone(), false, &ClientConfig::default(), Instant::default())
             };
             responses.iter().fold(Metadata::default(), merge).leader("t", PartitionIndex(0)).unwrap()
         };

@@ -105,12 +105,7 @@ async fn sync<E: Env>(
         Ok(listed) => *groups = listed,
         Err(error) => synced.problems.push(failure(Side::Source, "list the groups", &error)),
     }
-    groups.retain(|ListedGroup { id, protocol_type, .. }| {
-        ["", "consumer", "streams"].contains(&protocol_type.as_str())
-            && link.filters.includes_group(id)
-            && link.config.source.allows(id)
-            && link.config.target.allows(id)
-    });
+    groups.retain(|group| link.selects_group(group));
     // Without a list, a response leaves out the partitions in which a group has only pending offsets.
     let all: &Vec<TopicPartition> =
         &routes.values().filter(|_| is_final).flat_map(|route| route.source_partitions()).collect();
@@ -122,6 +117,7 @@ async fn sync<E: Env>(
         });
     }
     let (mut committed, mut active) = (Vec::new(), Vec::new());
+    let has_link_back = !session.returning.lock().is_empty();
     for (group, offsets) in
         stream::iter(fetches).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
     {
@@ -129,7 +125,7 @@ async fn sync<E: Env>(
             Ok(mut offsets) => {
                 offsets.retain(|at, commit| {
                     routes.get(&at.topic).is_some_and(|route| at.partition.0 < route.partition_count)
-                        && !commit.metadata.starts_with(RETURNED_PREFIX)
+                        && !(has_link_back && commit.metadata.starts_with(RETURNED_PREFIX))
                 });
                 for (topic, digest) in
                     is_final.then(|| offset::digests(&group.id, &offsets)).into_iter().flatten()

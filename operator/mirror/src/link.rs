@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use api::kafka_mirror_link::{LinkState, MirrorMode};
 use api::mirror_worker::{Endpoint, MirrorMaker2Names, WorkerConfig};
-use client::{Client, ClientConfig, Rank, RankedMember};
+use client::{Client, ClientConfig, ListedGroup, Rank, RankedMember};
 use env::Env;
 use model::{Instant, PartitionIndex, TopicPartition, Uuid};
 use parking_lot::Mutex;
@@ -27,6 +27,7 @@ pub fn client_config(endpoint: &Endpoint, link: &str) -> ClientConfig {
         connect_stagger: Some(Duration::from_millis(500)),
         retry_backoff_max: Duration::from_millis(500),
         metadata_topics_max: usize::MAX,
+        lower_epochs_after: Duration::from_secs(8),
         ..ClientConfig::default()
     };
     config.connection.client_id = format!("ottla-mirror.{link}");
@@ -58,6 +59,14 @@ impl<E: Env> Link<E> {
 
     pub(crate) fn keeps_offsets(&self) -> bool {
         self.config.settings.mode == MirrorMode::OffsetPreserving
+    }
+
+    /// Whether the link copies the offsets of a group of the source.
+    pub(crate) fn selects_group(&self, ListedGroup { id, protocol_type, .. }: &ListedGroup) -> bool {
+        ["", "consumer", "streams"].contains(&protocol_type.as_str())
+            && self.filters.includes_group(id)
+            && self.config.source.allows(id)
+            && self.config.target.allows(id)
     }
 
     pub(crate) fn is_transactional(&self) -> bool {

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use api::kafka_mirror_link::{LinkState, OffsetSyncs};
 use api::mirror_worker::{MirrorMaker2Names, Reason};
-use client::{Client, ClientError, ListedGroup, OffsetCommit, OffsetSpec};
+use client::{Client, ClientError, OffsetCommit, OffsetSpec};
 use env::Env;
 use futures::{FutureExt, StreamExt, stream};
 use model::{ErrorCode, Offset, TopicPartition, Uuid};
@@ -211,12 +211,7 @@ async fn round<E: Env>(
     }
     let listed = link.source.list_groups(&[], &[]).await;
     let mut groups = listed.map_err(needs("Describe on the source cluster".to_owned()))?;
-    groups.retain(|ListedGroup { id, protocol_type, .. }| {
-        ["", "consumer", "streams"].contains(&protocol_type.as_str())
-            && link.filters.includes_group(id)
-            && link.config.source.allows(id)
-            && link.config.target.allows(id)
-    });
+    groups.retain(|group| link.selects_group(group));
     let fetches: Vec<_> = groups.iter().map(|group| offsets_of(&link.source, &group.id).boxed()).collect();
     let fetched: Vec<_> = stream::iter(fetches).buffered(CONCURRENT_GROUPS).collect().boxed().await;
     let (mut failures, mut read) = (Vec::new(), Vec::new());

@@ -190,6 +190,9 @@ pub(crate) async fn discover<E: Env>(
     let mut state = link.monitor.lock();
     (state.base.source_cluster_id, state.base.target_cluster_id) =
         (Some(source.id.clone()), Some(target.id.clone()));
+    if routes.is_empty() && !is_busy {
+        state.awaited.retain(|activity| *activity != "acls");
+    }
     (state.base.topics, state.base.recopy, state.is_discovered) = (topics, recopy, true);
     Ok(Round { routes, states, is_busy })
 }
