@@ -204,7 +204,7 @@ fn alter(
     let is_mark = |name: &str| resource.kind == ConfigResourceType::Topic && wire::is_mirror_config(name);
     if let Some(name) = changes.keys().find(|name| is_mark(name)) {
         return Err(invalid_config(format!(
-            "{name} is managed by mirror links; promote or fail over the link to make the topic writable"
+            "{name} is managed by mirror links; 'ottla mirror --help' shows how to make a topic writable"
         )));
     }
     let current: BTreeMap<String, String> =

@@ -158,8 +158,10 @@ pub(crate) fn check_mark(
 
 /// Rejects CreatePartitions for a topic that belongs to a link.
 pub(crate) fn check_not_mirrored(context: &Context<'_>, topic: &str) -> Result<(), ApiError> {
-    match context.image.mirror_mark(topic).link {
-        "" => Ok(()),
+    // Workers put the topic's state after a slash.
+    let mark = context.image.mirror_mark(topic).link;
+    match mark.split_once('/').map_or(mark, |(link, _)| link) {
+        "" if mark.is_empty() => Ok(()),
         link => Err(ApiError::new(
             ErrorCode::PolicyViolation,
             format!(

@@ -175,12 +175,9 @@ pub enum AppendError {
         current_epoch: CoordinatorEpoch,
     },
     /// The topic belongs to a mirror link, and producers may not write to it.
-    #[error(
-        "the topic is read-only because of mirror link '{link}'; produce to the other cluster of that link, or \
-         promote or fail over the link"
-    )]
+    #[error("{}", crate::ReadOnly::of(.link))]
     ReadOnlyMirror {
-        /// The link.
+        /// The link, as the topic's mark has it.
         link: Arc<str>,
     },
     /// The topic's mirror mark does not name the link that sent the request.

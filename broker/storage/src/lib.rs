@@ -33,6 +33,7 @@ mod partition_metadata;
 mod produced_batch;
 mod producer_state;
 mod quorum_state_file;
+mod read_only;
 mod repair;
 mod salvage;
 mod segment;
@@ -78,6 +79,7 @@ pub use partition_metadata::{read_partition_metadata, write_partition_metadata};
 pub use produced_batch::ProducedBatch;
 pub use producer_state::{PRODUCER_COUNT_MAX, ProducedRange, ProducerEntry, ProducerState, SnapshotError};
 pub use quorum_state_file::{read_quorum_state, write_quorum_state};
+pub use read_only::ReadOnly;
 pub use repair::{RepairError, Unrecoverable, repair_segment};
 pub use small_file::FileError;
 pub use snapshot_file::{
