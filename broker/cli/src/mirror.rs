@@ -1,6 +1,7 @@
 //! `ottla mirror`: the status of mirror links, and the failover and release commands, which need no worker.
 
 mod link;
+mod name;
 mod render;
 mod switch;
 #[cfg(test)]
@@ -45,7 +46,7 @@ Connect to the link's target. Exits 3 if a link has a problem or no running work
 pub struct Status {
     #[command(flatten)]
     connect: Connect,
-    /// The link's id, which is NAMESPACE.NAME on Kubernetes [default: all links]
+    /// The link's name, or its id NAMESPACE.NAME [default: all links]
     link: Option<String>,
     /// Print the status every 2 seconds until interrupted
     #[arg(short, long)]
@@ -86,18 +87,19 @@ async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
 }
 
 async fn read_links(client: &Client<Machine>, wanted: Option<&str>) -> Result<Vec<Link>, Failure> {
-    let mut ids = ::mirror::links(client).await?;
-    if let Some(wanted) = wanted {
-        if !ids.iter().any(|id| id == wanted) {
-            let known = output::join(&ids);
-            let message = format!("this cluster is not the target of a link '{wanted}' (its links: {known})");
-            return Err(Failure::new(message, LIST_LINKS));
+    let with_state = ::mirror::links(client).await?;
+    let ids = match wanted {
+        Some(id) if with_state.iter().any(|other| other == id) => vec![id.to_owned()],
+        Some(name) => {
+            let mut known = name::marked_links(client).await?;
+            known.extend(with_state.iter().cloned());
+            vec![name::resolve(name, &known)?]
         }
-        ids = vec![wanted.to_owned()];
-    }
+        None => with_state.clone(),
+    };
     let mut links = Vec::new();
     for id in ids {
-        links.push(Link::read(client, &id).await?);
+        links.push(Link::read(client, &id, with_state.contains(&id)).await?);
     }
     Ok(links)
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::mirror_worker::{Report, TopicReport, TopicState};
+use api::mirror_worker::{KnownLag, Report, TopicState};
 use client::{Client, ClientError};
 use env::Env;
 use env::machine::Machine;
@@ -12,6 +12,10 @@ use crate::output::counted;
 
 /// Workers store a report every few seconds; an older one than this means that they have stopped.
 const REPORT_AGE_SECONDS_MAX: f64 = 30.0;
+/// Workers measure the lag every few seconds; an older measurement says nothing about the present.
+pub const MEASUREMENT_AGE_SECONDS_MAX: f64 = 30.0;
+/// The most topics that one reason names.
+const TOPICS_NAMED_MAX: usize = 3;
 /// A promotion keeps the source read-only until the copy has caught up, so a larger lag means an outage.
 const LAG_SECONDS_MAX: f64 = 60.0;
 
@@ -38,14 +42,14 @@ pub fn is_switched(state: TopicState) -> bool {
     matches!(state, TopicState::Promoted | TopicState::FailedOver)
 }
 
-/// Whether the lag of a topic was measured; if not, its figures are zero.
-pub fn is_measured(topic: &TopicReport) -> bool {
-    topic.partitions > 0 && (topic.state != TopicState::Pending || topic.source_records > 0)
-}
-
 impl Link {
-    pub async fn read(client: &Client<Machine>, id: &str) -> Result<Self, ClientError> {
-        let report = ::mirror::read_report(client, id).await?;
+    pub async fn read(
+        client: &Client<Machine>,
+        id: &str,
+        has_state_topic: bool,
+    ) -> Result<Self, ClientError> {
+        let report =
+            if has_state_topic { ::mirror::read_report(client, id).await? } else { Report::default() };
         let stored = match ::mirror::switched_topics(client, id).await {
             // Only Ottla has marks.
             Err(ClientError::Unsupported { .. }) => BTreeMap::new(),
@@ -58,8 +62,11 @@ impl Link {
     pub fn new(id: &str, mut report: Report, stored: BTreeMap<String, TopicState>, now: TimestampMs) -> Self {
         id.clone_into(&mut report.link);
         for (name, topic) in &mut report.topics {
-            topic.state =
-                stored.get(name).copied().filter(|state| is_switched(*state)).unwrap_or(topic.state);
+            topic.state = match stored.get(name) {
+                Some(&state) if is_switched(state) => state,
+                Some(TopicState::Promoting) => topic.state.max(TopicState::Promoting),
+                _ => topic.state,
+            };
         }
         Self { report, stored, now }
     }
@@ -68,13 +75,34 @@ impl Link {
         self.now.0.saturating_sub(time_ms).max(0) as f64 / 1000.0
     }
 
+    /// The last lag that was measured in all partitions of a topic.
+    pub fn known_lag(&self, name: &str) -> Option<KnownLag> {
+        let topic = self.report.topics.get(name);
+        // The first release reports zeros, and no time, for a topic that it has not measured.
+        let is_unmeasured = topic.is_some_and(|topic| {
+            topic.measured_at_ms.is_none() && topic.state == TopicState::Pending && topic.source_records == 0
+        });
+        let earlier = self.report.earlier_lags.get(name).copied();
+        let lag = if is_unmeasured { earlier } else { self.report.known_lag(name) };
+        // A promoted topic is complete, whatever was measured before.
+        let is_promoted = self.stored.get(name) == Some(&TopicState::Promoted);
+        lag.filter(|_| !is_promoted || lag != earlier)
+    }
+
+    /// The topics that the report or the marks know.
+    pub fn topic_names(&self) -> BTreeSet<&String> {
+        self.report.topics.keys().chain(self.report.earlier_lags.keys()).chain(self.stored.keys()).collect()
+    }
+
     /// `None` if no worker has ever reported.
     pub fn report_age_seconds(&self) -> Option<f64> {
         (self.report.time_ms > 0).then(|| self.seconds_since(self.report.time_ms))
     }
 
     pub fn has_workers(&self) -> bool {
-        self.report.workers > 0 && self.report_age_seconds().is_some_and(|age| age <= REPORT_AGE_SECONDS_MAX)
+        self.report.workers > 0
+            && !self.report.has_stopped
+            && self.report_age_seconds().is_some_and(|age| age <= REPORT_AGE_SECONDS_MAX)
     }
 
     /// A link whose topics have all been switched needs no worker.
@@ -94,6 +122,8 @@ impl Link {
             reasons.push("no worker is running".to_owned());
         } else if !report.is_current {
             reasons.push("the workers have not measured the lag yet".to_owned());
+        } else {
+            reasons.extend(self.unverified_topics());
         }
         if report.problem_count > 0 {
             let kinds: BTreeSet<_> = report.problems.iter().map(|problem| problem.reason).collect();
@@ -114,5 +144,27 @@ impl Link {
             ));
         }
         if reasons.is_empty() { Promotion::Safe } else { Promotion::Unsafe(reasons) }
+    }
+
+    /// Names the read-only topics of which a current report says nothing recent.
+    fn unverified_topics(&self) -> Vec<String> {
+        let mut by_reason: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+        for (name, _) in self.stored.iter().filter(|(_, state)| !is_switched(**state)) {
+            let reason = match self.known_lag(name) {
+                _ if !self.report.topics.contains_key(name) => "no worker copies".to_owned(),
+                None => "no lag was measured for".to_owned(),
+                Some(lag) if self.seconds_since(lag.measured_at_ms) > MEASUREMENT_AGE_SECONDS_MAX => {
+                    format!("no lag was measured in the last {MEASUREMENT_AGE_SECONDS_MAX} s for")
+                }
+                Some(_) => continue,
+            };
+            by_reason.entry(reason).or_default().push(name);
+        }
+        let describe = |(reason, names): (String, Vec<&str>)| {
+            let more = if names.len() > TOPICS_NAMED_MAX { ", ..." } else { "" };
+            let named = names[..names.len().min(TOPICS_NAMED_MAX)].join(", ");
+            format!("{reason} {} ({named}{more})", counted(names.len(), "read-only topic"))
+        };
+        by_reason.into_iter().map(describe).collect()
     }
 }

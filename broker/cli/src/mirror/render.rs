@@ -1,16 +1,14 @@
 //! A link's status as text and as JSON.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-use api::mirror_worker::{Problem, TopicReport};
+use api::mirror_worker::{KnownLag, Problem, TopicReport};
 use serde_json::{Value, json};
 
-use super::link::{Link, Promotion, is_measured, is_switched};
+use super::link::{Link, MEASUREMENT_AGE_SECONDS_MAX, Promotion, is_switched};
 use crate::output::{Format, OutputArgs, Row, counted, table};
 
-const COLUMNS: [&str; 7] = ["TOPIC", "STATE", "PARTITIONS", "LAG", "LAG-SECONDS", "PROGRESS", "TARGET-TOPIC"];
-/// The columns without `-o wide`.
-const NARROW_COUNT: usize = 6;
+const COLUMNS: [&str; 6] = ["TOPIC", "STATE", "PARTITIONS", "LAG", "LAG-SECONDS", "PROGRESS"];
 const BAR_WIDTH: usize = 20;
 
 pub fn text(link: &Link, args: OutputArgs) -> String {
@@ -39,21 +37,30 @@ pub fn text(link: &Link, args: OutputArgs) -> String {
         let topics: Vec<String> =
             recopy.topics.iter().map(|(name, count)| format!("{name}: {count}")).collect();
         lines.push(format!(
-            "Recopy:      deleting the diverged topics loses {} that only this cluster has ({})",
+            "Recopy:      deleting these topics here and copying them again loses up to {} that the source lacks ({})",
             records(recopy.records_lost),
             topics.join(", ")
         ));
         lines.push(format!(
-            "Approval:    {} (the annotation ottla.dev/approve-recopy, or 'approval' in the worker's file)",
+            "Approval:    {} (to approve that, set it as the annotation ottla.dev/approve-recopy, or as 'approval' \
+             in the worker's file)",
             recopy.approval
         ));
     }
-    let names: BTreeSet<&String> = report.topics.keys().chain(link.stored.keys()).collect();
-    let columns = if args.output == Format::Wide { &COLUMNS[..] } else { &COLUMNS[..NARROW_COUNT] };
-    let rows: Vec<Row> = names.into_iter().map(|name| row(link, name)).collect();
+    let (names, is_wide) = (link.topic_names(), args.output == Format::Wide);
+    let mut ages = names
+        .iter()
+        .filter_map(|name| link.known_lag(name))
+        .map(|lag| link.seconds_since(lag.measured_at_ms));
+    let shows_age = is_wide
+        || ages.any(|age| age > MEASUREMENT_AGE_SECONDS_MAX || !link.has_workers() || !report.is_current);
+    let mut columns = COLUMNS.to_vec();
+    columns.extend(is_wide.then_some("TARGET-TOPIC"));
+    columns.extend(shows_age.then_some("MEASURED"));
+    let rows: Vec<Row> = names.into_iter().map(|name| row(link, name, is_wide)).collect();
     // Messages can quote group ids, which any client chooses.
     let lines: String = lines.iter().map(|line| line.replace(char::is_control, " ") + "\n").collect();
-    format!("{lines}\n{}", table(columns, &rows, args.no_headers))
+    format!("{lines}\n{}", table(&columns, &rows, args.no_headers))
 }
 
 pub fn records(count: u64) -> String {
@@ -85,25 +92,23 @@ fn describe(problem: &Problem) -> String {
     format!("{:?}{subject}: {}", problem.reason, problem.message)
 }
 
-fn row(link: &Link, name: &str) -> Row {
-    let cells = match link.report.topics.get(name) {
-        Some(topic) if !is_measured(topic) => {
-            [name, &format!("{:?}", topic.state), "-", "-", "-", "-", &topic.target].map(str::to_owned).into()
-        }
-        Some(topic) => vec![
-            name.to_owned(),
-            format!("{:?}", topic.state),
-            topic.partitions.to_string(),
-            topic.lag_records.to_string(),
-            format!("{:.1}", topic.lag_seconds),
-            progress_bar(topic),
-            topic.target.clone(),
-        ],
-        None => {
-            let state = format!("{:?}", link.stored.get(name).copied().unwrap_or_default());
-            [name, &state, "-", "-", "-", "-", name].map(str::to_owned).into()
-        }
-    };
+fn row(link: &Link, name: &str, is_wide: bool) -> Row {
+    let (topic, lag) = (link.report.topics.get(name), link.known_lag(name));
+    let state = topic.map(|topic| topic.state).or(link.stored.get(name).copied()).unwrap_or_default();
+    // An earlier lag does not belong to the report's other figures.
+    let measured = topic.filter(|_| lag.is_some() && lag != link.report.earlier_lags.get(name).copied());
+    let mut cells = vec![
+        Some(name.to_owned()),
+        Some(format!("{state:?}")),
+        measured.map(|topic| topic.partitions.to_string()),
+        lag.map(|lag| lag.records.to_string()),
+        lag.map(|lag| format!("{:.1}", lag.seconds)),
+        measured.map(progress_bar),
+    ];
+    let target = topic.map(|topic| topic.target.as_str()).or(link.stored.contains_key(name).then_some(name));
+    cells.extend(is_wide.then(|| target.map(str::to_owned)));
+    cells.push(lag.map(|lag| format!("{:.0} s ago", link.seconds_since(lag.measured_at_ms))));
+    let cells = cells.into_iter().map(|cell| cell.unwrap_or_else(|| "-".to_owned())).collect();
     Row { name: name.to_owned(), cells, json: Value::Null }
 }
 
@@ -123,8 +128,17 @@ pub fn json(link: &Link) -> Value {
     };
     let mut value = json!(link.report);
     value["reportAgeSeconds"] = json!(link.report_age_seconds());
-    value["lagRecords"] = json!(link.report.lag_records());
-    value["lagSeconds"] = json!(link.report.lag_seconds());
+    let known: BTreeMap<&String, KnownLag> =
+        link.topic_names().into_iter().filter_map(|name| Some((name, link.known_lag(name)?))).collect();
+    let others = link.report.topics.iter().filter(|(name, _)| !known.contains_key(name));
+    let lags = (known.values().map(|lag| (lag.records, lag.seconds)))
+        .chain(others.map(|(_, topic)| (topic.lag_records, topic.lag_seconds)));
+    let (records, seconds) = lags.fold((0_u64, 0.0_f64), |(records, seconds), lag| {
+        (records.saturating_add(lag.0), seconds.max(lag.1))
+    });
+    value["lagRecords"] = json!(records);
+    value["lagSeconds"] = json!(seconds);
+    value["knownLags"] = json!(known);
     value["storedStates"] = json!(link.stored);
     value["promotion"] = json!({"state": state, "reasons": reasons});
     value

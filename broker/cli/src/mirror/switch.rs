@@ -3,9 +3,10 @@
 use clap::Args;
 use env::Env;
 use env::machine::Machine;
+use storage::ReadOnly;
 
-use super::LIST_LINKS;
-use super::link::{Link, is_measured, is_switched};
+use super::link::{Link, is_switched};
+use super::name;
 use super::render::records;
 use crate::connect::Connect;
 use crate::failure::{Failure, Outcome, note};
@@ -24,7 +25,7 @@ Connect to the link's target. Records that were not copied stay on the source. I
 pub struct FailOver {
     #[command(flatten)]
     connect: Connect,
-    /// The link's id, which is NAMESPACE.NAME on Kubernetes
+    /// The link's name, or its id NAMESPACE.NAME
     link: String,
     /// Only this topic; may be repeated [default: all topics of the link]
     #[arg(long, value_name = "TOPIC")]
@@ -53,13 +54,19 @@ pub struct Release {
 }
 
 pub async fn fail_over(env: Machine, args: FailOver) -> Outcome {
-    let (client, id) = (args.connect.client(env)?, &args.link);
+    let client = args.connect.client(env)?;
+    // A failover must work without the state topics.
+    let with_state = ::mirror::links(&client).await.ok();
+    let mut known = name::marked_links(&client).await?;
+    known.extend(with_state.iter().flatten().cloned());
+    let id = &name::resolve(&args.link, &known)?;
     let stored = ::mirror::switched_topics(&client, id).await?;
     if stored.is_empty() {
         let message = format!(
-            "this cluster has no mirror topic of a link '{id}' (the topics of mode MirrorMaker2 are always writable)"
+            "link '{id}' has no topic to fail over on this cluster: it has not created a copy yet, or it has mode \
+             MirrorMaker2, which needs no failover"
         );
-        return Err(Failure::new(message, LIST_LINKS));
+        return Err(Failure::new(message, format!("ottla mirror status {id}")));
     }
     let unknown: Vec<&String> = args.topic.iter().filter(|topic| !stored.contains_key(*topic)).collect();
     if !unknown.is_empty() {
@@ -69,7 +76,9 @@ pub async fn fail_over(env: Machine, args: FailOver) -> Outcome {
     }
     let selects = |name: &str| args.topic.is_empty() || args.topic.iter().any(|topic| topic == name);
     // The lag is only information: a failover must work without it.
-    let report = ::mirror::read_report(&client, id).await.unwrap_or_else(|error| {
+    let is_missing = with_state.is_some_and(|ids| !ids.contains(id));
+    let report = if is_missing { Ok(Default::default()) } else { ::mirror::read_report(&client, id).await };
+    let report = report.unwrap_or_else(|error| {
         note(&format!("cannot read the workers' last report: {error}"));
         Default::default()
     });
@@ -108,13 +117,34 @@ pub async fn fail_over(env: Machine, args: FailOver) -> Outcome {
 }
 
 pub fn last_known_lag(link: &Link, name: &str) -> String {
-    match link.report.topics.get(name).filter(|topic| is_measured(topic)).zip(link.report_age_seconds()) {
-        Some((topic, age)) => format!(
-            "{name}: the last known lag is {} and {:.1} s, as reported {age:.0} s ago",
-            records(topic.lag_records),
-            topic.lag_seconds
+    match link.known_lag(name) {
+        Some(lag) => format!(
+            "{name}: the last known lag is {} and {:.1} s, as measured {:.0} s ago",
+            records(lag.records),
+            lag.seconds,
+            link.seconds_since(lag.measured_at_ms)
         ),
         None => format!("{name}: the lag is unknown"),
+    }
+}
+
+/// Why a topic with this link in its mark is read-only, and what its release does.
+pub fn effect_of_release(mark: &str) -> String {
+    match ReadOnly::of(mark) {
+        ReadOnly::Copy(link) => {
+            format!(
+                "a read-only copy of the link '{link}'; releasing it fails it over, which cannot be undone"
+            )
+        }
+        ReadOnly::FencedSource(link) => format!(
+            "read-only as the source of a promotion by the link '{link}'; once it is released, both clusters may \
+             accept writes"
+        ),
+        ReadOnly::FailingOver(link) => {
+            format!(
+                "read-only because a failover of the link '{link}' is not complete; releasing it completes that"
+            )
+        }
     }
 }
 
@@ -125,7 +155,7 @@ pub async fn release(env: Machine, args: Release) -> Outcome {
     for name in &precheck::distinct(&args.topics) {
         match marked.iter().find(|topic| topic.name == *name && !topic.mark.link.is_empty()) {
             Some(topic) => {
-                note(&format!("{name}: read-only because of the link '{}'", topic.mark.link));
+                note(&format!("{name}: {}", effect_of_release(&topic.mark.link)));
                 held.push(name.clone());
             }
             None => {

@@ -1,4 +1,4 @@
-use api::mirror_worker::{Problem, Reason, Recopy, Report, TopicReport, TopicState};
+use api::mirror_worker::{KnownLag, Problem, Reason, Recopy, Report, TopicReport, TopicState};
 use model::TimestampMs;
 
 use super::link::{Link, Promotion};
@@ -30,6 +30,10 @@ fn link(stored: TopicState, change: impl FnOnce(&mut Report)) -> Link {
 
 fn text(link: &Link) -> String {
     render::text(link, OutputArgs { output: Format::Table, no_headers: false })
+}
+
+fn measured(report: &mut Report, time_ms: i64) {
+    report.topics.values_mut().for_each(|topic| topic.measured_at_ms = Some(time_ms));
 }
 
 fn records_lost(report: &mut Report) {
@@ -68,6 +72,11 @@ fn a_promotion_is_unsafe_for_a_named_reason() {
     assert_eq!(reasons(|report| *report = Report::default()), "no worker is running");
     assert_eq!(reasons(|report| report.is_current = false), "the workers have not measured the lag yet");
     assert_eq!(reasons(records_lost), "the link has 3 problems (RecordsLost)");
+    assert_eq!(reasons(|report| report.has_stopped = true), "no worker is running");
+    assert_eq!(reasons(|report| report.topics.clear()), "no worker copies 1 read-only topic (orders)");
+    assert_eq!(reasons(|report| measured(report, 0)), "no lag was measured for 1 read-only topic (orders)");
+    assert!(reasons(|report| measured(report, NOW_MS - 31_000)).contains("in the last 30 s"));
+    assert_eq!(reasons(|report| measured(report, NOW_MS - 29_000)), "Safe");
     let slow = reasons(|report| report.topics.values_mut().for_each(|topic| topic.lag_seconds = 90.0));
     assert!(slow.starts_with("the copy is 90 s behind"), "{slow}");
 }
@@ -81,7 +90,7 @@ fn problems_and_the_approval_are_shown() {
     });
     let text = text(&link);
     for part in
-        ["RecordsLost orders-1: offsets 5 to 9\n", " 2 more;", "loses 7 records", "Approval:    3f9a "]
+        ["RecordsLost orders-1: offsets 5 to 9\n", " 2 more;", "loses up to 7 records", "Approval:    3f9a "]
     {
         assert!(text.contains(part), "{part} is not in\n{text}");
     }
@@ -98,7 +107,7 @@ fn a_failover_shows_although_no_worker_has_reported_it() {
     assert!(link.is_healthy());
     assert_eq!(
         switch::last_known_lag(&link, "orders"),
-        "orders: the last known lag is 250 records and 1.5 s, as reported 602 s ago"
+        "orders: the last known lag is 250 records and 1.5 s, as measured 602 s ago"
     );
 }
 
@@ -123,5 +132,35 @@ fn only_a_complete_copy_fills_the_bar() {
         (5, 9, "[....................]   0%"),
     ] {
         assert_eq!(render::progress_bar(&topic(source_records, lag_records)), bar);
+    }
+}
+
+#[test]
+fn the_lag_of_an_earlier_worker_is_shown_with_its_own_age() {
+    let link = link(TopicState::Promoting, |report| {
+        (report.is_current, report.topics) = (false, Default::default());
+        let lag = KnownLag { records: 500, seconds: 4.0, measured_at_ms: NOW_MS - 90_000 };
+        report.earlier_lags.insert("orders".to_owned(), lag);
+    });
+    assert_eq!(
+        switch::last_known_lag(&link, "orders"),
+        "orders: the last known lag is 500 records and 4.0 s, as measured 90 s ago"
+    );
+    let text = text(&link);
+    assert!(
+        text.ends_with("orders   Promoting   -            500   4.0           -          90 s ago\n"),
+        "{text}"
+    );
+    assert_eq!(render::json(&link)["lagRecords"], 500);
+    assert!(matches!(link.promotion(), Promotion::Unsafe(_)));
+}
+
+#[test]
+fn a_release_says_what_it_does_in_each_state() {
+    for (mark, effect) in
+        [("dr", "fails it over"), ("dr/fence", "both clusters"), ("dr/stopping", "completes")]
+    {
+        let text = switch::effect_of_release(mark);
+        assert!(text.contains("link 'dr'") && text.contains(effect), "{text}");
     }
 }
