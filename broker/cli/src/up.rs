@@ -86,6 +86,12 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
     let mut text: String = clusters.iter().map(cluster_text).collect();
     for link in &ready.links {
         text += &format!("link {}   {} -> {}\n", link.name, link.source, link.target);
+        if let Some(count) = link.copies {
+            text += &format!("  copies of {}\n", output::counted(count, "topic"));
+        }
+        for problem in &link.problems {
+            text += &format!("  problem   {}\n", problem.replace(char::is_control, " "));
+        }
         for (index, worker) in link.workers.iter().enumerate() {
             text += &format!("  worker {index}   status {}   log {}\n", worker.status, worker.log.display());
         }

@@ -603,18 +603,27 @@ spec:
                     maxItems: 256
                     type: array
                   overrides:
-                    description: Topics whose state differs from the link's.
+                    description: Topics whose `state` or `onGap` differs from the link's.
                     items:
-                      description: The state of one topic.
+                      description: The settings of one topic.
                       properties:
                         name:
                           description: Name of the topic on the source.
                           maxLength: 249
                           minLength: 1
                           type: string
+                        onGap:
+                          description: |-
+                            What happens when the source has deleted records of this topic that were not copied yet. Defaults to the link's.
+                            Stop: Stop the partition and report the range.
+                            Skip: Report the range and continue after it.
+                          enum:
+                          - Stop
+                          - Skip
+                          type: string
                         state:
                           description: |-
-                            Its desired state.
+                            Its desired state. Defaults to the link's.
                             Mirroring: Copy.
                             Paused: Copy nothing, and report the lag.
                             Promoted: Make the source read-only, copy the rest, and make the target writable.
@@ -630,7 +639,6 @@ spec:
                           type: boolean
                       required:
                       - name
-                      - state
                       type: object
                     maxItems: 1000
                     type: array
@@ -843,7 +851,7 @@ spec:
             - fieldPath: .topics.overrides
               message: Promoted and FailedOver need mode OffsetPreserving; the topics of mode MirrorMaker2 are always writable, so use Paused
               reason: FieldValueForbidden
-              rule: self.mode == 'OffsetPreserving' || !has(self.topics.overrides) || self.topics.overrides.all(topic, topic.state in ['Mirroring', 'Paused'])
+              rule: self.mode == 'OffsetPreserving' || !has(self.topics.overrides) || self.topics.overrides.all(topic, !has(topic.state) || topic.state in ['Mirroring', 'Paused'])
             - fieldPath: .topics.overrides
               message: 'an override names one topic, not a pattern: use letters, digits, ''.'', ''_'' and ''-'''
               reason: FieldValueForbidden
@@ -908,7 +916,7 @@ spec:
                 description: Time at which the offsets of all groups were last copied, in RFC 3339 format.
                 type: string
               lagMeasuredAt:
-                description: Time at which the lag was measured, in RFC 3339 format.
+                description: Time at which the lag was measured, in RFC 3339 format; of several topics, the earliest.
                 type: string
               lagRecords:
                 description: The last known number of offsets that the source has and the target lacks, over all partitions.
@@ -952,7 +960,7 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               recopy:
-                description: Diverged topics of the target, which are deleted and copied again only after an approval.
+                description: Topics of the target that differ from their sources, and are deleted and copied again only after an approval.
                 properties:
                   approval:
                     description: |-
@@ -1001,8 +1009,13 @@ spec:
                   The number of topics in each state: `Pending`, `Mirroring`, `Paused`, `Failed`, `Promoting`, `Promoted`
                   and `FailedOver`.
                 type: object
+              updatedAt:
+                description: Time at which the operator last wrote new figures to this status, in RFC 3339 format.
+                type: string
               warnings:
-                description: Warnings that do not stop the copy, but matter before or after a promotion or failover.
+                description: |-
+                  Warnings that do not stop the copy, but matter before or after a promotion or failover. Stored ones stay until
+                  the annotation `ottla.dev/approve-recopy` has the value `accept-<milliseconds>` that their message gives.
                 items:
                   description: A problem or warning of a link.
                   properties:

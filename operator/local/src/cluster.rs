@@ -19,6 +19,7 @@ use tokio::process::Command;
 use crate::binaries::Binaries;
 use crate::child::{self, ChildProcess};
 use crate::data_dir::{DataDir, NodeDir};
+use crate::links::Link;
 use crate::ports::{HOST, Ports};
 use crate::resources::Resources;
 use crate::security::{self, Security};
@@ -196,6 +197,7 @@ impl LocalCluster {
         data_dir: &mut DataDir,
         times: Times,
         nodes: Vec<ReadyNode>,
+        links: &[Link],
         emit: &(dyn Fn(Event) + Send + Sync),
     ) -> Result<Ready, UpError> {
         let bootstrap = self.bootstrap(&self.spec.inter_broker_listener);
@@ -215,12 +217,21 @@ impl LocalCluster {
         }
         warnings.iter().flat_map(|warning| self.locate_warning(warning)).for_each(note);
         features::reconcile(&client, &self.resources, note).await?;
-        let topics = topics::reconcile(&client, &self.resources.topics, &data_dir.state.topics, note).await?;
+        let links: Vec<_> = links.iter().filter_map(|link| link.with_target(self.name())).collect();
+        let grants = (&self.resources.cluster.spec).into();
+        let topics = topics::reconcile(
+            &client,
+            &self.resources.topics,
+            &data_dir.state.topics,
+            (&links, &grants),
+            note,
+        )
+        .await?;
         data_dir.record_topics(topics)?;
         let context = users::Context {
             client: &client,
             facts: self.facts_for_users(),
-            grants: (&self.resources.cluster.spec).into(),
+            grants,
             data_dir: data_dir.path(),
             refused_serials: self.security.paths.refused_serials.clone().into(),
         };

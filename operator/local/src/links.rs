@@ -3,10 +3,12 @@
 //! A link's file, credentials and logs are in `links/<id>` of its target's data directory, or of the first cluster's if
 //! the target is not in the manifest. Its progress and state are in the target, as on Kubernetes.
 
+mod copies;
 mod declared;
 mod worker;
 
 use std::fs::{self, DirBuilder};
+use std::net::SocketAddr;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::PathBuf;
 
@@ -19,6 +21,7 @@ use serde::Serialize;
 use crate::cluster::LocalCluster;
 use crate::security::{failed, write_private};
 use crate::{UpError, users};
+pub(crate) use copies::wait_for_copies;
 pub(crate) use declared::{Link, declared};
 pub(crate) use worker::Worker;
 
@@ -38,6 +41,12 @@ pub struct ReadyLink {
     pub target: String,
     /// Its workers; none after a failover.
     pub workers: Vec<ReadyWorker>,
+    /// The number of topics that have their copies; absent without workers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub copies: Option<usize>,
+    /// Why other topics have none, or are not being copied.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<String>,
 }
 
 /// A worker of a link.
@@ -52,6 +61,8 @@ pub struct ReadyWorker {
     pub status: String,
     /// The URL of its metrics.
     pub metrics: String,
+    #[serde(skip)]
+    http: SocketAddr,
 }
 
 /// Performs the requested failovers, and starts the workers. The clusters must be ready and have the links' users.
@@ -97,6 +108,8 @@ pub(crate) async fn start(
             source,
             target,
             workers: ready_workers,
+            copies: None,
+            problems: Vec::new(),
         });
         all.extend(workers);
     }

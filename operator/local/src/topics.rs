@@ -10,7 +10,9 @@ use client::{AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, Cr
 use env::machine::Machine;
 use model::{ErrorCode, NodeId, TopicPartition};
 use plan::balance::{self, Moves, PlacedPartition};
-use plan::topics::{self, Change, refused_by_kafka};
+use plan::links::KafkaMirrorLink;
+use plan::managed::Grants;
+use plan::topics::{self, Change, CopyOf, refused_by_kafka};
 
 use crate::UpError;
 use crate::resources::Topic;
@@ -31,17 +33,24 @@ struct TopicsPlan {
 }
 
 /// Makes the cluster's topics match `desired`, and waits until they have leaders. `recorded` holds the topics that
-/// manifests have declared so far. Returns the set to record from now on.
+/// manifests have declared so far. Returns the set to record from now on. `links` have this cluster as their target.
 pub(crate) async fn reconcile(
     client: &Client<Machine>,
     desired: &BTreeMap<String, Topic>,
     recorded: &BTreeSet<String>,
+    (links, grants): (&[&KafkaMirrorLink], &Grants),
     mut note: impl FnMut(String),
 ) -> Result<BTreeSet<String>, UpError> {
     let existing = observe(client, desired).await?;
+    let traces = mirroring::Traces::read(client, &existing.keys().map(String::as_str).collect()).await?;
+    let copies = traces.copies(client, links, grants).await;
+    if let Some((name, error)) = copies.unknown.first_key_value() {
+        let message = format!("cannot find out whether topic {name} is the copy of a mirror link: {error}");
+        return Err(UpError::other(message, "ottla up --verbose"));
+    }
     let all = client.metadata();
     let orphaned = orphaned(desired, recorded, |name| all.topics.contains_key(name));
-    let plan = plan(desired, &existing, recorded, all.brokers.len()).map_err(UpError::File)?;
+    let plan = plan(desired, &existing, &copies.found, recorded, all.brokers.len()).map_err(UpError::File)?;
     apply(client, desired, &plan).await?;
     plan.notes.into_iter().for_each(&mut note);
     for name in &orphaned {
@@ -61,7 +70,7 @@ pub(crate) async fn partition_counts(
     let metadata = client.all_topics().await?;
     let count = |(name, topic): (&String, &Topic)| {
         let found = metadata.topics.get(name).and_then(|found| i32::try_from(found.partitions.len()).ok());
-        (name.clone(), topic.desired.requested_partitions().or(found).unwrap_or_default())
+        (name.clone(), topic.desired.requested_partitions().max(found).unwrap_or_default())
     };
     Ok(desired.iter().map(count).collect())
 }
@@ -110,6 +119,7 @@ fn orphaned(
 fn plan(
     desired: &BTreeMap<String, Topic>,
     existing: &BTreeMap<String, topics::Topic>,
+    copies: &BTreeMap<String, CopyOf>,
     recorded: &BTreeSet<String>,
     brokers: usize,
 ) -> Result<TopicsPlan, Vec<FileError>> {
@@ -121,7 +131,9 @@ fn plan(
             continue;
         };
         let refusal = |change: &Change| change.refusal(brokers);
-        let changes = topics::changes(&topic.desired, found);
+        let copy = copies.get(name);
+        let yielded = copy.map(|copy| copy.yielded(&topic.desired, found));
+        let changes = topics::changes(yielded.as_ref().unwrap_or(&topic.desired), found);
         match changes.and_then(|changes| changes.iter().find_map(refusal).map_or(Ok(changes), Err)) {
             Ok(changes) => {
                 if !recorded.contains(name) {
@@ -129,6 +141,8 @@ fn plan(
                         format!("topic {name}: adopted the existing topic, which now follows the file");
                     plan.notes.push(note);
                 }
+                let unapplied = copy.and_then(|copy| copy.unapplied(&topic.desired, found, "the file"));
+                plan.notes.extend(unapplied.map(|text| format!("topic {name}: {text}")));
                 plan.change(name, changes);
             }
             Err(violation) => errors.push(topic.place.error_at(&violation.path, violation.message)),

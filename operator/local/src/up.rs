@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use env::{Env, machine::Machine};
 use futures::FutureExt;
-use futures::future::{join_all, select_all};
+use futures::future::{Fuse, join_all, select_all};
 use serde::Serialize;
 
 use crate::child::{self, ChildProcess};
@@ -162,6 +162,8 @@ pub async fn up(
         let mut reconciling =
             std::pin::pin!(reconcile(&env, &clusters, &mut data_dirs, &links, times, ready_nodes, emit));
         let (mut is_ready, mut workers) = (false, Vec::<Worker>::new());
+        // Brokers and workers are supervised while the links create their copies.
+        let mut copying = std::pin::pin!(Fuse::terminated());
         let outcome = loop {
             tokio::select! {
                 biased;
@@ -188,10 +190,11 @@ pub async fn up(
                 reconciled = &mut reconciling, if !is_ready => match reconciled {
                     Ok((ready, started)) => {
                         (is_ready, workers) = (true, started);
-                        emit(Event::Ready(Box::new(ready)));
+                        copying.set(with_copies(&env, ready, times).fuse());
                     }
                     Err(error) => break Err(error),
                 },
+                ready = &mut copying => emit(Event::Ready(Box::new(ready))),
             }
         };
         if outcome.is_ok() {
@@ -278,7 +281,7 @@ async fn reconcile(
     for (cluster, data_dir) in clusters.iter().zip(data_dirs) {
         let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
         let nodes = nodes.drain(..cluster.nodes.len()).collect();
-        let mut ready = cluster.reconcile(env, data_dir, times, nodes, &emit).await?;
+        let mut ready = cluster.reconcile(env, data_dir, times, nodes, links, &emit).await?;
         // The credentials of a link are not for clients.
         let of_links = || links.iter().flat_map(|link| &link.users);
         ready.users.retain(|user| !of_links().any(|of_link| of_link.metadata.name == user.name));
@@ -286,8 +289,14 @@ async fn reconcile(
     }
     let note = |text| emit(Event::Note(text));
     let (links, workers) = links::start(env, links, clusters, times.started + times.limit, note).await?;
-    let ready = Ready { links, ready_ms: millis(times.called, env.now()), ..all[0].clone() };
+    let ready = Ready { links, ..all[0].clone() };
     Ok((if all.len() > 1 { Ready { clusters: all, ..ready } } else { ready }, workers))
+}
+
+/// Waits until the links have their copies or report why not. Running out of time is not an error.
+async fn with_copies(env: &Machine, mut ready: Ready, times: Times) -> Ready {
+    links::wait_for_copies(env, &mut ready.links, times.started + times.limit).await;
+    Ready { ready_ms: millis(times.called, env.now()), ..ready }
 }
 
 /// The time between two instants in milliseconds, rounded to two decimals.

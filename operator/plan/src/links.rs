@@ -5,6 +5,7 @@
 
 mod access;
 mod connection;
+mod lag;
 mod restore;
 mod rights;
 mod scope;
@@ -15,7 +16,7 @@ mod workers;
 
 use api::Condition;
 use api::kafka_mirror_link::{KafkaMirrorLinkSpec, KafkaMirrorLinkStatus, MirrorMode, Side};
-use api::mirror_worker::{Endpoint, WorkerConfig};
+use api::mirror_worker::{Endpoint, MirrorMaker2Names, WorkerConfig};
 
 use crate::Reason;
 use crate::managed::{Managed, ManagedSpec, ManagedStatus, Verdict};
@@ -31,7 +32,8 @@ pub use workers::{HTTP_PORT, LINK, Runtime, WorkerObjects, revision};
 /// The finalizer of a link that may have users.
 pub const FINALIZER: &str = "ottla.dev/mirror-link";
 
-/// On a `KafkaMirrorLink`: the value of `status.recopy.approval` approves the deletion of those topics.
+/// On a `KafkaMirrorLink`: the value of `status.recopy.approval` approves the deletion of those topics, and
+/// `accept-<milliseconds>` clears stored warnings. The workers interpret it.
 pub const APPROVE_RECOPY: &str = "ottla.dev/approve-recopy";
 
 /// A `KafkaMirrorLink` resource. It belongs to its target; its `request` is the value of [`APPROVE_RECOPY`].
@@ -80,6 +82,11 @@ impl KafkaMirrorLink {
             Some(violation) => Err(Verdict::stalled(Reason::InvalidSpec, format!("spec.{violation}"))),
             None => Ok(config),
         }
+    }
+
+    /// MirrorMaker 2's names, in that mode.
+    pub fn mirror_maker2_names(&self) -> Option<MirrorMaker2Names> {
+        self.unconnected_config().mirror_maker2_names()
     }
 
     fn unconnected_config(&self) -> WorkerConfig {

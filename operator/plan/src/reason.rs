@@ -260,6 +260,9 @@ reasons! {
     }
 
     "Topics" {
+        /// The topic is a [link's copy](../concepts/topics.md#copies-of-mirror-links), and keeps values that differ
+        /// from the spec. `Ready` stays `True`.
+        ManagedByLink,
         /// Another `KafkaTopic` has a topic name that differs only in `.` and `_`.
         NameCollides,
         /// A partition has no leader yet.
@@ -374,10 +377,11 @@ reasons! {
         /// An ACL is missing on the source. Grant the [rights](mirror-links.md#rights).
         SourceAuthorizationFailed,
         /// The source topic was deleted or recreated, or the source is another cluster. Correct the address, or
-        /// fail the topic over, or [copy it again](../concepts/mirroring.md#copying-a-topic-again).
+        /// [copy it again](../concepts/mirroring.md#copying-a-topic-again). To keep the copy, fail it over, or
+        /// exclude it in mode `MirrorMaker2`.
         SourceChanged,
-        /// The source lost records that were already copied. Fail the topic over to keep them, or delete the
-        /// copy to start again.
+        /// The source lost records that were already copied. Approve the recopy to start again. To keep them,
+        /// fail the topic over, or exclude it in mode `MirrorMaker2`.
         SourceTruncated,
         /// The source does not respond. Check the address, and that the worker can reach every advertised
         /// listener.
@@ -390,6 +394,9 @@ reasons! {
         TargetAuthorizationFailed,
         /// The target refused a topic, a config or records. See its error in the message.
         TargetRefused,
+        /// The copy lost records, and `exactlyOnce` cannot copy them again. Save what you need, then approve the
+        /// recopy.
+        TargetTruncated,
         /// The target does not respond. Check the address, and that the worker can reach every advertised
         /// listener.
         TargetUnavailable,
@@ -407,6 +414,9 @@ reasons! {
         UnsupportedMessageFormat,
         /// A worker reports a problem that this operator does not know. Read the message.
         WorkerProblem,
+        /// The link's workers have different files. It passes during a rollout; otherwise restart or stop the
+        /// worker with the old file.
+        WorkersDiffer,
         /// A promotion cannot make the source read-only. Stop the producers, and set `writersStopped: true`
         /// beside the `state: Promoted` of the link or of the topic.
         WritersNotStopped,

@@ -1,8 +1,10 @@
 //! Plans the changes that make a topic match its spec, for both `ottla up` and the operator.
 //!
 //! Partitions are added, the replication factor is changed, and configs are set; a topic config that is not in the spec
-//! is reset. A lower partition count is rejected before anything is changed.
+//! is reset. A lower partition count is rejected before anything is changed. The copy of a mirror link keeps what the link
+//! may have set.
 
+mod copy;
 mod resource;
 
 use std::collections::BTreeMap;
@@ -10,6 +12,7 @@ use std::collections::BTreeMap;
 use api::{KafkaTopicSpec, Violation};
 use model::ErrorCode;
 
+pub use copy::CopyOf;
 pub use resource::{FINALIZER, KafkaTopic, LiveTopic, TopicAction, drifted, ready};
 
 /// The desired or actual state of a topic.

@@ -3,7 +3,6 @@
 //! A link is reconciled whatever the state of its clusters: a failover needs no source, and a revocation no target.
 
 mod objects;
-mod reports;
 mod sides;
 mod update;
 

@@ -1,6 +1,7 @@
 //! `KafkaTopic`, as a kind of the shared controller.
 
 mod batch;
+mod copies;
 mod kafka;
 
 use std::sync::Arc;
@@ -97,7 +98,7 @@ impl InKafka for Topics {
         resources: Vec<Arc<Resource<Self>>>,
     ) -> Vec<Report<Self>> {
         let mut reports = Vec::new();
-        batch::reconcile(batch.context, batch.client, resources, &mut reports).await;
+        batch::reconcile(batch, resources, &mut reports).await;
         reports
     }
 }

@@ -83,6 +83,8 @@ const STANDBY: &str = "/clusters/1";
 pub fn promotes(context: &Context) -> Result<()> {
     let site = Site::new(context)?;
     let up = site.start(&site.example)?;
+    ensure!(up.text("/links/0/copies")? == "1", "up was ready before the link had its copy");
+    site.ottla(&up, STANDBY, &["topics", "describe", "orders"], "")?;
     site.ottla(&up, MAIN, &["topics", "create", "audit"], "")?;
     site.produce(&up, MAIN, "1")?;
     site.wait_for(&up, STANDBY, &["1"])?;
@@ -123,7 +125,7 @@ pub fn promotes(context: &Context) -> Result<()> {
 fn fail_over_one_topic(site: &Site<'_>, up: &Up) -> Result<()> {
     let standby = |arguments: &[&str]| site.ottla(up, STANDBY, arguments, "1\n");
     eventually("the copy of audit", || standby(&["topics", "describe", "audit"]))?;
-    let fail_over = ["mirror", "fail-over", "default.main-to-standby", "--topic", "audit", "--yes"];
+    let fail_over = ["mirror", "fail-over", "main-to-standby", "--topic", "audit", "--yes"];
     ensure!(standby(&fail_over[..5]).is_err(), "fail-over needs no --yes");
     ensure!(standby(&["produce", "audit"]).is_err(), "audit is writable before its failover");
     standby(&fail_over)?;

@@ -35,9 +35,12 @@ pub struct KafkaMirrorLinkStatus {
     /// The last known lag of the slowest partition, in seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lag_seconds: Option<i64>,
-    /// Time at which the lag was measured, in RFC 3339 format.
+    /// Time at which the lag was measured, in RFC 3339 format; of several topics, the earliest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lag_measured_at: Option<String>,
+    /// Time at which the operator last wrote new figures to this status, in RFC 3339 format.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub updated_at: Option<String>,
     /// Time at which the offsets of all groups were last copied, in RFC 3339 format.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub groups_synced_at: Option<String>,
@@ -51,11 +54,12 @@ pub struct KafkaMirrorLinkStatus {
     /// The number of problems, including those that are not listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem_count: Option<i64>,
-    /// Warnings that do not stop the copy, but matter before or after a promotion or failover.
+    /// Warnings that do not stop the copy, but matter before or after a promotion or failover. Stored ones stay until
+    /// the annotation `ottla.dev/approve-recopy` has the value `accept-<milliseconds>` that their message gives.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub warnings: Vec<LinkProblem>,
-    /// Diverged topics of the target, which are deleted and copied again only after an approval.
+    /// Topics of the target that differ from their sources, and are deleted and copied again only after an approval.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recopy: Option<RecopyStatus>,
 }
@@ -92,7 +96,7 @@ pub struct LinkProblem {
     pub message: String,
 }
 
-/// Diverged topics that wait for an approval.
+/// Topics that differ from their sources, and wait for an approval.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RecopyStatus {

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use api::kafka_mirror_link::{LinkState, Side};
+use api::kafka_mirror_link::{LinkState, MirrorMode, Side};
+use api::mirror_worker::TopicState;
 use api::{AclOperation, FileError, KafkaCluster, KafkaUserSpec, ListenerStatus, Place};
 use plan::links::{APPROVE_RECOPY, Access, Connection, KafkaMirrorLink};
 use plan::managed::{Grants, Verdict};
@@ -117,6 +118,9 @@ impl Link {
                 let namespace =
                     namespace.map(|namespace| format!(" of namespace '{namespace}'")).unwrap_or_default();
                 let advice = match side {
+                    Side::Source if link.resource.spec.settings.mode == MirrorMode::MirrorMaker2 => {
+                        "or use bootstrapServers"
+                    }
                     Side::Source => "use bootstrapServers, or set spec.state to FailedOver if it is lost",
                     Side::Target => "or correct the name",
                 };
@@ -137,6 +141,11 @@ impl Link {
         Ok(link)
     }
 
+    /// The resource, if this cluster is its target.
+    pub(crate) fn with_target(&self, cluster: &str) -> Option<&KafkaMirrorLink> {
+        Some(&self.resource).filter(|link| link.spec.target.cluster.as_deref() == Some(cluster))
+    }
+
     /// Whether anything is left to copy.
     pub(crate) fn has_workers(&self) -> bool {
         self.resource.spec.settings.state != LinkState::FailedOver
@@ -148,7 +157,13 @@ impl Link {
         cluster: &KafkaCluster,
         facts: &ClusterFacts,
     ) -> Result<Access, FileError> {
-        self.resource
+        // Users are created before the target is read. As far as is known here, a promotion may have begun, and the
+        // workers need the right to lift its fence.
+        let mut resource = self.resource.clone();
+        if resource.spec.settings.mode == MirrorMode::OffsetPreserving {
+            resource.status.topics_by_state.insert(format!("{:?}", TopicState::Promoting), 1);
+        }
+        resource
             .access(side, facts, &Grants::from(&cluster.spec), None)
             .map_err(|verdict| self.error(&verdict))
     }
@@ -173,7 +188,7 @@ impl Link {
     fn user(&self, side: Side, mut spec: KafkaUserSpec) -> api::KafkaUser {
         let name = self.user_name(side);
         spec.user_name = name.split('.').next().map(str::to_owned);
-        if self.resource.request.is_some() {
+        if self.resource.request.as_ref().is_some_and(|value| !value.starts_with("accept-")) {
             // No status names the topics of an approval here, so the right covers all copies while it is in the file.
             let rules = spec.authorization.iter_mut().flat_map(|authorization| &mut authorization.acls);
             for rule in rules.filter(|rule| rule.operations.contains(&AclOperation::AlterConfigs)) {

@@ -40,6 +40,15 @@ fn a_link_has_a_user_on_each_secured_cluster_and_deletes_only_with_an_approval()
     assert_eq!(may_delete(&secured()), [false, false]);
     let annotated = "  name: main-to-standby\n  annotations: {ottla.dev/approve-recopy: abc}";
     assert_eq!(may_delete(&secured().replace("  name: main-to-standby", annotated)), [false, true]);
+    let accepting = annotated.replace("abc", "accept-1798556400000");
+    assert_eq!(may_delete(&secured().replace("  name: main-to-standby", &accepting)), [false, false]);
+}
+
+#[test]
+fn a_link_may_lift_the_fence_of_a_reverted_promotion() {
+    let declared = Declared::parse("f.yaml", &secured()).unwrap();
+    let rules = &declared.links[0].users[0].spec.authorization.as_ref().unwrap().acls;
+    assert!(rules.iter().any(|rule| rule.operations == [AclOperation::Alter]), "{rules:?}");
 }
 
 #[test]

@@ -67,6 +67,7 @@ impl Worker {
             log: self.log.clone(),
             status: format!("http://{}/status", self.http),
             metrics: format!("http://{}/metrics", self.http),
+            http: self.http,
         }
     }
 }

@@ -21,7 +21,7 @@ fn existing(
 }
 
 fn planned(existing: &BTreeMap<String, topics::Topic>) -> TopicsPlan {
-    plan(&desired(), existing, &["orders".to_owned()].into(), 1).unwrap()
+    plan(&desired(), existing, &BTreeMap::new(), &["orders".to_owned()].into(), 1).unwrap()
 }
 
 #[test]
@@ -57,7 +57,7 @@ fn partitions_grow_and_configs_follow_the_file() {
 
 #[test]
 fn an_impossible_change_is_rejected_with_its_line() {
-    let refused = plan(&desired(), &existing(4, 2, &[]), &BTreeSet::new(), 1).unwrap_err();
+    let refused = plan(&desired(), &existing(4, 2, &[]), &BTreeMap::new(), &BTreeSet::new(), 1).unwrap_err();
     let texts: Vec<String> = refused.iter().map(ToString::to_string).collect();
     let [partitions] = &texts[..] else { panic!("{texts:?}") };
     assert!(partitions.starts_with("f.yaml:13: spec.partitions: the topic has 4 partitions"), "{texts:?}");
@@ -68,7 +68,8 @@ fn replicas_follow_the_file_as_far_as_there_are_brokers() {
     let mut desired = desired();
     desired.get_mut("orders").unwrap().desired.replication_factor = Some(2);
     let existing = existing(3, 1, &[("retention.ms", "5")]);
-    let planned = |brokers| plan(&desired, &existing, &["orders".to_owned()].into(), brokers);
+    let planned =
+        |brokers| plan(&desired, &existing, &BTreeMap::new(), &["orders".to_owned()].into(), brokers);
     assert_eq!(planned(3).unwrap().resizes, [("orders".to_owned(), 2)].into());
     let refused = planned(1).unwrap_err();
     assert!(
@@ -79,7 +80,9 @@ fn replicas_follow_the_file_as_far_as_there_are_brokers() {
 
 #[test]
 fn an_existing_topic_is_adopted_with_a_note() {
-    let plan = plan(&desired(), &existing(3, 1, &[("retention.ms", "5")]), &BTreeSet::new(), 1).unwrap();
+    let plan =
+        plan(&desired(), &existing(3, 1, &[("retention.ms", "5")]), &BTreeMap::new(), &BTreeSet::new(), 1)
+            .unwrap();
     assert_eq!(plan.notes, ["topic orders: adopted the existing topic, which now follows the file"]);
 }
 
@@ -101,7 +104,17 @@ fn requests_stay_within_the_controllers_limit() {
 #[test]
 fn a_topic_without_partitions_gets_the_default_or_keeps_its_own() {
     let desired = Resources::parse("f.yaml", &file().replace("partitions: 3, ", "")).unwrap().topics;
-    let planned = |existing| plan(&desired, &existing, &["orders".to_owned()].into(), 1).unwrap();
+    let planned =
+        |existing| plan(&desired, &existing, &BTreeMap::new(), &["orders".to_owned()].into(), 1).unwrap();
     assert_eq!(planned(BTreeMap::new()).creations[0].partition_count, None);
     assert_eq!(planned(existing(6, 1, &[("retention.ms", "5")])), TopicsPlan::default());
+}
+
+#[test]
+fn the_copy_of_a_link_keeps_its_configs() {
+    let copy = CopyOf { link: "default.dr".to_owned(), is_read_only: true, link_configs: None };
+    let existing = existing(6, 1, &[("retention.ms", "6"), ("cleanup.policy", "compact")]);
+    let name = "orders".to_owned();
+    let plan = plan(&desired(), &existing, &[(name.clone(), copy)].into(), &[name].into(), 1).unwrap();
+    assert!(plan.alterations.is_empty() && plan.notes[0].contains("link 'default.dr'"), "{plan:?}");
 }

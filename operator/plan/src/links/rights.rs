@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use api::AclOperation::{Alter, AlterConfigs, Create, Delete, Describe, DescribeConfigs, Read, Write};
 use api::AclResourceType::{Cluster, Group, Topic, TransactionalId};
-use api::kafka_mirror_link::{LinkState, MirrorMode, Naming, Side};
+use api::kafka_mirror_link::{LinkState, MirrorMode, Naming, OffsetSyncs, Side};
 use api::mirror_worker::{
-    HEARTBEATS_TOPIC, ORIGINS_PREFIX, origins_topic, state_topic, transactional_id_prefix,
+    HEARTBEATS_TOPIC, ORIGINS_PREFIX, TopicState, origins_topic, state_topic, transactional_id_prefix,
 };
 use api::{
     AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, MirrorAccess,
@@ -15,7 +15,7 @@ use api::{
 use security::acl::WILDCARD;
 
 use super::scope::{Names, within};
-use super::status::is_switched;
+use super::status::{count, is_switched};
 use super::{KafkaMirrorLink, Stored};
 
 /// The most topics that get an ACL each; more get one for the link's filters. A user has at most 1,000 rules.
@@ -87,9 +87,21 @@ impl KafkaMirrorLink {
                             && !stored.and_then(|stored| stored.get(*topic)).is_some_and(is_switched)
                     };
                     let overrides = settings.topics.overrides.iter().map(|topic| &topic.name);
-                    let fenced = match settings.state {
-                        LinkState::Promoted => topics.clone(),
-                        _ => single(overrides.filter(is_due).collect()),
+                    // The fence of a promotion that has begun must be lifted after a revert.
+                    let begun =
+                        stored.into_iter().flatten().filter(|(_, state)| **state == TopicState::Promoting);
+                    let begun = begun.map(|(topic, _)| topic);
+                    let may_have_begun = stored.is_none() && count(&self.status, TopicState::Promoting) > 0;
+                    let fenced = match settings.state == LinkState::Promoted || may_have_begun {
+                        true => within(topics.iter().cloned().chain(single(begun.collect())), prefixes),
+                        false => single(
+                            overrides
+                                .filter(is_due)
+                                .chain(begun)
+                                .collect::<BTreeSet<_>>()
+                                .into_iter()
+                                .collect(),
+                        ),
                     };
                     rules.allow(Topic, fenced, &[Alter]);
                 }
@@ -125,6 +137,7 @@ impl KafkaMirrorLink {
             self.mirror_maker2_topics(side).into_iter().map(Names::Literal),
             &[Create, Read, Write],
         );
+        self.allow_translating_back(&mut rules, side, grant);
         if grant.is_none() {
             let syncs_acls = side == Side::Target && settings.acls.sync;
             let operations: &[_] = if syncs_acls { &[Describe, Alter] } else { &[Describe] };
@@ -133,10 +146,39 @@ impl KafkaMirrorLink {
         rules.0
     }
 
+    /// In mode `MirrorMaker2`, adds what the workers read of the link in the opposite direction, as far as the grant
+    /// covers it. They copy without these rights too.
+    fn allow_translating_back(&self, rules: &mut Rules, side: Side, grant: Option<&MirrorNamespace>) {
+        let Some(names) = self.mirror_maker2_names() else { return };
+        let prefixes = grant.map(|grant| grant.prefixes.as_slice());
+        let selected = self.spec.settings.topics.include.iter().map(|regex| Names::of_regex(regex));
+        let syncs = |location| {
+            (names.settings.offset_syncs != location)
+                .then(|| Names::Literal(names.offset_syncs_topic(location)))
+        };
+        match side {
+            Side::Source => {
+                let separator = &names.settings.separator;
+                let alias = format!("{}{separator}", names.target_alias);
+                let copies = selected.map(|selected| selected.with_prefix(&alias));
+                rules.allow(Topic, within(copies, prefixes), &[Describe]);
+                let checkpoints = Names::Literal(format!("{alias}checkpoints{separator}internal"));
+                let internal = [checkpoints].into_iter().chain(syncs(OffsetSyncs::Source));
+                rules.allow(Topic, within(internal, prefixes), &[Read]);
+            }
+            Side::Target => {
+                let may_read = grant.is_none_or(|grant| grant.access.contains(&MirrorAccess::Read));
+                // With `naming: Identity` the originals have the names of the copies.
+                let originals = selected.filter(|_| may_read && names.settings.naming == Naming::Prefixed);
+                rules.allow(Topic, within(originals.chain(syncs(OffsetSyncs::Target)), prefixes), &[Read]);
+            }
+        }
+    }
+
     /// Covers the topics that the filters select, by their names on one side.
     fn copied_topics(&self, side: Side) -> Vec<Names> {
         let selected = self.spec.settings.topics.include.iter().map(|regex| Names::of_regex(regex));
-        let Some(names) = self.unconnected_config().mirror_maker2_names() else { return selected.collect() };
+        let Some(names) = self.mirror_maker2_names() else { return selected.collect() };
         let alias = format!("{}{}", names.source_alias, names.settings.separator);
         let mut topics: Vec<Names> = match (side, names.settings.naming) {
             (Side::Target, Naming::Prefixed) => {

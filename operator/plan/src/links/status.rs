@@ -8,7 +8,7 @@ use api::kafka_mirror_link::{
 use api::mirror_worker::{PROBLEMS_MAX, Problem, Reason as WorkerReason, Report, TopicState};
 use jiff::{SignedDuration, Timestamp};
 
-use super::KafkaMirrorLink;
+use super::{KafkaMirrorLink, lag};
 use crate::managed::{ResourceEvent, Verdict};
 use crate::{Health, Reason, condition};
 
@@ -17,7 +17,7 @@ const LAG_REFRESH: SignedDuration = SignedDuration::from_secs(15);
 /// How long it keeps times and messages when nothing else has changed.
 const REFRESH: SignedDuration = SignedDuration::from_secs(30);
 const MESSAGE_BYTES_MAX: usize = 1024;
-/// The most diverged topics that the status names.
+/// The most topics that `status.recopy` names.
 const RECOPY_TOPICS_MAX: usize = 1000;
 const SOURCE_WARNING: &str =
     "the old source may still accept writes, which are not copied: stop its producers";
@@ -120,7 +120,11 @@ impl KafkaMirrorLink {
         if state == State::Promoted && self.spec.settings.state == LinkState::FailedOver {
             status.conditions.push(condition("FailedOver", true));
         }
-        Outcome { is_due: is_due(&self.status, &status, now), events: self.events(&status), verdict, status }
+        let is_due = is_due(&self.status, &status, now);
+        if is_due {
+            status.updated_at = Some(now_text);
+        }
+        Outcome { is_due, events: self.events(&status), verdict, status }
     }
 
     /// The status without the state and the conditions. Fields that were not observed keep their last value.
@@ -151,6 +155,16 @@ impl KafkaMirrorLink {
             report.source_cluster_id.as_deref().map(shortened).or(status.source_cluster_id);
         let synced_at = report.groups_synced_at_ms.and_then(|ms| Timestamp::from_second(ms / 1000).ok());
         status.groups_synced_at = synced_at.map(|time| time.to_string()).or(status.groups_synced_at);
+        let last_time = time_of(self.status.lag_measured_at.as_deref());
+        // What earlier workers have stored can be older than what this status has.
+        if let Some(lag) = lag::of_link(report, observed.stored)
+            && let Ok(time) = Timestamp::from_second(lag.measured_at_ms / 1000)
+            && (report.is_current || last_time.is_none_or(|last| last <= time))
+        {
+            status.lag_records = Some(signed(lag.records));
+            status.lag_seconds = Some(lag.seconds.round() as i64);
+            status.lag_measured_at = Some(time.min(now).to_string());
+        }
         let Some(report) = current else { return status };
         status.recopy = report.recopy.as_ref().map(|recopy| RecopyStatus {
             approval: shortened(&recopy.approval),
@@ -159,13 +173,6 @@ impl KafkaMirrorLink {
                 .map(|(topic, records)| (shortened(topic), signed(*records)))
                 .collect(),
         });
-        // Workers do not measure topics that have failed over; their last lag is what was lost.
-        let has_failed_over = |state| state == TopicState::FailedOver;
-        if report.topics.is_empty() || !report.topics.values().all(|topic| has_failed_over(topic.state)) {
-            status.lag_records = Some(signed(report.lag_records()));
-            status.lag_seconds = Some(report.lag_seconds().round() as i64);
-            status.lag_measured_at = Some(now.to_string());
-        }
         status
     }
 
@@ -200,7 +207,11 @@ impl KafkaMirrorLink {
             {
                 State::Paused
             }
-            LinkState::Paused if self.spec.settings.topics.overrides.is_empty() => State::Paused,
+            LinkState::Paused
+                if self.spec.settings.topics.overrides.iter().all(|topic| topic.state.is_none()) =>
+            {
+                State::Paused
+            }
             _ => State::Mirroring,
         }
     }
@@ -281,6 +292,15 @@ impl KafkaMirrorLink {
             State::Paused => {
                 inactive(Reason::Paused, "the link is paused; its workers report the lag".to_owned())
             }
+            _ if count(status, TopicState::Promoting) > 0
+                && !self.spec.settings.wants(LinkState::Promoted) =>
+            {
+                Verdict::reconciling(
+                    Reason::Promoting,
+                    "a promotion was reverted; the workers complete it if they can, and otherwise cancel it and make \
+                     the source writable again",
+                )
+            }
             _ if state == State::Promoting || count(status, TopicState::Promoting) > 0 => {
                 Verdict::reconciling(
                     Reason::Promoting,
@@ -292,6 +312,7 @@ impl KafkaMirrorLink {
                 format!("the copy of {starting} topic(s) has not started yet"),
             ),
             _ if copied > 0 => Verdict::ready(format!("copying {copied} topic(s)")),
+            // Workers of the first release report a deleted source topic as a warning.
             _ => match warning(WorkerReason::SourceChanged) {
                 Some(message) => Verdict::stalled(Reason::SourceChanged, message),
                 None => Verdict::reconciling(
@@ -340,6 +361,9 @@ fn topic_states<'a>(report: Option<&'a Report>, stored: Option<&'a Stored>) -> B
     for (name, state) in stored.into_iter().flatten() {
         if is_switched(state) {
             states.insert(name, *state);
+        } else if *state == TopicState::Promoting {
+            // The count keeps the workers' right to lift the fence while the target does not respond.
+            states.insert(name, states.get(name.as_str()).copied().filter(is_switched).unwrap_or(*state));
         } else {
             // A read-only topic that no worker copies.
             states.entry(name).or_insert(if report.is_some() {
@@ -352,7 +376,7 @@ fn topic_states<'a>(report: Option<&'a Report>, stored: Option<&'a Stored>) -> B
     states
 }
 
-fn count(status: &KafkaMirrorLinkStatus, state: TopicState) -> u32 {
+pub(super) fn count(status: &KafkaMirrorLinkStatus, state: TopicState) -> u32 {
     status.topics_by_state.get(&format!("{state:?}")).copied().unwrap_or_default()
 }
 
@@ -367,6 +391,10 @@ fn last_lag(status: &KafkaMirrorLinkStatus) -> String {
 
 fn is_gap(warning: &LinkProblem) -> bool {
     Reason::parse(&warning.reason) == Some(Reason::RecordsSkipped)
+}
+
+fn time_of(text: Option<&str>) -> Option<Timestamp> {
+    text?.parse().ok()
 }
 
 fn signed(count: u64) -> i64 {
@@ -406,11 +434,11 @@ fn condition_of(reason: WorkerReason) -> (Reason, Health) {
         };
     }
     by_name! {
-        waits: TargetUnavailable SourceUnavailable OpenTransaction GroupSyncFailed AclSyncFailed,
+        waits: TargetUnavailable SourceUnavailable OpenTransaction GroupSyncFailed AclSyncFailed WorkersDiffer,
         stalled: InvalidConfig TargetAuthenticationFailed SourceAuthenticationFailed TargetAuthorizationFailed
             SourceAuthorizationFailed TargetUnsupported SourceUnsupported SameCluster SourceChanged SourceTruncated
             RecordsLost Diverged TopicExists TopicHasAnotherOrigin UnsupportedMessageFormat CorruptRecords
-            RecordTooLarge TargetRefused WritersNotStopped TransactionsUnavailable
+            RecordTooLarge TargetRefused WritersNotStopped TransactionsUnavailable TargetTruncated
     }
 }
 
@@ -433,9 +461,8 @@ fn is_due(before: &KafkaMirrorLinkStatus, after: &KafkaMirrorLinkStatus, now: Ti
         }
         _ => before != after,
     };
-    let measured_at = before.lag_measured_at.as_ref().and_then(|time| time.parse::<Timestamp>().ok());
     let is_same_lag = (before.lag_records, before.lag_seconds) == (after.lag_records, after.lag_seconds);
-    let is_old = measured_at
+    let is_old = time_of(before.updated_at.as_deref().or(before.lag_measured_at.as_deref()))
         .is_none_or(|time| now.duration_since(time).abs() >= if is_same_lag { REFRESH } else { LAG_REFRESH });
     stable_fields(before) != stable_fields(after)
         || has_jumped(before.lag_records, after.lag_records, 1000)

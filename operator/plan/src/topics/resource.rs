@@ -9,7 +9,7 @@
 
 use api::{Condition, DeletionPolicy, DriftMode, KafkaTopicSpec, KafkaTopicStatus};
 
-use super::{Change, Topic, changes};
+use super::{Change, CopyOf, Topic, changes};
 use crate::Health;
 use crate::Reason;
 use crate::cluster::Outage;
@@ -51,6 +51,8 @@ pub struct LiveTopic {
     pub id: String,
     /// Its partitions, replication factor and configs.
     pub topic: Topic,
+    /// The mirror link that copies to it.
+    pub copy_of: Option<CopyOf>,
 }
 
 /// What to do about a resource once its topic has been read from Kafka.
@@ -212,10 +214,59 @@ impl KafkaTopic {
 
     /// The desired state. If the spec has no partition count, a lost topic gets the one that it had.
     pub fn wanted(&self, live: Option<&LiveTopic>) -> Topic {
-        let wanted = Topic::from(&self.spec);
+        let wanted = self.yielded(live);
         let former = self.status.partitions.filter(|_| live.is_none());
         let partition_count = wanted.requested_partitions().or(former).unwrap_or(wanted.partition_count);
         Topic { partition_count, ..wanted }
+    }
+
+    /// The spec, without what it leaves to a mirror link.
+    fn yielded(&self, live: Option<&LiveTopic>) -> Topic {
+        let spec = Topic::from(&self.spec);
+        match live {
+            Some(LiveTopic { topic, copy_of: Some(copy), .. }) => copy.yielded(&spec, topic),
+            _ => spec,
+        }
+    }
+
+    /// The verdict once the planned changes to `live` are made, if it is the copy of a mirror link.
+    pub fn verdict_on_copy(&self, live: &LiveTopic) -> Option<Verdict> {
+        let copy = live.copy_of.as_ref()?;
+        let is_ignored = |key: &str| self.spec.drift.mode_of(key) == DriftMode::Ignore;
+        let spec = Topic::from(&self.spec).with_live_values(&live.topic, is_ignored);
+        Some(match copy.unapplied(&spec, &live.topic, "the resource") {
+            Some(message) => Verdict { health: Health::Ready, reason: Reason::ManagedByLink, message },
+            None => Verdict::ready(format!(
+                "the topic matches its spec, and is a copy of mirror link '{}'",
+                copy.link
+            )),
+        })
+    }
+
+    /// The event for changes to a topic that has matched this spec before.
+    fn drift_event(&self, live: &LiveTopic, changes: &[Change]) -> Option<ResourceEvent> {
+        let name = self.topic_name();
+        let was_yielding =
+            self.status.conditions.iter().any(|one| one.reason == Reason::ManagedByLink.as_str());
+        let is_of_link = |change: &Change| match (change, &live.copy_of) {
+            (Change::Set { key, .. }, Some(copy)) => copy.may_set(key),
+            _ => false,
+        };
+        if was_yielding && live.copy_of.is_none() {
+            let note = format!(
+                "topic '{name}' is no longer a mirror link's copy; applying its spec: {}",
+                describe(changes)
+            );
+            return Some(ResourceEvent { is_warning: false, reason: Reason::Adopted, note });
+        }
+        (self.is_ready() && !changes.iter().all(is_of_link)).then(|| ResourceEvent {
+            is_warning: true,
+            reason: Reason::Drift,
+            note: format!(
+                "topic '{name}' was changed directly in Kafka; restoring its spec: {}",
+                describe(changes)
+            ),
+        })
     }
 
     /// The second step. `live` is the topic in Kafka, if it exists.
@@ -248,7 +299,7 @@ impl KafkaTopic {
             }
             DriftMode::Ignore => true,
         };
-        let wanted = Topic::from(&self.spec);
+        let wanted = self.yielded(Some(live));
         let changes = match changes(&wanted.with_live_values(&live.topic, keeps_live_value), &live.topic) {
             Ok(changes) => changes,
             Err(refused) => return TopicAction::Refuse(Verdict::refused(Reason::NotPossible, &refused)),
@@ -260,9 +311,12 @@ impl KafkaTopic {
                 Some(ResourceEvent { is_warning: false, reason: Reason::Adopted, note }),
             )
         } else if known_id.is_some_and(|known_id| *known_id != live.id) {
-            let note = format!(
-                "topic '{name}' was deleted and recreated directly in Kafka; its earlier records are lost"
-            );
+            let how = match &live.copy_of {
+                Some(copy) => format!("as a copy of mirror link '{}'", copy.link),
+                None => "directly in Kafka".to_owned(),
+            };
+            let note =
+                format!("topic '{name}' was deleted and recreated {how}; its earlier records are lost");
             TopicAction::Change(
                 changes,
                 Some(ResourceEvent { is_warning: true, reason: Reason::TopicReplaced, note }),
@@ -272,14 +326,7 @@ impl KafkaTopic {
         } else if changes.is_empty() {
             TopicAction::Keep(self.drift(&wanted, &live.topic))
         } else {
-            let event = self.is_ready().then(|| ResourceEvent {
-                is_warning: true,
-                reason: Reason::Drift,
-                note: format!(
-                    "topic '{name}' was changed directly in Kafka; restoring its spec: {}",
-                    describe(&changes)
-                ),
-            });
+            let event = self.drift_event(live, &changes);
             TopicAction::Change(changes, event)
         }
     }
@@ -301,6 +348,10 @@ impl KafkaTopic {
             observed_generation: self.generation,
             conditions: verdict.conditions(&before.conditions, self.generation, now),
             applied_generation: match verdict.health {
+                // What was left to a link is still to be applied, unless the topic is being adopted.
+                Health::Ready if verdict.reason == Reason::ManagedByLink => {
+                    before.applied_generation.or(Some(self.generation))
+                }
                 Health::Ready => Some(self.generation),
                 Health::Reconciling | Health::Stalled => before.applied_generation,
             },

@@ -12,7 +12,7 @@ use plan::Reason;
 use plan::links::{Observed, Outcome, Runtime, Stored, WorkerObjects, revision};
 use plan::managed::Verdict;
 
-use super::{Report, Resource, objects, reports, sides};
+use super::{Report, Resource, objects, sides};
 use crate::context::Context;
 use crate::managed::{Requeue, add_finalizer, check_cluster, publish_event, record_namespace};
 
@@ -61,7 +61,7 @@ async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Out
     // Before a failover, which ends the measuring of lag.
     let mut report = match deployment {
         Some((live, deployment)) => {
-            reports::fetch(&context.env, live.addresses(uid), revision(deployment)).await
+            mirroring::fetch_report(&context.env, live.addresses(uid), revision(deployment)).await
         }
         None => None,
     };

@@ -27,7 +27,7 @@ pub(crate) struct Resource<K: Kind> {
 impl<K: Kind> Resource<K> {
     /// `None` for an object without a namespace, UID or version, which no API server sends; and, with a warning, for
     /// one that this version cannot parse.
-    pub(super) fn of(raw: RawResource) -> Option<Self> {
+    pub(crate) fn of(raw: RawResource) -> Option<Self> {
         let metadata = raw.metadata;
         let (namespace, name) = (metadata.namespace?, metadata.name?);
         let parsed = serde_json::from_value(Value::Array(vec![raw.spec, raw.status])).inspect_err(|error| {

@@ -9,10 +9,10 @@ use plan::Reason;
 use plan::managed::{ResourceEvent, Verdict};
 use plan::topics::{self, Change, LiveTopic, Topic, TopicAction};
 
-use super::Topics;
 use super::kafka::{self, Failure, Found};
+use super::{Topics, copies};
 use crate::context::Context;
-use crate::managed::{self, Requeue, add_finalizer, concurrently};
+use crate::managed::{self, Batch, Requeue, add_finalizer, concurrently};
 
 type Resource = managed::Resource<Topics>;
 type Report = managed::Report<Topics>;
@@ -55,30 +55,55 @@ pub(super) async fn delete<E: Env>(
 
 /// Reads the topics from Kafka, and makes them match their resources.
 pub(super) async fn reconcile<E: Env>(
-    context: &Context<E>,
-    client: &Client<E>,
+    batch: &Batch<'_, E>,
     resources: Vec<Arc<Resource>>,
     reports: &mut Vec<Report>,
 ) {
+    let (context, client) = (batch.context, batch.client);
+    let Some(cluster) = resources.first().map(|resource| resource.cluster()) else { return };
     let names: Vec<String> =
         resources.iter().map(|resource| resource.object.topic_name().to_owned()).collect();
     let mut found = match kafka::describe(client, &names).await {
         Ok(found) => found,
         Err(error) => return reports.extend(Report::unreachable(resources, &error)),
     };
+    // After the configs: a link marks or records a copy before it sets any.
+    let existing = found.keys().map(String::as_str).collect();
+    let mut copies = match copies::find(batch, &cluster, &existing).await {
+        Ok(copies) => copies,
+        Err(error) => return reports.extend(Report::unreachable(resources, &error)),
+    };
+    let (unknown, resources): (Vec<_>, Vec<_>) =
+        resources.into_iter().partition(|resource| copies.unknown.contains_key(resource.object.topic_name()));
+    if let Some(error) = copies.unknown.values().next() {
+        tracing::warn!(
+            count = unknown.len(),
+            error,
+            "failed to find out whether topics are copies of a mirror link; retrying"
+        );
+    }
+    reports.extend(unknown.into_iter().map(|resource| Report::unchanged(resource, Requeue::Failed)));
     let mut tasks = Vec::new();
     let all = resources.clone();
     for resource in resources {
-        let found = found.remove(resource.object.topic_name());
+        let mut found = found.remove(resource.object.topic_name());
+        if let Some(found) = &mut found {
+            found.live.copy_of = copies.found.remove(resource.object.topic_name());
+        }
         let wanted = resource.object.wanted(found.as_ref().map(|found| &found.live));
         let next = resource.object.next(found.as_ref().map(|found| &found.live));
         match (next, found) {
             (TopicAction::Keep(drift), Some(found)) => {
-                let mut report = report_found(resource, found, None);
-                if let Some(drift) = drift.filter(|_| report.requeue == Requeue::Settled) {
-                    report.verdict = Some(topics::drifted(&drift));
-                }
-                reports.push(report);
+                let on_copy = resource.object.verdict_on_copy(&found.live);
+                let verdict = match (on_copy, drift) {
+                    (Some(mut verdict), Some(drift)) if verdict.reason == Reason::ManagedByLink => {
+                        verdict.message += &format!("; not applied because of spec.drift: {drift}");
+                        Some(verdict)
+                    }
+                    (_, Some(drift)) => Some(topics::drifted(&drift)),
+                    (on_copy, None) => on_copy,
+                };
+                reports.push(report_found(resource, found, verdict, None));
             }
             (TopicAction::Refuse(verdict), found) => {
                 let live = found.map(|found| found.live);
@@ -113,6 +138,7 @@ pub(super) async fn reconcile<E: Env>(
         }
     };
     for task in tasks {
+        let on_copy = task.changes.as_ref().and_then(|(live, _)| task.resource.object.verdict_on_copy(live));
         let (new_replication_factor, Task { resource, event, .. }) = (task.new_replication_factor(), task);
         match (found.remove(resource.object.topic_name()), new_replication_factor) {
             (Some(found), Some(to)) => {
@@ -127,7 +153,7 @@ pub(super) async fn reconcile<E: Env>(
                 );
                 reports.push(Report { observed: Some(found.live), event, ..report });
             }
-            (Some(found), None) => reports.push(report_found(resource, found, event)),
+            (Some(found), None) => reports.push(report_found(resource, found, on_copy, event)),
             (None, _) => reports.push(Report { event, ..leaderless(resource, None) }),
         }
     }
@@ -232,8 +258,13 @@ impl Task {
     }
 }
 
-/// The report of a topic that matches its spec.
-fn report_found(resource: Arc<Resource>, found: Found, event: Option<ResourceEvent>) -> Report {
+/// The report of a topic that needs no more changes. Without a `verdict`, it matches its spec.
+fn report_found(
+    resource: Arc<Resource>,
+    found: Found,
+    verdict: Option<Verdict>,
+    event: Option<ResourceEvent>,
+) -> Report {
     // A topic that loses a leader later stays ready until the cluster's probes confirm an outage.
     if !found.has_leaders && !resource.object.is_ready() {
         return Report { event, ..leaderless(resource, Some(found.live)) };
@@ -241,7 +272,7 @@ fn report_found(resource: Arc<Resource>, found: Found, event: Option<ResourceEve
     Report {
         observed: Some(found.live),
         event,
-        ..Report::with_verdict(resource, topics::ready(), Requeue::Settled)
+        ..Report::with_verdict(resource, verdict.unwrap_or_else(topics::ready), Requeue::Settled)
     }
 }
 

@@ -83,6 +83,7 @@ async fn partitions<E: Env>(
                         replication_factor: gate::replication_factor(&name, replicas, &moving),
                         configs: BTreeMap::new(),
                     },
+                    copy_of: None,
                 };
                 let has_leaders = topic.partitions.iter().all(|partition| partition.leader != NodeId::NONE);
                 found.insert(name, Found { live, has_leaders });

@@ -241,3 +241,53 @@ fn no_other_user_can_have_the_principal_of_a_link() {
     let tenant = format!("{granted}, userNamespaces: [{{namespace: dr, prefixes: [ottla-]}}]");
     assert_eq!(denial("dr", &own, "", &tenant), Some("ReservedName"));
 }
+
+#[test]
+fn a_reverted_promotion_keeps_the_right_to_lift_its_fence() {
+    let (facts, grants) = cluster(SCRAM, ACLS);
+    let alters = |link: &KafkaMirrorLink, state: Option<TopicState>| {
+        let stored: Option<Stored> = state.map(|state| [("a".to_owned(), state)].into());
+        with("Alter", lines(link.access(Side::Source, &facts, &grants, stored.as_ref())))
+    };
+    let mut link = link("");
+    assert_eq!(alters(&link, Some(TopicState::Promoting)), ["Topic a [Alter]"]);
+    assert!(alters(&link, None).is_empty());
+    link.status.topics_by_state.insert("Promoting".to_owned(), 1);
+    assert_eq!(alters(&link, None), ["Topic * [Alter]"]);
+    assert!(alters(&link, Some(TopicState::Mirroring)).is_empty());
+}
+
+#[test]
+fn the_rights_to_translate_offsets_back_stay_within_the_grant() {
+    let optional = |fields: &str, side, cluster: &str| {
+        let link = link(&format!("mode: MirrorMaker2, topics: {{include: [orders]}}, {fields}"));
+        let mut lines = with("Topic", lines(access(&link, side, SCRAM, &format!("{ACLS}, {cluster}"))));
+        lines.retain(|line| !line.contains(", ") && !line.contains("__ottla"));
+        lines
+    };
+    let source = [
+        "Topic standby.orders [Describe]",
+        "Topic mm2-offset-syncs.standby.internal [Read]",
+        "Topic standby.checkpoints.internal [Read]",
+    ];
+    assert_eq!(optional("", Side::Source, ""), source);
+    assert_eq!(
+        optional("mirrorMaker2: {offsetSyncs: Source}", Side::Target, ""),
+        ["Topic mm2-offset-syncs.main.internal [Read]", "Topic orders [Read]"]
+    );
+    assert!(optional(FOREIGN, Side::Source, &grant("orders", "Read")).is_empty());
+    let (target, prefixes) = (
+        "target: {cluster: standby, clusterNamespace: prod}",
+        "main., heartbeats, mm2-offset-syncs.main., orders",
+    );
+    assert!(optional(target, Side::Target, &grant(prefixes, "Write")).is_empty());
+    assert_eq!(optional(target, Side::Target, &grant(prefixes, "Read, Write")), ["Topic orders [Read]"]);
+}
+
+#[test]
+fn accepting_warnings_reaches_the_workers_and_allows_no_deletion() {
+    let link = KafkaMirrorLink { request: Some("accept-1798556400000".to_owned()), ..link("") };
+    let config = link.worker_config(Endpoint::default(), Endpoint::default()).unwrap();
+    assert_eq!(config.approval, link.request);
+    assert!(with("Delete", lines(access(&link, Side::Target, SCRAM, ACLS))).is_empty());
+}

@@ -1,7 +1,7 @@
 //! The status and events of a link.
 
 use api::mirror_worker::TopicState::{FailedOver, Mirroring, Paused, Promoted, Promoting};
-use api::mirror_worker::{Problem, Reason, Report, TopicReport, TopicState};
+use api::mirror_worker::{KnownLag, Problem, Reason, Report, TopicReport, TopicState};
 use jiff::Timestamp;
 
 use super::*;
@@ -10,6 +10,8 @@ fn report(state: TopicState, lag_records: u64) -> Report {
     let topic = TopicReport {
         target: "orders".to_owned(),
         state,
+        partitions: 1,
+        measured_at_ms: Some(1),
         lag_records,
         lag_seconds: 2.2,
         ..TopicReport::default()
@@ -72,6 +74,14 @@ fn a_link_is_ready_only_while_it_copies() {
             "Pending SourceAuthenticationFailed Stalled",
         ),
         ("", Some(deleted), "Mirroring SourceChanged Stalled"),
+        ("", Some(failing(Reason::SourceChanged, true)), "Mirroring SourceChanged Stalled"),
+        ("", Some(failing(Reason::TargetTruncated, true)), "Mirroring TargetTruncated Stalled"),
+        ("", Some(failing(Reason::WorkersDiffer, true)), "Mirroring WorkersDiffer Reconciling"),
+        (
+            "state: Paused, topics: {overrides: [{name: orders, onGap: Skip}]}",
+            Some(report(TopicState::Pending, 5)),
+            "Paused Paused Paused",
+        ),
         ("state: Paused", Some(report(Paused, 5)), "Paused Paused Paused"),
         ("state: Promoted", Some(report(Promoting, 5)), "Promoting Promoting Reconciling"),
         ("state: FailedOver", None, "Pending FailingOver Reconciling"),
@@ -168,4 +178,46 @@ fn each_skipped_gap_is_one_event() {
         notes.extend(outcome.events.into_iter().filter(|_| outcome.is_due).map(|events| events.note));
     }
     assert_eq!(notes, ["orders-1: 3 to 7", "orders-1: 9 to 12"]);
+}
+
+#[test]
+fn an_old_lag_keeps_the_time_of_its_measurement() {
+    let measured = |lag, second: Option<i64>| {
+        let mut report = Report { time_ms: 500_000, ..report(Mirroring, lag) };
+        report
+            .topics
+            .values_mut()
+            .for_each(|topic| topic.measured_at_ms = second.map(|second| second * 1000));
+        report
+    };
+    let restarted = |records, second: i64| Report {
+        earlier_lags: [(
+            "orders".to_owned(),
+            KnownLag { records, seconds: 0.0, measured_at_ms: second * 1000 },
+        )]
+        .into(),
+        ..Report::default()
+    };
+    let outage = Problem { topic: None, ..problem(Reason::SourceUnavailable, "x") };
+    let mut link = link("");
+    for (index, (report, records, time)) in (0..).zip([
+        (measured(42, Some(10)), 42, "00:10Z"),
+        (measured(0, Some(0)), 42, "00:10Z"),
+        (restarted(7, 5), 42, "00:10Z"),
+        (restarted(50, 12), 50, "00:12Z"),
+        // Of the first release.
+        (Report { problems: vec![outage], ..measured(50, None) }, 50, "00:12Z"),
+        (measured(3, None), 3, "08:20Z"),
+    ]) {
+        let status = observe(&mut link, 600 + index * 60, Some(&report), Some(Mirroring)).status;
+        assert_eq!(status.lag_records, Some(records), "{index}");
+        assert!(status.lag_measured_at.as_ref().unwrap().ends_with(time), "{index}: {status:?}");
+    }
+}
+
+#[test]
+fn a_reverted_promotion_is_counted_until_it_ends() {
+    let outcome = observe(&mut link(""), 0, Some(&report(Mirroring, 0)), Some(Promoting));
+    assert_eq!(summary(&outcome), "Mirroring Promoting Reconciling");
+    assert!(outcome.verdict.message.contains("reverted"), "{outcome:?}");
 }

@@ -30,7 +30,11 @@ fn resource(name: &str, created_at: i64) -> KafkaTopic {
 
 fn live(id: &str, partition_count: i32, retention: &str) -> LiveTopic {
     let configs = [("retention.ms".to_owned(), retention.to_owned())].into();
-    LiveTopic { id: id.to_owned(), topic: Topic { partition_count, replication_factor: Some(1), configs } }
+    LiveTopic {
+        id: id.to_owned(),
+        topic: Topic { partition_count, replication_factor: Some(1), configs },
+        copy_of: None,
+    }
 }
 
 /// [`resource`], created in Kafka with the id `a`.
@@ -285,4 +289,41 @@ fn a_replaced_resource_keeps_the_topic_of_its_status() {
     let older = with_topic_name("a", resource("b", 1));
     assert_eq!(approach(&replaced, ClusterAvailability::Reachable, &[&older]), "reconcile");
     assert_eq!(approach(&older, ClusterAvailability::Reachable, &[&replaced]), "TopicTaken");
+}
+
+/// [`live`] as a read-only copy, with one more config.
+fn copy(partition_count: i32, retention: &str, key: &str) -> LiveTopic {
+    let mut live = live("a", partition_count, retention);
+    live.topic.configs.insert(key.to_owned(), "2".to_owned());
+    let link_configs = Some(["message.timestamp.type".to_owned()].into());
+    LiveTopic { copy_of: Some(CopyOf { link: "ns.dr".to_owned(), is_read_only: true, link_configs }), ..live }
+}
+
+#[test]
+fn a_copy_keeps_the_values_of_its_link_until_it_is_switched() {
+    let mut topic = settled("a");
+    for partition_count in [1, 6, 3] {
+        let live = copy(partition_count, "9", "segment.ms");
+        assert_eq!(next(&topic, Some(&live)), ("keep", None));
+        assert_eq!(topic.wanted(Some(&live)).partition_count, partition_count);
+    }
+    let live = copy(3, "9", "segment.ms");
+    let verdict = topic.verdict_on_copy(&live).unwrap();
+    for part in ["link 'ns.dr'", "retention.ms is 9, not 5", "segment.ms=2 is not in the resource"] {
+        assert!(verdict.message.contains(part), "{verdict:?}");
+    }
+    topic.status = topic.status(&verdict, Some(&live), NOW);
+    assert!(topic.is_ready());
+    assert_eq!(next(&topic, Some(&LiveTopic { copy_of: None, ..live })), ("change", Some("Adopted")));
+}
+
+#[test]
+fn the_spec_of_a_copy_still_decides_what_no_link_sets() {
+    let topic = settled("a");
+    assert_eq!(next(&topic, Some(&copy(3, "5", "min.insync.replicas"))), ("change", Some("Drift")));
+    let mut live = copy(3, "5", "message.timestamp.type");
+    assert_eq!(next(&topic, Some(&live)), ("keep", None));
+    live.topic.configs.clear();
+    assert_eq!(next(&topic, Some(&live)), ("change", None));
+    assert_eq!(topic.verdict_on_copy(&live).unwrap().reason, Reason::Ready);
 }

@@ -1,4 +1,4 @@
-//! Fetches the reports of a link's workers from their pods.
+//! Fetches the reports of a link's workers over HTTP.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -7,8 +7,7 @@ use anyhow::{Context as _, ensure};
 use api::mirror_worker::Report;
 use bytes::BytesMut;
 use env::{Conn, ConnReader, ConnWriter, Env, Net, Part};
-
-use crate::managed::concurrently;
+use futures::future::join_all;
 
 /// How long all workers together may take. A failover waits for this.
 const TIME_MAX: Duration = Duration::from_secs(2);
@@ -17,7 +16,7 @@ const RESPONSE_BYTES_MAX: usize = 8 << 20;
 const READ_BYTES: usize = 16 << 10;
 
 /// The merged report of the workers at these addresses that run `revision`; `None` if none of them responds.
-pub(super) async fn fetch<E: Env>(env: &E, addresses: Vec<SocketAddr>, revision: &str) -> Option<Report> {
+pub async fn fetch_report<E: Env>(env: &E, addresses: Vec<SocketAddr>, revision: &str) -> Option<Report> {
     let deadline = env.now() + TIME_MAX;
     let one = |address| async move {
         let fetched = env::timeout(env, deadline.saturating_since(env.now()), get(env, address)).await;
@@ -26,7 +25,7 @@ pub(super) async fn fetch<E: Env>(env: &E, addresses: Vec<SocketAddr>, revision:
             .inspect_err(|error| tracing::debug!(%address, %error, "failed to fetch a worker's report"))
             .ok()
     };
-    let reports = concurrently(addresses.into_iter().map(one).collect()).await;
+    let reports = join_all(addresses.into_iter().map(one)).await;
     let reports: Vec<Report> =
         reports.into_iter().flatten().filter(|report| report.revision == revision).collect();
     (!reports.is_empty()).then(|| Report::merge(reports))

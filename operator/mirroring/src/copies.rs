@@ -1,0 +1,221 @@
+//! Finds out which topics of a cluster are copies of mirror links.
+//!
+//! In mode `OffsetPreserving` the mirror mark says so. In mode `MirrorMaker2` two things must agree: the link's record
+//! of origins, which outlives the link, and its spec, whose filters can also match topics that it has never copied.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use api::kafka_mirror_link::Side;
+use api::mirror_worker::{HEARTBEATS_TOPIC, ORIGINS_PREFIX, origins_topic};
+use client::{Client, ClientError, IsolationLevel, OffsetSpec};
+use env::Env;
+use model::{PartitionIndex, TopicPartition};
+use plan::links::KafkaMirrorLink;
+use plan::managed::Grants;
+use plan::topics::CopyOf;
+use regex::RegexSet;
+
+/// How long the origins of one link may take. They must not hold back the topics that it does not select.
+const READ_TIME_MAX: Duration = Duration::from_secs(5);
+
+/// What links have left on a cluster about some of its topics.
+#[derive(Debug, Default)]
+pub struct Traces {
+    /// The id of each of the topics.
+    topic_ids: BTreeMap<String, String>,
+    /// The link of each read-only copy.
+    marked: BTreeMap<String, String>,
+    /// The links that have a topic of origins.
+    with_origins: BTreeSet<String>,
+}
+
+/// The copies among some topics.
+#[derive(Debug, Default)]
+pub struct Copies {
+    /// By their names.
+    pub found: BTreeMap<String, CopyOf>,
+    /// The topics that a link selects whose origins could not be read, each with the error message.
+    pub unknown: BTreeMap<String, String>,
+}
+
+impl Traces {
+    /// Reads them for those of the named topics that exist.
+    pub async fn read<E: Env>(client: &Client<E>, names: &BTreeSet<&str>) -> Result<Self, ClientError> {
+        if names.is_empty() {
+            return Ok(Self::default());
+        }
+        let marks = match client.describe_mirror_topics().await {
+            Err(ClientError::Unsupported { .. }) => Vec::new(),
+            marks => marks?,
+        };
+        let marks = marks.into_iter().filter(|topic| names.contains(topic.name.as_str()));
+        let metadata = client.all_topics().await?;
+        let topics = names.iter().filter_map(|name| metadata.topics.get(*name));
+        let origins = metadata.topics.keys().filter_map(|name| name.strip_prefix(ORIGINS_PREFIX));
+        Ok(Self {
+            topic_ids: topics.map(|topic| (topic.name.clone(), topic.id.to_string())).collect(),
+            marked: marks
+                .filter_map(|topic| Some((topic.name, copying_link(&topic.mark.link)?.to_owned())))
+                .collect(),
+            with_origins: origins.map(str::to_owned).collect(),
+        })
+    }
+
+    /// The ids of the links whose resources [`Traces::copies`] needs.
+    pub fn links(&self) -> BTreeSet<&str> {
+        self.marked.values().chain(&self.with_origins).map(String::as_str).collect()
+    }
+
+    /// The copies. `links` have this cluster as their target, and `grants` are the cluster's.
+    pub async fn copies<E: Env>(
+        &self,
+        client: &Client<E>,
+        links: &[&KafkaMirrorLink],
+        grants: &Grants,
+    ) -> Copies {
+        let mut copies = Copies::default();
+        for link in links.iter().filter(|link| self.with_origins.contains(&link.id())) {
+            let selected = selected(link, grants, self.topic_ids.keys());
+            if selected.is_empty() {
+                continue;
+            }
+            let id = link.id();
+            let read = env::timeout(client.env(), READ_TIME_MAX, recorded_ids(client, &id, &selected)).await;
+            let read = read.map_or(Err("no response in time".to_owned()), |read| {
+                read.map_err(|error| error.to_string())
+            });
+            match read {
+                Ok(recorded) => {
+                    let names =
+                        recorded.into_iter().filter(|(name, id)| self.topic_ids.get(name) == Some(id));
+                    let copy = CopyOf { link: id, is_read_only: false, link_configs: Some(set_keys(link)) };
+                    copies.found.extend(names.map(|(name, _)| (name, copy.clone())));
+                }
+                Err(error) => {
+                    let message = format!("failed to read {}: {error}", origins_topic(&id));
+                    copies
+                        .unknown
+                        .extend(selected.into_iter().map(|name| (name.to_owned(), message.clone())));
+                }
+            }
+        }
+        for (name, id) in &self.marked {
+            let link = links.iter().find(|link| link.id() == *id);
+            let link_configs = link.map(|link| set_keys(link));
+            copies.found.insert(name.clone(), CopyOf { link: id.clone(), is_read_only: true, link_configs });
+        }
+        copies.unknown.retain(|name, _| !copies.found.contains_key(name));
+        copies
+    }
+}
+
+fn set_keys(link: &KafkaMirrorLink) -> BTreeSet<String> {
+    link.spec.settings.configs.set.keys().cloned().collect()
+}
+
+/// The link that copies to a topic with this link in its mark. The fenced source of a promotion is no copy.
+fn copying_link(mark: &str) -> Option<&str> {
+    let (link, state) = mark.split_once('/').unwrap_or((mark, ""));
+    (!link.is_empty() && state != "fence").then_some(link)
+}
+
+/// Those of the target's topics that have the name of a copy of this link in mode `MirrorMaker2`.
+fn selected<'a>(
+    link: &KafkaMirrorLink,
+    grants: &Grants,
+    topics: impl Iterator<Item = &'a String>,
+) -> BTreeSet<&'a str> {
+    let compile =
+        |patterns: &[String]| RegexSet::new(patterns.iter().map(|pattern| format!("^(?:{pattern})$")));
+    let filters = &link.spec.settings.topics;
+    let (Some(names), Ok(grant), Ok(include), Ok(exclude)) = (
+        link.mirror_maker2_names(),
+        link.grant(Side::Target, grants),
+        compile(&filters.include),
+        compile(&filters.exclude),
+    ) else {
+        return BTreeSet::new();
+    };
+    let alias = format!("{}{}", names.source_alias, names.settings.separator);
+    let is_copied = |source: &str| {
+        include.is_match(source) && !exclude.is_match(source)
+            || names.settings.heartbeats && source.ends_with(HEARTBEATS_TOPIC)
+    };
+    let is_selected = |topic: &&str| {
+        let mut sources = [*topic].into_iter().chain(topic.strip_prefix(&alias));
+        grant.is_none_or(|grant| grant.prefixes.iter().any(|prefix| topic.starts_with(prefix)))
+            && sources.any(|source| names.target_name(source) == *topic && is_copied(source))
+    };
+    topics.map(String::as_str).filter(is_selected).collect()
+}
+
+/// The topic ids that a link's records of origins have for these copies.
+async fn recorded_ids<E: Env>(
+    client: &Client<E>,
+    link: &str,
+    names: &BTreeSet<&str>,
+) -> Result<BTreeMap<String, String>, ClientError> {
+    let partition = TopicPartition::new(origins_topic(link), PartitionIndex(0));
+    let earliest = BTreeMap::from([(partition.clone(), OffsetSpec::Earliest)]);
+    let mut position = Default::default();
+    for (_, start) in client.list_offsets(&earliest, IsolationLevel::ReadUncommitted).await {
+        position = start?.offset.unwrap_or_default();
+    }
+    let mut ids = BTreeMap::new();
+    loop {
+        let fetched = client.fetch_batches(&partition, position).await?;
+        for record in fetched.records() {
+            let record = record?;
+            let key = record.key.as_deref().and_then(|key| str::from_utf8(key).ok());
+            let Some(name) = key.filter(|name| names.contains(name)) else { continue };
+            let origin: serde_json::Value =
+                serde_json::from_slice(record.value.as_deref().unwrap_or_default()).unwrap_or_default();
+            ids.insert(name.to_owned(), origin["topicId"].as_str().unwrap_or_default().to_owned());
+        }
+        position = fetched.next_offset;
+        if position == fetched.first_offset || position >= fetched.last_stable_offset {
+            return Ok(ids);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_fenced_source_and_a_switched_topic_are_no_copies() {
+        let marks = ["a.dr", "a.dr/stopping", "a.dr/fence", ""];
+        assert_eq!(marks.map(copying_link), [Some("a.dr"), Some("a.dr"), None, None]);
+    }
+
+    #[test]
+    fn a_link_selects_topics_by_the_names_of_their_copies_and_within_its_grant() {
+        let topics = ["main.orders", "main.tmp", "orders", "tmp"].map(str::to_owned);
+        for (naming, namespace, expected) in [
+            ("Prefixed", "a", &["main.orders"][..]),
+            ("Identity", "a", &["main.orders", "main.tmp", "orders"]),
+            ("Identity", "b", &[]),
+        ] {
+            let spec = json!({
+                "source": {"cluster": "main"}, "target": {"cluster": "standby", "clusterNamespace": "a"},
+                "mode": "MirrorMaker2", "mirrorMaker2": {"naming": naming}, "topics": {"exclude": ["tmp"]},
+            });
+            let link = KafkaMirrorLink {
+                namespace: namespace.to_owned(),
+                name: "dr".to_owned(),
+                created_at: 0,
+                generation: 1,
+                is_deleting: false,
+                has_finalizer: true,
+                request: None,
+                spec: serde_json::from_value(spec).unwrap(),
+                status: Default::default(),
+            };
+            assert_eq!(Vec::from_iter(selected(&link, &Grants::default(), topics.iter())), expected);
+        }
+    }
+}
