@@ -11,7 +11,7 @@ use client::{
 };
 use model::{ErrorCode, NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
 use node::{ListenerConfig, ListenerRole, Node, NodeConfig, SecurityProtocol};
-use security::acl::{Acl, AuthorizerConfig, Operation, PatternType, Permission, ResourceType};
+use security::acl::{Acl, AuthorizerConfig, CLUSTER_NAME, Operation, PatternType, Permission, ResourceType};
 use sim::{Host, SimEnv, World};
 use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
 
@@ -37,7 +37,7 @@ pub struct Cluster {
     /// `transaction.state.log.replication.factor` of the nodes that start from now on.
     pub transaction_log_replicas: Cell<i16>,
     /// Whether the nodes that start from now on apply ACLs to the tests' clients.
-    pub enforces_acls: Cell<bool>,
+    enforces_acls: Cell<bool>,
 }
 
 pub fn at(topic: &str, partition: i32) -> TopicPartition {
@@ -205,6 +205,19 @@ impl Cluster {
 
     pub async fn create_acls(&self, acls: &[Acl]) {
         self.client.create_acls(acls).await.into_iter().for_each(|(_, created)| created.unwrap());
+    }
+
+    /// Restarts the cluster so that the tests' clients, and so the workers, have only these rights and those on topics.
+    pub async fn restrict(&self, rights: &[Acl]) {
+        let general = [
+            Acl { operation: Operation::ClusterAction, ..acl(ResourceType::Cluster, CLUSTER_NAME) },
+            Acl { operation: Operation::All, ..acl(ResourceType::Topic, "*") },
+        ];
+        let own = |acl: &Acl| Acl { principal: "User:ANONYMOUS".to_owned(), ..acl.clone() };
+        self.create_acls(&Vec::from_iter(general.iter().chain(rights).map(own))).await;
+        self.enforces_acls.set(true);
+        self.kill();
+        self.start_again();
     }
 
     /// Sends records with a new idempotent producer.

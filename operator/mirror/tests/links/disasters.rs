@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::Row;
 use crate::disks::Backup;
-use crate::invariants::{FIRST_LOCAL, Model, Observation, STOPPING};
+use crate::invariants::{FIRST_LOCAL, Model, Observation, STOPPING, writable_by_marks};
 use crate::link::{Link, Outage};
 use crate::*;
 
@@ -24,6 +24,8 @@ enum Event {
     Traffic,
     BackUp,
     Restore,
+    /// As in an unclean election, so the leader epoch rises.
+    TruncateSource,
     DeleteRecords,
     LoseTail,
     WriteToCopy,
@@ -131,6 +133,19 @@ impl<'a> Run<'a> {
                     self.traffic().await;
                 }
             }
+            Event::TruncateSource => {
+                let offsets = a.offsets(TOPIC, index).await.unwrap();
+                // Only records that the group has not read, or it would skip others on the source itself.
+                let first = offsets.start.max(a.committed(GROUP, TOPIC, index).await.unwrap_or(0));
+                if first < offsets.end {
+                    a.lose_tail(TOPIC, index, self.draw(first..offsets.end)).await;
+                }
+                let end = a.offsets(TOPIC, index).await.unwrap().end;
+                self.note(format!("partition {index} is truncated from {} to {end}", offsets.end));
+                let model = &mut self.models[index as usize];
+                model.history.truncate(end as usize);
+                model.has_lost_records = true;
+            }
             Event::DeleteRecords => {
                 self.traffic().await;
                 let offsets = a.offsets(TOPIC, index).await.unwrap();
@@ -142,6 +157,7 @@ impl<'a> Run<'a> {
                 model.has_gap |=
                     model.keeps_offsets && outage == Outage::Stopped && before > copy_offsets.end;
             }
+            Event::LoseTail if copy_offsets.is_empty() => {}
             Event::LoseTail => {
                 let mut offset = self.draw(copy_offsets.start..copy_offsets.end + 1);
                 // A transaction that loses only its marker hangs, with or without a link.
@@ -158,7 +174,8 @@ impl<'a> Run<'a> {
                 model.copy.retain(|row| row.offset < offset);
                 model.stored.remove(&Reason::SourceTruncated);
                 model.stored.remove(&Reason::LocalRecords);
-                (model.has_lost_records, model.is_tail_lost) = (true, true);
+                (model.has_lost_records, model.is_tail_lost, model.may_be_reordered) =
+                    (true, true, model.allows_duplicates);
             }
             Event::WriteToCopy => {
                 let numbers = self.numbers(3);
@@ -176,8 +193,17 @@ impl<'a> Run<'a> {
     }
 
     async fn step(&mut self) {
-        use Event::{BackUp, DeleteRecords, LoseTail, Restore, TogglePause, Traffic, WriteToCopy};
-        let event = self.pick(&[Traffic, BackUp, Restore, DeleteRecords, LoseTail, WriteToCopy, TogglePause]);
+        use Event::*;
+        let event = self.pick(&[
+            Traffic,
+            BackUp,
+            Restore,
+            TruncateSource,
+            DeleteRecords,
+            LoseTail,
+            WriteToCopy,
+            TogglePause,
+        ]);
         let outages = [Outage::Stopped, Outage::Killed, Outage::None, Outage::Hung];
         // Only a worker that starts reads its file.
         let outage = self.pick(&outages[..if event == TogglePause { 2 } else { 4 }]);
@@ -262,14 +288,8 @@ impl<'a> Run<'a> {
         assert!(!self.is_stopped(), "rule 3: a new copy has a problem: {:?}", self.link.report());
     }
 
-    /// Whether the source and the target accept writes, by their marks. A promotion is final, so the target comes first.
     async fn writable(&self) -> [bool; 2] {
-        let is_writable = async |cluster: &Cluster| {
-            let marked = cluster.client.describe_mirror_topics().await.unwrap();
-            marked.iter().all(|topic| topic.name != TOPIC || topic.mark.link.is_empty())
-        };
-        let on_target = is_writable(self.b).await;
-        let sides = [is_writable(self.a).await, on_target];
+        let sides = writable_by_marks(self.a, self.b).await;
         if sides == [true, true] {
             self.fail("rule 4: both sides are writable", &());
         }
@@ -285,15 +305,15 @@ impl<'a> Run<'a> {
         while self.a.world.now() < until && self.writable().await[0] {
             self.a.world.sleep(SECOND / 200).await;
         }
-        let outage = self.pick(&[Outage::None, Outage::Killed, Outage::Hung]);
+        let outage = self.pick(&[Outage::None, Outage::Killed, Outage::Killed, Outage::Hung]);
         self.link.interrupt(outage).await;
         let sides = self.writable().await;
         self.note(format!("outage {outage:?} while the sides are writable: {sides:?}"));
         if was_stopped && sides != [true, false] {
             self.fail("rule 4: a topic with a problem was fenced", &sides);
         }
-        if sides == [false, false] && outage == Outage::Killed && self.draw(0..2) == 0 {
-            self.apply(Event::LoseTail, outage).await;
+        if sides == [false, false] && outage == Outage::Killed {
+            self.apply(self.pick(&[Event::Traffic, Event::LoseTail, Event::TruncateSource]), outage).await;
         }
         self.pause().await;
         self.link.resume(outage);
@@ -304,7 +324,9 @@ impl<'a> Run<'a> {
             .until("rule 4: one side is writable", async || self.writable().await != [false, false])
             .await;
         self.pause().await;
-        self.writable().await[1]
+        let sides = self.writable().await;
+        self.note(format!("after the revert the sides are writable: {sides:?}"));
+        sides[1]
     }
 
     /// Checks a completed promotion, and the link back.

@@ -14,7 +14,7 @@ use model::ErrorCode;
 use serde_json::json;
 
 use crate::cluster::{Row, at, record};
-use crate::invariants::{STOPPING, STORED_WARNINGS};
+use crate::invariants::{STOPPING, STORED_WARNINGS, writable_by_marks};
 use crate::link::Link;
 use crate::*;
 
@@ -25,6 +25,8 @@ const WORKERS: usize = 3;
 enum Ending {
     CatchUp,
     Promotion,
+    /// Ends as one of the two above.
+    RevertedPromotion,
     Failover,
 }
 
@@ -156,7 +158,7 @@ impl Workload<'_> {
                 lasts.await;
                 link.replace(worker);
             }
-            // A pause would be a revert of the promotion.
+            // Otherwise a pause would revert the promotion.
             7 if link.config().settings.state == LinkState::Mirroring => {
                 link.restart(json!({"state": "Paused"})).await;
                 lasts.await;
@@ -227,6 +229,13 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, is_transactional: bool, endin
                 workload.inject(&mut link).await;
                 link.reaches(TOPIC, TopicState::Promoted).await;
             }
+            Ending::RevertedPromotion => {
+                link.restart(json!({"state": "Promoted"})).await;
+                workload.pause(SECOND / 10..6 * SECOND).await;
+                link.workers.iter().for_each(|worker| worker.host.kill());
+                link.restart(json!({"state": "Mirroring"})).await;
+                workload.inject(&mut link).await;
+            }
             Ending::Failover => {
                 // The workers keep running with their old file.
                 link.until("the copy exists", async || b.offsets(TOPIC, 0).await.is_some()).await;
@@ -240,6 +249,13 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, is_transactional: bool, endin
     futures::join!(producers, consumer, workload.observe(), operations);
     a.world.sleep(15 * SECOND).await;
     check_findings(&link);
+    let mut ending = ending;
+    if ending == Ending::RevertedPromotion {
+        link.until("one side is writable", async || writable_by_marks(a, b).await != [false, false]).await;
+        let [on_source, on_target] = writable_by_marks(a, b).await;
+        assert_ne!(on_source, on_target, "both sides are writable");
+        ending = if on_target { Ending::Promotion } else { Ending::CatchUp };
+    }
 
     for (partition, index) in (0..PARTITIONS).zip(0..) {
         let source = a.read(TOPIC, index).await;
@@ -262,7 +278,7 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, is_transactional: bool, endin
         let committed = async || b.committed(GROUP, TOPIC, index).await.unwrap_or(0);
         match ending {
             Ending::CatchUp => link.expect(commit, committed).await,
-            Ending::Promotion => assert_eq!(committed().await, commit),
+            Ending::Promotion | Ending::RevertedPromotion => assert_eq!(committed().await, commit),
             Ending::Failover => assert!(committed().await <= commit.min(copy.len() as i64)),
         }
         let expected = if ending == Ending::Failover { &source[..copy.len()] } else { &source };
@@ -297,6 +313,11 @@ fn mirror_maker2_with_transactions_copies_each_record_exactly_once() {
 #[test]
 fn a_promotion_under_load_loses_nothing() {
     run_seeds(PRESERVING, false, Ending::Promotion);
+}
+
+#[test]
+fn a_reverted_promotion_under_load_leaves_one_side_writable() {
+    run_seeds(PRESERVING, false, Ending::RevertedPromotion);
 }
 
 #[test]

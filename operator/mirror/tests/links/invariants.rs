@@ -3,7 +3,7 @@
 //! 1. A link deletes or changes nothing that it did not copy, unless a person approves.
 //! 2. A group that moves skips no record, and a group that stays is not rewound. Its offset is within the copy.
 //! 3. Whatever makes a copy differ from its source is stored, and stays until a person acts.
-//! 4. Both sides are never writable, and a promotion completes or can be reverted. `disasters` checks this one.
+//! 4. Both sides are never writable, and a promotion completes or can be reverted. The runs check this one.
 //! 5. Everything selected is copied, in order, or named in the report.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +21,16 @@ pub const STOPPING: [Reason; 4] =
 /// The stored warnings that the events can cause.
 pub const STORED_WARNINGS: [Reason; 4] =
     [Reason::RecordsSkipped, Reason::CopyMayDiffer, Reason::RecordsCopiedAgain, Reason::LocalRecords];
+
+/// Whether the source and the target accept writes. A promotion is final, so the target is read first.
+pub async fn writable_by_marks(a: &Cluster, b: &Cluster) -> [bool; 2] {
+    let is_writable = async |cluster: &Cluster| {
+        let marked = cluster.client.describe_mirror_topics().await.unwrap();
+        marked.iter().all(|topic| topic.name != TOPIC || topic.mark.link.is_empty())
+    };
+    let on_target = is_writable(b).await;
+    [is_writable(a).await, on_target]
+}
 
 /// One partition at one time.
 #[derive(Debug)]
@@ -65,6 +75,8 @@ pub struct Model {
     pub has_gap: bool,
     /// Whether the link may not have noticed yet that the copy lost its tail.
     pub is_tail_lost: bool,
+    /// Whether a worker may have appended to the copy before it noticed that, and so before the lost records.
+    pub may_be_reordered: bool,
     /// Whether the group's offset on the source was ever taken back.
     pub was_rewound: bool,
     /// What was seen last: the copy, the group's offset in it, and the stored findings.
@@ -98,7 +110,9 @@ impl Model {
         }
         let copied = seen.copied();
         let distinct = first_copies(&copied);
-        if !distinct.is_sorted() || (distinct != copied && !self.allows_duplicates) {
+        if (!distinct.is_sorted() && !self.may_be_reordered)
+            || (distinct != copied && !self.allows_duplicates)
+        {
             return Err("rule 5: the copy has records out of order, or twice".to_owned());
         }
         let reasons = self.reasons(report);
@@ -145,6 +159,9 @@ impl Model {
                 && !has(Reason::RecordsSkipped)
             {
                 return Err(format!("rule 3: nothing says that only the copy has record {number}"));
+            }
+            if !first_copies(&copied).is_sorted() && !has(Reason::RecordsCopiedAgain) {
+                return Err("rule 3: nothing says that the copy has records out of order".to_owned());
             }
             let mut expected = self.history.iter().skip(self.copied_from as usize);
             let has_gap = self.has_gap || (!self.keeps_offsets && expected.any(|it| !copied.contains(it)));

@@ -1,9 +1,10 @@
 //! A promotion checks before it fences, and either completes or can be reverted.
 
 use api::mirror_worker::{Reason, TopicState};
+use security::acl::{Acl, Permission, ResourceType};
 use serde_json::json;
 
-use crate::cluster::at;
+use crate::cluster::{acl, at};
 use crate::link::Link;
 use crate::transactor::Transactor;
 use crate::*;
@@ -78,6 +79,26 @@ fn a_reverted_promotion_that_cannot_finish_lifts_its_fence() {
             assert_eq!(writable(a, b, TOPIC).await, [true, false]);
         });
     }
+}
+
+#[test]
+fn a_reverted_promotion_that_cannot_copy_a_group_is_cancelled_and_can_start_again() {
+    with_clusters(1, 1, async |a, b| {
+        let (mut link, open) = waiting(a, b).await;
+        link.stop().await;
+        open.end(true).await;
+        a.commit(GROUP, TOPIC, 0, 7).await;
+        let denied = Acl { permission: Permission::Deny, ..acl(ResourceType::Group, GROUP) };
+        b.restrict(&[acl(ResourceType::Group, "*"), denied]).await;
+        link.restart(json!({"state": "Mirroring"})).await;
+        link.expect_within(60 * SECOND, [true, false], async || writable(a, b, TOPIC).await).await;
+
+        link.restart(json!({"state": "Promoted", "groups": {"exclude": [GROUP]}})).await;
+        link.reaches(TOPIC, TopicState::Promoted).await;
+        assert_eq!(writable(a, b, TOPIC).await, [false, true]);
+        let source = a.read(TOPIC, 0).await;
+        assert_eq!(b.read(TOPIC, 0).await[..source.len()], source);
+    });
 }
 
 #[test]

@@ -8,19 +8,6 @@ use crate::cluster::acl;
 use crate::link::Link;
 use crate::*;
 
-/// Restarts a cluster so that the tests' clients, and so the workers, have only these rights and those on topics.
-async fn restrict(cluster: &Cluster, rights: &[Acl]) {
-    let general = [
-        Acl { operation: Operation::ClusterAction, ..acl(ResourceType::Cluster, CLUSTER_NAME) },
-        Acl { operation: Operation::All, ..acl(ResourceType::Topic, "*") },
-    ];
-    let own = |acl: &Acl| Acl { principal: "User:ANONYMOUS".to_owned(), ..acl.clone() };
-    cluster.create_acls(&Vec::from_iter(general.iter().chain(rights).map(own))).await;
-    cluster.enforces_acls.set(true);
-    cluster.kill();
-    cluster.start_again();
-}
-
 #[test]
 fn the_acls_of_producers_are_named_as_soon_as_the_report_is_current() {
     for syncs in [false, true] {
@@ -50,7 +37,7 @@ fn the_acls_of_producers_are_named_as_soon_as_the_report_is_current() {
 fn groups_that_the_link_may_not_describe_are_a_warning() {
     with_clusters(1, 1, async |a, b| {
         let of_shop = Acl { pattern_type: PatternType::Prefixed, ..acl(ResourceType::Group, "shop-") };
-        restrict(a, &[of_shop, acl(ResourceType::Group, GROUP)]).await;
+        a.restrict(&[of_shop, acl(ResourceType::Group, GROUP)]).await;
         let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         assert!(link.reports(Reason::GroupsMayBeHidden).await.message.contains("'.*'"));
         for settings in [
@@ -73,7 +60,7 @@ fn a_right_that_is_missing_to_translate_offsets_back_is_named_in_a_warning() {
     with_clusters(1, 1, async |a, b| {
         let denied =
             Acl { permission: Permission::Deny, ..acl(ResourceType::Topic, "b.checkpoints.internal") };
-        restrict(a, &[denied, acl(ResourceType::Group, "*")]).await;
+        a.restrict(&[denied, acl(ResourceType::Group, "*")]).await;
         let back = Link::with_ten_records(b, a, MM2, json!({})).await;
         a.create("b.checkpoints.internal", 1, &[]).await;
         a.commit(GROUP, &back.copy(TOPIC), 0, 10).await;
