@@ -101,6 +101,11 @@ impl<E: Env> Client<E> {
         Arc::clone(&self.inner.metadata.lock().metadata)
     }
 
+    /// How many connections it has opened. While that number stays, no broker that responds has restarted.
+    pub fn connections_opened(&self) -> u64 {
+        self.inner.pool.opened()
+    }
+
     /// The most recent error that any call retried. It explains a call that its caller stopped waiting for.
     pub fn last_retried_error(&self) -> Option<ClientError> {
         self.inner.last_retried.lock().clone()

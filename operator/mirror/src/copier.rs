@@ -34,6 +34,7 @@ use crate::transaction::Writer;
 use commit::{Outcome, Stored, Transactions};
 use convert::Contents;
 pub(crate) use convert::fuzz;
+pub(crate) use observe::agrees;
 use start::Started;
 
 /// A partition whose writes are not acknowledged for this long is paused, and its buffer counts against a second
@@ -364,7 +365,7 @@ impl<'a, E: Env> Copier<'a, E> {
                 target: target.clone(),
                 batch_bytes_max: started.batch_bytes_max,
                 queued_end: next,
-                log_start: started.follows_log_start.then_some(0),
+                log_start: started.log_starts.map(|_| 0),
                 buffered_bytes: 0,
                 writes: 0,
                 written_at: Instant::default(),
@@ -378,7 +379,8 @@ impl<'a, E: Env> Copier<'a, E> {
             partition.lag.advance(next);
             partition.is_dirty |= !is_paused;
             (partition.progress, partition.is_copying) = (Some(started.progress), !is_paused);
-            partition.tombstone_ms = started.tombstone_ms;
+            (partition.tombstone_ms, partition.follows_log_start) =
+                (started.tombstone_ms, started.log_starts.is_some());
         });
         crate::lag::check_tombstones(self.session, at);
         if is_paused {
@@ -398,6 +400,13 @@ impl<'a, E: Env> Copier<'a, E> {
                 convert::empty_batch(next - 1),
                 contents,
                 Some((Offset(started.target_end), log_start)),
+            );
+        } else if let Some((_, start)) = started.log_starts.filter(|(copy, source)| copy < source) {
+            self.write(
+                at,
+                Vec::new(),
+                Contents { next, ..Contents::default() },
+                Some((Offset(next), Offset(start))),
             );
         }
     }

@@ -5,6 +5,7 @@
 
 mod local_records;
 mod offset;
+mod trust;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -25,6 +26,8 @@ use crate::problem::{Side, cause, is_denied, of_link, some_of};
 use crate::returning::RETURNED_PREFIX;
 use crate::{lag, mm2};
 use offset::{Copied, Translation};
+pub(crate) use trust::Comparisons;
+use trust::Trust;
 
 const CONCURRENT_GROUPS: usize = 8;
 /// The most groups whose digests fit into a topic's mark.
@@ -99,7 +102,7 @@ async fn sync<E: Env>(
     if routes.is_empty() || link.config.settings.groups.include.is_empty() {
         return synced;
     }
-    let _one_at_a_time = session.group_sync.lock().await;
+    let mut comparisons = session.group_sync.lock().await;
     let started = link.env().wall_clock().0;
     match link.source.list_groups(&[], &[]).await {
         Ok(listed) => *groups = listed,
@@ -158,7 +161,18 @@ async fn sync<E: Env>(
         );
         synced.warnings.push(of_link(Reason::GroupActiveOnSource, message));
     }
-    if let Err(problem) = copy(session, routes, committed, started, &mut synced).await {
+    let partitions = committed.iter().flat_map(|(_, offsets)| offsets.keys()).collect();
+    let trust = comparisons.assess(session, routes, &partitions).boxed().await;
+    let unconfirmed =
+        Vec::from_iter(trust.iter().filter(|(_, it)| **it == Trust::Unconfirmed).map(|(at, _)| at));
+    if !unconfirmed.is_empty() {
+        let message = format!(
+            "the offsets in {} wait until the copy is found to agree with the source; the worker retries",
+            some_of(unconfirmed)
+        );
+        synced.problems.push(of_link(Reason::GroupSyncFailed, message));
+    }
+    if let Err(problem) = copy(session, routes, committed, &trust, started, &mut synced).await {
         synced.problems.push(problem);
     }
     synced
@@ -170,11 +184,12 @@ async fn copy<E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
     committed: Committed<'_>,
+    trust: &BTreeMap<TopicPartition, Trust>,
     started: i64,
     synced: &mut Synced,
 ) -> Result<(), Problem> {
     let link = session.link;
-    let translated = translate(session, routes, committed, synced).await?;
+    let translated = translate(session, routes, committed, trust, synced).await?;
     if translated.is_empty() {
         return Ok(());
     }
@@ -296,6 +311,7 @@ async fn translate<'a, E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
     committed: Committed<'a>,
+    trust: &BTreeMap<TopicPartition, Trust>,
     synced: &mut Synced,
 ) -> Result<Vec<(&'a String, Vec<Translated>)>, Problem> {
     let link = session.link;
@@ -325,15 +341,19 @@ async fn translate<'a, E: Env>(
                 continue;
             };
             let (key, target) = (key(route, &at, group), route.target_of(&at));
-            let mapped = match progress {
-                None => link.keeps_offsets().then_some(Copied(source, source, 0)),
-                Some(progress) => {
-                    progress.map.translate(source).map(|mapped| Copied(source, mapped, progress.rewinds))
-                }
-            };
-            let (Some(mapped), Some(log)) = (mapped, logs.get(&target)) else { continue };
+            let Some(log) = logs.get(&target) else { continue };
             let stored: Option<Copied> = session.store.get(&key);
+            let mapped = match (trust.get(&at), progress) {
+                (Some(Trust::Stopped), _) => Some(stored.unwrap_or(Copied(0, log.start, 0))),
+                (Some(Trust::Trusted), None) => link.keeps_offsets().then_some(Copied(source, source, 0)),
+                (Some(Trust::Trusted), Some(progress)) => {
+                    progress.map.translate(source).map(|it| Copied(source, it, progress.rewinds))
+                }
+                _ => None,
+            };
+            let Some(mapped) = mapped else { continue };
             let previous = stored.or_else(|| match progress {
+                _ if trust[&at] == Trust::Stopped => None,
                 None => unmoved.get(&target).map(|current| Copied(current.offset.0, current.offset.0, 0)),
                 Some(progress) => {
                     let (source, offset) =

@@ -1,25 +1,27 @@
 //! Measures the lag of a worker's partitions, also of those that are paused or stopped.
 
+mod checks;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use api::kafka_mirror_link::LinkState;
 use api::mirror_worker::{Problem, Reason};
 use client::{Client, ClientError, IsolationLevel, OffsetSpec};
 use env::Env;
 use model::TopicPartition;
 
-use crate::findings::Finding;
 use crate::link::Session;
 use crate::partition::PartitionState;
 use crate::problem::{Side, of_link, of_partition, some_of};
+pub(crate) use checks::check_tombstones;
+use checks::{contradicted, positions};
 
 const INTERVAL: Duration = Duration::from_secs(2);
 /// The interval until every partition has started.
 const FIRST_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Every this many rounds, paused partitions are compared with their sources.
-const PAUSED_COMPARISON_ROUNDS: u32 = 30;
+/// Every this many rounds, paused partitions are compared with their sources, and the copies' log starts are checked.
+const THOROUGH_ROUNDS: u32 = 15;
 /// How long an open transaction may hold a copy back before it is a problem.
 const TRANSACTION_PATIENCE_SECONDS: f64 = 60.0;
 
@@ -78,60 +80,6 @@ pub(crate) async fn held_back<E: Env>(
     problems
 }
 
-/// How far a partition was copied before its offsets were listed.
-struct Position {
-    next: i64,
-    target: TopicPartition,
-    /// The copy reaches at least this offset.
-    target_end: i64,
-    is_paused: bool,
-}
-
-fn positions<E: Env>(session: &Session<'_, E>) -> BTreeMap<TopicPartition, Position> {
-    let position = |(at, partition): (&TopicPartition, &PartitionState)| {
-        let progress = partition.progress.as_ref().filter(|_| partition.problem.is_none())?;
-        let is_paused = partition.route.state == LinkState::Paused;
-        let target_end = match session.link.keeps_offsets() {
-            // Before its first fetch, a copy may be shorter than where it starts.
-            true => progress
-                .epochs
-                .first()
-                .filter(|(_, first)| *first < progress.next)
-                .map_or(0, |_| progress.next),
-            false => progress.map.last_record().map_or(0, |(_, last)| last + 1),
-        };
-        Some((
-            at.clone(),
-            Position { next: progress.next, target: partition.route.target_of(at), target_end, is_paused },
-        ))
-    };
-    session.link.monitor.lock().partitions.iter().filter_map(position).collect()
-}
-
-/// Stores a warning if the copy of a compacted partition has been behind for so long that it may miss tombstones.
-pub(crate) fn check_tombstones<E: Env>(session: &Session<'_, E>, at: &TopicPartition) {
-    let state = session.link.monitor.lock();
-    let Some(PartitionState { route, lag, progress: Some(progress), tombstone_ms: Some(limit), .. }) =
-        state.partitions.get(at)
-    else {
-        return;
-    };
-    let earlier = state.base.earlier_lags.get(&at.topic).filter(|_| !lag.has_caught_up);
-    let earlier = earlier.map(|lag| lag.measured_at_ms.saturating_sub((lag.seconds * 1000.0) as i64));
-    let since =
-        earlier.into_iter().chain(lag.seen_complete_at).min().unwrap_or(i64::MAX).max(progress.began_at_ms);
-    if lag.records() > 0 && lag.measured_at.saturating_sub(since) > *limit {
-        let message = format!(
-            "the copy of {at} has been further behind than delete.retention.ms ({limit}), so keys that were deleted on the \
-             source may stay in the copy; raise that config, and see docs/concepts/mirroring.md#copying-a-topic-again"
-        );
-        session.raise(
-            &route.copy_id,
-            &Finding::new(Reason::TombstonesAtRisk, at, (progress.next, lag.source_end), message),
-        );
-    }
-}
-
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let link = session.link;
     session.routes().await;
@@ -144,33 +92,20 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
         let partitions: Vec<TopicPartition> = link.monitor.lock().partitions.keys().cloned().collect();
         let now = link.env().wall_clock().0;
         let positions = positions(session);
-        let paused = positions.iter().filter(|(_, position)| position.is_paused).map(|(at, _)| at.clone());
-        let (paused, copies) =
-            (Vec::from_iter(paused), Vec::from_iter(positions.values().map(|it| it.target.clone())));
-        let (ends, starts, copy_ends) = futures::join!(
+        let (ends, contradicted) = futures::join!(
             offsets(&link.source, &partitions, OffsetSpec::Latest),
-            offsets(&link.source, &paused, OffsetSpec::Earliest),
-            offsets(&link.target, &copies, OffsetSpec::Latest),
+            contradicted(session, &positions, rounds % THOROUGH_ROUNDS == 0),
         );
         let mut problems: Vec<Problem> = Vec::new();
         {
             let mut state = link.monitor.lock();
-            for (at, position) in &positions {
-                let holds = |offsets: &Offsets, at, test: &dyn Fn(i64) -> bool| matches!(offsets.get(at), Some(Ok(offset)) if test(*offset));
-                // A paused partition fetches nothing, and an idle one writes nothing, that would show these.
-                let needs_start = holds(&starts, at, &|start| start > position.next)
-                    || holds(&ends, at, &|end| end < position.next)
-                    || holds(&copy_ends, &position.target, &|end| end < position.target_end)
-                    || position.is_paused && rounds % PAUSED_COMPARISON_ROUNDS == 0;
-                state
-                    .partitions
-                    .get_mut(at)
-                    .into_iter()
-                    .for_each(|partition| partition.needs_start |= needs_start);
-            }
             for (at, end) in ends {
                 match (state.partitions.get_mut(&at), end) {
-                    (Some(partition), Ok(end)) => partition.lag.observe(end, now),
+                    (Some(partition), Ok(end)) => {
+                        partition.lag.observe(end, now);
+                        partition.needs_start |=
+                            contradicted.contains(&at) || positions.get(&at).is_some_and(|it| end < it.next);
+                    }
                     (Some(_), Err(error)) => {
                         problems.push(of_partition(&at, Side::Source.failed("read", &error)))
                     }

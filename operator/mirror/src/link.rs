@@ -117,7 +117,7 @@ pub(crate) struct Session<'a, E: Env> {
     /// The source's topics that are copies of the target's, each with the name of its original.
     pub(crate) returning: Mutex<BTreeMap<String, String>>,
     /// Held while group offsets are copied.
-    pub(crate) group_sync: tokio::sync::Mutex<()>,
+    pub(crate) group_sync: tokio::sync::Mutex<crate::groups::Comparisons>,
     /// Held while progress is stored.
     pub(crate) flushing: tokio::sync::Mutex<()>,
     pub(crate) mm2_state: Mutex<crate::mm2::State>,

@@ -160,6 +160,7 @@ pub(crate) struct PartitionState {
     pub(crate) is_copying: bool,
     /// Whether the offsets of either side contradict the progress, so that the copier has to start it again.
     pub(crate) needs_start: bool,
+    pub(crate) follows_log_start: bool,
     pub(crate) problem: Option<Problem>,
     /// `delete.retention.ms` of a compacted source topic.
     pub(crate) tombstone_ms: Option<i64>,
@@ -187,6 +188,7 @@ impl PartitionState {
             is_dirty: false,
             is_copying: false,
             needs_start: false,
+            follows_log_start: false,
             problem: None,
             tombstone_ms: None,
             lag,

@@ -373,6 +373,12 @@ impl<E: Env> BatchFetcher<E> {
         }
         let Some(assigned) = self.partitions.get_mut(&partition) else { return };
         if assigned.failing.is_some() {
+            // Within the session, the broker would not report the offsets of this response again.
+            assigned
+                .leader
+                .and_then(|(id, _)| self.leaders.get_mut(&id))
+                .into_iter()
+                .for_each(|leader| leader.session.reset());
             return self.fail(partition, FetchFailure::Interrupted, results);
         }
         let start = assigned.position.offset;

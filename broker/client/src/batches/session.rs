@@ -46,7 +46,8 @@ impl Session {
 
     /// Makes the next request a full one.
     pub(super) fn reset(&mut self) {
-        (self.abandoned_id, self.id, self.epoch) = (self.id, 0, 0);
+        (self.abandoned_id, self.id, self.epoch) =
+            (if self.id == 0 { self.abandoned_id } else { self.id }, 0, 0);
     }
 
     /// Records a response without a session error.

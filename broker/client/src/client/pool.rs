@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use env::Env;
@@ -42,6 +43,7 @@ pub(super) struct Pool<E: Env> {
     env: E,
     config: ConnectionConfig,
     slots: Mutex<BTreeMap<Target, Arc<tokio::sync::Mutex<Slot<E>>>>>,
+    opened: AtomicU64,
 }
 
 struct Slot<E: Env> {
@@ -53,7 +55,11 @@ struct Slot<E: Env> {
 
 impl<E: Env> Pool<E> {
     pub(super) fn new(env: E, config: ConnectionConfig) -> Self {
-        Self { env, config, slots: Mutex::default() }
+        Self { env, config, slots: Mutex::default(), opened: AtomicU64::new(0) }
+    }
+
+    pub(super) fn opened(&self) -> u64 {
+        self.opened.load(Ordering::Relaxed)
     }
 
     pub(super) async fn node(&self, broker: &Broker, lane: Lane) -> Result<Connection<E>, ClientError> {
@@ -99,6 +105,7 @@ impl<E: Env> Pool<E> {
             connected =
                 connection.require_no_login(self.config.connect_timeout).await.map(|()| connection.clone());
         }
+        self.opened.fetch_add(connected.is_ok().into(), Ordering::Relaxed);
         slot.connection = connected.as_ref().ok().cloned();
         slot.failure = connected.as_ref().err().map(|error| (self.env.now(), error.clone()));
         connected

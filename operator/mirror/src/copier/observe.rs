@@ -84,6 +84,14 @@ fn known_progress<E: Env>(session: &Session<'_, E>, at: &TopicPartition, route: 
     own.filter(|_| is_current).or_else(|| Progress::stored(&session.store, route, at.partition.0))
 }
 
+/// The source and target offsets of the last record that a copy with this end still has, and the source offset to copy
+/// after it.
+fn last_surviving(progress: &Progress, end: i64) -> Option<(i64, i64, i64)> {
+    let mut progress = progress.clone();
+    progress.rewind(end);
+    progress.map.last_record().map(|(source, target)| (source, target, progress.next))
+}
+
 /// Returns one result for each of `due`.
 pub(super) async fn observe<E: Env>(
     session: &Session<'_, E>,
@@ -110,7 +118,7 @@ pub(super) async fn observe<E: Env>(
         due.iter().map(|(at, route)| known_progress(session, at, route)).collect();
     let last_offsets = targets.iter().zip(&known).filter_map(|(at, known)| {
         let log = *target_starts.get(at)?.as_ref().ok()?..*target_ends.get(at)?.as_ref().ok()?;
-        let last = if keeps_offsets { log.end - 1 } else { known.as_ref()?.map.last_record()?.1 };
+        let last = if keeps_offsets { log.end - 1 } else { last_surviving(known.as_ref()?, log.end)?.1 };
         log.contains(&last).then(|| (at.clone(), last))
     });
     let last_records = fingerprints(&link.target, last_offsets.collect(), keeps_offsets).await;
@@ -138,7 +146,7 @@ pub(super) async fn observe<E: Env>(
             (*last_records.get(target)?.as_ref().ok()?, known.as_ref());
         let mut next = *target_ends.get(target)?.as_ref().ok()?;
         if !keeps_offsets {
-            (record.offset, next) = (known?.map.last_record()?.0, known?.next);
+            (record.offset, _, next) = last_surviving(known?, next)?;
         }
         // Compaction may have removed a final tombstone from the copy.
         if is_compacted(&target_configs, &target.topic) != Some(false) {
@@ -193,4 +201,24 @@ pub(super) async fn observe<E: Env>(
         })
     };
     Ok(due.iter().zip(known).map(observe_one).collect())
+}
+
+/// For each of `due`, whether the source still has what was copied from it.
+pub(crate) async fn agrees<E: Env>(
+    session: &Session<'_, E>,
+    due: &[(TopicPartition, Arc<Route>)],
+) -> Vec<bool> {
+    let agrees = |observed: Result<Observed, Problem>| {
+        observed.is_ok_and(|Observed { logs, known, .. }| {
+            let next = if session.link.keeps_offsets() {
+                logs.target.end
+            } else {
+                known.map_or(0, |known| known.next)
+            };
+            next <= logs.source.end && !matches!(logs.last_record, Comparison::Differs(_))
+        })
+    };
+    observe(session, due)
+        .await
+        .map_or_else(|_| vec![false; due.len()], |all| all.into_iter().map(agrees).collect())
 }

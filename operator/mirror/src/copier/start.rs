@@ -28,7 +28,8 @@ pub(super) struct Started {
     pub(super) target_end: i64,
     pub(super) producer: Option<IdempotentProducer>,
     pub(super) batch_bytes_max: usize,
-    pub(super) follows_log_start: bool,
+    /// The log starts of the copy and of the source, if the copy's follows.
+    pub(super) log_starts: Option<(i64, i64)>,
     pub(super) tombstone_ms: Option<i64>,
 }
 
@@ -101,7 +102,8 @@ async fn try_start<E: Env>(
             producer,
             batch_bytes_max: batch_bytes_max.and_then(|bytes| usize::try_from(bytes).ok()).unwrap_or(1 << 20),
             // Otherwise the link would delete records that only the adopted topic has.
-            follows_log_start: follows_log_start && logs.target.start >= progress.history_end,
+            log_starts: (follows_log_start && logs.target.start >= progress.history_end)
+                .then_some((logs.target.start, logs.source.start)),
             tombstone_ms,
             progress,
         })

@@ -1,0 +1,98 @@
+//! Finds, from offsets and times alone, the partitions whose copies may no longer agree with their sources.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::kafka_mirror_link::LinkState;
+use api::mirror_worker::Reason;
+use client::OffsetSpec;
+use env::Env;
+use model::TopicPartition;
+
+use super::{Offsets, offsets};
+use crate::findings::Finding;
+use crate::link::Session;
+use crate::partition::PartitionState;
+
+/// How far a partition was copied before its offsets were listed.
+pub(super) struct Position {
+    pub(super) next: i64,
+    target: TopicPartition,
+    /// The copy reaches at least this offset.
+    target_end: i64,
+    /// The copy starts at this offset or later.
+    target_start: i64,
+    is_paused: bool,
+}
+
+pub(super) fn positions<E: Env>(session: &Session<'_, E>) -> BTreeMap<TopicPartition, Position> {
+    let position = |(at, partition): (&TopicPartition, &PartitionState)| {
+        let progress = partition.progress.as_ref().filter(|_| partition.problem.is_none())?;
+        let is_paused = partition.route.state == LinkState::Paused;
+        let target_end = match session.link.keeps_offsets() {
+            // Before its first fetch, a copy may be shorter than where it starts.
+            true => progress
+                .epochs
+                .first()
+                .filter(|(_, first)| *first < progress.next)
+                .map_or(0, |_| progress.next),
+            false => progress.map.last_record().map_or(0, |(_, last)| last + 1),
+        };
+        let follows = partition.follows_log_start && partition.is_copying;
+        let target_start = if follows { partition.lag.source_start.min(target_end) } else { 0 };
+        let target = partition.route.target_of(at);
+        Some((at.clone(), Position { next: progress.next, target, target_end, target_start, is_paused }))
+    };
+    session.link.monitor.lock().partitions.iter().filter_map(position).collect()
+}
+
+/// The partitions whose logs contradict their positions. A paused partition fetches nothing that would show that, and an
+/// idle one writes nothing.
+pub(super) async fn contradicted<E: Env>(
+    session: &Session<'_, E>,
+    positions: &BTreeMap<TopicPartition, Position>,
+    is_thorough: bool,
+) -> BTreeSet<TopicPartition> {
+    let link = session.link;
+    let paused = Vec::from_iter(positions.iter().filter(|(_, it)| it.is_paused).map(|(at, _)| at.clone()));
+    let copies = Vec::from_iter(positions.values().map(|it| it.target.clone()));
+    let following = Vec::from_iter(
+        positions.values().filter(|it| is_thorough && it.target_start > 0).map(|it| it.target.clone()),
+    );
+    let (starts, copy_starts, copy_ends) = futures::join!(
+        offsets(&link.source, &paused, OffsetSpec::Earliest),
+        offsets(&link.target, &following, OffsetSpec::Earliest),
+        offsets(&link.target, &copies, OffsetSpec::Latest),
+    );
+    let listed = |offsets: &Offsets, at| offsets.get(at)?.as_ref().ok().copied();
+    let contradicted = positions.iter().filter(|(at, it)| {
+        listed(&starts, *at).is_some_and(|start| start > it.next)
+            || listed(&copy_starts, &it.target).is_some_and(|start| start < it.target_start)
+            || listed(&copy_ends, &it.target).is_some_and(|end| end < it.target_end)
+            || it.is_paused && is_thorough
+    });
+    contradicted.map(|(at, _)| at.clone()).collect()
+}
+
+/// Stores a warning if the copy of a compacted partition has been behind for so long that it may miss tombstones.
+pub(crate) fn check_tombstones<E: Env>(session: &Session<'_, E>, at: &TopicPartition) {
+    let state = session.link.monitor.lock();
+    let Some(PartitionState { route, lag, progress: Some(progress), tombstone_ms: Some(limit), .. }) =
+        state.partitions.get(at)
+    else {
+        return;
+    };
+    let earlier = state.base.earlier_lags.get(&at.topic).filter(|_| !lag.has_caught_up);
+    let earlier = earlier.map(|lag| lag.measured_at_ms.saturating_sub((lag.seconds * 1000.0) as i64));
+    let since =
+        earlier.into_iter().chain(lag.seen_complete_at).min().unwrap_or(i64::MAX).max(progress.began_at_ms);
+    if lag.records() > 0 && lag.measured_at.saturating_sub(since) > *limit {
+        let message = format!(
+            "the copy of {at} has been further behind than delete.retention.ms ({limit}), so keys that were deleted on the \
+             source may stay in the copy; raise that config, and see docs/concepts/mirroring.md#copying-a-topic-again"
+        );
+        session.raise(
+            &route.copy_id,
+            &Finding::new(Reason::TombstonesAtRisk, at, (progress.next, lag.source_end), message),
+        );
+    }
+}
