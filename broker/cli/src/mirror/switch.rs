@@ -55,9 +55,9 @@ pub struct Release {
 
 pub async fn fail_over(env: Machine, args: FailOver) -> Outcome {
     let client = args.connect.client(env)?;
+    let mut known = name::marked_links(&client).await?;
     // A failover must work without the state topics.
     let with_state = ::mirror::links(&client).await.ok();
-    let mut known = name::marked_links(&client).await?;
     known.extend(with_state.iter().flatten().cloned());
     let id = &name::resolve(&args.link, &known)?;
     let stored = ::mirror::switched_topics(&client, id).await?;
