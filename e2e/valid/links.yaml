@@ -20,7 +20,7 @@ spec:
     authentication: {type: tls, certificate: {name: new, key: tls.crt}, key: {name: new, key: tls.key}}
   mode: MirrorMaker2
   state: Paused
-  topics: {include: ['shop\..*'], exclude: ['.*\.tmp'], startFrom: Latest, overrides: [{name: shop.orders, state: Mirroring}]}
+  topics: {include: ['shop\..*'], exclude: ['.*\.tmp'], startFrom: Latest, overrides: [{name: shop.orders, state: Mirroring}, {name: shop.carts, onGap: Stop}]}
   groups: {include: [shop-.*], exclude: [], intervalSeconds: 30}
   configs: {exclude: [retention.bytes], set: {retention.ms: 604800000}}
   acls: {sync: true}
