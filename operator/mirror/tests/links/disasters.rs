@@ -172,7 +172,6 @@ impl<'a> Run<'a> {
                 b.lose_tail(&self.copy, index, offset).await;
                 let model = &mut self.models[index as usize];
                 model.copy.retain(|row| row.offset < offset);
-                model.stored.remove(&Reason::SourceTruncated);
                 model.stored.remove(&Reason::LocalRecords);
                 (model.has_lost_records, model.is_tail_lost, model.may_be_reordered) =
                     (true, true, model.allows_duplicates);

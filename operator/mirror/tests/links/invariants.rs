@@ -119,6 +119,11 @@ impl Model {
         if self.is_stopped(report) && !self.has_lost_records {
             return Err("rule 5: the partition is stopped without a cause".to_owned());
         }
+        // A restore, or a crash soon after a deletion, brings records back, and a lost tail can remove what differed.
+        self.has_gap &= seen.source.first().is_none_or(|first| first.offset >= self.deleted_before);
+        if copied.iter().all(|number| self.history.contains(number)) {
+            self.stored.remove(&Reason::SourceTruncated);
+        }
         // One stored problem can replace another.
         let is_kept =
             |it: &&Reason| reasons.contains(it) || (STOPPING.contains(it) && self.is_stopped(report));
