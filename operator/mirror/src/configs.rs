@@ -1,5 +1,7 @@
 //! Copies the configs of topics. The link sets the source's values, and removes only keys that it has set itself.
 
+mod rules;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,66 +17,12 @@ use crate::lag::offsets;
 use crate::link::{Link, Route, Session};
 use crate::partition::Progress;
 use crate::problem::{Side, is_denied, of_link, of_topic, some_of};
+use rules::{Applied, COMPARED, deletes_more, essential, plan, value};
 
 const INTERVAL: Duration = Duration::from_secs(3);
 const TOPICS_PER_REQUEST: usize = 100;
 const DESCRIBE: &str = "describe the topic's configs";
 const ALTER: &str = "change the topic's configs";
-
-/// Keys that depend on the cluster, or that would make the target refuse or restamp old records.
-const NEVER_COPIED: [&str; 10] = [
-    "follower.replication.throttled.replicas",
-    "leader.replication.throttled.replicas",
-    "message.downconversion.enable",
-    "message.format.version",
-    "message.timestamp.after.max.ms",
-    "message.timestamp.before.max.ms",
-    "message.timestamp.difference.max.ms",
-    "message.timestamp.type",
-    "min.insync.replicas",
-    "unclean.leader.election.enable",
-];
-const NEVER_COPIED_PREFIXES: [&str; 6] =
-    ["confluent.", "local.retention.", "ottla.", "redpanda.", "remote.", "retention.local."];
-/// Keys that decide which records a copy keeps or accepts. They follow the source's broker defaults too.
-const INHERITED: [&str; 6] = [
-    "cleanup.policy",
-    "delete.retention.ms",
-    "max.message.bytes",
-    "min.compaction.lag.ms",
-    "retention.bytes",
-    "retention.ms",
-];
-/// Keys that decide how a promoted topic behaves, and that are not copied or do not follow the source's broker defaults.
-const COMPARED: [&str; 7] = [
-    "compression.type",
-    "max.compaction.lag.ms",
-    "message.timestamp.after.max.ms",
-    "message.timestamp.before.max.ms",
-    "message.timestamp.type",
-    "min.insync.replicas",
-    "unclean.leader.election.enable",
-];
-
-/// The keys that the link has set on a copy, each with whether it came from the source's broker defaults.
-type Applied = BTreeMap<String, bool>;
-
-fn is_copied<E: Env>(link: &Link<E>, entry: &ConfigEntry) -> bool {
-    let key = entry.name.as_str();
-    let is_local =
-        NEVER_COPIED.contains(&key) || NEVER_COPIED_PREFIXES.iter().any(|prefix| key.starts_with(prefix));
-    !is_local && !entry.is_sensitive && !link.filters.excludes_config(key)
-}
-
-/// The values that a copy is to have as its own.
-fn desired<E: Env>(link: &Link<E>, source: &[ConfigEntry]) -> BTreeMap<String, String> {
-    let own = source.iter().filter(|entry| entry.source.is_own() && is_copied(link, entry));
-    let mut desired: BTreeMap<String, String> =
-        own.filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect();
-    desired
-        .extend(link.config.settings.configs.set.iter().map(|(key, value)| (key.clone(), value.to_string())));
-    desired
-}
 
 async fn describe<E: Env>(
     client: &Client<E>,
@@ -82,14 +30,6 @@ async fn describe<E: Env>(
 ) -> Vec<Result<Vec<ConfigEntry>, ClientError>> {
     let resources: Vec<ConfigResource> = names.iter().map(ConfigResource::topic).collect();
     client.describe_configs(&resources, None, false).await.into_iter().map(|(_, entries)| entries).collect()
-}
-
-/// The values of the [`INHERITED`] keys that a copy is to have, and whether each is only a default of the source.
-fn essential<E: Env>(link: &Link<E>, source: &[ConfigEntry]) -> BTreeMap<String, (String, bool)> {
-    let defaults = source.iter().filter(|entry| is_copied(link, entry));
-    let defaults = defaults.filter_map(|entry| Some((entry.name.clone(), (entry.value.clone()?, true))));
-    let all = defaults.chain(desired(link, source).into_iter().map(|(key, value)| (key, (value, false))));
-    all.filter(|(key, _)| INHERITED.contains(&key.as_str())).collect()
 }
 
 /// The configs to create copies with, on a target with these defaults. The other keys follow, because the target may not
@@ -158,54 +98,6 @@ pub(crate) async fn adopt<E: Env>(
     Ok(None)
 }
 
-/// The changes for one copy, the keys that the link has set after them, and the keys that the target does not know.
-fn plan<E: Env>(
-    link: &Link<E>,
-    source: &[ConfigEntry],
-    target: &[ConfigEntry],
-    applied: Option<&Applied>,
-) -> (Vec<AlterConfig>, Applied, Vec<String>) {
-    let desired = desired(link, source);
-    let unknown =
-        desired.keys().filter(|key| target.iter().all(|entry| entry.name != **key)).cloned().collect();
-    let (mut changes, mut set) = (Vec::new(), Applied::new());
-    for current in target {
-        let (key, is_own) = (&current.name, current.source.is_own());
-        let upstream = source.iter().find(|entry| entry.name == *key);
-        let inherited = upstream.filter(|entry| INHERITED.contains(&key.as_str()) && is_copied(link, entry));
-        let (value, is_inherited) = match (
-            desired.get(key),
-            inherited.and_then(|entry| entry.value.as_ref()),
-            applied.and_then(|applied| applied.get(key)),
-        ) {
-            (Some(value), ..) => (value, false),
-            (None, Some(value), Some(true)) if is_own => (value, true),
-            // The copy was created with it.
-            (None, Some(value), None)
-                if is_own && applied.is_none() && current.value.as_ref() == Some(value) =>
-            {
-                (value, true)
-            }
-            (None, Some(value), _) if !is_own && current.value.as_ref() != Some(value) => (value, true),
-            // A key that was excluded later keeps its value.
-            (None, _, Some(_)) if is_own && !link.filters.excludes_config(key) => {
-                changes.push(AlterConfig { name: key.clone(), op: AlterConfigOp::Delete, value: None });
-                continue;
-            }
-            _ => continue,
-        };
-        set.insert(key.clone(), is_inherited);
-        if !is_own || current.value.as_ref() != Some(value) {
-            changes.push(AlterConfig {
-                name: key.clone(),
-                op: AlterConfigOp::Set,
-                value: Some(value.clone()),
-            });
-        }
-    }
-    (changes, set, unknown)
-}
-
 /// What came of one round.
 #[derive(Default)]
 struct Synced {
@@ -252,24 +144,6 @@ async fn sync_all<E: Env>(session: &Session<'_, E>, routes: &BTreeMap<String, Ar
         sync(session, chunk, &mut synced).await;
     }
     synced
-}
-
-fn value<'a>(entries: &'a [ConfigEntry], key: &str) -> Option<&'a str> {
-    entries.iter().find(|entry| entry.name == key)?.value.as_deref()
-}
-
-/// Whether a change can make the target delete records that it keeps now.
-fn deletes_more(change: &AlterConfig, current: &[ConfigEntry]) -> bool {
-    let limit =
-        |text: Option<&str>| text?.parse::<i64>().ok().map(|limit| u64::try_from(limit).unwrap_or(u64::MAX));
-    let (new, old) = (change.value.as_deref(), value(current, &change.name));
-    match change.name.as_str() {
-        "retention.ms" | "retention.bytes" => limit(new) < limit(old),
-        "cleanup.policy" => new.is_none_or(|new| {
-            new.split(',').any(|policy| !old.is_some_and(|old| old.contains(policy.trim())))
-        }),
-        _ => false,
-    }
 }
 
 /// Whether a copy still has records from before the link adopted it that the source lacks; `None` if that is not known yet.

@@ -356,7 +356,7 @@ impl<'a, E: Env> Copier<'a, E> {
     fn on_started(&mut self, at: &TopicPartition, started: Started) {
         let Some(slot) = self.slots.get_mut(at) else { return };
         let (route, next) = (Arc::clone(&slot.route), started.progress.next);
-        let position = FetchPosition { offset: Offset(next), epoch: started.progress.epoch_before(next) };
+        let position = FetchPosition { offset: Offset(next), epoch: started.epoch };
         let is_paused = route.state == LinkState::Paused;
         let target = route.target_of(at);
         slot.phase = match is_paused {

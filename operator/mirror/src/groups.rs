@@ -5,27 +5,27 @@
 
 mod local_records;
 mod offset;
+mod translate;
 mod trust;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use api::kafka_mirror_link::LinkState;
 use api::mirror_worker::{Problem, Reason};
-use client::{ClientError, ListedGroup, OffsetCommit, OffsetSpec};
+use client::{ClientError, ListedGroup, OffsetCommit};
 use env::Env;
 use futures::{FutureExt, StreamExt, stream};
-use model::{ErrorCode, LeaderEpoch, Offset, TopicPartition};
+use model::{ErrorCode, TopicPartition};
 
 use crate::flush::flush;
 use crate::link::{Route, Session};
-use crate::partition::Progress;
+use crate::mm2;
 use crate::problem::{Side, cause, is_denied, of_link, some_of};
 use crate::returning::RETURNED_PREFIX;
-use crate::{lag, mm2};
 use offset::{Copied, Translation};
+use translate::translate;
 pub(crate) use trust::Comparisons;
 use trust::Trust;
 
@@ -241,39 +241,6 @@ async fn copy<E: Env>(
     .await
 }
 
-/// The log starts and ends of the copies in which groups have offsets, by their partitions on the target.
-async fn logs<E: Env>(
-    session: &Session<'_, E>,
-    copies: &[TopicPartition],
-    synced: &mut Synced,
-) -> BTreeMap<TopicPartition, Range<i64>> {
-    let link = session.link;
-    let starts = lag::offsets(&link.target, copies, OffsetSpec::Earliest).await;
-    let ends = match link.keeps_offsets() {
-        // Only while the topic is a mirror does its log end say what was copied.
-        true => link
-            .target
-            .mirror_end_offsets(link.id(), copies)
-            .await
-            .into_iter()
-            .map(|(at, end)| (at, end.map(|end| end.0)))
-            .collect(),
-        false => lag::offsets(&link.target, copies, OffsetSpec::Latest).await,
-    };
-    let mut logs = BTreeMap::new();
-    for ((at, start), end) in starts.into_iter().zip(ends.into_values()) {
-        match start.and_then(|start| Ok(start..end?)) {
-            Ok(log) => drop(logs.insert(at, log)),
-            Err(error) => synced.problems.push(failure(Side::Target, "find the log end", &error)),
-        }
-    }
-    logs
-}
-
-fn key(route: &Route, at: &TopicPartition, group: &str) -> String {
-    format!("group/{}/{}/{group}", route.copy_id, at.partition)
-}
-
 async fn current_offsets<E: Env>(
     session: &Session<'_, E>,
     group: &str,
@@ -282,110 +249,6 @@ async fn current_offsets<E: Env>(
         Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => Ok(BTreeMap::new()),
         current => current,
     }
-}
-
-/// A group's offsets on the target in the topics where it has not moved since they were the source of a promotion. Those
-/// count as copied, so that a reset after the promotion reaches them.
-async fn unmoved<E: Env>(
-    session: &Session<'_, E>,
-    routes: &BTreeMap<String, Arc<Route>>,
-    group: &str,
-    offsets: &BTreeMap<TopicPartition, OffsetCommit>,
-) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
-    let is_first = |at: &TopicPartition| {
-        let route = routes.get(&at.topic).filter(|route| !route.promoted_groups.is_empty());
-        route.is_some_and(|route| session.store.get::<Copied>(&key(route, at, group)).is_none())
-    };
-    if !offsets.keys().any(is_first) {
-        return Ok(BTreeMap::new());
-    }
-    let mut current = current_offsets(session, group).await?;
-    let digests = offset::digests(group, &current);
-    current.retain(|at, _| {
-        routes.get(&at.topic).is_some_and(|route| route.promoted_groups.contains(&digests[&at.topic]))
-    });
-    Ok(current)
-}
-
-async fn translate<'a, E: Env>(
-    session: &Session<'_, E>,
-    routes: &BTreeMap<String, Arc<Route>>,
-    committed: Committed<'a>,
-    trust: &BTreeMap<TopicPartition, Trust>,
-    synced: &mut Synced,
-) -> Result<Vec<(&'a String, Vec<Translated>)>, Problem> {
-    let link = session.link;
-    let peer = mm2::taken_over(session).await?;
-    let sources: BTreeSet<&TopicPartition> =
-        committed.iter().flat_map(|(_, offsets)| offsets.keys()).collect();
-    // Before the logs' ends, which then cover them.
-    let progress_of = |at: &&TopicPartition| {
-        let (state, route) = (link.monitor.lock(), routes.get(&at.topic).filter(|_| !link.keeps_offsets())?);
-        let partition =
-            state.partitions.get(*at).filter(|partition| partition.route.copy_id == route.copy_id)?;
-        Some(((*at).clone(), partition.progress.clone()?))
-    };
-    let progresses: BTreeMap<TopicPartition, Progress> = sources.iter().filter_map(progress_of).collect();
-    let copies: Vec<TopicPartition> =
-        sources.iter().filter_map(|at| Some(routes.get(&at.topic)?.target_of(at))).collect();
-    let logs = logs(session, &copies, synced).await;
-    let (mut translated, mut markers) = (Vec::new(), BTreeMap::new());
-    for (group, offsets) in committed {
-        let unmoved = unmoved(session, routes, group, &offsets).await;
-        let unmoved = unmoved.map_err(|error| failure(Side::Target, "fetch offsets", &error))?;
-        let mut of_group = Vec::new();
-        for (at, commit) in offsets {
-            let (Some(route), source, progress) =
-                (routes.get(&at.topic), commit.offset.0, progresses.get(&at))
-            else {
-                continue;
-            };
-            let (key, target) = (key(route, &at, group), route.target_of(&at));
-            let Some(log) = logs.get(&target) else { continue };
-            let stored: Option<Copied> = session.store.get(&key);
-            let mapped = match (trust.get(&at), progress) {
-                (Some(Trust::Stopped), _) => Some(stored.unwrap_or(Copied(0, log.start, 0))),
-                (Some(Trust::Trusted), None) => link.keeps_offsets().then_some(Copied(source, source, 0)),
-                (Some(Trust::Trusted), Some(progress)) => {
-                    progress.map.translate(source).map(|it| Copied(source, it, progress.rewinds))
-                }
-                _ => None,
-            };
-            let Some(mapped) = mapped else { continue };
-            let previous = stored.or_else(|| match progress {
-                _ if trust[&at] == Trust::Stopped => None,
-                None => unmoved.get(&target).map(|current| Copied(current.offset.0, current.offset.0, 0)),
-                Some(progress) => {
-                    let (source, offset) =
-                        *peer.as_ref()?.checkpoints.get(&(group.clone(), target.clone()))?;
-                    (!progress.ignores_peer && offset <= progress.map.end())
-                        .then_some(Copied(source, offset, 0))
-                }
-            });
-            // Another producer's record may have got the offset that the map leaves for the last marker.
-            let marker = progress.and_then(|it| it.map.last_marker()).filter(|_| link.is_transactional());
-            let marker =
-                marker.filter(|marker| mapped.1 > *marker && previous.is_none_or(|it| it.1 <= *marker));
-            if let Some(marker) = marker.filter(|_| !markers.contains_key(&at)) {
-                markers.insert(
-                    at.clone(),
-                    local_records::search(session, route, &at, (marker, marker + 1), &[]).await,
-                );
-            }
-            let limit = progress.and_then(|progress| local_records::limit(session, route, &at, progress));
-            let limit = limit.into_iter().chain(marker.filter(|_| !markers[&at])).min();
-            let offsets = Translation::new(mapped, previous, log, limit);
-            let commit = OffsetCommit {
-                offset: Offset(offsets.new.1),
-                leader_epoch: LeaderEpoch::NONE,
-                topic_id: route.target_id,
-                ..commit
-            };
-            of_group.push(Translated { key, target, offsets, commit, is_stored: stored.is_some() });
-        }
-        translated.push((group, of_group));
-    }
-    Ok(translated)
 }
 
 /// Stores the offsets that have changed, and in mode MirrorMaker2 writes their checkpoints.

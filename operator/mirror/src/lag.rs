@@ -83,7 +83,7 @@ pub(crate) async fn held_back<E: Env>(
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let link = session.link;
     session.routes().await;
-    let (mut was_failing, mut rounds) = (false, 0);
+    let (mut was_failing, mut rounds, mut positions) = (false, 0, BTreeMap::new());
     loop {
         link.env()
             .sleep(if rounds < 20 && !link.monitor.lock().is_measured { FIRST_INTERVAL } else { INTERVAL })
@@ -91,7 +91,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
         rounds += 1;
         let partitions: Vec<TopicPartition> = link.monitor.lock().partitions.keys().cloned().collect();
         let now = link.env().wall_clock().0;
-        let positions = positions(session);
+        positions = self::positions(session, &positions);
         let (ends, contradicted) = futures::join!(
             offsets(&link.source, &partitions, OffsetSpec::Latest),
             contradicted(session, &positions, rounds % THOROUGH_ROUNDS == 0),

@@ -16,11 +16,13 @@ use api::kafka_mirror_link::{LinkState, StartFrom};
 use api::mirror_worker::{Problem, Reason, TopicReport, TopicState, origins_topic};
 use client::{Client, ClientError, Topic};
 use env::Env;
+use serde::de::IgnoredAny;
 
 use crate::beginning::{self, Beginning};
-use crate::findings::keep_advice;
+use crate::findings::{keep_advice, ways_out};
 use crate::link::{Route, Routes, Session};
 use crate::mark::Stage;
+use crate::partition::Progress;
 use crate::problem::{Side, is_unsupported, of_link, of_topic, some_of};
 use crate::scope::Scope;
 pub(crate) use decide::ClusterSnapshot;
@@ -124,6 +126,7 @@ pub(crate) async fn discover<E: Env>(
             {
                 (topic, Decision::AfterPromotion)
             }
+            Decision::Copy(route) => (topic, with_all_partitions(session, route, topic)),
             decision => (topic, decision),
         });
     }
@@ -195,6 +198,20 @@ pub(crate) async fn discover<E: Env>(
     }
     (state.base.topics, state.base.recopy, state.is_discovered) = (topics, recopy, true);
     Ok(Round { routes, states, is_busy })
+}
+
+/// Refuses a source topic that lacks a partition which the link has copied from, as after a restore.
+fn with_all_partitions<E: Env>(session: &Session<'_, E>, route: Route, topic: &Topic) -> Decision {
+    let count = topic.partitions.len() as i32;
+    if session.store.get::<IgnoredAny>(&Progress::key(&route.copy_id, count)).is_none() {
+        return Decision::Copy(route);
+    }
+    let message = format!(
+        "topic {} has lost its partition {count} on the source, so it was restored or recreated; {}",
+        topic.name,
+        ways_out(session.link.config.settings.mode)
+    );
+    Decision::Refuse(of_topic(Reason::SourceChanged, &topic.name, message))
 }
 
 /// Adds the link's copies whose source topics are gone to `topics`, and refuses each that is not switched.

@@ -196,7 +196,8 @@ impl<E: Env> Current<E> {
         }
         for (share, offsets) in shares.iter_mut().zip(&offsets).filter(|(_, offsets)| !offsets.is_empty()) {
             // The target has put a batch where earlier records were, so it has lost those.
-            if let Some((from, to)) = share.progress.lost_from(offsets[0].0) {
+            let (from, to) = (offsets[0].0, share.progress.map.end());
+            if (0..to).contains(&from) {
                 let found =
                     finding(MirrorMode::MirrorMaker2, &share.source, Difference::TargetTruncated(from, to));
                 let problem = found.reported(&share.source.topic);
@@ -207,6 +208,7 @@ impl<E: Env> Current<E> {
                 share.progress.add_batch(&piece.runs, offset.0);
             }
             share.progress.map.add_marker();
+            share.progress.note_producer(self.producer.identity().id().0);
         }
         Ok(offsets)
     }

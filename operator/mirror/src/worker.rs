@@ -1,17 +1,18 @@
 //! A worker's life: it joins the link's group, and runs everything else for one generation at a time.
 
+mod membership;
+
 use std::pin::pin;
 use std::task::Poll;
 use std::time::Duration;
 
 use api::kafka_mirror_link::LinkState;
-use api::mirror_worker::{Problem, Reason, Report, TopicReport, WorkerConfig, origins_topic, state_topic};
-use client::{Client, ClientError, Rank, RankedMember};
+use api::mirror_worker::{Problem, Reason, Report, TopicReport, WorkerConfig, state_topic};
+use client::{Client, ClientError, RankedMember};
 use env::Env;
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all, maybe_done};
 use model::{ErrorCode, Instant};
-use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::buffers::Buffers;
@@ -21,13 +22,10 @@ use crate::link::{Link, Session};
 use crate::monitor::{Monitor, State};
 use crate::problem::{Side, of_link};
 use crate::promotion::Promotion;
-use crate::store::{Pair, REPORT_PREFIX, Store, ensure_topic};
-use crate::{
-    acls, configs, copier, groups, hidden_groups, lag, mm2, peers, returning, switch, topics, transaction,
-};
+use crate::store::{Pair, REPORT_PREFIX};
+use crate::{acls, configs, copier, groups, hidden_groups, lag, mm2, peers, returning, switch, topics};
+use membership::{SESSION_TIMEOUT, heartbeat, is_rebalance, join};
 
-const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
-const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_secs(1);
 const STORE_INTERVAL: Duration = Duration::from_secs(2);
 const DISCOVERY_INTERVAL: Duration = Duration::from_secs(2);
@@ -150,69 +148,6 @@ async fn take_part<E: Env>(link: &Link<E>, mut is_stopping: watch::Receiver<bool
                     link.monitor.set_outcome::<()>("group", Err(Side::Target.failed(action, &error)));
                 }
             }
-        }
-    }
-}
-
-fn is_rebalance(error: &ClientError) -> bool {
-    use ErrorCode::{IllegalGeneration, RebalanceInProgress, UnknownMemberId};
-    matches!(error.code(), Some(RebalanceInProgress | IllegalGeneration | UnknownMemberId))
-}
-
-async fn join<E: Env>(link: &Link<E>) -> Result<Session<'_, E>, (&'static str, ClientError)> {
-    let during = |action| move |error| (action, error);
-    link.target.refresh().await.map_err(during("connect to a broker"))?;
-    if link.keeps_offsets() {
-        link.target.describe_mirror_topics().await.map_err(during("list the mirror topics"))?;
-    } else {
-        ensure_topic(&link.target, &origins_topic(link.id()))
-            .await
-            .map_err(during("create the topic of origins"))?;
-    }
-    ensure_topic(&link.target, &state_topic(link.id())).await.map_err(during("create the state topic"))?;
-    let rank = link.member.join().await.map_err(during("join the workers' group"))?;
-    let member_until = Mutex::new(link.env().now() + SESSION_TIMEOUT);
-    let store = tokio::select! {
-        biased;
-        store = claim(link, rank).boxed() => store.map_err(during("read the state topic"))?,
-        error = heartbeat(link, rank, &member_until).boxed() => return Err(("stay in the workers' group", error)),
-    };
-    // Only a claim that was written within the generation is ordered correctly against those of later owners.
-    confirm(link, rank, &member_until).await.map_err(during("stay in the workers' group"))?;
-    let (routes, returning, group_sync, flushing, mm2_state) = Default::default();
-    Ok(Session { link, rank, member_until, store, routes, returning, group_sync, flushing, mm2_state })
-}
-
-async fn claim<E: Env>(link: &Link<E>, rank: Rank) -> Result<Store<E>, ClientError> {
-    let store = Store::claim(&link.target, link.id(), rank).await?;
-    if link.is_transactional()
-        && !store.is_complete().await
-        && let Err(error) = transaction::fence(link, &store, rank).await
-    {
-        tracing::info!(%error, "failed to fence the previous workers; waiting for their transactions to end");
-    }
-    store.complete().await?;
-    Ok(store)
-}
-
-/// Sends one heartbeat. The coordinator counts the session from when it arrives, which is not before it was sent.
-async fn confirm<E: Env>(
-    link: &Link<E>,
-    rank: Rank,
-    member_until: &Mutex<Instant>,
-) -> Result<(), ClientError> {
-    let sent_at = link.env().now();
-    link.member.heartbeat(rank).await.map(|()| *member_until.lock() = sent_at + SESSION_TIMEOUT)
-}
-
-/// Sends heartbeats until the generation is over, and returns why.
-async fn heartbeat<E: Env>(link: &Link<E>, rank: Rank, member_until: &Mutex<Instant>) -> ClientError {
-    loop {
-        link.env().sleep(HEARTBEAT_INTERVAL).await;
-        match confirm(link, rank, member_until).await {
-            Ok(()) => {}
-            Err(error) if is_rebalance(&error) || link.env().now() > *member_until.lock() => return error,
-            Err(error) => tracing::debug!(%error, "failed to send a heartbeat; retrying"),
         }
     }
 }

@@ -394,7 +394,7 @@ reasons! {
         TargetAuthorizationFailed,
         /// The target refused a topic, a config or records. See its error in the message.
         TargetRefused,
-        /// The copy lost records, and `exactlyOnce` cannot copy them again. Save what you need, then approve the
+        /// The copy lost records that cannot be copied again. Save what you need, then approve the
         /// recopy.
         TargetTruncated,
         /// The target does not respond. Check the address, and that the worker can reach every advertised

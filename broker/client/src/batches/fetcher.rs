@@ -190,7 +190,11 @@ impl<E: Env> BatchFetcher<E> {
             return;
         };
         let leader = self.leaders.entry(id).or_default();
-        if assigned.position.epoch != LeaderEpoch::NONE && epoch != LeaderEpoch::NONE {
+        // After an error, the first response interrupts the partition anyway.
+        if assigned.position.epoch != LeaderEpoch::NONE
+            && epoch != LeaderEpoch::NONE
+            && assigned.failing.is_none()
+        {
             leader.unchecked.insert(partition.clone());
         }
         self.update_session(partition);

@@ -153,7 +153,7 @@ pub enum Reason {
     SourceChanged,
     /// The source lost records that were already copied.
     SourceTruncated,
-    /// The copy lost records, and `exactlyOnce` cannot copy them again.
+    /// The copy lost records that cannot be copied again.
     TargetTruncated,
     /// The source deleted records that were not copied.
     RecordsLost,

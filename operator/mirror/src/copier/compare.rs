@@ -85,6 +85,15 @@ fn first_batch(fetched: &FetchedPartition) -> Option<(BatchHeader, Option<Bytes>
 fn last_in_batch(fetched: &FetchedPartition, keeps_offsets: bool) -> Option<Result<Fingerprint, i64>> {
     let (header, bytes) = first_batch(fetched)?;
     let is_stamped = !keeps_offsets && header.attributes.timestamp_type() != TimestampType::CreateTime;
+    // A marker has taken the place of a record.
+    if !keeps_offsets && header.attributes.is_control() && header.base_offset == fetched.first_offset {
+        return Some(Ok(Fingerprint {
+            offset: header.base_offset.0,
+            producer_id: -1,
+            timestamp: None,
+            contents: [None; 2],
+        }));
+    }
     let mut last = None;
     if let Some(bytes) = bytes {
         let visit = |record: &RecordView<'_>| {

@@ -180,11 +180,18 @@ pub(super) async fn observe<E: Env>(
                 .min(source.end)
                 .max(first);
         }
-        if let (Some(known), Some(last)) = (&mut known, readable(&last_records, &target, Side::Target)?) {
-            known.note_producer(if keeps_offsets { -1 } else { last.producer_id });
-        }
         let last_record = readable(&comparisons, at, Side::Source)?.unwrap_or(Some(Comparison::Unknown));
-        let last_record = last_record.ok_or_else(|| lagging(Side::Source, at))?;
+        let mut last_record = last_record.ok_or_else(|| lagging(Side::Source, at))?;
+        let last = readable(&last_records, &target, Side::Target)?.filter(|_| !keeps_offsets);
+        if let Some((known, last)) = known.as_mut().zip(last) {
+            match last_record {
+                Comparison::Differs(_) if !known.producers.contains(&last.producer_id) => {
+                    last_record = Comparison::Replaced(last.offset)
+                }
+                // The first release and MirrorMaker 2 store no producer ids.
+                _ => known.note_producer(last.producer_id),
+            }
+        }
         if !keeps_offsets {
             found(&target_configs, &target.topic, (Side::Target, "describe the topic's configs"))?;
         }
@@ -215,7 +222,7 @@ pub(crate) async fn agrees<E: Env>(
             } else {
                 known.map_or(0, |known| known.next)
             };
-            next <= logs.source.end && !matches!(logs.last_record, Comparison::Differs(_))
+            next <= logs.source.end && matches!(logs.last_record, Comparison::Equal | Comparison::Unknown)
         })
     };
     observe(session, due)

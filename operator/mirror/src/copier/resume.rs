@@ -15,6 +15,8 @@ pub(super) enum Comparison {
     Equal,
     /// The source has something else at this offset.
     Differs(i64),
+    /// The copy has something at this offset that the link has not written.
+    Replaced(i64),
     /// Nothing was copied, or one side has deleted or compacted the record.
     Unknown,
 }
@@ -84,6 +86,9 @@ pub(super) fn renumbering(
             warnings.push(Difference::MarkerExpired(peer.next));
             progress.next += 1;
         }
+    }
+    if let Comparison::Replaced(offset) = logs.last_record {
+        return Err(Difference::TargetTruncated(offset, progress.map.end()));
     }
     if let Some((from, to)) = progress.lost_from(end) {
         // What remains of a transaction may be aborted, so copying again could lose or repeat records.

@@ -6,7 +6,7 @@ use api::kafka_mirror_link::LinkState;
 use api::mirror_worker::{Problem, Reason};
 use client::IdempotentProducer;
 use env::Env;
-use model::TopicPartition;
+use model::{LeaderEpoch, TopicPartition};
 
 use super::Attempt;
 use super::compare::ends_before;
@@ -25,6 +25,8 @@ const SKIPPED_MS: i64 = 24 * 3_600_000;
 /// A partition that is ready to be copied.
 pub(super) struct Started {
     pub(super) progress: Progress,
+    /// The leader epoch that the source must have before the position.
+    pub(super) epoch: LeaderEpoch,
     pub(super) target_end: i64,
     pub(super) producer: Option<IdempotentProducer>,
     pub(super) batch_bytes_max: usize,
@@ -98,6 +100,12 @@ async fn try_start<E: Env>(
             records.push(progress_record(session, route, at, &progress));
         }
         Ok(Started {
+            // A broker may forget the epochs of the records that it has deleted.
+            epoch: if progress.next > logs.source.start {
+                progress.epoch_before(progress.next)
+            } else {
+                LeaderEpoch::NONE
+            },
             target_end: logs.target.end,
             producer,
             batch_bytes_max: batch_bytes_max.and_then(|bytes| usize::try_from(bytes).ok()).unwrap_or(1 << 20),

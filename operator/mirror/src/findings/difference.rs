@@ -72,7 +72,7 @@ pub(crate) fn finding(mode: MirrorMode, at: &TopicPartition, difference: Differe
             Reason::TargetTruncated,
             (from, to),
             format!(
-                "the copy of {at} has lost its {}, and exactlyOnce cannot copy them again; {ways_out}",
+                "the copy of {at} has lost its {} and possibly earlier ones, which cannot be copied again in their place; {ways_out}",
                 range(from, to)
             ),
         ),

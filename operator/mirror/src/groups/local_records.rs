@@ -1,6 +1,8 @@
 //! Finds the first record that another producer has written to a copy, in mode MirrorMaker2. No group has read it on the
 //! source, so no offset may pass it.
 
+use std::ops::Range;
+
 use api::mirror_worker::{HEARTBEATS_TOPIC, Reason};
 use client::{Client, ClientError};
 use env::Env;
@@ -105,6 +107,27 @@ pub(super) async fn search_gaps<E: Env>(session: &Session<'_, E>) {
                     .for_each(|progress| progress.gaps.retain(|other| *other != gap));
                 partition.is_dirty |= partition.is_copying;
             }
+        }
+    }
+}
+
+/// The first of the other producers' records with which the mapped part of a stopped partition's copy ends. They can have
+/// taken the offsets of records that it has lost.
+pub(super) async fn limit_of_stopped<E: Env>(
+    session: &Session<'_, E>,
+    route: &Route,
+    at: &TopicPartition,
+    log: &Range<i64>,
+) -> Option<i64> {
+    let progress =
+        Progress::stored(&session.store, route, at.partition.0).filter(|it| !it.producers.is_empty())?;
+    let (target, end, mut length) = (route.target_of(at), log.end.min(progress.map.end()), 4);
+    loop {
+        let from = end.saturating_sub(length).max(log.start);
+        match first_local(&session.link.target, &target, (from, end), &progress.producers).await.ok()? {
+            // One offset may be a marker.
+            Some(offset) if offset <= from + 1 && from > log.start => length = length.saturating_mul(4),
+            found => return found,
         }
     }
 }

@@ -24,7 +24,11 @@ pub(super) struct Position {
     is_paused: bool,
 }
 
-pub(super) fn positions<E: Env>(session: &Session<'_, E>) -> BTreeMap<TopicPartition, Position> {
+/// `earlier` are those of the previous round.
+pub(super) fn positions<E: Env>(
+    session: &Session<'_, E>,
+    earlier: &BTreeMap<TopicPartition, Position>,
+) -> BTreeMap<TopicPartition, Position> {
     let position = |(at, partition): (&TopicPartition, &PartitionState)| {
         let progress = partition.progress.as_ref().filter(|_| partition.problem.is_none())?;
         let is_paused = partition.route.state == LinkState::Paused;
@@ -35,6 +39,13 @@ pub(super) fn positions<E: Env>(session: &Session<'_, E>) -> BTreeMap<TopicParti
                 .first()
                 .filter(|(_, first)| *first < progress.next)
                 .map_or(0, |_| progress.next),
+            // A transaction's marker is written after its commit.
+            false
+                if earlier.get(at).is_some_and(|it| it.next == progress.next)
+                    && progress.map.last_marker().is_some() =>
+            {
+                progress.map.end()
+            }
             false => progress.map.last_record().map_or(0, |(_, last)| last + 1),
         };
         let follows = partition.follows_log_start && partition.is_copying;
