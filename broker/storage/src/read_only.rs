@@ -34,7 +34,10 @@ impl fmt::Display for ReadOnly<'_> {
                 write!(f, "; produce to the source of that link, or promote or fail over the link")
             }
             Self::FencedSource(_) => {
-                write!(f, ", whose promotion moves it to another cluster; produce to the target of that link")
+                write!(
+                    f,
+                    ", whose promotion moves it to another cluster; once that is complete, produce to the target of that link"
+                )
             }
             Self::FailingOver(_) => write!(
                 f,

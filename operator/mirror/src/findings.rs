@@ -79,6 +79,12 @@ pub(crate) fn ways_out(mode: MirrorMode) -> String {
     format!("{}, or approve a new copy (docs/concepts/mirroring.md#copying-a-topic-again)", keep_advice(mode))
 }
 
+/// What remains of a finding: the end of its offsets.
+#[derive(Serialize, Deserialize)]
+struct Cleared {
+    until: i64,
+}
+
 /// The findings of one copy.
 pub(crate) struct Findings<'a, E: Env> {
     pub(crate) store: &'a Store<E>,
@@ -98,9 +104,17 @@ impl<E: Env> Findings<'_, E> {
         self.store.get(&self.key(partition, reason))
     }
 
-    /// Whether there is or was such a finding.
-    pub(crate) fn was_raised(&self, partition: Option<i32>, reason: Reason) -> bool {
-        self.store.get::<serde::de::IgnoredAny>(&self.key(partition, reason)).is_some()
+    /// If such a finding was cleared, the end of its offsets.
+    pub(crate) fn cleared_until(&self, partition: Option<i32>, reason: Reason) -> Option<i64> {
+        self.store.get::<Cleared>(&self.key(partition, reason)).map(|cleared| cleared.until)
+    }
+
+    /// Makes a finding cover the offsets up to `end`.
+    pub(crate) fn extend(&self, finding: Finding, end: i64) {
+        if end > finding.offsets.1 {
+            let offsets = (finding.offsets.0, end);
+            self.store.stage(self.key(finding.partition, finding.reason), &Finding { offsets, ..finding });
+        }
     }
 
     /// The problems that stop a partition.
@@ -122,7 +136,7 @@ impl<E: Env> Findings<'_, E> {
 
     pub(crate) fn clear(&self, finding: &Finding) {
         tracing::info!(reason = ?finding.reason, "cleared: {}", finding.message);
-        self.store.stage(self.key(finding.partition, finding.reason), &());
+        self.store.stage(self.key(finding.partition, finding.reason), &Cleared { until: finding.offsets.1 });
     }
 }
 

@@ -83,7 +83,7 @@ pub(crate) async fn held_back<E: Env>(
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let link = session.link;
     session.routes().await;
-    let (mut was_failing, mut rounds, mut positions) = (false, 0, BTreeMap::new());
+    let (mut was_failing, mut rounds, mut positions, mut connections) = (false, 0, BTreeMap::new(), None);
     loop {
         link.env()
             .sleep(if rounds < 20 && !link.monitor.lock().is_measured { FIRST_INTERVAL } else { INTERVAL })
@@ -92,9 +92,12 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
         let partitions: Vec<TopicPartition> = link.monitor.lock().partitions.keys().cloned().collect();
         let now = link.env().wall_clock().0;
         positions = self::positions(session, &positions);
+        // The source may have been restored if it has closed its connections.
+        let opened = link.source.connections_opened();
+        let has_reconnected = connections.replace(opened).is_some_and(|before| before != opened);
         let (ends, contradicted) = futures::join!(
             offsets(&link.source, &partitions, OffsetSpec::Latest),
-            contradicted(session, &positions, rounds % THOROUGH_ROUNDS == 0),
+            contradicted(session, &positions, has_reconnected || rounds % THOROUGH_ROUNDS == 0),
         );
         let mut problems: Vec<Problem> = Vec::new();
         {

@@ -21,12 +21,12 @@ use crate::lag::{held_back, offsets};
 use crate::link::{Link, Route, Session};
 use crate::mark::{Ends, FENCE_SUFFIX, Info, Stage};
 use crate::peers::{self, Health};
-use crate::problem::{Side, is_denied, is_unsupported};
+use crate::problem::{Side, is_denied, is_unsupported, of_topic};
 use crate::scope::Scope;
 use crate::switch::{change, final_ends, wait_until_writable};
 use crate::topics::{Discovery, Round};
 use crate::{acls, configs, groups};
-use step::{Delay, Fence, Step, Topic, next_steps};
+use step::{Delay, FAILURE_LIMIT, Fence, Step, Topic, next_steps};
 
 /// A read-only copy of the link that takes part in a promotion.
 struct Candidate {
@@ -36,6 +36,7 @@ struct Candidate {
     source: Option<MirrorTopic>,
     route: Option<Arc<Route>>,
     topic: Topic,
+    /// The copy's log ends, if the source is fenced.
     ends: Option<Ends>,
 }
 
@@ -46,6 +47,8 @@ pub(crate) struct Promotion {
     refusals: BTreeMap<String, &'static str>,
     /// Since when something has held up the fenced topics, and whether that is only open transactions.
     held_since: Option<(Instant, bool)>,
+    /// The sum of the fenced topics' log ends on the target.
+    copied: u64,
 }
 
 impl Promotion {
@@ -122,13 +125,29 @@ impl Promotion {
             None => changed.extend(release(session, round, &releases, &mut holding).await),
         }
 
+        let fenced = || candidates.iter().filter(|it| it.topic.is_fenced());
+        let copied = fenced().filter_map(|it| it.ends).fold(0, |sum, ends| ends.sum.wrapping_add(sum));
+        // Whatever the cause is, a copy that does not advance must not keep both sides read-only.
+        let is_standing = std::mem::replace(&mut self.copied, copied) == copied && holding.is_empty();
         let is_failing =
-            candidates.iter().any(|it| it.topic.is_fenced() && it.topic.health != Health::Copying);
+            fenced().any(|it| it.topic.health != Health::Copying || is_standing && !it.topic.is_drained);
         let is_transaction =
             !is_failing && holding.iter().all(|problem| problem.reason == Reason::OpenTransaction);
         let earlier = self.held_since.filter(|(_, was_transaction)| *was_transaction == is_transaction);
         self.held_since = (is_failing || !holding.is_empty())
             .then(|| earlier.unwrap_or((link.env().now(), is_transaction)));
+        let is_late = |(since, _): (Instant, bool)| link.env().now().saturating_since(since) >= FAILURE_LIMIT;
+        if is_standing && self.held_since.is_some_and(is_late) {
+            let standing = fenced().filter(|it| it.topic.health == Health::Copying && !it.topic.is_drained);
+            problems.extend(standing.map(|it| {
+                let message = format!(
+                    "topic {} is read-only on both clusters, and its copy does not reach the source's end; revert the \
+                     promotion to make the source writable, or fail over",
+                    it.copy.name
+                );
+                of_topic(Reason::SourceUnavailable, &it.copy.name, message)
+            }));
+        }
         problems.extend(holding);
         link.monitor.set("promotion", problems, Vec::new());
         has_fenced || !changed.is_empty()
@@ -271,7 +290,7 @@ async fn measure<E: Env>(link: &Link<E>, found: &Discovery, candidates: &mut [Ca
                     .filter(|owner| owner.ends_with(FENCE_SUFFIX));
                 let count = found.source.metadata.topics.get(&route.source)?.partitions.len();
                 match drained(link, route, fence, count).await {
-                    Ok(ends) => (it.ends, it.topic.is_drained) = (ends, ends.is_some()),
+                    Ok(measured) => (it.ends, it.topic.is_drained) = measured,
                     Err(problem) => return Some(Problem { topic: Some(route.source.clone()), ..problem }),
                 }
                 None
@@ -282,18 +301,18 @@ async fn measure<E: Env>(link: &Link<E>, found: &Discovery, candidates: &mut [Ca
     join_all(measurements).await.into_iter().flatten().collect()
 }
 
-/// The log ends of a topic with `count` partitions once the copy has everything. `fence` is the link of the source's mark.
+/// The log ends of the copy of a topic with `count` partitions, and whether it has everything. `fence` is the link of the source's mark.
 async fn drained<E: Env>(
     link: &Link<E>,
     route: &Route,
     fence: Option<&String>,
     count: usize,
-) -> Result<Option<Ends>, Problem> {
+) -> Result<(Option<Ends>, bool), Problem> {
     let failed = |error: ClientError| Side::Source.failed("find the final offsets", &error);
     let partitions: Vec<TopicPartition> = route.source_partitions().collect();
     let ends: Vec<i64> = match fence {
         Some(fence) => final_ends(&link.source, fence, &route.source).await.map_err(failed)?,
-        None if count > partitions.len() => return Ok(None),
+        None if count > partitions.len() => return Ok((None, false)),
         None => offsets(&link.source, &partitions, OffsetSpec::Latest)
             .await
             .into_values()
@@ -301,15 +320,16 @@ async fn drained<E: Env>(
             .map_err(failed)?,
     };
     let copied = match final_ends(&link.target, link.id(), &route.target).await {
-        Err(error) if error.code() == Some(ErrorCode::ProducerFenced) => return Ok(None),
+        Err(error) if error.code() == Some(ErrorCode::ProducerFenced) => return Ok((None, false)),
         copied => copied.map_err(|error| Side::Target.failed("find the log ends", &error))?,
     };
-    if copied.len() >= ends.len() && Ends::of(&copied) == Ends::of(&ends) {
-        return Ok(Some(Ends::of(&ends)));
+    let own = Ends::of(&copied);
+    if copied.len() >= ends.len() && own == Ends::of(&ends) {
+        return Ok((Some(own), true));
     }
     let positions = partitions.into_iter().zip(copied.into_iter().zip(ends));
     let behind = positions.filter(|(_, (copied, end))| copied < end).collect();
-    held_back(&link.source, &behind).await.into_iter().next().map_or(Ok(None), Err)
+    held_back(&link.source, &behind).await.into_iter().next().map_or(Ok((Some(own), false)), Err)
 }
 
 /// Copies what belongs to the topics once more, makes them writable, and returns the names of those that are.

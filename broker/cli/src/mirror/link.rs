@@ -68,6 +68,15 @@ impl Link {
                 _ => topic.state,
             };
         }
+        // A switch ends a topic's problems, and no worker may be left to report that.
+        let is_writable = |name: &String| stored.get(name).copied().is_some_and(is_switched);
+        let ended =
+            report.problems.extract_if(.., |problem| problem.topic.as_ref().is_some_and(is_writable)).count();
+        report.problem_count = report.problem_count.saturating_sub(ended as u64);
+        if !stored.is_empty() && stored.keys().chain(report.topics.keys()).all(is_writable) {
+            report.problem_count = report.problems.len() as u64;
+        }
+        report.recopy.take_if(|recopy| recopy.topics.keys().any(is_writable));
         Self { report, stored, now }
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::mirror_worker::{KnownLag, Problem, TopicReport};
+use api::mirror_worker::{KnownLag, Problem, TopicReport, TopicState};
 use serde_json::{Value, json};
 
 use super::link::{Link, MEASUREMENT_AGE_SECONDS_MAX, Promotion, is_switched};
@@ -94,7 +94,12 @@ fn describe(problem: &Problem) -> String {
 
 fn row(link: &Link, name: &str, is_wide: bool) -> Row {
     let (topic, lag) = (link.report.topics.get(name), link.known_lag(name));
-    let state = topic.map(|topic| topic.state).or(link.stored.get(name).copied()).unwrap_or_default();
+    // A read-only topic that current workers do not report is not selected.
+    let idle = |state| {
+        if state == TopicState::Mirroring && link.report.is_current { TopicState::Paused } else { state }
+    };
+    let state =
+        topic.map(|topic| topic.state).or(link.stored.get(name).copied().map(idle)).unwrap_or_default();
     // An earlier lag does not belong to the report's other figures.
     let measured = topic.filter(|_| lag.is_some() && lag != link.report.earlier_lags.get(name).copied());
     let mut cells = vec![

@@ -164,3 +164,15 @@ fn a_release_says_what_it_does_in_each_state() {
         assert!(text.contains("link 'dr'") && text.contains(effect), "{text}");
     }
 }
+
+#[test]
+fn a_failover_without_a_worker_ends_the_problems_and_the_offer_to_delete() {
+    let link = link(TopicState::FailedOver, |report| {
+        let (reason, topic) = (Reason::SourceTruncated, Some("orders".to_owned()));
+        report.problems = vec![Problem { reason, topic, partition: Some(0), message: String::new() }];
+        report.problem_count = 30;
+        report.recopy = Some(Recopy { topics: [("orders".to_owned(), 5)].into(), ..Recopy::default() });
+    });
+    let text = text(&link);
+    assert!(!text.contains("Problem:") && !text.contains("Approval:"), "{text}");
+}

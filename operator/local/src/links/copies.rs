@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use api::mirror_worker::{Report, TopicState};
+use api::mirror_worker::{Reason, Report, TopicState};
 use env::{Env, machine::Machine};
 use futures::future::join_all;
 use model::Instant;
@@ -37,12 +37,13 @@ pub(crate) async fn wait_for_copies(env: &Machine, links: &mut [ReadyLink], dead
     join_all(links.iter_mut().filter(|link| !link.workers.is_empty()).map(wait)).await;
 }
 
-/// The topics that have no copy yet, and no problem that says why.
+/// The topics that have no copy yet or are being promoted, and no problem that says why.
 fn pending(report: &Report) -> Vec<&str> {
     let has_problem =
         |name: &String| report.problems.iter().any(|problem| problem.topic.as_ref() == Some(name));
-    let pending =
-        report.topics.iter().filter(|(name, topic)| topic.state == TopicState::Pending && !has_problem(name));
+    let pending = report.topics.iter().filter(|(name, topic)| {
+        matches!(topic.state, TopicState::Pending | TopicState::Promoting) && !has_problem(name)
+    });
     pending.map(|(name, _)| name.as_str()).collect()
 }
 
@@ -60,11 +61,15 @@ fn copy_count(report: &Report) -> usize {
 fn problems(report: &Report) -> Vec<String> {
     let mut lines: Vec<String> =
         report.problems.iter().map(|problem| format!("{:?}: {}", problem.reason, problem.message)).collect();
+    let empty = report.warnings.iter().filter(|warning| warning.reason == Reason::NoTopics);
+    lines.extend(empty.map(|warning| format!("{:?}: {}", warning.reason, warning.message)));
     if !is_settled(report) {
         let what = match pending(report)[..] {
             [] => "the workers have not compared the topics yet".to_owned(),
-            [name] => format!("topic {name} has no copy yet"),
-            [name, ref others @ ..] => format!("topic {name} and {} more have no copy yet", others.len()),
+            [name] => format!("topic {name} has no copy yet, or is being promoted"),
+            [name, ref others @ ..] => {
+                format!("topic {name} and {} more have no copy yet, or are being promoted", others.len())
+            }
         };
         lines.push(format!("{what}; the link keeps running, and 'ottla mirror status' shows its progress"));
     }
@@ -73,7 +78,7 @@ fn problems(report: &Report) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use api::mirror_worker::{Problem, Reason, TopicReport};
+    use api::mirror_worker::{Problem, TopicReport};
 
     use super::*;
 

@@ -81,7 +81,15 @@ fn readable<V: Clone>(results: &Results<V>, at: &TopicPartition, side: Side) -> 
 fn known_progress<E: Env>(session: &Session<'_, E>, at: &TopicPartition, route: &Route) -> Option<Progress> {
     let is_current = !session.link.keeps_offsets() && route.state != LinkState::Paused;
     let own = session.link.monitor.lock().partitions.get(at).and_then(|partition| partition.progress.clone());
-    own.filter(|_| is_current).or_else(|| Progress::stored(&session.store, route, at.partition.0))
+    let stored = Progress::stored(&session.store, route, at.partition.0);
+    let Some(mut own) = own.filter(|_| is_current) else { return stored };
+    // Transactions store their producer themselves.
+    stored
+        .iter()
+        .flat_map(|stored| &stored.producers)
+        .filter(|_| session.link.is_transactional())
+        .for_each(|id| own.note_producer(*id));
+    Some(own)
 }
 
 /// The source and target offsets of the last record that a copy with this end still has, and the source offset to copy

@@ -11,7 +11,7 @@ use model::{LeaderEpoch, TopicPartition};
 use super::Attempt;
 use super::compare::ends_before;
 use super::observe::{Observed, found, lagging, observe};
-use super::resume::{self, Decision, Logs};
+use super::resume::{self, Comparison, Decision, Logs};
 use crate::findings::{Difference, finding};
 use crate::flush::progress_record;
 use crate::link::{Route, Session};
@@ -133,13 +133,16 @@ async fn confirm_truncations<E: Env>(
     decided: &mut [Decided],
 ) {
     let missed = |(at, route): &(TopicPartition, Arc<Route>), decided: &Decided| {
-        let differences = match &decided.as_ref().ok()?.1 {
+        let (observed, decision) = decided.as_ref().ok()?;
+        let differences = match decision {
             Ok((_, warnings)) => warnings.as_slice(),
             Err(problem) => std::slice::from_ref(problem),
         };
         differences.iter().find_map(|difference| match (side, *difference) {
             (Side::Source, Difference::SourceTruncated(_, to)) => Some((at.clone(), to)),
-            (Side::Target, Difference::TargetTruncated(_, to) | Difference::CopiedAgain(_, to)) => {
+            (Side::Target, Difference::TargetTruncated(_, to) | Difference::CopiedAgain(_, to))
+                if !matches!(observed.logs.last_record, Comparison::Replaced(_)) =>
+            {
                 Some((route.target_of(at), to))
             }
             _ => None,
@@ -190,7 +193,8 @@ fn apply<E: Env>(
     stored.iter().for_each(|known| findings.clear(known));
     let now = session.link.env().wall_clock().0;
     if let Some((from, to, _)) = progress.skipped.take().filter(|(.., when)| now - when < SKIPPED_MS)
-        && !findings.was_raised(Some(at.partition.0), Reason::RecordsSkipped)
+        && findings.get(Some(at.partition.0), Reason::RecordsSkipped).is_none()
+        && findings.cleared_until(Some(at.partition.0), Reason::RecordsSkipped).is_none()
     {
         raise(Difference::RecordsSkipped(from, to + 1));
     }

@@ -63,19 +63,24 @@ pub(super) async fn search<E: Env>(
 ) -> bool {
     let (target, findings) = (route.target_of(at), session.findings(&route.copy_id));
     // Links write to these topics themselves.
-    if at.topic == HEARTBEATS_TOPIC || findings.get(Some(at.partition.0), Reason::LocalRecords).is_some() {
+    if at.topic == HEARTBEATS_TOPIC {
         return true;
     }
+    if let Some(known) = findings.get(Some(at.partition.0), Reason::LocalRecords) {
+        findings.extend(known, range.1);
+        return true;
+    }
+    // A range is searched again if the worker has stopped before it stored its progress.
+    let accepted = findings.cleared_until(Some(at.partition.0), Reason::LocalRecords);
+    let range = (range.0.max(accepted.unwrap_or(0)), range.1);
     match first_local(&session.link.target, &target, range, own).await {
         Ok(Some(offset)) => {
             let message = format!(
                 "another producer has written to {target} on the target, first at offset {offset}; the offsets of groups \
                  stay before that record, so a group that moves reads everything after it"
             );
-            session.raise(
-                &route.copy_id,
-                &Finding::new(Reason::LocalRecords, at, (offset, offset + 1), message),
-            );
+            session
+                .raise(&route.copy_id, &Finding::new(Reason::LocalRecords, at, (offset, range.1), message));
             true
         }
         Ok(None) => true,

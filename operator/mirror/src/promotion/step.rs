@@ -8,7 +8,7 @@ use std::time::Duration;
 use crate::peers::Health;
 
 /// After a revert, how long a failure that may pass holds up a promotion before it is cancelled.
-const FAILURE_LIMIT: Duration = Duration::from_secs(30);
+pub(super) const FAILURE_LIMIT: Duration = Duration::from_secs(30);
 /// The same for an open transaction. It is Kafka's default `transaction.max.timeout.ms`.
 const TRANSACTION_LIMIT: Duration = Duration::from_secs(15 * 60);
 
