@@ -208,7 +208,13 @@ impl<'a> Run<'a> {
         let outage = self.pick(&outages[..if event == TogglePause { 2 } else { 4 }]);
         self.note(format!("{event:?}, outage {outage:?}"));
         self.link.interrupt(outage).await;
+        if [Outage::Killed, Outage::Hung].contains(&outage) {
+            self.models.iter_mut().for_each(Model::interrupt);
+        }
         self.apply(event, outage).await;
+        self.models
+            .iter_mut()
+            .for_each(|model| model.settled_end = model.settled_end.min(model.history.len()));
         self.traffic().await;
         if outage != Outage::None {
             self.pause().await;

@@ -119,6 +119,24 @@ fn a_paused_link_detects_gaps_and_truncation() {
 }
 
 #[test]
+fn a_paused_link_detects_a_source_that_was_restored_and_has_grown() {
+    in_both_modes(async |a, b, mode| {
+        let mut link = Link::with_ten_records(a, b, mode, json!({})).await;
+        let backup = a.back_up().await;
+        a.write(TOPIC, 0, 10..20).await;
+        link.copied(b, TOPIC, 0, 0..20).await;
+        link.restart(json!({"state": "Paused"})).await;
+        link.settled().await;
+        // So that it never sees the shorter log.
+        link.interrupt(Outage::Hung).await;
+        a.restore(&backup).await;
+        a.write(TOPIC, 0, 100..115).await;
+        link.resume(Outage::Hung);
+        link.expect_within(12 * SECOND, true, async || link.has(Reason::SourceTruncated)).await;
+    });
+}
+
+#[test]
 fn a_gap_is_skipped_only_in_the_topic_that_allows_it_and_is_named_until_it_is_accepted() {
     in_both_modes(async |a, b, mode| {
         a.create("strict", 1, &[]).await;

@@ -198,3 +198,40 @@ fn a_link_back_does_not_rewind_a_group_that_stayed_on_the_old_source() {
         }
     });
 }
+
+#[test]
+fn a_group_does_not_pass_local_records_that_have_replaced_a_lost_tail() {
+    for (settings, end) in [(json!({}), 103), (json!({}), 115), (exactly_once::on(), 103)] {
+        with_clusters(1, 1, async |a, b| {
+            let mut link = Link::with_ten_records(a, b, MM2, settings).await;
+            let copy = link.copy(TOPIC);
+            a.commit(GROUP, TOPIC, 0, 10).await;
+            link.until("the group is copied", async || b.committed(GROUP, &copy, 0).await >= Some(10)).await;
+            link.stop().await;
+            b.lose_tail(&copy, 0, 0).await;
+            b.write(&copy, 0, 100..end).await;
+            link.restart(json!({})).await;
+            link.expect(Some(100), async || b.next_number(GROUP, &copy, 0).await).await;
+        });
+    }
+}
+
+#[test]
+fn a_group_passes_local_records_once_they_are_accepted() {
+    for settings in [json!({}), exactly_once::on()] {
+        with_clusters(1, 1, async |a, b| {
+            let mut link = Link::with_ten_records(a, b, MM2, settings).await;
+            let copy = link.copy(TOPIC);
+            b.write(&copy, 0, 100..105).await;
+            a.write(TOPIC, 0, 10..15).await;
+            a.commit(GROUP, TOPIC, 0, 13).await;
+            let warning = link.reports(Reason::LocalRecords).await;
+            link.accept(&warning).await;
+            link.expect(Some(13), async || b.next_number(GROUP, &copy, 0).await).await;
+            link.restart(json!({"approval": null})).await;
+            a.world.sleep(12 * SECOND).await;
+            assert!(link.report().is_current && !link.has(Reason::LocalRecords), "{:?}", link.report());
+            assert_eq!(b.next_number(GROUP, &copy, 0).await, Some(13));
+        });
+    }
+}

@@ -79,6 +79,10 @@ pub struct Model {
     pub may_be_reordered: bool,
     /// Whether the group's offset on the source was ever taken back.
     pub was_rewound: bool,
+    /// The length of the history when the link was last known to have stored its progress.
+    pub settled_end: usize,
+    /// The records that a worker may have copied without storing that, before it was killed or hung.
+    pub unrecorded: BTreeSet<u64>,
     /// What was seen last: the copy, the group's offset in it, and the stored findings.
     pub copy: Vec<Row>,
     pub committed: Option<i64>,
@@ -94,6 +98,18 @@ impl Model {
 
     pub fn is_stopped(&self, report: &Report) -> bool {
         STOPPING.iter().any(|reason| self.reasons(report).contains(reason))
+    }
+
+    /// Notes that the workers were killed or hang.
+    pub fn interrupt(&mut self) {
+        if self.allows_duplicates {
+            self.unrecorded.extend(self.history.iter().skip(self.settled_end));
+        }
+    }
+
+    /// A documented limit: if the source loses such a record, the link takes its copy for a duplicate.
+    fn is_undetectable(&self, number: &u64) -> bool {
+        self.unrecorded.contains(number) && !self.history.contains(number)
     }
 
     /// Checks what must hold at any time, and remembers the observation.
@@ -140,7 +156,8 @@ impl Model {
             return Err("rule 2: the group's offset is past the copy".to_owned());
         }
         let last_offsets: BTreeMap<u64, i64> = seen.copy.iter().map(|row| (row.number, row.offset)).collect();
-        match last_offsets.iter().find(|(number, last)| **last < committed && !self.read.contains(number)) {
+        let is_unread = |number| !self.read.contains(number) && !self.is_undetectable(number);
+        match last_offsets.iter().find(|(number, last)| **last < committed && is_unread(number)) {
             Some((number, _)) => Err(format!("rule 2: the group skips record {number}")),
             None => Ok(()),
         }
@@ -148,7 +165,8 @@ impl Model {
 
     /// Checks what must hold once the workers have had time, and remembers the findings, which are stored by then.
     pub fn check_settled(&mut self, seen: &Observation, report: &Report) -> Result<(), String> {
-        let (reasons, copied) = (self.reasons(report), seen.copied());
+        let (reasons, mut copied) = (self.reasons(report), seen.copied());
+        copied.retain(|number| !self.is_undetectable(number));
         let has = |reason| reasons.contains(&reason);
         self.check_group(seen)?;
         if !self.is_stopped(report) {
@@ -174,7 +192,7 @@ impl Model {
                 return Err("rule 3: nothing says that the copy lacks records".to_owned());
             }
         }
-        self.is_tail_lost = false;
+        (self.is_tail_lost, self.settled_end) = (false, self.history.len());
         self.committed = seen.committed;
         self.stored.extend(STOPPING.iter().chain(&STORED_WARNINGS).filter(|reason| has(**reason)));
         Ok(())
