@@ -52,6 +52,7 @@ fn a_copy_has_the_retention_of_the_sources_brokers_before_its_first_record() {
         let (copy, deadline) = (link.copy(TOPIC), a.world.now() + LIMIT);
         while !b.topics().await.contains_key(&copy) {
             assert!(a.world.now() < deadline, "{:?}", link.report());
+            a.world.sleep(SECOND / 500).await;
         }
         link.workers[0].host.kill();
         assert_eq!(b.config(&copy, "retention.ms").await.unwrap(), "-1");
