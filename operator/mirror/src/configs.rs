@@ -12,7 +12,10 @@ use client::{
     AlterConfig, AlterConfigOp, Client, ClientError, ConfigEntry, ConfigResource, OffsetSpec, RetryClass,
 };
 use env::Env;
+use futures::FutureExt;
 
+use crate::copier;
+use crate::findings::Finding;
 use crate::lag::offsets;
 use crate::link::{Link, Route, Session};
 use crate::partition::Progress;
@@ -146,12 +149,21 @@ async fn sync_all<E: Env>(session: &Session<'_, E>, routes: &BTreeMap<String, Ar
     synced
 }
 
-/// Whether a copy still has records from before the link adopted it that the source lacks; `None` if that is not known yet.
-async fn has_history<E: Env>(session: &Session<'_, E>, route: &Route) -> Option<bool> {
+/// Whether a copy has records that the source lacks, from before the link adopted it or from before a problem; `None` if
+/// that is not known yet.
+async fn has_own_records<E: Env>(session: &Session<'_, E>, route: &Arc<Route>) -> Option<bool> {
+    if session.findings(&route.copy_id).all().iter().any(Finding::is_problem) {
+        return Some(true);
+    }
     let partitions = Vec::from_iter(route.source_partitions());
+    let due = Vec::from_iter(partitions.iter().map(|at| (at.clone(), Arc::clone(route))));
+    // A restored source has its old configs before the copier has noticed.
+    copier::agrees(session, &due).await.into_iter().all(|agrees| agrees).then_some(())?;
     let mut has_history = false;
-    for (at, start) in offsets(&session.link.target, &partitions, OffsetSpec::Earliest).await {
-        has_history |= start.ok()? < Progress::stored(&session.store, route, at.partition.0)?.history_end;
+    if session.link.keeps_offsets() {
+        for (at, start) in offsets(&session.link.target, &partitions, OffsetSpec::Earliest).await {
+            has_history |= start.ok()? < Progress::stored(&session.store, route, at.partition.0)?.history_end;
+        }
     }
     Some(has_history)
 }
@@ -210,15 +222,15 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
         let is_harmful = |change: &AlterConfig| {
             deletes_more(change, &target) && !link.config.settings.configs.set.contains_key(&change.name)
         };
-        if link.keeps_offsets() && changes.iter().any(is_harmful) {
-            let history = has_history(session, route).await;
+        if changes.iter().any(is_harmful) {
+            let history = has_own_records(session, route).boxed().await;
             for change in changes.extract_if(.., |change| history != Some(false) && is_harmful(change)) {
                 set.remove(&change.name);
                 set.extend(applied.get_key_value(&change.name).map(|(key, was)| (key.clone(), *was)));
                 if history.is_some() {
                     warn(
                         &change.name,
-                        "it would delete older records that only the target has, unless you set it there"
+                        "it would delete records that only the target has, unless you set it there"
                             .to_owned(),
                     );
                 }

@@ -83,12 +83,13 @@ fn failure(side: Side, action: &str, error: &ClientError) -> Problem {
     if is_denied(error) { problem } else { Problem { reason: Reason::GroupSyncFailed, ..problem } }
 }
 
-/// Copies the offsets in these topics for their promotion, once no open transaction has any of them.
-pub(crate) async fn sync_finally<E: Env>(
+/// Copies the offsets in these topics now. The final copy of a promotion fails while an open transaction has any of them.
+pub(crate) async fn sync_once<E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
+    is_final: bool,
 ) -> Synced {
-    sync(session, routes, &mut Vec::new(), true).await
+    sync(session, routes, &mut Vec::new(), is_final).await
 }
 
 /// Copies the offsets in these topics once. `groups` is the last list of the source's, which is used if listing fails.

@@ -212,8 +212,6 @@ pub(crate) struct Lag {
     complete_at: Option<i64>,
     /// The same by the workers' clocks alone, without the timestamps of records.
     pub(crate) seen_complete_at: Option<i64>,
-    /// Whether the copy has reached an end of the source since the worker started.
-    pub(crate) has_caught_up: bool,
     /// When the source's end was last seen; 0 if never.
     pub(crate) measured_at: i64,
 }
@@ -250,7 +248,7 @@ impl Lag {
 
     fn settle(&mut self) {
         while let Some((_, at)) = self.ends.pop_front_if(|(end, _)| Some(*end) <= self.copied) {
-            (self.complete_at, self.seen_complete_at, self.has_caught_up) = (Some(at), Some(at), true);
+            (self.complete_at, self.seen_complete_at) = (Some(at), Some(at));
         }
     }
 

@@ -97,7 +97,16 @@ impl Promotion {
                 && it.topic.health == Health::Copying
                 && self.refusals.contains_key(&it.copy.name)
         };
-        let fences = taking(Step::Fence).chain(candidates.iter().filter(is_refused));
+        let mut due: Vec<&Candidate> = taking(Step::Fence).collect();
+        // What would fail at the end must fail while the source is still writable.
+        let failures = if due.is_empty() {
+            Vec::new()
+        } else {
+            copy_settings(session, round, &due, false).await.problems
+        };
+        due.retain(|_| failures.is_empty());
+        problems.extend(failures);
+        let fences = due.into_iter().chain(candidates.iter().filter(is_refused));
         let fences: Vec<MirrorChange> =
             fences.filter_map(|it| Some(fence::raise(it.source.as_ref()?, &it.info))).collect();
         let has_fenced = self.fence(link, &fences, &mut problems).await;
@@ -332,6 +341,22 @@ async fn drained<E: Env>(
     held_back(&link.source, &behind).await.into_iter().next().map_or(Ok((Some(own), false)), Err)
 }
 
+/// Copies the topics' configs, ACLs and group offsets now.
+async fn copy_settings<E: Env>(
+    session: &Session<'_, E>,
+    round: &Round,
+    topics: &[&Candidate],
+    is_final: bool,
+) -> groups::Synced {
+    let routes: BTreeMap<String, Arc<Route>> =
+        topics.iter().filter_map(|it| Some((it.copy.name.clone(), it.route.clone()?))).collect();
+    let mut failures = configs::sync_once(session, &routes).await;
+    failures.extend(acls::sync_once(session, &round.routes).await.err());
+    let mut synced = groups::sync_once(session, &routes, is_final).await;
+    synced.problems.extend(failures);
+    synced
+}
+
 /// Copies what belongs to the topics once more, makes them writable, and returns the names of those that are.
 async fn release<E: Env>(
     session: &Session<'_, E>,
@@ -340,14 +365,9 @@ async fn release<E: Env>(
     problems: &mut Vec<Problem>,
 ) -> Vec<String> {
     let link = session.link;
-    let routes: BTreeMap<String, Arc<Route>> =
-        topics.iter().filter_map(|it| Some((it.copy.name.clone(), it.route.clone()?))).collect();
-    let mut failures = configs::sync_once(session, &routes).await;
-    failures.extend(acls::sync_once(session, &round.routes).await.err());
-    let mut synced = groups::sync_finally(session, &routes).await;
-    failures.append(&mut synced.problems);
-    if !failures.is_empty() {
-        problems.extend(failures);
+    let mut synced = copy_settings(session, round, topics, true).await;
+    if !synced.problems.is_empty() {
+        problems.append(&mut synced.problems);
         return Vec::new();
     }
     let release = |it: &&Candidate| {

@@ -221,17 +221,24 @@ fn without_source<'a>(
     topics: &mut BTreeMap<String, TopicReport>,
 ) -> Vec<(&'a str, Decision)> {
     let mut refused = Vec::new();
-    for Copy { source, target, stage, .. } in copies {
+    for Copy { source, target, stage, source_cluster_id, .. } in copies {
         let state = match stage {
             _ if topics.contains_key(source) => continue,
             Stage::Promoted => TopicState::Promoted,
             Stage::FailedOver => TopicState::FailedOver,
             _ if !facts.source.metadata.topics.contains_key(source) => {
-                let message = format!(
-                    "topic {source} was deleted on the source, or the link may not describe it; delete its copy {target}, \
-                     or {}",
-                    keep_advice(facts.config.settings.mode)
-                );
+                let keep = keep_advice(facts.config.settings.mode);
+                let message = match *source_cluster_id == facts.source.id {
+                    true => format!(
+                        "topic {source} was deleted on the source, or the link may not describe it; delete its copy \
+                         {target}, or {keep}"
+                    ),
+                    false => format!(
+                        "the copy of topic {source} was made from cluster {source_cluster_id}, but the source is cluster \
+                         {}; correct the source's address, or {keep}",
+                        facts.source.id
+                    ),
+                };
                 refused.push((
                     source.as_str(),
                     Decision::Refuse(of_topic(Reason::SourceChanged, source, message)),

@@ -2,12 +2,13 @@
 
 mod membership;
 
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::task::Poll;
 use std::time::Duration;
 
 use api::kafka_mirror_link::LinkState;
-use api::mirror_worker::{Problem, Reason, Report, TopicReport, WorkerConfig, state_topic};
+use api::mirror_worker::{KnownLag, Problem, Reason, Report, TopicReport, WorkerConfig, state_topic};
 use client::{Client, ClientError, RankedMember};
 use env::Env;
 use futures::FutureExt;
@@ -165,10 +166,7 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
         (state.base.generation, state.base.rank, state.base.workers) =
             (rank.generation, rank.index, rank.count);
         state.partitions.retain(|partition, _| session.owns(partition));
-        let earlier = Report::merge(session.store.values(REPORT_PREFIX));
-        let names = earlier.topics.keys().chain(earlier.earlier_lags.keys());
-        state.base.earlier_lags =
-            names.filter_map(|name| Some((name.clone(), earlier.known_lag(name)?))).collect();
+        state.base.earlier_lags = stored_lags(session);
         state.awaited = if session.leads() { vec!["peers", "configs", "acls"] } else { vec!["peers"] };
     }
     let (draining, is_draining) = watch::channel(false);
@@ -243,6 +241,13 @@ async fn follow_topics<E: Env>(session: &Session<'_, E>) {
     let (mut was_failing, mut busy_rounds) = (false, 0);
     loop {
         let outcome = topics::discover(session, &mut discovery).await;
+        // For the time when a topic is no longer measured, as after its deletion on the source.
+        if let Ok(round) = &outcome
+            && link.monitor.lock().is_measured
+        {
+            let lags = stored_lags(session).into_iter().filter(|(name, _)| round.routes.contains_key(name));
+            link.monitor.lock().base.earlier_lags.extend(lags);
+        }
         busy_rounds = match &outcome {
             Ok(round)
                 if session.leads()
@@ -265,6 +270,13 @@ async fn follow_topics<E: Env>(session: &Session<'_, E>) {
             .sleep(if (1..50).contains(&busy_rounds) { BUSY_INTERVAL } else { DISCOVERY_INTERVAL })
             .await;
     }
+}
+
+/// The last known lags in the workers' stored reports.
+fn stored_lags<E: Env>(session: &Session<'_, E>) -> BTreeMap<String, KnownLag> {
+    let stored = Report::merge(session.store.values(REPORT_PREFIX));
+    let names = stored.topics.keys().chain(stored.earlier_lags.keys());
+    names.filter_map(|name| Some((name.clone(), stored.known_lag(name)?))).collect()
 }
 
 fn report_record<E: Env>(session: &Session<'_, E>, report: &Report) -> Pair {

@@ -242,7 +242,13 @@ impl<E: Env> Client<E> {
             }
         };
         let route = Route::Coordinator(group, Lane::Shared);
-        let response = self.call(route, OFFSETS_VERSION_MAX, build, check).await?;
+        // A transaction can stay open for minutes, so the caller decides how long to wait.
+        let retried = |response: &wire::OffsetFetchResponse| match check(response) {
+            Err(error) if error.code() == Some(model::ErrorCode::UnstableOffsetCommit) => Ok(()),
+            checked => checked,
+        };
+        let response = self.call(route, OFFSETS_VERSION_MAX, build, retried).await?;
+        check(&response)?;
         let mut commits = BTreeMap::new();
         let mut add = |topic: &str, partition: i32, offset: i64, epoch: i32, metadata: Option<String>| {
             if offset >= 0 {

@@ -27,7 +27,25 @@ pub fn example_copies(lab: &Lab) -> Result<()> {
     ensure!(["Mirroring", "LAG-RECORDS", "GROUPS-SYNCED"].iter().all(|word| table.contains(word)), "{table}");
     let pods = lab.kubectl(&["get", "pods", "-l", "ottla.dev/mirror-link=dr", "-o", "json"])?;
     ensure!(!pods.contains("serviceAccountToken"), "a worker has a token: {pods}");
-    Ok(())
+    topic_yields(lab)
+}
+
+/// A `KafkaTopic` that adopts a copy leaves the link's configs alone, and names the link.
+fn topic_yields(lab: &Lab) -> Result<()> {
+    let has_retention =
+        || Ok(ottla(lab, TARGET, "topics describe shop.orders")?.contains("retention.ms=86400000"));
+    let patch = json!({"spec": {"config": {"retention.ms": 86_400_000}}}).to_string();
+    lab.kubectl(&["patch", "kafkatopic/shop.orders", "--type=merge", "-p", &patch])?;
+    process::wait_for_slowly("the copy's retention", LIMIT, || {
+        has_retention().map(|has: bool| has.then_some(()))
+    })?;
+    let spec = json!({"cluster": TARGET, "topicName": "shop.orders", "adopt": true, "deletionPolicy": "Retain", "config": {"retention.ms": 1000}});
+    apply(lab, "KafkaTopic", "copy", spec)?;
+    lab.wait_ready("kafkatopic/copy")?;
+    let topic = lab.get("kafkatopic/copy")?;
+    ensure!(ready(&topic)["reason"] == "ManagedByLink", "the status is {}", topic["status"]);
+    ensure!(has_retention()?, "the KafkaTopic has changed the copy's retention");
+    lab.kubectl(&["delete", "kafkatopic/copy"]).map(drop)
 }
 
 /// A grant limits a link to its prefixes, and its revocation removes credentials and workers. No broker restarts.

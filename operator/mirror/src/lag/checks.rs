@@ -92,7 +92,7 @@ pub(crate) fn check_tombstones<E: Env>(session: &Session<'_, E>, at: &TopicParti
     else {
         return;
     };
-    let earlier = state.base.earlier_lags.get(&at.topic).filter(|_| !lag.has_caught_up);
+    let earlier = state.base.earlier_lags.get(&at.topic).filter(|_| !state.is_measured);
     let earlier = earlier.map(|lag| lag.measured_at_ms.saturating_sub((lag.seconds * 1000.0) as i64));
     let since =
         earlier.into_iter().chain(lag.seen_complete_at).min().unwrap_or(i64::MAX).max(progress.began_at_ms);

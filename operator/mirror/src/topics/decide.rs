@@ -227,8 +227,9 @@ impl Facts<'_> {
             () => return None,
         };
         let message = format!(
-            "the copy of topic {} was made from {change}, so none of its records, from offset 0 on, are copied; {}",
+            "the copy of topic {} was made from {change}, so none of its records, from offset 0 on, are copied; {}{}",
             topic.name,
+            if cluster_id == self.source.id { "" } else { "correct the source's address, " },
             ways_out(self.config.settings.mode)
         );
         Some(Decision::Refuse(of_topic(Reason::SourceChanged, &topic.name, message)))

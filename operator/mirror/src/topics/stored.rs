@@ -16,6 +16,7 @@ pub(super) struct Copy {
     pub(super) id: String,
     pub(super) stage: Stage,
     pub(super) has_source_id: bool,
+    pub(super) source_cluster_id: String,
 }
 
 impl Facts<'_> {
@@ -27,13 +28,27 @@ impl Facts<'_> {
             let info =
                 self.target.info(topic).filter(|info| info.link == *link && info.stage != Stage::Fenced)?;
             let (id, has_source_id) = (info.copy_id(topic.id), has_id(&info.source_topic_id));
-            Some(Copy { source: name.clone(), target: name.clone(), id, stage: info.stage, has_source_id })
+            Some(Copy {
+                source: name.clone(),
+                target: name.clone(),
+                id,
+                stage: info.stage,
+                has_source_id,
+                source_cluster_id: info.source_cluster_id,
+            })
         });
         let claimed = self.target.origins.of_link(link).filter_map(|(name, origin)| {
             topics.get(name).filter(|topic| topic.id.to_string() == origin.topic_id)?;
             let (source, id, has_source_id) =
                 (origin.source_topic.clone(), origin.copy_id.clone(), has_id(&origin.source_topic_id));
-            Some(Copy { source, target: name.clone(), id, stage: Stage::Mirroring, has_source_id })
+            Some(Copy {
+                source,
+                target: name.clone(),
+                id,
+                stage: Stage::Mirroring,
+                has_source_id,
+                source_cluster_id: origin.origins.last()?.clone(),
+            })
         });
         marked.chain(claimed).filter(|copy| self.selects(&copy.source)).collect()
     }

@@ -205,3 +205,68 @@ fn the_last_known_lag_survives_the_source_and_the_worker() {
         }
     });
 }
+
+#[test]
+fn the_last_known_lag_survives_the_deletion_of_the_source_topic() {
+    with_clusters(1, 1, async |a, b| {
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+        link.restart(json!({"state": "Paused"})).await;
+        link.settled().await;
+        a.write(TOPIC, 0, 10..17).await;
+        a.world.sleep(10 * SECOND).await;
+        a.client.delete_topics(&[TOPIC.to_owned()]).await.remove(0).1.unwrap();
+        link.reports(Reason::SourceChanged).await;
+        assert_eq!(link.report().known_lag(TOPIC).map(|lag| lag.records), Some(7));
+    });
+}
+
+#[test]
+fn a_stopped_copy_does_not_follow_a_shorter_retention() {
+    in_both_modes(async |a, b, mode| {
+        let link = Link::with_ten_records(a, b, mode, json!({})).await;
+        let backup = a.back_up().await;
+        a.write(TOPIC, 0, 10..20).await;
+        link.copied(b, TOPIC, 0, 0..20).await;
+        a.restore(&backup).await;
+        link.reports(Reason::SourceTruncated).await;
+        a.set_config(TOPIC, "retention.ms", Some("1000")).await;
+        link.until("the config is named", async || format!("{:?}", link.findings()).contains("retention.ms"))
+            .await;
+        assert_ne!(b.config(&link.copy(TOPIC), "retention.ms").await.as_deref(), Some("1000"));
+    });
+}
+
+#[test]
+fn a_source_that_was_restored_to_fewer_partitions_stops_the_topic() {
+    in_both_modes(async |a, b, mode| {
+        let link = Link::with_ten_records(a, b, mode, json!({})).await;
+        let backup = a.back_up().await;
+        let more = client::NewPartitions { topic: TOPIC.to_owned(), count: 2, assignments: None };
+        a.client.create_partitions(&[more], false).await.remove(0).1.unwrap();
+        link.expect(Some(2), async || a.topics().await.get(TOPIC).copied()).await;
+        a.write(TOPIC, 1, 0..4).await;
+        link.copied(b, TOPIC, 1, 0..4).await;
+        a.restore(&backup).await;
+        assert!(link.reports(Reason::SourceChanged).await.message.contains("partition 1"));
+    });
+}
+
+#[test]
+fn a_partition_whose_records_have_expired_is_not_taken_for_truncated() {
+    in_both_modes(async |a, b, mode| {
+        let link = Link::with_ten_records(a, b, mode, json!({})).await;
+        for end in [20, 30] {
+            a.kill();
+            a.start_again();
+            a.write(TOPIC, 0, end - 10..end).await;
+        }
+        link.copied(b, TOPIC, 0, 0..30).await;
+        a.set_config(TOPIC, "retention.ms", Some("1000")).await;
+        link.expect_within(900 * SECOND, Some(30..30), async || a.offsets(TOPIC, 0).await).await;
+        a.kill();
+        a.start_again();
+        a.world.sleep(20 * SECOND).await;
+        assert!(!link.has(Reason::SourceTruncated), "{:?}", link.report());
+        link.settled().await;
+    });
+}

@@ -159,3 +159,17 @@ fn configs_that_are_not_copied_are_named_before_a_promotion() {
         link.until("the warning is gone", async || !link.has(Reason::ConfigNotCopied)).await;
     });
 }
+
+#[test]
+fn no_topic_is_fenced_while_a_group_cannot_be_copied() {
+    with_clusters(1, 1, async |a, b| {
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+        let denied = Acl { permission: Permission::Deny, ..acl(ResourceType::Group, GROUP) };
+        b.restrict(&[acl(ResourceType::Group, "*"), denied]).await;
+        a.commit(GROUP, TOPIC, 0, 7).await;
+        link.restart(json!({"state": "Promoted"})).await;
+        link.reports(Reason::TargetAuthorizationFailed).await;
+        a.world.sleep(10 * SECOND).await;
+        assert_eq!(writable(a, b, TOPIC).await, [true, false]);
+    });
+}
