@@ -169,19 +169,18 @@ impl Names<'_> {
     }
 
     /// The PVC of a node's volume. Volumes count from 0.
-    pub(crate) fn claim(&self, pool: &Pool, node_id: i32, volume: u8) -> ObjectId {
+    pub(crate) fn pvc(&self, pool: &Pool, node_id: i32, volume: u8) -> ObjectId {
         let name = format!("{}-{}", render::volume_name(volume), self.pod(pool, node_id));
         ObjectId::new(Kind::PersistentVolumeClaim, name)
     }
 
-    pub(crate) fn claims(&self, pool: &Pool, node_id: i32) -> impl Iterator<Item = ObjectId> + use<> {
-        let claims: Vec<_> =
-            (0..pool.storage.volumes).map(|volume| self.claim(pool, node_id, volume)).collect();
-        claims.into_iter()
+    pub(crate) fn pvcs(&self, pool: &Pool, node_id: i32) -> impl Iterator<Item = ObjectId> + use<> {
+        let pvcs: Vec<_> = (0..pool.storage.volumes).map(|volume| self.pvc(pool, node_id, volume)).collect();
+        pvcs.into_iter()
     }
 
-    /// The inverse of [`Self::claim`]: the pool's name, the node ID and the volume.
-    pub(crate) fn parse_claim<'a>(&self, id: &'a ObjectId) -> Option<(&'a str, i32, u8)> {
+    /// The inverse of [`Self::PVC`]: the pool's name, the node ID and the volume.
+    pub(crate) fn parse_pvc<'a>(&self, id: &'a ObjectId) -> Option<(&'a str, i32, u8)> {
         let (volume_name, pod) =
             id.name.split_once('-').filter(|_| id.kind == Kind::PersistentVolumeClaim)?;
         let (pool, node_id) = pod.strip_prefix(self.cluster())?.strip_prefix('-')?.rsplit_once('-')?;
@@ -218,7 +217,7 @@ pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
         ObjectId::new(Kind::Secret, names.identity()),
         ObjectId::new(Kind::Secret, names.certificates()),
         ObjectId::new(Kind::ServiceAccount, name),
-        super::service_account::fallback(cluster),
+        super::build::service_account::fallback(cluster),
         ObjectId::new(Kind::Service, names.pods()),
         ObjectId::new(Kind::Service, names.bootstrap()),
         ObjectId::new(Kind::PodDisruptionBudget, name),
@@ -229,12 +228,16 @@ pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
         ids.push(ObjectId::new(Kind::Secret, crate::security_names::listener_files(name)));
     }
     ids.extend(
-        cluster.spec.listeners.iter().flat_map(|listener| super::exposure::service_ids(cluster, listener)),
+        cluster
+            .spec
+            .listeners
+            .iter()
+            .flat_map(|listener| super::build::exposure::service_ids(cluster, listener)),
     );
     for pool in &cluster.spec.pools {
         ids.push(ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
         for node_id in node_ids(pool) {
-            ids.extend(names.claims(pool, node_id));
+            ids.extend(names.pvcs(pool, node_id));
             ids.push(ObjectId::new(Kind::Pod, names.pod(pool, node_id)));
         }
     }

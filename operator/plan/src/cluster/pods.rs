@@ -6,9 +6,9 @@ use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use render::Address;
 
 use super::Facts;
-use super::fence::is_fenced;
+use super::compare::fence::is_fenced;
+use super::compare::ownership::is_of_set;
 use super::names::{CONTROLLER_PORT, Names, REPLICATION_PORT, broker_pools, node_ids};
-use super::ownership::is_of_set;
 use crate::object::{ObjectExt, PodExt, TypedObject, termination_messages};
 use crate::{Kind, ObjectId};
 
@@ -163,7 +163,7 @@ pub fn are_all_ready(facts: &Facts) -> bool {
 
 /// Whether every node in the spec is ready, or responds and only has replicas outside the ISR.
 pub fn are_all_serving(facts: &Facts) -> bool {
-    let lags = |pod: &Pod| !pod.is_terminating() && super::health::lags(facts, pod.name());
+    let lags = |pod: &Pod| !pod.is_terminating() && super::status::health::lags(facts, pod.name());
     desired_pods(facts).all(|pod| pod.is_some_and(|pod| is_ready(pod) || lags(pod)))
 }
 

@@ -6,6 +6,8 @@
 //! registration remain at first, so that it can be brought back if it was assigned partitions at the last moment.
 //! Removing a pool removes all its nodes, and then its StatefulSet.
 
+pub(super) mod batches;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{ClusterState, KafkaCluster, Pool, RebalanceMode, Role, Storage};
@@ -14,11 +16,12 @@ use model::{NodeId, TopicPartition};
 use render::{Address, NodeRole, NodeSpec};
 use serde_json::json;
 
+use super::build::pod_template::BrokerRequest;
+use super::compare::pvcs;
 use super::names::{
     CLUSTER_ID, DRAINED, FORMED, NODE_SPEC, Names, POOL, broker_pools, controller_pools, node_ids,
 };
-use super::pod_template::BrokerRequest;
-use super::{Facts, ObjectChange, Problem, claims, pods, were_all_nodes_ready};
+use super::{Facts, ObjectChange, Problem, pods, were_all_nodes_ready};
 use crate::balance::{LogDirs, Moves, PlacedPartition, TooFewBrokers, balance, resize};
 use crate::object::{Object, ObjectExt, Patch, StatefulSetExt, requested_storage, string_map};
 use crate::{Kind, ObjectId, Reason};
@@ -40,9 +43,9 @@ pub struct Retired {
     /// Its id.
     pub node: NodeId,
     /// Its first PVC, whose annotations record the node's state.
-    pub claim: ObjectId,
+    pub pvc: ObjectId,
     /// Its other PVCs.
-    pub other_claims: Vec<ObjectId>,
+    pub other_pvcs: Vec<ObjectId>,
     /// Whether the volume may hold data that is still needed.
     pub is_formed: bool,
     /// Whether it had the broker role.
@@ -78,16 +81,15 @@ impl Facts {
         if running > 0 || self.own(&id).is_some_and(|set| set.annotation(DRAINED).is_some()) {
             return running;
         }
-        let claim = |id: i32| {
-            let id = Names(&self.cluster).claim(pool, id, 0);
-            self.own(&id).filter(|claim| claim.annotation(FORMED) == Some("true"))
+        let pvc = |id: i32| {
+            let id = Names(&self.cluster).pvc(pool, id, 0);
+            self.own(&id).filter(|pvc| pvc.annotation(FORMED) == Some("true"))
         };
 
-        let Some(first) = claim(pool.first_node_id) else { return 0 };
+        let Some(first) = pvc(pool.first_node_id) else { return 0 };
         let ids = pool.first_node_id..;
-        let of_cluster = |id: &i32| {
-            claim(*id).is_some_and(|claim| claim.annotation(CLUSTER_ID) == first.annotation(CLUSTER_ID))
-        };
+        let of_cluster =
+            |id: &i32| pvc(*id).is_some_and(|pvc| pvc.annotation(CLUSTER_ID) == first.annotation(CLUSTER_ID));
         ids.take_while(of_cluster).count() as u32
     }
 
@@ -131,7 +133,7 @@ fn removed_pool(set: &StatefulSet) -> Option<Pool> {
         NodeRole::Broker => Role::Broker,
         NodeRole::Controller => Role::Controller,
     };
-    let claim = set.claim_templates().first()?;
+    let pvc = set.claim_templates().first()?;
     Some(Pool {
         name: set.label(POOL).unwrap_or_default().to_owned(),
         roles: spec.roles.iter().map(role).collect(),
@@ -140,8 +142,8 @@ fn removed_pool(set: &StatefulSet) -> Option<Pool> {
         storage: Storage {
             metadata: None,
             auto_expand: None,
-            size: requested_storage(claim)?.parse().ok()?,
-            class: claim.spec.as_ref()?.storage_class_name.clone(),
+            size: requested_storage(pvc)?.parse().ok()?,
+            class: pvc.spec.as_ref()?.storage_class_name.clone(),
             volumes: u8::try_from(set.claim_templates().len()).ok()?,
         },
         first_node_id: set.first_ordinal()?,
@@ -157,7 +159,7 @@ pub(super) fn empty_sets(facts: &Facts) -> impl Iterator<Item = ObjectId> {
     let is_empty = |(id, pool): &(ObjectId, &Pool)| {
         let status = facts.own_as::<StatefulSet>(id).and_then(|set| set.status.as_ref());
         let has_no_pods = status.is_some_and(|status| status.replicas == 0);
-        has_no_pods && claims::all(facts).all(|claim| claim.pool != pool.name)
+        has_no_pods && pvcs::all(facts).all(|pvc| pvc.pool != pool.name)
     };
     sets.filter(is_empty).map(|(id, _)| id)
 }
@@ -188,7 +190,7 @@ pub(super) fn pool_conflict(facts: &Facts) -> Option<Problem> {
         // The nodes of a removed pool, and their remaining PVCs.
         let uses_id = |other: &&Pool, id| {
             node_ids(other).any(|pool_conflict| pool_conflict == id)
-                || names.claims(other, id).any(|claim| facts.own(&claim).is_some())
+                || names.pvcs(other, id).any(|pvc| facts.own(&pvc).is_some())
         };
         let others = pools.iter().filter(|other| !is_new(other));
         if let Some(other) = others.into_iter().find(|other| node_ids(pool).any(|id| uses_id(other, id))) {
@@ -206,23 +208,23 @@ pub(super) fn pool_conflict(facts: &Facts) -> Option<Problem> {
 /// The removed nodes that still have PVCs, last first. Their IDs directly follow those of a pool.
 pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
     let pools = &facts.cluster.spec.pools;
-    let is_ours = |claim: &Object| claim.annotation(CLUSTER_ID) == Some(cluster_id);
+    let is_ours = |pvc: &Object| pvc.annotation(CLUSTER_ID) == Some(cluster_id);
     let mut retired = Vec::new();
     for (index, pool) in pools.iter().enumerate() {
         let beyond = pool.first_node_id.saturating_add_unsigned(pool.replicas)..;
         let unused = beyond.take_while(|id| !pools.iter().flat_map(node_ids).any(|used| used == *id));
         retired.extend(unused.map_while(|id| {
             // PVCs are created and deleted one by one, so the first may be missing.
-            let mut claims = Names(&facts.cluster).claims(pool, id);
-            let claim = claims.find(|claim| facts.own(claim).is_some())?;
-            let live = &facts.objects[&claim];
+            let mut pvcs = Names(&facts.cluster).pvcs(pool, id);
+            let pvc = pvcs.find(|pvc| facts.own(pvc).is_some())?;
+            let live = &facts.objects[&pvc];
             let is_formed = live.annotation(FORMED) == Some("true");
             let is_broker = pool.roles.contains(&Role::Broker);
-            let other_claims = claims.filter(|claim| facts.own(claim).is_some_and(is_ours)).collect();
+            let other_pvcs = pvcs.filter(|pvc| facts.own(pvc).is_some_and(is_ours)).collect();
             is_ours(live).then_some(Retired {
                 node: NodeId(id),
-                claim,
-                other_claims,
+                pvc,
+                other_pvcs,
                 is_formed,
                 is_broker,
                 pool: index,
@@ -230,15 +232,15 @@ pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
         }));
     }
     retired.reverse();
-    retired.retain(|retired| !facts.objects[&retired.claim].is_terminating());
+    retired.retain(|retired| !facts.objects[&retired.pvc].is_terminating());
     retired
 }
 
 /// Marks the PVCs of a removed node as safe to delete. The first PVC is patched last, so its mark implies all others.
-pub fn release_claims(retired: &Retired) -> Vec<ObjectChange> {
+pub fn release_pvcs(retired: &Retired) -> Vec<ObjectChange> {
     let patch = Patch::annotate(FORMED, "false");
-    let claims = retired.other_claims.iter().chain([&retired.claim]);
-    claims.map(|id| ObjectChange { id: id.clone(), patch: patch.clone() }).collect()
+    let pvcs = retired.other_pvcs.iter().chain([&retired.pvc]);
+    pvcs.map(|id| ObjectChange { id: id.clone(), patch: patch.clone() }).collect()
 }
 
 /// The StatefulSets without the nodes that are being removed.
@@ -250,7 +252,7 @@ pub fn shrinks(facts: &Facts) -> Vec<Shrink> {
         let nodes: BTreeSet<NodeId> = leaving.map(NodeId).collect();
         if let Some(live) = facts.own_as(&id).filter(|_| !nodes.is_empty()) {
             let replicas = facts.desired_replicas(pool);
-            let mut object = super::stateful_set::with_replicas(&id, live, replicas.cast_signed());
+            let mut object = super::build::stateful_set::with_replicas(&id, live, replicas.cast_signed());
             if replicas == 0 {
                 object.metadata.annotations = Some(string_map([(DRAINED, "true")]));
             }
@@ -279,7 +281,7 @@ pub fn stopped_sets(facts: &Facts) -> Vec<(ObjectId, Object)> {
     let sets = pools.map(|pool| ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
     let ends = sets.filter_map(|id| {
         let live = facts.own_as::<StatefulSet>(&id).filter(|live| live.replicas() != Some(0))?;
-        let object = super::owned(facts, super::stateful_set::with_replicas(&id, live, 0));
+        let object = super::owned(facts, super::build::stateful_set::with_replicas(&id, live, 0));
         Some((id, object))
     });
     ends.collect()

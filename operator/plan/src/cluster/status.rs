@@ -1,10 +1,15 @@
 //! Builds the status of a `KafkaCluster`.
 
+pub(super) mod diagnosis;
+pub(super) mod health;
+pub(super) mod preview;
+
 use api::{ClusterState, KafkaClusterStatus, PoolStatus};
 
+use super::compare::corrections;
 use super::names::{Names, node_ids};
 use super::pods::{PodFailure, PodState, find, state, stuck_terminating};
-use super::{Concern, Facts, Plan, Problem, Progress, corrections, diagnosis, health};
+use super::{Concern, Facts, Plan, Problem, Progress};
 use crate::{Health, Reason, condition, conditions};
 
 /// The status after a plan has been applied as far as possible.
@@ -60,14 +65,14 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         listeners: spec
             .listeners
             .iter()
-            .filter_map(|listener| super::listeners::status(facts, listener))
+            .filter_map(|listener| super::build::listeners::status(facts, listener))
             .collect(),
-        certificate_authorities: super::listeners::ca_statuses(facts),
+        certificate_authorities: super::build::listeners::ca_statuses(facts),
         nodes: Some(format!("{ready}/{all}")),
         pools,
-        image: super::image::last_ready_image(facts),
+        image: super::build::image::last_ready_image(facts),
         features: facts.features.as_ref().unwrap_or(&facts.status.features).clone(),
-        plan: super::approval::plan_status(facts, plan, progress),
+        plan: super::decide::approval::plan_status(facts, plan, progress),
         // The reconciler fills this in, because it needs requests to the brokers.
         preview: None,
         // The reconciler fills this in when it chooses the next pod to restart.

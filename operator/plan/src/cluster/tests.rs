@@ -18,14 +18,17 @@ mod security;
 mod texts;
 mod upgrades;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use api::{Condition, read_documents};
+use api::{AnyResource, Condition, FeatureStatus, KafkaCluster, KafkaClusterStatus, read_documents};
 use model::ConfigType;
 use render::Placement;
 use serde_json::{Value, json};
 
+use super::build::identity;
+use super::compare::configuration;
 use super::*;
+use crate::{Kind, NamespacePolicy, Objects, Reason};
 use json::{Editor, annotation, list, text, typed};
 
 const QUICKSTART: &str = include_str!("../../../../examples/quickstart.yaml");
@@ -181,13 +184,13 @@ impl World {
     fn start(&mut self, set_name: &str, id: i32) {
         let set = self.get(Kind::StatefulSet, set_name);
         let pod = format!("{set_name}-{id}");
-        for mut claim in set["spec"]["volumeClaimTemplates"].as_array().unwrap().clone() {
-            claim["metadata"]["labels"] = set["spec"]["selector"]["matchLabels"].clone();
-            let name = format!("{}-{pod}", text(&claim, "/metadata/name"));
+        for mut pvc in set["spec"]["volumeClaimTemplates"].as_array().unwrap().clone() {
+            pvc["metadata"]["labels"] = set["spec"]["selector"]["matchLabels"].clone();
+            let name = format!("{}-{pod}", text(&pvc, "/metadata/name"));
             self.facts
                 .objects
                 .entry(ObjectId::new(Kind::PersistentVolumeClaim, name))
-                .or_insert(typed(Kind::PersistentVolumeClaim, claim));
+                .or_insert(typed(Kind::PersistentVolumeClaim, pvc));
         }
         let metadata = &set["spec"]["template"]["metadata"];
         let ready = json!({"type": "Ready", "status": "True"});
@@ -312,9 +315,9 @@ fn a_stalled_concern_blocks_no_other() {
         world.edit(Kind::Service, "demo-bootstrap")["metadata"]["ownerReferences"] = json!([]);
         world.edit(Kind::Service, "demo-bootstrap")["metadata"]["labels"] = json!({});
     };
-    let claim = |world: &mut World| {
-        let mut claim = world.edit(Kind::PersistentVolumeClaim, "data-demo-quorum-100");
-        claim["metadata"]["annotations"][names::CLUSTER_ID] = json!("BBBBBBBBBBBBBBBBBBBBBB");
+    let pvc = |world: &mut World| {
+        let mut pvc = world.edit(Kind::PersistentVolumeClaim, "data-demo-quorum-100");
+        pvc["metadata"]["annotations"][names::CLUSTER_ID] = json!("BBBBBBBBBBBBBBBBBBBBBB");
     };
     let config = |world: &mut World| world.set_config("num.partitoins", Some("4"));
     let pod = |world: &mut World| {
@@ -326,7 +329,7 @@ fn a_stalled_concern_blocks_no_other() {
     let wedges: [Wedge<'_>; 5] = [
         (Some(Concern::Identity), &secret),
         (Some(Concern::Objects), &service),
-        (Some(Concern::Storage), &claim),
+        (Some(Concern::Storage), &pvc),
         (Some(Concern::Configuration), &config),
         (None, &pod),
     ];
@@ -342,8 +345,8 @@ fn a_stalled_concern_blocks_no_other() {
             .filter(|concern| world.condition(concern.condition()).unwrap().status == "False")
             .collect();
         assert_eq!(blocked, concern.into_iter().collect::<Vec<_>>());
-        let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
-        assert_eq!(claim["spec"]["resources"]["requests"]["storage"], "3Gi", "{concern:?}");
+        let pvc = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
+        assert_eq!(pvc["spec"]["resources"]["requests"]["storage"], "3Gi", "{concern:?}");
         let defaults = world.facts.configs.as_ref().unwrap().defaults.get("num.io.threads");
         assert_eq!(defaults.map(String::as_str), Some("5"), "{concern:?}");
         // No pod may start without an identity.
@@ -372,9 +375,9 @@ fn from_nothing_to_ready() {
     assert_eq!(bootstraps, ["demo-bootstrap.ns.svc:9092", "192.0.2.1:30023"]);
     // The formed node is recorded, which causes no restart.
     assert_eq!(restarts(&plan), Vec::<String>::new());
-    let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
-    assert_eq!(annotation(&claim, names::FORMED), Some("true"));
-    assert_eq!(annotation(&claim, names::CLUSTER_ID), Some("AAAAAAAAAAAAAAAAAAAAAA"));
+    let pvc = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
+    assert_eq!(annotation(&pvc, names::FORMED), Some("true"));
+    assert_eq!(annotation(&pvc, names::CLUSTER_ID), Some("AAAAAAAAAAAAAAAAAAAAAA"));
     let broker = Broker { node_id: 0, address: "10.0.0.7:9091".to_owned(), is_ready: true };
     assert_eq!(ready_brokers(&world.facts), [broker]);
 
@@ -462,9 +465,9 @@ fn a_new_cluster_waits_for_the_deletion_of_previous_pvcs() {
     world.start_pod("demo");
     world.reconcile();
     let set = world.get(Kind::StatefulSet, "demo-nodes")["metadata"]["uid"].clone();
-    let mut claim = world.edit(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
-    claim["metadata"]["ownerReferences"] = json!([{"kind": "StatefulSet", "uid": set}]);
-    drop(claim);
+    let mut pvc = world.edit(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
+    pvc["metadata"]["ownerReferences"] = json!([{"kind": "StatefulSet", "uid": set}]);
+    drop(pvc);
 
     // Everything else is deleted when the cluster is recreated; the PVC is about to be.
     let begins = |plan: &Plan| {
@@ -475,10 +478,10 @@ fn a_new_cluster_waits_for_the_deletion_of_previous_pvcs() {
     world.facts.objects.retain(|id, _| id.kind == Kind::PersistentVolumeClaim);
     assert!(!begins(&world.reconcile()));
     assert_eq!(world.health(), "False WaitingForDeletion Reconciling");
-    let mut claim = world.edit(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
-    claim["metadata"]["ownerReferences"] = json!([]);
-    claim["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
-    drop(claim);
+    let mut pvc = world.edit(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
+    pvc["metadata"]["ownerReferences"] = json!([]);
+    pvc["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
+    drop(pvc);
     assert!(!begins(&world.reconcile()));
 
     world.facts.objects.clear();
@@ -529,12 +532,12 @@ fn a_pvc_is_marked_only_once_its_broker_is_ready() {
     world.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", json!({"metadata": {"annotations": {}}}));
     world.edit(Kind::Pod, "demo-nodes-0")["status"] = json!({});
     assert_eq!(world.reconcile().changes, []);
-    let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
-    assert_eq!(annotation(&claim, names::CLUSTER_ID), None);
+    let pvc = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
+    assert_eq!(annotation(&pvc, names::CLUSTER_ID), None);
     world.start_pod("demo");
     world.reconcile();
-    let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
-    assert_eq!(annotation(&claim, names::CLUSTER_ID), Some("AAAAAAAAAAAAAAAAAAAAAA"));
+    let pvc = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
+    assert_eq!(annotation(&pvc, names::CLUSTER_ID), Some("AAAAAAAAAAAAAAAAAAAAAA"));
 }
 
 #[test]
@@ -612,10 +615,10 @@ fn an_object_with_another_owner_is_reported_and_left_alone() {
     assert!(world.message().starts_with("Service demo-bootstrap already exists"), "{}", world.message());
     assert!(plan.objects.iter().all(|(id, _)| id.name != "demo-bootstrap"));
 
-    let claim = json!({"metadata": {"annotations": {"ottla.dev/cluster-id": "CCCCCCCCCCCCCCCCCCCCCC"}}});
+    let pvc = json!({"metadata": {"annotations": {"ottla.dev/cluster-id": "CCCCCCCCCCCCCCCCCCCCCC"}}});
     let mut world = World::new(demo());
     world.reconcile();
-    world.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", claim);
+    world.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", pvc);
     world.reconcile();
     assert_eq!(world.health(), "False ForeignVolume Stalled");
 }
@@ -668,8 +671,8 @@ fn pvcs_are_expanded_and_never_shrunk() {
         // The template of the StatefulSet cannot be changed.
         let set = world.get(Kind::StatefulSet, "demo-nodes");
         assert_eq!(text(&set, "/spec/volumeClaimTemplates/0/spec/resources/requests/storage"), "1Gi");
-        let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
-        text(&claim, "/spec/resources/requests/storage").to_owned()
+        let pvc = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
+        text(&pvc, "/spec/resources/requests/storage").to_owned()
     };
     assert_eq!(size_after("1024Mi"), "1Gi");
     assert_eq!(size_after("3Gi"), "3Gi");

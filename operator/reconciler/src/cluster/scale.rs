@@ -527,15 +527,15 @@ async fn remove<E: Env>(
             NodeState::Unregistered if retired.is_broker => return Ok(true),
             NodeState::Unregistered | NodeState::Fenced => {}
         }
-        for mark in plan::cluster::release_claims(retired) {
+        for mark in plan::cluster::release_pvcs(retired) {
             merge(worker, key, facts, &mark).await.map_err(|error| problem(&mark.id.to_string(), &error))?;
         }
     }
     match gate::unregister(client, proof).await {
         Ok(Some(unregistered)) => {
             // Delete the first PVC last, because the node is found by it.
-            for claim in retired.other_claims.iter().chain([&retired.claim]) {
-                delete_pvc(worker, key, facts, claim, &unregistered).await.map_or(Ok(()), Err)?;
+            for pvc in retired.other_pvcs.iter().chain([&retired.pvc]) {
+                delete_pvc(worker, key, facts, pvc, &unregistered).await.map_or(Ok(()), Err)?;
             }
             Ok(true)
         }
@@ -550,22 +550,22 @@ async fn delete_pvc<E: Env>(
     worker: &Worker<E>,
     key: &Key,
     facts: &Facts,
-    claim: &ObjectId,
+    pvc: &ObjectId,
     unregistered: &Unregistered,
 ) -> Option<Problem> {
-    if !claim.name.ends_with(&format!("-{}", unregistered.node())) {
-        return Some(super::interrupted::unproven(&format!("remove {claim}")));
+    if !pvc.name.ends_with(&format!("-{}", unregistered.node())) {
+        return Some(super::interrupted::unproven(&format!("remove {pvc}")));
     }
-    let uid = facts.objects.get(claim)?.meta().uid.clone()?;
+    let uid = facts.objects.get(pvc)?.meta().uid.clone()?;
     let preconditions = Some(Preconditions { uid: Some(uid), resource_version: None });
-    let api = objects(&worker.context, &key.namespace, &of_kind(claim.kind));
-    match api.delete(&claim.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await {
+    let api = objects(&worker.context, &key.namespace, &of_kind(pvc.kind));
+    match api.delete(&pvc.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await {
         Ok(_) => {
-            tracing::info!(cluster = key.name, object = %claim, "deleted the PVC of a removed node");
+            tracing::info!(cluster = key.name, object = %pvc, "deleted the PVC of a removed node");
             None
         }
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => None,
-        Err(error) => Some(problem(&claim.to_string(), &error)),
+        Err(error) => Some(problem(&pvc.to_string(), &error)),
     }
 }
 

@@ -145,10 +145,10 @@ fn a_cluster_that_already_runs_on_the_pvc_of_another_keeps_its_pods_and_gives_up
     world.facts.cluster.spec.deletion_policy = DeletionPolicy::Delete;
     world.run();
     let uid = world.get(Kind::StatefulSet, "shop-eu-nodes")["metadata"]["uid"].clone();
-    let mut claim = world.edit(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0");
-    claim["metadata"]["labels"][CLUSTER] = json!("shop");
-    claim["metadata"]["ownerReferences"] = Value::Null;
-    drop(claim);
+    let mut pvc = world.edit(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0");
+    pvc["metadata"]["labels"][CLUSTER] = json!("shop");
+    pvc["metadata"]["ownerReferences"] = Value::Null;
+    drop(pvc);
     let released = world.get(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0");
     world.edit(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0")["metadata"]["ownerReferences"] =
         json!([{"kind": "StatefulSet", "uid": uid}]);
@@ -167,8 +167,8 @@ fn the_pvcs_of_another_application_with_the_same_stateful_set_name_are_left_alon
         "demo-nodes",
         json!({"metadata": {"uid": "other"}, "spec": {"replicas": 1}}),
     );
-    let claim = json!({"metadata": {}, "spec": {"resources": {"requests": {"storage": "1Gi"}}}});
-    other.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", claim);
+    let pvc = json!({"metadata": {}, "spec": {"resources": {"requests": {"storage": "1Gi"}}}});
+    other.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", pvc);
     let mut world = other.with_new(demo());
     world.reconcile_beside(&other);
     world.assert_stalled("NameTaken", &["StatefulSet demo-nodes already exists and has another owner"]);
@@ -178,8 +178,8 @@ fn the_pvcs_of_another_application_with_the_same_stateful_set_name_are_left_alon
 fn the_pvcs_of_a_strimzi_cluster_with_the_same_names_are_not_mounted() {
     let mut other = World::new(demo());
     let metadata = json!({"labels": {"strimzi.io/cluster": "demo"}});
-    let claim = json!({"metadata": metadata, "spec": {"resources": {"requests": {"storage": "1Gi"}}}});
-    other.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", claim);
+    let pvc = json!({"metadata": metadata, "spec": {"resources": {"requests": {"storage": "1Gi"}}}});
+    other.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", pvc);
     let mut world = other.with_new(demo());
     world.reconcile_beside(&other);
     world.assert_stalled("ForeignVolume", &["Strimzi", "data-demo-nodes-0", "another namespace"]);
@@ -206,7 +206,7 @@ fn a_cluster_that_is_recreated_without_some_of_its_nodes_stalls_and_names_their_
     let original = [("nodes", 0, 3), ("more", 10, 1)];
     let old = World::running(cluster("c", &original)).deleted();
     let all_nodes = "PersistentVolumeClaims data-c-nodes-0, data-c-nodes-1, data-c-nodes-2:";
-    for (pools, claims, remedy) in [
+    for (pools, pvcs, remedy) in [
         (&[("main", 0, 3), ("more", 10, 1)][..], all_nodes, "pool nodes (firstNodeId: 0);"),
         (&[("main", 100, 1), ("more", 10, 1)], all_nodes, "pool nodes (firstNodeId: 0);"),
         (&[("nodes", 100, 3), ("more", 10, 1)], all_nodes, "pool nodes (firstNodeId: 0);"),
@@ -216,7 +216,7 @@ fn a_cluster_that_is_recreated_without_some_of_its_nodes_stalls_and_names_their_
     ] {
         let mut world = old.with_new(cluster("c", pools));
         assert_eq!(world.reconcile_beside(&old).cluster_id, None);
-        world.assert_stalled("OrphanedVolume", &[claims, remedy]);
+        world.assert_stalled("OrphanedVolume", &[pvcs, remedy]);
         assert_eq!(world.condition("StorageReady").unwrap().status, "False");
         assert_eq!(world.stateful_sets(), []);
     }
@@ -279,8 +279,8 @@ fn the_pvcs_of_a_pool_whose_stateful_set_is_deleted_while_it_is_drained_are_repo
     world.reconcile();
     world.assert_stalled("OrphanedVolume", &["data-c-more-10", "restore pool more (firstNodeId: 10)"]);
     assert_eq!(world.stateful_sets(), [("c-nodes", 1)]);
-    let claim = world.get(Kind::PersistentVolumeClaim, "data-c-more-10");
-    assert_eq!(claim["metadata"]["ownerReferences"], Value::Null);
+    let pvc = world.get(Kind::PersistentVolumeClaim, "data-c-more-10");
+    assert_eq!(pvc["metadata"]["ownerReferences"], Value::Null);
 
     world.facts.cluster.spec.pools[1].name = "more".to_owned();
     world.run();

@@ -3,7 +3,7 @@
 use super::rolls::three_nodes;
 use super::*;
 
-const CLAIM: &str = "data-demo-nodes-0";
+const PVC: &str = "data-demo-nodes-0";
 const QUOTA: &str = "pods \"demo-nodes-2\" is forbidden: exceeded quota: q";
 
 fn add_event(world: &mut World, kind: Kind, name: &str, reason: &str, note: &str) {
@@ -29,10 +29,10 @@ fn unbound() -> World {
     let mut pod = world.edit(Kind::Pod, "demo-nodes-0");
     (pod["spec"], pod["status"]) = (json!({}), json!({"phase": "Pending"}));
     drop(pod);
-    let mut claim = world.edit(Kind::PersistentVolumeClaim, CLAIM);
-    claim["status"] = json!({"phase": "Pending"});
-    claim["metadata"]["labels"]["app.kubernetes.io/managed-by"] = json!("ottla-operator");
-    drop(claim);
+    let mut pvc = world.edit(Kind::PersistentVolumeClaim, PVC);
+    pvc["status"] = json!({"phase": "Pending"});
+    pvc["metadata"]["labels"]["app.kubernetes.io/managed-by"] = json!("ottla-operator");
+    drop(pvc);
     world
 }
 
@@ -85,29 +85,29 @@ fn a_broker_that_is_killed_for_memory_stalls_the_cluster_until_it_has_run_for_a_
 #[test]
 fn a_failed_expansion_is_reported_with_its_error_and_can_be_lowered() {
     let mut world = three_nodes();
-    world.edit(Kind::PersistentVolumeClaim, CLAIM)["status"] = json!({"capacity": {"storage": "1Gi"}});
+    world.edit(Kind::PersistentVolumeClaim, PVC)["status"] = json!({"capacity": {"storage": "1Gi"}});
     world.facts.cluster.spec.pools[0].storage.size = "2Gi".parse().unwrap();
     world.reconcile();
     assert_eq!(world.health(), "False Resizing Reconciling");
-    add_event(&mut world, Kind::PersistentVolumeClaim, CLAIM, "VolumeResizeFailed", "no capacity");
-    world.assert_stalled("ResizeFailed", &[CLAIM, "1Gi to 2Gi", "no capacity"]);
+    add_event(&mut world, Kind::PersistentVolumeClaim, PVC, "VolumeResizeFailed", "no capacity");
+    world.assert_stalled("ResizeFailed", &[PVC, "1Gi to 2Gi", "no capacity"]);
 
     world.facts.cluster.spec.pools[0].storage.size = "1500Mi".parse().unwrap();
     world.reconcile();
-    let claim = world.get(Kind::PersistentVolumeClaim, CLAIM);
-    assert_eq!(claim["spec"]["resources"]["requests"]["storage"], "1500Mi");
+    let pvc = world.get(Kind::PersistentVolumeClaim, PVC);
+    assert_eq!(pvc["spec"]["resources"]["requests"]["storage"], "1500Mi");
 }
 
 #[test]
 fn a_missing_storage_class_is_named_and_can_be_corrected() {
     let mut world = unbound();
     let note = "storageclass.storage.k8s.io \"typo\" not found";
-    add_event(&mut world, Kind::PersistentVolumeClaim, CLAIM, "ProvisioningFailed", note);
-    world.assert_stalled("StorageClassNotFound", &[CLAIM, "typo", "storage.class"]);
+    add_event(&mut world, Kind::PersistentVolumeClaim, PVC, "ProvisioningFailed", note);
+    world.assert_stalled("StorageClassNotFound", &[PVC, "typo", "storage.class"]);
 
     world.facts.cluster.spec.pools[0].storage.class = Some("fast".to_owned());
     world.reconcile();
-    assert!(!world.facts.objects.contains_key(&ObjectId::new(Kind::PersistentVolumeClaim, CLAIM)));
+    assert!(!world.facts.objects.contains_key(&ObjectId::new(Kind::PersistentVolumeClaim, PVC)));
     let set = world.get(Kind::StatefulSet, "demo-nodes");
     assert_eq!(set["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"], "fast");
 }
@@ -121,11 +121,11 @@ fn a_pvc_that_has_or_waits_for_data_is_never_replaced() {
         json!({"spec": {"dataSource": {"kind": "VolumeSnapshot", "name": "backup"}}}),
     ] {
         let mut world = unbound();
-        merge(&mut world.edit(Kind::PersistentVolumeClaim, CLAIM), &patch);
+        merge(&mut world.edit(Kind::PersistentVolumeClaim, PVC), &patch);
         world.facts.cluster.spec.pools[0].storage.class = Some("fast".to_owned());
         world.reconcile();
         assert_eq!(
-            world.get(Kind::PersistentVolumeClaim, CLAIM)["spec"]["storageClassName"],
+            world.get(Kind::PersistentVolumeClaim, PVC)["spec"]["storageClassName"],
             "typo",
             "{patch}"
         );

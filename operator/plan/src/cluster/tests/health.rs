@@ -7,7 +7,7 @@ use model::{PartitionIndex, TopicPartition};
 use super::rolls::three_nodes;
 use super::*;
 
-const CLAIM: &str = "data-demo-nodes-1";
+const PVC: &str = "data-demo-nodes-1";
 const LONG: Duration = Duration::from_secs(15);
 
 /// Three nodes, each on its own machine.
@@ -161,10 +161,10 @@ fn a_filling_volume_is_named_until_it_has_clearly_recovered() {
         assert_eq!(world.health(), "True Ready -");
     }
     observe(&mut world, &filled(100), LONG);
-    world.assert_stalled("VolumeFull", &[CLAIM, "storage.size"]);
+    world.assert_stalled("VolumeFull", &[PVC, "storage.size"]);
     // The warning does not end because its broker is down.
     observe(&mut world, &without(&[1]), LONG);
-    assert_condition(&world, "StorageHealthy", "False VolumeFull", &[CLAIM]);
+    assert_condition(&world, "StorageHealthy", "False VolumeFull", &[PVC]);
 }
 
 #[test]
@@ -173,10 +173,10 @@ fn a_volume_grows_by_half_up_to_its_maximum() {
         let mut world = spread_nodes();
         world.facts.cluster.spec.pools[0].storage.auto_expand =
             Some(api::AutoExpand { max_size: maximum.parse().unwrap() });
-        world.edit(Kind::PersistentVolumeClaim, CLAIM)["status"] = json!({"capacity": {"storage": "1Gi"}});
+        world.edit(Kind::PersistentVolumeClaim, PVC)["status"] = json!({"capacity": {"storage": "1Gi"}});
         world.facts.health = Some(Topology::of(&world.facts).assess(&filled(90), Duration::ZERO));
         let sizes = expansions(&world.facts, &[]).into_iter().map(|change| {
-            assert_eq!(change.id.name, CLAIM);
+            assert_eq!(change.id.name, PVC);
             text(&change.patch.to_json(), "/spec/resources/requests/storage").to_owned()
         });
         assert_eq!(sizes.collect::<Vec<_>>(), Vec::from_iter(expected), "{maximum}");

@@ -128,7 +128,7 @@ impl Simulation {
             world.carry_out(&Plan { objects, ..Plan::default() });
             let cluster_id = plan.cluster_id.unwrap_or_default();
             for retired in retired(&world.facts, &cluster_id) {
-                world.facts.objects.remove(&retired.claim);
+                world.facts.objects.remove(&retired.pvc);
             }
         }
         ControlFlow::Continue(())

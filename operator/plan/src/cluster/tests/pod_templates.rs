@@ -3,7 +3,7 @@
 use super::rolls::three_nodes;
 use super::*;
 
-const CLAIM: &str = "data-demo-nodes-0";
+const PVC: &str = "data-demo-nodes-0";
 const QUOTA: &str = "{hard: {limits.cpu: 8, limits.memory: 8Gi}}";
 
 fn from_yaml<T: serde::de::DeserializeOwned>(text: &str) -> T {
@@ -175,7 +175,7 @@ fn a_template_waits_for_approval_and_for_a_window_unless_its_pod_is_stuck() {
 #[test]
 fn metadata_reaches_existing_objects_and_is_removed_again() {
     let mut world = three_nodes();
-    world.edit(Kind::PersistentVolumeClaim, CLAIM)["metadata"]["labels"]["manual"] = json!("kept");
+    world.edit(Kind::PersistentVolumeClaim, PVC)["metadata"]["labels"]["manual"] = json!("kept");
     let before = world.facts.objects.clone();
     for extra in ["{labels: {a: b}, annotations: {c: d}}", "{labels: {e: f}}", "null"] {
         let spec = &mut world.facts.cluster.spec;
@@ -187,7 +187,7 @@ fn metadata_reaches_existing_objects_and_is_removed_again() {
         for (kind, name) in [
             (Kind::Service, "demo-bootstrap"),
             (Kind::ServiceAccount, "demo"),
-            (Kind::PersistentVolumeClaim, CLAIM),
+            (Kind::PersistentVolumeClaim, PVC),
         ] {
             for pointer in ["/labels/a", "/annotations/c", "/labels/e"] {
                 assert_eq!(

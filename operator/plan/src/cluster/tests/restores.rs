@@ -4,7 +4,7 @@ use render::{UNKNOWN_CLUSTER_ID, VolumeContents, VolumeReport};
 
 use super::rolls::three_nodes;
 use super::*;
-use crate::cluster::adoption::ADOPT_VOLUMES;
+use crate::cluster::compare::adoption::ADOPT_VOLUMES;
 use crate::object::ObjectExt;
 use crate::pki::CertifiedKey;
 
@@ -78,8 +78,8 @@ fn assert_waits(world: &World, reason: &str, parts: &[&str]) {
     let placement = placed(world);
     assert_eq!(placement.cluster_id, UNKNOWN_CLUSTER_ID);
     assert_eq!(placement.formed_nodes.len() as u32, world.facts.cluster.node_count());
-    let mut claims = world.facts.objects.iter().filter(|(id, _)| id.kind == Kind::PersistentVolumeClaim);
-    assert!(claims.all(|(_, claim)| claim.owners().is_empty() && claim.annotation(names::FORMED).is_none()));
+    let mut pvcs = world.facts.objects.iter().filter(|(id, _)| id.kind == Kind::PersistentVolumeClaim);
+    assert!(pvcs.all(|(_, pvc)| pvc.owners().is_empty() && pvc.annotation(names::FORMED).is_none()));
 }
 
 /// What a backup tool restores of these kinds, under a newer operator.

@@ -4,7 +4,7 @@ use api::DeletionPolicy;
 
 use super::*;
 
-const CLAIM: &str = "data-demo-nodes-0";
+const PVC: &str = "data-demo-nodes-0";
 const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 const FLUX_PRUNE: &str = "kustomize.toolkit.fluxcd.io/prune";
 
@@ -19,15 +19,15 @@ fn running(policy: DeletionPolicy) -> World {
     world
 }
 
-fn metadata(world: &World, claim: &str) -> Value {
-    world.get(Kind::PersistentVolumeClaim, claim)["metadata"].take()
+fn metadata(world: &World, pvc: &str) -> Value {
+    world.get(Kind::PersistentVolumeClaim, pvc)["metadata"].take()
 }
 
 /// The kind of each owner of a PVC, with a `*` for its controller.
-fn owners(world: &World, claim: &str) -> Vec<String> {
+fn owners(world: &World, pvc: &str) -> Vec<String> {
     let kind =
         |owner: &Value| text(owner, "/kind").to_owned() + if owner["controller"] == true { "*" } else { "" };
-    list(&metadata(world, claim), "/ownerReferences").iter().map(kind).collect()
+    list(&metadata(world, pvc), "/ownerReferences").iter().map(kind).collect()
 }
 
 fn when_deleted(world: &World) -> Value {
@@ -40,7 +40,7 @@ fn give_to_stateful_set(world: &mut World) {
     world.edit(Kind::StatefulSet, "demo-nodes")["spec"]["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] =
         json!("Delete");
     let uid = world.get(Kind::StatefulSet, "demo-nodes")["metadata"]["uid"].clone();
-    world.edit(Kind::PersistentVolumeClaim, CLAIM)["metadata"]["ownerReferences"] =
+    world.edit(Kind::PersistentVolumeClaim, PVC)["metadata"]["ownerReferences"] =
         json!([{"kind": "StatefulSet", "uid": uid, "controller": true}]);
 }
 
@@ -65,7 +65,7 @@ fn the_cluster_owns_its_pvcs_only_under_policy_delete_whatever_else_is_blocked()
         ] {
             world.facts.cluster.spec.deletion_policy = policy;
             world.reconcile();
-            assert_eq!(owners(&world, CLAIM), expected);
+            assert_eq!(owners(&world, PVC), expected);
             assert_eq!(owners(&world, "data1-demo-nodes-0"), expected);
             assert_eq!(when_deleted(&world), "Retain");
             assert_eq!(world.get(Kind::StatefulSet, "demo-nodes")["spec"], spec);
@@ -83,12 +83,12 @@ fn pvcs_that_a_stateful_set_owns_are_migrated_without_a_restart() {
         let template = "/spec/volumeClaimTemplates/0/metadata/annotations";
         let old = json!({names::CLUSTER_ID: "AAAAAAAAAAAAAAAAAAAAAA"});
         *world.edit(Kind::StatefulSet, "demo-nodes").pointer_mut(template).unwrap() = old.clone();
-        world.edit(Kind::PersistentVolumeClaim, CLAIM)["metadata"]["annotations"] = old;
+        world.edit(Kind::PersistentVolumeClaim, PVC)["metadata"]["annotations"] = old;
         let mut spec = world.get(Kind::StatefulSet, "demo-nodes")["spec"].clone();
 
         assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
-        assert_eq!(owners(&world, CLAIM), expected);
-        assert_eq!(metadata(&world, CLAIM)["annotations"][SYNC_OPTIONS], "Prune=false,Delete=false");
+        assert_eq!(owners(&world, PVC), expected);
+        assert_eq!(metadata(&world, PVC)["annotations"][SYNC_OPTIONS], "Prune=false,Delete=false");
         spec["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] = json!("Retain");
         assert_eq!(world.get(Kind::StatefulSet, "demo-nodes")["spec"], spec);
         assert_eq!(world.health(), "True Ready -");
@@ -102,7 +102,7 @@ fn a_stateful_set_that_cannot_be_updated_shares_its_pvcs_with_the_cluster() {
     give_to_stateful_set(&mut world);
     let changes = world.plan().changes;
     world.carry_out(&Plan { changes, ..Plan::default() });
-    assert_eq!(owners(&world, CLAIM), ["StatefulSet*", "KafkaCluster"]);
+    assert_eq!(owners(&world, PVC), ["StatefulSet*", "KafkaCluster"]);
     assert_eq!(world.plan().changes, []);
 }
 
@@ -118,7 +118,7 @@ fn migration_keeps_a_drained_pool_drained() {
 #[test]
 fn other_owners_of_a_pvc_are_kept() {
     let mut world = running(DeletionPolicy::Retain);
-    world.edit(Kind::PersistentVolumeClaim, CLAIM)["metadata"]["ownerReferences"] =
+    world.edit(Kind::PersistentVolumeClaim, PVC)["metadata"]["ownerReferences"] =
         json!([{"kind": "Restore", "uid": "r", "controller": true}]);
     world.facts.cluster.spec.deletion_policy = DeletionPolicy::Delete;
     assert!(
@@ -129,23 +129,23 @@ fn other_owners_of_a_pvc_are_kept() {
             .all(|change| change.adopts(&world.facts) && !change.releases(&world.facts))
     );
     world.reconcile();
-    assert_eq!(owners(&world, CLAIM), ["Restore*", "KafkaCluster"]);
+    assert_eq!(owners(&world, PVC), ["Restore*", "KafkaCluster"]);
     world.facts.cluster.spec.deletion_policy = DeletionPolicy::Retain;
     assert!(world.plan().changes.iter().all(|change| change.releases(&world.facts)));
     world.reconcile();
-    assert_eq!(owners(&world, CLAIM), ["Restore*"]);
+    assert_eq!(owners(&world, PVC), ["Restore*"]);
 }
 
 #[test]
 fn a_deleted_stateful_set_is_recreated_on_the_same_pvcs() {
     let mut world = running(DeletionPolicy::Delete);
-    let claim = world.get(Kind::PersistentVolumeClaim, CLAIM);
+    let pvc = world.get(Kind::PersistentVolumeClaim, PVC);
     let spec = world.get(Kind::StatefulSet, "demo-nodes")["spec"].clone();
     world.facts.objects.retain(|id, _| !matches!(id.kind, Kind::StatefulSet | Kind::Pod));
     assert_eq!(world.plan().changes, []);
     world.reconcile();
     assert_eq!(world.get(Kind::StatefulSet, "demo-nodes")["spec"], spec);
-    assert_eq!(world.get(Kind::PersistentVolumeClaim, CLAIM), claim);
+    assert_eq!(world.get(Kind::PersistentVolumeClaim, PVC), pvc);
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn the_pvcs_of_stopped_and_removed_nodes_follow_the_policy() {
     {
         world.facts.cluster.spec.deletion_policy = policy;
         world.reconcile();
-        assert_eq!(owners(&world, CLAIM), expected);
+        assert_eq!(owners(&world, PVC), expected);
         assert_eq!(owners(&world, "data1-demo-nodes-1"), expected);
     }
 }
@@ -173,7 +173,7 @@ fn a_recreated_cluster_waits_for_the_pvcs_that_its_predecessor_owned() {
     world.facts.objects.retain(|id, _| id.kind == Kind::PersistentVolumeClaim);
     let plan = world.reconcile();
     assert_eq!((plan.cluster_id, world.health().as_str()), (None, "False WaitingForDeletion Reconciling"));
-    assert_eq!(metadata(&world, CLAIM)["ownerReferences"][0]["uid"], "uid-1");
+    assert_eq!(metadata(&world, PVC)["ownerReferences"][0]["uid"], "uid-1");
 }
 
 #[test]
@@ -184,7 +184,7 @@ fn a_cluster_that_was_deleted_with_cascade_orphan_is_adopted_with_its_pvcs() {
     world.facts.objects.retain(|id, _| id.kind != Kind::Pod);
     world.facts.objects.values_mut().for_each(|object| object.meta_mut().owner_references = None);
     assert_eq!(world.reconcile().cluster_id.as_deref(), Some("AAAAAAAAAAAAAAAAAAAAAA"));
-    assert_eq!(metadata(&world, CLAIM)["ownerReferences"][0]["uid"], "uid-2");
+    assert_eq!(metadata(&world, PVC)["ownerReferences"][0]["uid"], "uid-2");
 }
 
 #[test]
@@ -192,19 +192,19 @@ fn a_pvc_that_a_user_created_is_left_alone_until_a_broker_serves_from_it() {
     let mut cluster = demo();
     cluster.spec.deletion_policy = DeletionPolicy::Delete;
     let mut world = World::new(cluster);
-    let claim = json!({"metadata": {}, "spec": {"resources": {"requests": {"storage": "500Mi"}}}});
-    world.put(Kind::PersistentVolumeClaim, CLAIM, claim);
-    let claim = world.get(Kind::PersistentVolumeClaim, CLAIM);
+    let pvc = json!({"metadata": {}, "spec": {"resources": {"requests": {"storage": "500Mi"}}}});
+    world.put(Kind::PersistentVolumeClaim, PVC, pvc);
+    let pvc = world.get(Kind::PersistentVolumeClaim, PVC);
     world.reconcile();
     super::restores::report(&mut world, &[&[render::VolumeContents::Empty]], None);
-    assert_eq!(world.get(Kind::PersistentVolumeClaim, CLAIM), claim);
+    assert_eq!(world.get(Kind::PersistentVolumeClaim, PVC), pvc);
 
     world.start_pod("demo");
     world.reconcile();
-    assert_eq!(owners(&world, CLAIM), ["KafkaCluster*"]);
-    let claim = world.get(Kind::PersistentVolumeClaim, CLAIM);
-    assert_eq!(claim["metadata"]["labels"], json!({CLUSTER: "demo", names::POOL: "nodes"}));
-    assert_eq!(claim["spec"]["resources"]["requests"]["storage"], "1Gi");
+    assert_eq!(owners(&world, PVC), ["KafkaCluster*"]);
+    let pvc = world.get(Kind::PersistentVolumeClaim, PVC);
+    assert_eq!(pvc["metadata"]["labels"], json!({CLUSTER: "demo", names::POOL: "nodes"}));
+    assert_eq!(pvc["spec"]["resources"]["requests"]["storage"], "1Gi");
 }
 
 #[test]
@@ -212,7 +212,7 @@ fn pvcs_are_created_with_the_annotations_against_pruning() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
-    let annotations = &metadata(&world, CLAIM)["annotations"];
+    let annotations = &metadata(&world, PVC)["annotations"];
     assert_eq!(annotations[SYNC_OPTIONS], "Prune=false,Delete=false");
     assert_eq!(annotations["argocd.argoproj.io/compare-options"], "IgnoreExtraneous");
     assert_eq!(annotations[FLUX_PRUNE], "disabled");
@@ -228,8 +228,8 @@ fn gitops_options_that_a_user_has_set_are_kept() {
         (FLUX_PRUNE, "enabled", "enabled"),
     ] {
         let mut world = running(DeletionPolicy::Retain);
-        world.edit(Kind::PersistentVolumeClaim, CLAIM)["metadata"]["annotations"][name] = json!(found);
+        world.edit(Kind::PersistentVolumeClaim, PVC)["metadata"]["annotations"][name] = json!(found);
         world.reconcile();
-        assert_eq!(metadata(&world, CLAIM)["annotations"][name], expected);
+        assert_eq!(metadata(&world, PVC)["annotations"][name], expected);
     }
 }

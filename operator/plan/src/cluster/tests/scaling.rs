@@ -107,7 +107,7 @@ fn scaling_up_restarts_no_pod_and_a_removed_broker_runs_until_it_is_empty() {
     let formed = identity::identity(&world.facts).unwrap().formed_nodes;
     assert_eq!(formed, [0, 1, 2].into());
     let [left] = retired(&world.facts, &plan.cluster_id.unwrap()).try_into().unwrap();
-    assert_eq!((left.node, left.claim.name.as_str()), (NodeId(3), "data-demo-nodes-3"));
+    assert_eq!((left.node, left.pvc.name.as_str()), (NodeId(3), "data-demo-nodes-3"));
     world.facts.bring_back(&left);
     assert_eq!((world.facts.leaving.clone(), world.facts.cluster.spec.pools[0].replicas), ([3].into(), 4));
 
@@ -213,8 +213,8 @@ fn a_removed_pool_is_drained_and_its_stateful_set_is_deleted_last() {
     let mut world = World::new(with_pools(&[("nodes", 0), ("large", 100)]));
     world.reconcile();
     world.start_node("demo", 0);
-    let mut claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
-    claim["metadata"]["labels"][POOL] = json!("large");
+    let mut pvc = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
+    pvc["metadata"]["labels"][POOL] = json!("large");
     world.reconcile();
     let change = |world: &mut World, pools| {
         world.facts.cluster = with_pools(pools);
@@ -250,7 +250,7 @@ fn a_removed_pool_is_drained_and_its_stateful_set_is_deleted_last() {
     drained["status"]["replicas"] = json!(0);
     world.facts.objects.insert(ending.id.clone(), typed(Kind::StatefulSet, drained));
     let left = ObjectId::new(Kind::PersistentVolumeClaim, "data1-demo-large-100");
-    world.facts.objects.insert(left.clone(), typed(Kind::PersistentVolumeClaim, claim));
+    world.facts.objects.insert(left.clone(), typed(Kind::PersistentVolumeClaim, pvc));
     // Any PVC keeps the node ID in use, not only the first.
     assert_eq!(change(&mut world, &[("nodes", 0), ("small", 100)]).problems[0].reason.as_str(), "PoolTaken");
     let plan = change(&mut world, &[("nodes", 0)]);

@@ -1,0 +1,68 @@
+//! The second step of a plan: the desired objects, and what they would change in the running cluster.
+
+pub(super) mod budgets;
+pub(super) mod certificates;
+pub(super) mod exposure;
+pub(super) mod extra_metadata;
+pub(super) mod identity;
+pub(super) mod image;
+pub(super) mod listeners;
+pub(super) mod pod_settings;
+pub(super) mod pod_template;
+pub(super) mod service_account;
+pub(super) mod services;
+pub(super) mod stateful_set;
+
+use super::compare::{configuration, pvcs, restarts};
+use super::validate::Valid;
+use super::validate::conflicts::Conflicts;
+use super::{Facts, Held, Identity, ObjectChange, Restart, stopped_sets};
+use crate::object::Object;
+
+/// What the spec asks for, whether or not it may happen now.
+pub(super) struct Desired {
+    pub(super) objects: Vec<Object>,
+    /// The pods that differ from the objects.
+    pub(super) restarts: Vec<Restart>,
+    /// The changes to the running cluster that need no restart.
+    pub(super) changes: Held,
+    /// The patches that record whose data a PVC holds. They never wait.
+    pub(super) marks: Vec<ObjectChange>,
+}
+
+pub(super) fn build(facts: &Facts, valid: &Valid) -> Desired {
+    let objects = objects(facts, valid.identity.as_ref(), &valid.conflicts);
+    let (volumes, marks) =
+        pvcs::changes(facts, valid.identity.as_ref()).into_iter().partition(pvcs::is_growth);
+    let changes = Held {
+        configs: configuration::changes(facts),
+        volumes,
+        certificates: listeners::pending_sources(facts),
+        addresses: exposure::placement::pending(facts),
+        stops: !stopped_sets(facts).is_empty(),
+        leaving: facts.leaving.clone(),
+    };
+    Desired { restarts: restarts::restarts(facts, &objects), objects, changes, marks }
+}
+
+/// All objects that can be built so far, in dependency order.
+fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) -> Vec<Object> {
+    let cluster = &facts.cluster;
+    let mut objects: Vec<Object> =
+        identity.map(|identity| identity::to_secret(facts, identity).into()).into_iter().collect();
+    objects.extend(certificates::secret(facts).map(Object::from));
+    objects.push(services::service_account(cluster).into());
+    objects.extend(exposure::objects(facts));
+    objects.extend(budgets::budgets(facts).into_iter().map(Object::from));
+    objects.extend(exposure::policy::network_policy(cluster).map(Object::from));
+    let is_known =
+        |identity: &&Identity| identity::is_stored(facts, identity) && certificates::are_stored(facts);
+    if let Some(identity) = identity.filter(is_known) {
+        let pools = cluster.spec.pools.iter().filter(|pool| pool.replicas > 0);
+        let sets = pools.filter_map(|pool| stateful_set::stateful_set(facts, pool, identity, conflicts));
+        objects.extend(sets.map(Object::from));
+    }
+    extra_metadata::apply(cluster, &mut objects);
+    service_account::avoid_conflict(facts, &mut objects);
+    objects
+}

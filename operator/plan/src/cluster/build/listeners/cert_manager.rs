@@ -1,0 +1,89 @@
+//! The `Certificate` objects from which cert-manager issues listener certificates.
+
+use api::{IssuerRef, Listener};
+use render::ListenerFile;
+
+use super::files::Files;
+use super::secrets::{secret_id, writable};
+use super::{CertificateStep, hosts};
+use crate::cluster::compare::ownership;
+use crate::cluster::names::labels;
+use crate::cluster::{Facts, Problem};
+use crate::object::certificate::{CertificateSpec, PrivateKey};
+use crate::object::{Certificate, Object, ObjectExt, metadata, strings};
+use crate::security_names::cert_manager_certificate;
+use crate::{Kind, ObjectId, Reason};
+
+/// cert-manager sets this on the Secrets that it writes.
+const CERTIFICATE_NAME: &str = "cert-manager.io/certificate-name";
+
+fn id(facts: &Facts, listener: &str) -> ObjectId {
+    ObjectId::new(Kind::Certificate, cert_manager_certificate(&facts.cluster.metadata.name, listener))
+}
+
+/// The Certificates of the listeners whose current certificate is from cert-manager.
+pub(super) fn requested_before(facts: &Facts) -> Vec<ObjectId> {
+    Files::stored(facts).listeners_of_cert_manager().map(|listener| id(facts, listener)).collect()
+}
+
+/// The Certificates that the spec needs. Adds to `step` the deletion of others, and the problems.
+pub(super) fn certificates(facts: &Facts, step: &mut CertificateStep) -> Vec<Object> {
+    let files = Files::stored(facts);
+    let (mut objects, mut wanted) = (Vec::new(), Vec::new());
+    for listener in &facts.cluster.spec.listeners {
+        let Some(issuer) = listener.certificate.as_ref().and_then(|it| it.issuer_ref.as_ref()) else {
+            continue;
+        };
+        wanted.push(id(facts, &listener.name));
+        if !files.is_held(facts, listener, ListenerFile::Keystore) {
+            match certificate(facts, &files, listener, issuer) {
+                Ok(object) => objects.push(object.into()),
+                Err(problem) => step.problems.push(problem),
+            }
+        }
+    }
+    if crate::cluster::decide::approval::hold(facts).is_none() {
+        step.deletions = requested_before(facts);
+        step.deletions.retain(|id| !wanted.contains(id) && facts.own(id).is_some());
+    }
+    objects
+}
+
+fn certificate(
+    facts: &Facts,
+    files: &Files,
+    listener: &Listener,
+    issuer: &IssuerRef,
+) -> Result<Certificate, Problem> {
+    let id = id(facts, &listener.name);
+    let live = writable::<Certificate>(facts, &id)?;
+    // cert-manager would overwrite a Secret that it did not create.
+    let target = secret_id(&id.name);
+    if let Some(secret) = facts.objects.get(&target).filter(|_| live.is_none())
+        && secret.annotation(CERTIFICATE_NAME) != Some(&id.name)
+    {
+        return Err(ownership::name_taken(facts, &target, secret));
+    }
+    let live = live.filter(|_| !files.has_other_source(listener, ListenerFile::Keystore));
+    let former = live.map_or(&[][..], |live| &live.spec.ip_addresses);
+    let (ip_addresses, dns_names): (Vec<String>, Vec<String>) =
+        hosts::wanted(facts, listener, former).into_iter().partition(|host| hosts::is_address(host));
+    let spec = CertificateSpec {
+        secret_name: id.name.clone(),
+        issuer_ref: Some(issuer.clone()),
+        dns_names,
+        ip_addresses,
+        usages: strings(["server auth", "digital signature", "key encipherment"]),
+        private_key: Some(PrivateKey { encoding: "PKCS8".into(), rotation_policy: "Always".into() }),
+    };
+    Ok(Certificate { metadata: metadata(id.name, labels(&facts.cluster)), spec, ..Certificate::default() })
+}
+
+/// Why the Secret of a listener's Certificate does not exist yet.
+pub(super) fn not_issued(facts: &Facts, listener: &Listener) -> Problem {
+    let id = id(facts, &listener.name);
+    let ready = facts.own_as(&id).and_then(Certificate::ready_message);
+    let reason = ready.unwrap_or("check that cert-manager is running");
+    let message = format!("listener {} is waiting for cert-manager to issue {id}: {reason}", listener.name);
+    Problem::transient(Reason::WaitingForCertificate, message)
+}

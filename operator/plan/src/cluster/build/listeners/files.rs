@@ -1,0 +1,315 @@
+//! The Secret that broker pods mount: the key, certificate and trusted CAs of each listener.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::{CaSource, Listener};
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Secret;
+use render::{ListenerFile, NodeSecurity, NodeSpec};
+use serde_json::json;
+
+use super::secrets::{entries, secret, secret_id};
+use super::{cert_manager, hosts, stored_ca};
+use crate::ObjectId;
+use crate::Reason;
+use crate::ca::CaRole;
+use crate::cluster::decide::approval;
+use crate::cluster::names::{NODE_SPEC, RENEW_CERTIFICATES};
+use crate::cluster::{Facts, Problem, pods};
+use crate::object::{ObjectExt, StatefulSetExt, TypedObject, string_map};
+use crate::pki::{self, CertificateInfo, CertifiedKey, Usage};
+use crate::security_names::{CA_CERTIFICATE, cert_manager_certificate, listener_files};
+
+/// The annotation with [`Files::sources`] as JSON.
+const SOURCES: &str = "ottla.dev/sources";
+const CERT_MANAGER: &str = "cert-manager";
+
+const VALID_DAYS: u32 = 365;
+const RENEWED_BEFORE: SignedDuration = SignedDuration::from_hours(24 * 185);
+
+/// The content of the Secret.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub(in crate::cluster) struct Files {
+    texts: BTreeMap<String, String>,
+    /// Where each file that a broker reads came from, by file name.
+    sources: BTreeMap<String, String>,
+    /// The last value of [`RENEW_CERTIFICATES`] that was acted on.
+    renewal: Option<String>,
+}
+
+type Written = Vec<(ListenerFile, String)>;
+
+impl Files {
+    pub(in crate::cluster) fn id(facts: &Facts) -> ObjectId {
+        secret_id(listener_files(&facts.cluster.metadata.name))
+    }
+
+    /// What the API server has.
+    pub(in crate::cluster) fn stored(facts: &Facts) -> Self {
+        let Some(secret) = facts.own_as::<Secret>(&Self::id(facts)) else { return Self::default() };
+        let sources = secret.annotation(SOURCES).and_then(|text| serde_json::from_str(text).ok());
+        let renewal = secret.annotation(RENEW_CERTIFICATES).map(str::to_owned);
+        Self { texts: entries(secret), sources: sources.unwrap_or_default(), renewal }
+    }
+
+    pub(super) fn to_secret(&self, facts: &Facts) -> Secret {
+        let mut secret = secret(facts, &Self::id(facts), &self.texts);
+        let sources = json!(self.sources).to_string();
+        let renewal = self.renewal.as_deref().map(|renewal| (RENEW_CERTIFICATES, renewal));
+        secret.metadata.annotations =
+            Some(string_map([(SOURCES, sources.as_str())].into_iter().chain(renewal)));
+        secret
+    }
+
+    pub(in crate::cluster) fn get(&self, listener: &str, file: ListenerFile) -> Option<&str> {
+        self.texts.get(&file.name(listener)).map(String::as_str)
+    }
+
+    pub(super) fn listeners_of_cert_manager(&self) -> impl Iterator<Item = &str> {
+        let issued = self.sources.iter().filter(|(_, source)| source.starts_with(CERT_MANAGER));
+        issued.filter_map(|(file, _)| file.strip_suffix(&ListenerFile::Keystore.name("")))
+    }
+
+    /// Whether every listener that uses a CA has been written with this bundle of it, and so with its current signer.
+    pub(super) fn have_bundle(&self, facts: &Facts, role: CaRole, bundle: &str) -> bool {
+        let file = match role {
+            CaRole::Listener => ListenerFile::ServerCas,
+            CaRole::Clients => ListenerFile::ClientCas,
+        };
+        let mut users = facts.cluster.spec.listeners.iter().filter(|listener| role.is_used_by(listener));
+        users.all(|listener| self.get(&listener.name, file).is_some_and(|text| text.starts_with(bundle)))
+    }
+
+    /// Whether the file exists and the spec names another source for it.
+    pub(super) fn has_other_source(&self, listener: &Listener, file: ListenerFile) -> bool {
+        self.sources.get(&file.name(&listener.name)).is_some_and(|stored| *stored != source(listener, file))
+    }
+
+    /// Whether a change of the file's source waits for approval, a maintenance window or the end of a pause.
+    pub(super) fn is_held(&self, facts: &Facts, listener: &Listener, file: ListenerFile) -> bool {
+        self.has_other_source(listener, file) && approval::hold(facts).is_some()
+    }
+
+    /// The desired files. A file whose source is unusable stays as it is, and so do those that only pods with an
+    /// earlier spec use.
+    pub(super) fn updated(&self, facts: &Facts, now: Timestamp, problems: &mut Vec<Problem>) -> Self {
+        let mut files = self.clone();
+        let used = used_files(facts);
+        files.texts.retain(|name, _| used.contains(name));
+        files.sources.retain(|name, _| used.contains(name));
+        for (listener, file) in needed(facts).filter(|(listener, file)| !self.is_held(facts, listener, *file))
+        {
+            let written = match file {
+                ListenerFile::Keystore => self.keystore(facts, listener, now),
+                _ => trusted(facts, listener, file),
+            };
+            match written {
+                Ok(Some(written)) => {
+                    for companion in companions(file) {
+                        files.texts.remove(&companion.name(&listener.name));
+                    }
+                    files
+                        .texts
+                        .extend(written.into_iter().map(|(file, text)| (file.name(&listener.name), text)));
+                    files.sources.insert(file.name(&listener.name), source(listener, file));
+                }
+                Ok(None) => {}
+                Err(problem) => problems.push(problem),
+            }
+        }
+        if !files.texts.is_empty() {
+            files.renewal =
+                facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES).cloned().or(files.renewal);
+        }
+        files
+    }
+
+    /// The key store of a listener with its companions; `None` while the listener CA is not stored.
+    fn keystore(
+        &self,
+        facts: &Facts,
+        listener: &Listener,
+        now: Timestamp,
+    ) -> Result<Option<Written>, Problem> {
+        let certificate = listener.certificate.as_ref();
+        let (certified, cas) = if let Some(name) = certificate.and_then(|it| it.secret_name.as_ref()) {
+            given(facts, listener, name, now)?
+        } else if certificate.is_some_and(|it| it.issuer_ref.is_some()) {
+            let name = cert_manager_certificate(&facts.cluster.metadata.name, &listener.name);
+            let is_requested = facts.own(&ObjectId::new(crate::Kind::Certificate, &name)).is_some();
+            let secret = facts.objects.get(&secret_id(&name)).and_then(Secret::of).filter(|_| is_requested);
+            if secret.is_none_or(|secret| entries(secret).get("tls.crt").is_none_or(String::is_empty)) {
+                return Err(cert_manager::not_issued(facts, listener));
+            }
+            given(facts, listener, &name, now)?
+        } else {
+            let Some(ca) = stored_ca(facts, CaRole::Listener) else { return Ok(None) };
+            let issued = self.issued(facts, listener, ca.signer(), now).map_err(|error| {
+                let message =
+                    format!("failed to issue the certificate of listener {}: {error}", listener.name);
+                Problem::transient(Reason::IssuingFailed, message)
+            })?;
+            (issued, Some(ca.bundle()))
+        };
+        let mut written =
+            vec![(ListenerFile::Keystore, format!("{}{}", certified.key, certified.certificate))];
+        written.extend(cas.map(|cas| (ListenerFile::ServerCas, cas)));
+        if certificate.is_none_or(|it| it.secret_name.is_none()) {
+            let info = CertificateInfo::parse(&certified.certificate).ok();
+            let names = info.iter().flat_map(|info| &info.names).filter(|name| hosts::is_address(name));
+            let mut assigned = hosts::assigned(facts, listener);
+            assigned.retain(|host| {
+                !hosts::is_address(host) && info.as_ref().is_some_and(|info| info.covers(host))
+            });
+            let addresses = names.chain(&assigned).map(|name| format!("{name}\n"));
+            written.push((
+                ListenerFile::Addresses,
+                format!("# In the certificate:\n{}", addresses.collect::<String>()),
+            ));
+        }
+        Ok(Some(written))
+    }
+
+    /// The stored certificate if it is still right, or else a new one from the listener CA.
+    fn issued(
+        &self,
+        facts: &Facts,
+        listener: &Listener,
+        ca: &CertifiedKey,
+        now: Timestamp,
+    ) -> Result<CertifiedKey, pki::PkiError> {
+        let stored = self.get(&listener.name, ListenerFile::Keystore);
+        let stored = stored.filter(|_| !self.has_other_source(listener, ListenerFile::Keystore));
+        let stored = stored.and_then(|text| CertifiedKey::parse(text, text).ok());
+        let info = stored.as_ref().map(|stored| CertificateInfo::parse(&stored.certificate)).transpose()?;
+        let names = hosts::wanted(facts, listener, info.as_ref().map_or(&[], |info| &info.names));
+        if let (Some(stored), Some(info)) = (stored, info) {
+            let ca = CertificateInfo::parse(&ca.certificate)?;
+            // A new certificate would not last longer than the CA either.
+            let is_due =
+                info.not_after.duration_since(now) <= RENEWED_BEFORE && info.not_after < ca.not_after;
+            let request = facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES);
+            let is_requested = request.is_some() && request != self.renewal.as_ref();
+            if info.is_issued_by(&ca)
+                && !is_due
+                && !is_requested
+                && names.iter().all(|name| info.names.contains(name))
+            {
+                return Ok(stored);
+            }
+        }
+        let common_name = format!("{}-{}", facts.cluster.metadata.name, listener.name);
+        ca.issue(&common_name, Usage::Server(&names), now, VALID_DAYS)
+    }
+}
+
+/// The changes of source that are not applied yet, for the plan in the status.
+pub(in crate::cluster) fn pending_sources(facts: &Facts) -> Vec<String> {
+    let files = Files::stored(facts);
+    let pending = needed(facts).filter(|(listener, file)| files.has_other_source(listener, *file));
+    let describe = |(listener, file): (&Listener, ListenerFile)| {
+        let what = if file == ListenerFile::Keystore { "its certificate" } else { "the CAs that it trusts" };
+        format!("listener {} takes {what} from {}", listener.name, source(listener, file))
+    };
+    pending.map(describe).collect()
+}
+
+/// The files that brokers with the current spec read.
+fn needed(facts: &Facts) -> impl Iterator<Item = (&Listener, ListenerFile)> {
+    let spec = &facts.cluster.spec;
+    let security = NodeSecurity::of(spec, true);
+    let listener = |name: &str| spec.listeners.iter().find(|listener| listener.name == name);
+    let files = security.files().filter_map(|(name, file)| Some((listener(name)?, file)));
+    files.collect::<Vec<_>>().into_iter()
+}
+
+/// The files that are written together with `file`.
+fn companions(file: ListenerFile) -> &'static [ListenerFile] {
+    if file == ListenerFile::Keystore { &[ListenerFile::ServerCas, ListenerFile::Addresses] } else { &[] }
+}
+
+/// The names of the files that the spec, a StatefulSet or a pod uses.
+fn used_files(facts: &Facts) -> BTreeSet<String> {
+    let templates = facts.own_stateful_sets().filter_map(|set| Some(set.template()?.meta()));
+    let running = templates.chain(pods::all(facts).map(|(_, pod)| pod.meta()));
+    let running = running.filter_map(|pod| NodeSpec::from_json(pod.annotation(NODE_SPEC)?).ok());
+    let mut names = BTreeSet::new();
+    for security in running.map(|spec| spec.security).chain([NodeSecurity::of(&facts.cluster.spec, true)]) {
+        for (listener, file) in security.files() {
+            names.extend(companions(file).iter().chain([&file]).map(|file| file.name(listener)));
+        }
+    }
+    names
+}
+
+/// Where the spec says that a file comes from.
+fn source(listener: &Listener, file: ListenerFile) -> String {
+    if file != ListenerFile::Keystore {
+        let given = ca_source(listener).map(|ca| format!("key {} of Secret {}", ca_key(ca), ca.secret_name));
+        let own = (file == ListenerFile::ClientCas).then(|| "the clients CA".to_owned());
+        return own.into_iter().chain(given).collect::<Vec<_>>().join(" and ");
+    }
+    let certificate = listener.certificate.clone().unwrap_or_default();
+    let origin = match (certificate.secret_name, certificate.issuer_ref) {
+        (Some(name), _) => format!("Secret {name}"),
+        (None, Some(issuer)) => {
+            format!("{CERT_MANAGER} {} {}", issuer.kind.as_deref().unwrap_or("Issuer"), issuer.name)
+        }
+        (None, None) => "the listener CA".to_owned(),
+    };
+    match certificate.alternative_names.is_empty() {
+        true => origin,
+        false => format!("{origin}, also for {}", certificate.alternative_names.join(", ")),
+    }
+}
+
+fn ca_source(listener: &Listener) -> Option<&CaSource> {
+    listener.authentication.as_ref()?.ca.as_ref()
+}
+
+fn ca_key(source: &CaSource) -> &str {
+    source.key.as_deref().unwrap_or(CA_CERTIFICATE)
+}
+
+/// The CAs of client certificates or of the JWKS endpoint; `None` while the clients CA is not stored.
+fn trusted(facts: &Facts, listener: &Listener, file: ListenerFile) -> Result<Option<Written>, Problem> {
+    let mut bundle = String::new();
+    if file == ListenerFile::ClientCas {
+        let Some(ca) = stored_ca(facts, CaRole::Clients) else { return Ok(None) };
+        bundle = ca.bundle();
+    }
+    if let Some(source) = ca_source(listener) {
+        let entries = read(facts, listener, &source.secret_name)?;
+        bundle +=
+            &pki::ca_bundle(&entries, ca_key(source)).map_err(invalid(listener, &source.secret_name))?;
+    }
+    Ok(Some(vec![(file, bundle)]))
+}
+
+/// The certificate and the CAs in a Secret that the operator does not write.
+fn given(
+    facts: &Facts,
+    listener: &Listener,
+    name: &str,
+    now: Timestamp,
+) -> Result<(CertifiedKey, Option<String>), Problem> {
+    pki::server_certificate(&read(facts, listener, name)?, now).map_err(invalid(listener, name))
+}
+
+fn read(facts: &Facts, listener: &Listener, name: &str) -> Result<BTreeMap<String, String>, Problem> {
+    facts.objects.get(&secret_id(name)).and_then(Secret::of).map(entries).ok_or_else(|| {
+        let message = format!(
+            "listener {} needs Secret {name}, which does not exist: create it in the cluster's namespace",
+            listener.name
+        );
+        Problem::stalled(Reason::SecretNotFound, message)
+    })
+}
+
+fn invalid(listener: &Listener, name: &str) -> impl Fn(pki::PkiError) -> Problem {
+    move |error| {
+        let message =
+            format!("listener {} cannot use Secret {name}: {error}: correct the Secret", listener.name);
+        Problem::stalled(Reason::InvalidCertificate, message)
+    }
+}

@@ -1,0 +1,86 @@
+//! The DNS names and IP addresses at which clients reach a listener.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+use api::{Listener, ListenerType};
+use render::Address;
+
+use crate::cluster::build::exposure::{addresses, placement};
+use crate::cluster::names::Names;
+use crate::cluster::{Facts, pods};
+use crate::object::PodExt;
+
+/// How many addresses of Kubernetes nodes that have no pod of the cluster stay in a certificate.
+const FORMER_ADDRESSES_MAX: usize = 64;
+
+/// The hosts that the status and the brokers are to advertise.
+pub(super) fn advertised(facts: &Facts, listener: &Listener) -> Vec<String> {
+    let bootstrap = addresses::of_bootstrap(facts, listener).into_iter().map(|address| address.host);
+    let mut seen = BTreeSet::new();
+    bootstrap
+        .chain(addresses::broker_hosts(facts, listener))
+        .filter(|host| seen.insert(host.clone()))
+        .collect()
+}
+
+/// The hosts that the operator assigns: those that are to be advertised, and those that still are.
+pub(super) fn assigned(facts: &Facts, listener: &Listener) -> BTreeSet<String> {
+    let in_use = placement::in_use(facts, listener);
+    let mut hosts = BTreeSet::new();
+    for (at, ids) in &in_use {
+        hosts.extend(ids.iter().filter_map(|id| at.address(*id)).map(|address| address.host));
+    }
+    if addresses::source(listener).is_some() {
+        hosts.extend(advertised(facts, listener));
+    }
+    if in_use.iter().any(|(at, _)| at.source.is_some()) {
+        let published = facts.status.listeners.iter().filter(|status| status.name == listener.name);
+        let published = published.flat_map(|status| status.bootstrap.split(',')).filter_map(Address::parse);
+        hosts.extend(published.filter_map(|address| api::canonical_host(&address.host)));
+    }
+    hosts
+}
+
+/// The subject alternative names to request. A wildcard covers the pods, so scaling needs no new certificate. Addresses
+/// among the `former` names stay, because clients keep them in `bootstrap.servers` and pods return to them.
+pub(super) fn wanted(facts: &Facts, listener: &Listener, former: &[String]) -> Vec<String> {
+    let names = Names(&facts.cluster);
+    let qualified = |service: String| {
+        ["", ".svc", ".svc.cluster.local"].map(|suffix| format!("{service}.{}{suffix}", names.namespace()))
+    };
+    let of_service = |service: String| qualified(service.clone()).into_iter().chain([service]);
+    let mut hosts = assigned(facts, listener);
+    let alternative = listener.certificate.iter().flat_map(|certificate| &certificate.alternative_names);
+    hosts.extend(alternative.map(|name| name.parse::<IpAddr>().map_or(name.clone(), |ip| ip.to_string())));
+    // Brokers keep the addresses of the listener's previous type until the change is applied.
+    let in_use = placement::in_use(facts, listener);
+    let had_node_ports = in_use.iter().any(|(at, _)| !at.node_ports.is_empty() && at.addresses.is_empty());
+    let had_pod_names = in_use.iter().any(|(at, _)| at.source.is_none() && at.node_ports.is_empty());
+    let has_host = listener.advertised.as_ref().is_some_and(|advertised| advertised.host.is_some());
+    if had_node_ports || (listener.kind == ListenerType::NodePort && !has_host) {
+        hosts.extend(node_addresses(facts).iter().map(ToString::to_string));
+        let kept = former.iter().filter(|name| is_address(name) && !hosts.contains(*name));
+        let kept: Vec<String> = kept.take(FORMER_ADDRESSES_MAX).cloned().collect();
+        hosts.extend(kept);
+    }
+    if had_pod_names || listener.kind == ListenerType::Internal {
+        hosts.extend(of_service(names.bootstrap()));
+        hosts.extend(qualified(names.pods()));
+        hosts.extend(qualified(format!("*.{}", names.pods())));
+    }
+    // A public issuer refuses names inside the Kubernetes cluster, so the other types have them only for want of any name.
+    if matches!(listener.kind, ListenerType::NodePort | ListenerType::ClusterIp) || hosts.is_empty() {
+        hosts.extend(of_service(names.external_bootstrap(listener)));
+    }
+    hosts.into_iter().collect()
+}
+
+pub(super) fn is_address(host: &str) -> bool {
+    host.parse::<IpAddr>().is_ok()
+}
+
+/// The addresses of the Kubernetes nodes that run a pod of the cluster.
+fn node_addresses(facts: &Facts) -> BTreeSet<IpAddr> {
+    pods::all(facts).filter_map(|(_, pod)| pod.host_ip()?.parse().ok()).collect()
+}

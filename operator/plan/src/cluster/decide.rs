@@ -1,0 +1,228 @@
+//! The third step of a plan: what may change now.
+
+pub(super) mod approval;
+pub(super) mod features;
+pub(super) mod windows;
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+
+use super::build::Desired;
+use super::status::diagnosis;
+use super::validate::{Config, Valid};
+use super::{Facts, Held, Restart, RestartReason, is_reassigning, scale};
+use crate::Reason;
+use crate::object::{Object, StatefulSetExt, TypedObject};
+
+/// Why the running cluster must not be changed now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Hold {
+    Paused,
+    Approval,
+    Window,
+}
+
+/// Some of the pods that need a restart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Pods {
+    None,
+    Failing,
+    All,
+}
+
+/// Everything that decides what may change.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Situation {
+    hold: Option<Hold>,
+    config: Config,
+    can_start_pods: bool,
+    /// Whether the spec changes anything that a hold covers.
+    has_changes: bool,
+    /// Whether a pod is failing or refused, and its new template would disconnect no client of the others.
+    may_repair: bool,
+    /// Whether a new image has to wait for a change of Kafka's state, and whether a failing pod would get that image.
+    image_waits: Option<bool>,
+    loses_controllers: bool,
+}
+
+/// What a plan may do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Allowed {
+    /// Whether the changes are listed as waiting for the hold to end.
+    pub(super) defers: bool,
+    /// Whether missing objects are created.
+    pub(super) creates: bool,
+    /// Whether that includes StatefulSets.
+    pub(super) creates_sets: bool,
+    /// Whether pod templates and the Services in front of them are updated, which happens together, and obsolete objects
+    /// are deleted.
+    pub(super) updates: bool,
+    /// Whether a StatefulSet that is not updated still gets more replicas.
+    pub(super) grows: bool,
+    /// Whether dynamic configs are changed and PVCs are expanded.
+    pub(super) changes_online: bool,
+    /// The restarts that the plan lists. They take place unless it defers them.
+    pub(super) restarts: Pods,
+    /// Whether scale-downs, reassignments and feature updates take place.
+    pub(super) scales: bool,
+    pub(super) changes_voters: bool,
+}
+
+impl Situation {
+    pub(super) fn of(facts: &Facts, valid: &Valid, desired: &Desired) -> Self {
+        let hold = approval::hold(facts).map(|problem| match problem.reason {
+            Reason::Paused => Hold::Paused,
+            Reason::WaitingForWindow => Hold::Window,
+            _ => Hold::Approval,
+        });
+        let replicas = |object: &Object| StatefulSet::of(object)?.replicas();
+        let is_missing = |object: &Object| {
+            facts.objects.get(&object.id()).is_none_or(|live| replicas(live) < replicas(object))
+        };
+        let restarts = || desired.restarts.iter();
+        let is_disturbing =
+            |restart: &Restart| !restart.is_failing && restart.reasons.contains(&RestartReason::Listeners);
+        // A refused pod does not exist, so it has no restart; it needs only the corrected template.
+        let needs_repair = restarts().any(|restart| restart.is_failing) || diagnosis::has_refused_pod(facts);
+        let with_image = restarts().filter(|restart| restart.has_new_image() && features::holds_image(facts));
+        Self {
+            hold,
+            config: valid.config,
+            can_start_pods: valid.can_start_pods,
+            has_changes: !desired.restarts.is_empty()
+                || desired.changes != Held::default()
+                || !features::changes(facts).is_empty()
+                || is_reassigning(facts)
+                || (hold == Some(Hold::Paused) && desired.objects.iter().any(is_missing)),
+            may_repair: needs_repair
+                && !restarts().any(is_disturbing)
+                && desired.changes.addresses.is_empty(),
+            image_waits: with_image.map(|restart| restart.is_failing).max(),
+            loses_controllers: scale::loses_controllers(facts),
+        }
+    }
+}
+
+pub(super) fn allowed(situation: &Situation) -> Allowed {
+    let Situation { hold, config, can_start_pods, .. } = *situation;
+    let is_paused = hold == Some(Hold::Paused);
+    // Failing pods are restarted even outside a maintenance window, but nothing else changes then.
+    let repairs = hold == Some(Hold::Window) && situation.may_repair;
+    let defers = hold.is_some() && situation.has_changes && !repairs;
+    let is_blocked = config != Config::Accepted || !can_start_pods;
+    let image_waits = situation.image_waits.is_some_and(|for_failing| for_failing || !repairs);
+    Allowed {
+        defers,
+        creates: !is_paused,
+        creates_sets: !is_paused && can_start_pods && config != Config::Refused,
+        updates: !(defers || is_blocked || image_waits),
+        grows: !defers && can_start_pods,
+        changes_online: !defers && !repairs,
+        restarts: match (is_blocked, repairs) {
+            (true, _) => Pods::None,
+            (false, true) => Pods::Failing,
+            (false, false) => Pods::All,
+        },
+        scales: hold.is_none(),
+        // A controller that is not a voter reduces the quorum's fault tolerance, so only a pause defers adding it. But if
+        // other controllers are being removed, all voter changes wait together: stopping halfway could leave two voters.
+        changes_voters: hold.is_none() || !(is_paused || situation.loses_controllers),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_may_change_now() {
+        let free = Situation {
+            hold: None,
+            config: Config::Accepted,
+            can_start_pods: true,
+            has_changes: true,
+            may_repair: false,
+            image_waits: None,
+            loses_controllers: false,
+        };
+        let held = |hold| Situation { hold: Some(hold), ..free };
+        let repairing = Situation { may_repair: true, ..held(Hold::Window) };
+        let cases = [
+            ("no hold", free, "creates sets updates grows online scales voters", Pods::All),
+            ("paused", held(Hold::Paused), "defers", Pods::All),
+            ("approval", held(Hold::Approval), "defers creates sets voters", Pods::All),
+            (
+                "approval, with a controller to remove",
+                Situation { loses_controllers: true, ..held(Hold::Approval) },
+                "defers creates sets",
+                Pods::All,
+            ),
+            (
+                "approval, with a failing pod",
+                Situation { may_repair: true, ..held(Hold::Approval) },
+                "defers creates sets voters",
+                Pods::All,
+            ),
+            (
+                "nothing to approve",
+                Situation { has_changes: false, ..held(Hold::Approval) },
+                "creates sets updates grows online voters",
+                Pods::All,
+            ),
+            ("window", held(Hold::Window), "defers creates sets voters", Pods::All),
+            ("window, with a failing pod", repairing, "creates sets updates grows voters", Pods::Failing),
+            (
+                "the same, and others' image waits",
+                Situation { image_waits: Some(false), ..repairing },
+                "creates sets updates grows voters",
+                Pods::Failing,
+            ),
+            (
+                "the same, and its image waits",
+                Situation { image_waits: Some(true), ..repairing },
+                "creates sets grows voters",
+                Pods::Failing,
+            ),
+            (
+                "the image waits",
+                Situation { image_waits: Some(false), ..free },
+                "creates sets grows online scales voters",
+                Pods::All,
+            ),
+            (
+                "a refused config",
+                Situation { config: Config::Refused, ..free },
+                "creates grows online scales voters",
+                Pods::None,
+            ),
+            (
+                "an unchecked config",
+                Situation { config: Config::Unchecked, ..free },
+                "creates sets grows online scales voters",
+                Pods::None,
+            ),
+            (
+                "an old image or missing files",
+                Situation { can_start_pods: false, ..free },
+                "creates online scales voters",
+                Pods::None,
+            ),
+        ];
+        for (name, situation, expected, restarts) in cases {
+            let it = allowed(&situation);
+            let flags = [
+                it.defers,
+                it.creates,
+                it.creates_sets,
+                it.updates,
+                it.grows,
+                it.changes_online,
+                it.scales,
+                it.changes_voters,
+            ];
+            let names = ["defers", "creates", "sets", "updates", "grows", "online", "scales", "voters"];
+            let set: Vec<&str> =
+                names.into_iter().zip(flags).filter_map(|(name, is_set)| is_set.then_some(name)).collect();
+            assert_eq!((set.join(" ").as_str(), it.restarts), (expected, restarts), "{name}");
+        }
+    }
+}

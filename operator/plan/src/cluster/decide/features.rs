@@ -1,0 +1,66 @@
+//! Kafka's feature levels (KIP-584). Raising one is not always reversible, so it is a separate step of an upgrade.
+//!
+//! Only the features in the spec change. A level is raised after the last restart, when every node supports it, and
+//! lowered before the first, because an older image may require that.
+
+use std::fmt;
+
+use api::ClusterState;
+
+use crate::Reason;
+use crate::cluster::{Concern, Facts, Plan, Problem, pods};
+
+/// A change of a feature level. Its displayed text is compared with the one in the stored status.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FeatureChange {
+    /// Its name.
+    pub name: String,
+    /// The current level.
+    pub from: i16,
+    /// The desired level.
+    pub to: i16,
+}
+
+impl fmt::Display for FeatureChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "feature {} goes from level {} to {}", self.name, self.from, self.to)
+    }
+}
+
+/// The features whose last known levels differ from the spec.
+pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<FeatureChange> {
+    let known = facts.features.as_ref().unwrap_or(&facts.status.features);
+    let wanted = facts.cluster.spec.features.iter().map(|(name, level)| FeatureChange {
+        name: name.clone(),
+        from: known.get(name).map_or(0, |feature| feature.level),
+        to: (*level).into(),
+    });
+    let runs = facts.cluster.spec.state == ClusterState::Running && !known.is_empty();
+    wanted.filter(|change| runs && change.from != change.to).collect()
+}
+
+/// Whether a new image must wait for a feature downgrade, because it may not start at the current level.
+pub(in crate::cluster) fn holds_image(facts: &Facts) -> bool {
+    changes(facts).iter().any(|change| change.to < change.from)
+}
+
+/// Adds the changes that are due to a plan that already has its restarts. They are announced in the status first.
+pub(in crate::cluster) fn plan(facts: &Facts, plan: &mut Plan) {
+    let is_settled = plan.restarts.is_empty() && facts.leaving.is_empty() && pods::are_all_ready(facts);
+    let mut due = changes(facts);
+    due.retain(|change| is_settled || change.to < change.from);
+    if due.is_empty() || !plan.may_scale {
+        return;
+    }
+    let descriptions: Vec<String> = due.iter().map(ToString::to_string).collect();
+    let announced = facts.status.plan.as_ref().map_or(&[][..], |plan| &plan.without_restart);
+    if facts.features.is_none() {
+        let message = format!("no broker is reachable; pending: {}", descriptions.join(", "));
+        plan.problems.push(Problem::transient(Reason::BrokerUnreachable, message).of(Concern::Features));
+    } else if descriptions.iter().all(|change| announced.contains(change)) {
+        plan.features = due;
+    } else {
+        plan.problems
+            .push(Problem::transient(Reason::FeaturesChange, descriptions.join(", ")).of(Concern::Features));
+    }
+}

@@ -1,0 +1,107 @@
+//! What is observed of a cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::{FeatureStatus, KafkaCluster, KafkaClusterStatus};
+
+use super::{Assessment, BrokerConfigs, Certificates, Exposure, ObjectEvent};
+use crate::{NamespacePolicy, Objects};
+
+/// The observed state of a cluster.
+#[derive(Clone, Debug)]
+pub struct Facts {
+    /// The desired cluster, plus the nodes that are [`leaving`](Self::leaving). Its namespace is always set.
+    pub cluster: KafkaCluster,
+    /// Nodes that were removed from the spec. They keep running until they have no replicas and are not voters.
+    pub leaving: BTreeSet<i32>,
+    /// Nodes of [`super::nodes_with_new_volumes`] whose data exists on other nodes, so that they may start with an empty volume.
+    pub starting_empty: BTreeSet<i32>,
+    /// The resource's UID.
+    pub uid: String,
+    /// The resource's `metadata.generation`.
+    pub generation: i64,
+    /// The stored status.
+    pub status: KafkaClusterStatus,
+    /// The operator's own image, which new clusters get; see [`Facts::image`].
+    pub operator_image: String,
+    /// Whether running clusters without `spec.image` are upgraded to the operator's image.
+    pub upgrades_clusters: bool,
+    /// Image pull Secrets in the cluster's namespace, in addition to those of its ServiceAccount.
+    pub image_pull_secrets: Vec<String>,
+    /// The live objects of [`super::object_ids`], and the Services, PVCs and StatefulSets with the cluster's label.
+    pub objects: Objects,
+    /// The labels of the Kubernetes nodes in [`super::nodes_of_rackless_pods`], if they could be read.
+    pub node_labels: BTreeMap<String, BTreeMap<String, String>>,
+    /// What else was observed for the listeners.
+    pub exposure: Exposure,
+    /// What the cluster's namespace requires of new pods.
+    pub namespace_policy: NamespacePolicy,
+    /// A random cluster ID, used if the cluster is new.
+    pub new_cluster_id: String,
+    /// The node certificates. No pods are created without them.
+    pub certificates: Option<Certificates>,
+    /// The configuration that a broker reports; `None` if no broker is reachable.
+    pub configs: Option<BrokerConfigs>,
+    /// The feature levels that a broker reports; `None` if no broker is reachable.
+    pub features: Option<BTreeMap<String, FeatureStatus>>,
+    /// What follows from the newest probe of the nodes; `None` before the first.
+    pub health: Option<Assessment>,
+    /// The Kubernetes events about the [`super::event_subjects`], oldest first.
+    pub events: Vec<ObjectEvent>,
+    /// The desired replication factor of each topic whose partitions may have a different one.
+    pub replication_factors: BTreeMap<String, usize>,
+    /// Config keys that the brokers refused to change, with their error messages.
+    pub refused_configs: BTreeMap<String, String>,
+    /// The time in RFC 3339.
+    pub now: String,
+}
+
+/// The facts that need no request beyond the `KafkaCluster` itself. See [`Facts`] for the fields.
+#[derive(Clone, Debug)]
+#[allow(missing_docs)]
+pub struct Inputs {
+    /// The resource as it is stored, without nodes that are being removed.
+    pub cluster: KafkaCluster,
+    pub uid: String,
+    pub generation: i64,
+    pub status: KafkaClusterStatus,
+    pub operator_image: String,
+    pub upgrades_clusters: bool,
+    pub image_pull_secrets: Vec<String>,
+    pub new_cluster_id: String,
+    pub replication_factors: BTreeMap<String, usize>,
+    pub now: String,
+}
+
+impl Facts {
+    /// The facts that follow from a resource and its live objects, with nothing known from the brokers. Nodes that still
+    /// run although the spec no longer has them become [`leaving`](Self::leaving), and add names to [`super::object_ids`].
+    pub fn new(inputs: Inputs, objects: Objects) -> Self {
+        let mut facts = Self {
+            cluster: inputs.cluster,
+            uid: inputs.uid,
+            generation: inputs.generation,
+            status: inputs.status,
+            operator_image: inputs.operator_image,
+            upgrades_clusters: inputs.upgrades_clusters,
+            image_pull_secrets: inputs.image_pull_secrets,
+            new_cluster_id: inputs.new_cluster_id,
+            replication_factors: inputs.replication_factors,
+            now: inputs.now,
+            objects,
+            leaving: BTreeSet::new(),
+            starting_empty: BTreeSet::new(),
+            node_labels: BTreeMap::new(),
+            exposure: Exposure::default(),
+            namespace_policy: NamespacePolicy::default(),
+            certificates: None,
+            configs: None,
+            features: None,
+            health: None,
+            events: Vec::new(),
+            refused_configs: BTreeMap::new(),
+        };
+        facts.retain_running_nodes();
+        facts
+    }
+}

@@ -1,0 +1,167 @@
+//! Which partition reassignments begin together.
+//!
+//! Reassignments begin in batches of about a minute of copying, so that a changed spec takes effect soon.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::{NodeId, TopicPartition};
+
+use crate::Reason;
+use crate::balance::{Destinations, Moves};
+use crate::cluster::Problem;
+
+/// A batch is as large as a broker copies in this time.
+const BATCH_SECONDS: u64 = 60;
+/// The most partitions in a batch, however small they are.
+const BATCH_COUNT_MAX: usize = 1000;
+
+/// A partition as the brokers report it.
+#[derive(Clone, Copy, Debug)]
+pub struct PartitionState<'a> {
+    /// Its replicas; during a reassignment, those of the target.
+    pub replicas: &'a [NodeId],
+    /// The replicas that already have its records.
+    pub origin: &'a [NodeId],
+    /// The size of its leader's log.
+    pub bytes: u64,
+    /// What is left to copy, if it is being reassigned.
+    pub remaining_bytes: Option<u64>,
+}
+
+/// The bytes of a batch that is copied at this rate.
+pub fn batch_bytes(bytes_per_second: u64) -> u64 {
+    bytes_per_second.saturating_mul(BATCH_SECONDS)
+}
+
+/// The `targets` to submit now, such that at most `bytes_max` are left to copy, counting the reassignments in progress. If
+/// none is in progress, the batch has at least one partition. `leaving` are the nodes that are being removed.
+pub fn reassignment_batch(
+    targets: BTreeMap<TopicPartition, Vec<NodeId>>,
+    partitions: &BTreeMap<&TopicPartition, PartitionState<'_>>,
+    leaving: &BTreeSet<i32>,
+    bytes_max: u64,
+) -> BTreeMap<TopicPartition, Vec<NodeId>> {
+    let in_progress = partitions.values().filter_map(|partition| partition.remaining_bytes);
+    let (mut count, mut bytes) = in_progress.fold((0, 0), |(count, all), left| (count + 1, all + left));
+    let mut batch = BTreeMap::new();
+    for (at, target) in targets {
+        let Some(partition) = partitions.get(&at) else { continue };
+        if partition.remaining_bytes.is_some() {
+            // A copy to a leaving broker, or for another replication factor, would be wasted: redirect it now.
+            let targets_leaving = partition.replicas.iter().any(|id| leaving.contains(&id.0));
+            if targets_leaving || target.len() != partition.replicas.len() {
+                batch.insert(at, target);
+            }
+            continue;
+        }
+        let added = target.iter().filter(|id| !partition.origin.contains(id)).count();
+        bytes += added as u64 * partition.bytes;
+        if count == 0 || (bytes <= bytes_max && count < BATCH_COUNT_MAX) {
+            count += 1;
+            batch.insert(at, target);
+        }
+    }
+    batch
+}
+
+/// The moves between log directories to begin now: for each broker that is not `busy` with earlier ones, replicas of at
+/// most `bytes_max` together, but at least one. `fits` says whether a broker's log directory has space for a replica.
+pub fn relocation_batch(
+    mut relocations: Destinations,
+    partitions: &BTreeMap<&TopicPartition, PartitionState<'_>>,
+    busy: &BTreeSet<NodeId>,
+    fits: impl Fn(&TopicPartition, NodeId, &str) -> bool,
+    bytes_max: u64,
+) -> Destinations {
+    relocations.retain(|broker, paths| {
+        paths.retain(|at, path| fits(at, *broker, path));
+        let (mut count, mut bytes) = (0, 0);
+        paths.retain(|at, _| {
+            (count, bytes) = (count + 1, bytes + partitions[at].bytes);
+            count == 1 || (bytes <= bytes_max && count <= BATCH_COUNT_MAX)
+        });
+        !busy.contains(broker) && !paths.is_empty()
+    });
+    relocations
+}
+
+/// Why no batch can begin, if only moves between log directories are left and no replica `fits` into its destination.
+pub fn no_disk_space(moves: &Moves, fits: impl Fn(&TopicPartition, NodeId, &str) -> bool) -> Option<Problem> {
+    let all = moves.relocations.iter().flat_map(|(broker, paths)| paths.iter().map(move |to| (*broker, to)));
+    let (broker, (at, path)) = all.clone().next().filter(|_| moves.targets.is_empty())?;
+    let message = format!(
+        "broker {broker} has too little free disk space for partition {at} in {path}; if that lasts, raise storage.size of its pool, or \
+         set spec.rebalance.mode to \"Off\""
+    );
+    let any_fits = all.into_iter().any(|(broker, (at, path))| fits(at, broker, path));
+    // Not a stall: replicas that have just moved away free their disk space a minute later.
+    (!any_fits).then(|| Problem::transient(Reason::VolumeFull, message))
+}
+
+#[cfg(test)]
+mod tests {
+    use model::PartitionIndex;
+
+    use super::*;
+
+    const IDLE: PartitionState<'_> =
+        PartitionState { replicas: &[NodeId(0)], origin: &[NodeId(0)], bytes: 10, remaining_bytes: None };
+    const MOVING: PartitionState<'_> =
+        PartitionState { replicas: &[NodeId(2)], remaining_bytes: Some(8), ..IDLE };
+
+    fn ids(count: usize) -> Vec<TopicPartition> {
+        (0..count as i32)
+            .map(|index| TopicPartition { topic: "t".into(), partition: PartitionIndex(index) })
+            .collect()
+    }
+
+    /// The partitions of the batch, when all should move to broker 1.
+    fn reassigned(states: &[PartitionState<'_>], leaving: &[i32], bytes_max: u64) -> Vec<i32> {
+        let ids = ids(states.len());
+        let targets = ids.iter().map(|at| (at.clone(), vec![NodeId(1)])).collect();
+        let partitions = ids.iter().zip(states.iter().copied()).collect();
+        let batch = reassignment_batch(targets, &partitions, &leaving.iter().copied().collect(), bytes_max);
+        batch.keys().map(|at| at.partition.0).collect()
+    }
+
+    #[test]
+    fn a_batch_is_limited_by_bytes_and_count_but_never_empty() {
+        assert_eq!(reassigned(&[IDLE; 3], &[], 20), [0, 1]);
+        assert_eq!(reassigned(&[IDLE; 3], &[], 1), [0]);
+        assert_eq!(reassigned(&[IDLE; BATCH_COUNT_MAX + 1], &[], u64::MAX).len(), BATCH_COUNT_MAX);
+    }
+
+    #[test]
+    fn reassignments_in_progress_count_against_the_limit() {
+        assert_eq!(reassigned(&[MOVING, IDLE, IDLE], &[], 20), [1]);
+        assert_eq!(reassigned(&[MOVING, IDLE, IDLE], &[], 17), [0; 0]);
+    }
+
+    #[test]
+    fn a_wasted_reassignment_is_redirected_beyond_the_limit() {
+        assert_eq!(reassigned(&[MOVING, IDLE], &[2], 1), [0]);
+        let wider = PartitionState { replicas: &[NodeId(2), NodeId(3)], ..MOVING };
+        assert_eq!(reassigned(&[wider, IDLE], &[], 1), [0]);
+    }
+
+    #[test]
+    fn relocations_skip_busy_brokers_and_replicas_that_do_not_fit() {
+        let ids = ids(4);
+        let partitions = ids.iter().map(|at| (at, IDLE)).collect();
+        let paths = |ids: &[TopicPartition]| ids.iter().map(|at| (at.clone(), "/b".to_owned())).collect();
+        let relocations: Destinations = [(NodeId(0), paths(&ids)), (NodeId(1), paths(&ids))].into();
+        let fits = |at: &TopicPartition, _, _: &str| *at != ids[0];
+        let batch = |bytes_max| {
+            relocation_batch(relocations.clone(), &partitions, &[NodeId(1)].into(), fits, bytes_max)
+        };
+        assert_eq!(batch(20), [(NodeId(0), paths(&ids[1..3]))].into());
+        assert_eq!(batch(1), [(NodeId(0), paths(&ids[1..2]))].into());
+
+        let moves = Moves { relocations, ..Moves::default() };
+        assert_eq!(no_disk_space(&moves, fits), None);
+        assert_eq!(
+            no_disk_space(&moves, |_, _, _| false).map(|problem| problem.reason),
+            Some(Reason::VolumeFull)
+        );
+    }
+}

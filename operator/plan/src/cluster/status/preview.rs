@@ -1,0 +1,96 @@
+//! Previews what a spec would change, without applying it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::{KafkaClusterSpec, MovesStatus, PreviewStatus};
+use model::{NodeId, TopicPartition};
+use serde_json::json;
+
+use crate::Reason;
+use crate::balance::{LogDirs, PlacedPartition};
+use crate::cluster::build::exposure;
+use crate::cluster::names::PREVIEW;
+use crate::cluster::{Facts, Plan, Progress, owned};
+
+/// The value of the [`PREVIEW`] annotation that requests a preview of a spec, and the checksum that identifies the
+/// response.
+pub fn preview_annotation(spec: &KafkaClusterSpec) -> (String, String) {
+    let question = json!(spec).to_string();
+    let of = checksum(&question);
+    (question, of)
+}
+
+fn checksum(question: &str) -> String {
+    format!("{:08x}", crc32c::crc32c(question.as_bytes()))
+}
+
+/// The checksum of the preview request, and the facts as they would be with its spec or the error from parsing it.
+pub fn preview_request(facts: &Facts) -> Option<(String, Result<Facts, String>)> {
+    let question = facts.cluster.metadata.annotations.get(PREVIEW)?;
+    let spec = serde_json::from_str::<KafkaClusterSpec>(question).map_err(|error| format!("spec: {error}"));
+    let proposed = spec.map(|spec| {
+        // What is known about the current spec does not apply to this one.
+        let mut proposed =
+            Facts { leaving: BTreeSet::new(), refused_configs: BTreeMap::new(), ..facts.clone() };
+        proposed.cluster.spec = spec;
+        // Pausing makes the plan list every change as held, regardless of approval and windows.
+        proposed.cluster.spec.paused = true;
+        proposed.retain_running_nodes();
+        // StatefulSets are planned only once their Services have node ports, so use placeholders.
+        for mut service in exposure::services::all(&proposed) {
+            if service.spec.as_ref().and_then(|spec| spec.type_.as_deref()) != Some("NodePort") {
+                continue;
+            }
+            let ports = service.spec.iter_mut().flat_map(|spec| &mut spec.ports).flatten();
+            ports.for_each(|port| port.node_port = Some(30_000));
+            let service = owned(&proposed, service);
+            proposed.objects.entry(service.id()).or_insert(service);
+        }
+        proposed
+    });
+    Some((checksum(question), proposed))
+}
+
+/// The preview for the status. `plan` is the plan for the `proposed` facts from [`preview_request`], and `partitions` are
+/// the current assignments. See [`Progress::unavailable`] for `unavailable`.
+pub fn preview(
+    of: String,
+    proposed: &Facts,
+    mut plan: Plan,
+    unavailable: Vec<String>,
+    brokers: &BTreeMap<NodeId, Option<String>>,
+    (partitions, log_dirs): (&BTreeMap<TopicPartition, PlacedPartition>, &LogDirs),
+) -> PreviewStatus {
+    // New brokers would be ready by then, in unknown racks.
+    let mut all = brokers.clone();
+    crate::cluster::scale::desired_brokers(proposed).for_each(|id| {
+        all.entry(id).or_default();
+    });
+    plan.problems.retain(|problem| !matches!(problem.reason, Reason::Paused | Reason::Fenced));
+    let mut progress = Progress { unavailable, ..Progress::default() };
+    if crate::cluster::scale::rebalances(proposed, partitions) {
+        let moves = crate::cluster::scale::moves(proposed, &all, (partitions, log_dirs));
+        match moves
+            .and_then(|moves| crate::cluster::lost_rack(proposed, &all, partitions).map_or(Ok(moves), Err))
+        {
+            Ok(moves) if moves.partitions().is_empty() => {}
+            Ok(moves) => {
+                let partitions = moves.partitions().len() as u64;
+                progress.moves = Some(MovesStatus {
+                    partitions,
+                    names: crate::cluster::summarize_partitions(moves.partitions()),
+                    bytes: moves.bytes,
+                    rebalance: true,
+                    ..MovesStatus::default()
+                });
+            }
+            Err(problem) => plan.problems.push(problem),
+        }
+    }
+    let problems = plan.problems.iter().map(|problem| problem.message.clone()).collect();
+    PreviewStatus {
+        of,
+        plan: crate::cluster::decide::approval::plan_status(proposed, &plan, &progress),
+        problems,
+    }
+}

@@ -1,0 +1,86 @@
+//! The first step of a plan: whether the spec can be applied to this cluster, and what stands in its way.
+
+pub(super) mod conflicts;
+pub(super) mod known_keys;
+pub(super) mod security;
+
+use api::AnyResource;
+
+use super::build::{identity, pod_settings};
+use super::compare::{configuration, corrections, log_level};
+use super::decide::windows;
+use super::{Concern, Facts, Identity, Problem, scale};
+use crate::Reason;
+use conflicts::Conflicts;
+
+/// A spec from which objects can be built.
+pub(super) struct Valid {
+    /// `None` while it is not known, or cannot be chosen yet.
+    pub(super) identity: Option<Identity>,
+    pub(super) conflicts: Conflicts,
+    /// The problems of the identity and of the volumes that a pool would get.
+    pub(super) identity_problems: Vec<Problem>,
+    /// The problems of the settings that the brokers would get.
+    pub(super) settings_problems: Vec<Problem>,
+    pub(super) config: Config,
+    /// Whether new pods would have their files, and an image that knows their settings.
+    pub(super) can_start_pods: bool,
+}
+
+/// What is known about `spec.config`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Config {
+    Accepted,
+    /// A changed key waits for a broker that can validate it.
+    Unchecked,
+    Refused,
+}
+
+/// Fails if nothing can be planned from the spec.
+pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
+    let mut violations = AnyResource::KafkaCluster(facts.desired_cluster()).violations();
+    violations.extend(pod_settings::violations(facts));
+    if !violations.is_empty() {
+        let message = violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
+        return Err(Problem::stalled(Reason::InvalidSpec, message));
+    }
+    windows::next_opening(&facts.cluster.spec.changes.windows, &facts.now)?;
+    scale::pool_conflict(facts).or_else(|| corrections::class_conflict(facts)).map_or(Ok(()), Err)?;
+
+    let mut identity_problems = Vec::new();
+    let identity = identity::identity(facts)
+        .map_err(|problem| identity_problems.push(problem.of(Concern::Identity)))
+        .ok();
+    // A new cluster takes its ID from the PVCs that it finds, so it gets none until their conflicts are resolved.
+    let conflicts = Conflicts::find(facts);
+    let identity =
+        identity.filter(|identity| conflicts.problems.is_empty() || identity::is_stored(facts, identity));
+    identity_problems.extend_from_slice(&conflicts.problems);
+
+    let mut settings_problems = Vec::from_iter(log_level::image_too_old(facts));
+    let config = config(facts, &mut settings_problems);
+    let (too_old, missing_files) = (security::running_image_too_old(facts), security::missing_files(facts));
+    let can_start_pods = too_old.is_none() && missing_files.is_none();
+    settings_problems.extend(too_old.or_else(|| security::requested_image_too_old(facts)));
+    settings_problems.extend(missing_files);
+    Ok(Valid { identity, conflicts, identity_problems, settings_problems, config, can_start_pods })
+}
+
+fn config(facts: &Facts, problems: &mut Vec<Problem>) -> Config {
+    let refused = configuration::refused(facts);
+    for (key, error) in &refused {
+        let problem = Problem::stalled(Reason::InvalidConfiguration, format!("spec.config.{key}: {error}"));
+        problems.push(problem.of(Concern::Configuration));
+    }
+    let waiting: Vec<String> = configuration::waiting_keys(facts).into_iter().collect();
+    if !waiting.is_empty() {
+        let keys = waiting.join(", ");
+        let message = format!("cannot change {keys} in spec.config: no broker is reachable; retrying");
+        problems.push(Problem::transient(Reason::BrokerUnreachable, message).of(Concern::Configuration));
+    }
+    match (refused.is_empty(), waiting.is_empty()) {
+        (false, _) => Config::Refused,
+        (true, false) => Config::Unchecked,
+        (true, true) => Config::Accepted,
+    }
+}

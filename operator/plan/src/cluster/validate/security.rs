@@ -1,0 +1,133 @@
+//! What pods need before they are rolled out: their files, and an image that knows the settings.
+
+use api::{KafkaClusterSpec, Listener};
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
+use render::{NodeSecurity, NodeSpec, RELOAD_ADDRESSES_KEY};
+
+use crate::Reason;
+use crate::cluster::build::exposure::addresses;
+use crate::cluster::build::image;
+use crate::cluster::build::listeners::Files;
+use crate::cluster::names::{NODE_SPEC, Names, broker_pools, node_ids};
+use crate::cluster::{BrokerConfigs, Concern, Facts, ObjectChange, Problem, pods};
+use crate::object::{ObjectExt, Patch, PodExt, termination_messages};
+
+/// Settings that the images of older releases do not support.
+struct Feature {
+    /// The settings, for messages.
+    name: &'static str,
+    is_used: fn(&KafkaClusterSpec) -> bool,
+    /// Whether a broker that reports this configuration has the feature.
+    is_supported: fn(&BrokerConfigs) -> bool,
+    /// What the agent of every release without the feature reports; `None` if it passes the settings on.
+    refusal: Option<[&'static str; 2]>,
+}
+
+const ENABLED_PROTOCOLS: &str = "ssl.enabled.protocols";
+
+const FEATURES: [Feature; 4] = [
+    Feature {
+        name: "tls, authentication and authorization",
+        is_used: KafkaClusterSpec::is_secured,
+        is_supported: |configs| configs.known_keys.contains_key("ottla.internal.listeners"),
+        refusal: Some(["node spec version", "is newer than 1,"]),
+    },
+    Feature {
+        name: "minTlsVersion and allowUnverifiedAudience",
+        is_used: |spec| {
+            spec.listeners.iter().any(Listener::requires_tls13)
+                || spec.listeners.iter().any(Listener::allows_unverified_audience)
+        },
+        is_supported: |configs| configs.effective_keys.contains(ENABLED_PROTOCOLS),
+        refusal: Some(["node spec version 3", "is newer than"]),
+    },
+    Feature {
+        name: "ssl.cipher.suites and ssl.enabled.protocols in spec.config",
+        is_used: restricts_tls,
+        is_supported: |configs| configs.effective_keys.contains(ENABLED_PROTOCOLS),
+        refusal: None,
+    },
+    Feature {
+        name: "listeners of other types than internal and nodeport, and for their advertised addresses and fixed node ports",
+        is_used: |spec| spec.listeners.iter().any(|listener| addresses::source(listener).is_some()),
+        is_supported: |configs| configs.known_keys.contains_key(RELOAD_ADDRESSES_KEY),
+        refusal: Some(["placement version", "is newer than"]),
+    },
+];
+
+/// Whether `spec.config` has TLS settings with which the brokers of older releases do not start.
+fn restricts_tls(spec: &KafkaClusterSpec) -> bool {
+    let given =
+        |key: &str| spec.config.get(key).map(ToString::to_string).filter(|list| !list.trim().is_empty());
+    given("ssl.cipher.suites").is_some()
+        || given(ENABLED_PROTOCOLS)
+            .is_some_and(|list| list.split(',').all(|version| version.trim() != "TLSv1.2"))
+}
+
+/// On a pod: the version of the Secret with the listeners' files.
+const FILES_VERSION: &str = "ottla.dev/listener-files";
+
+/// Why pods with the current spec could not start. A paused cluster starts none.
+pub(in crate::cluster) fn missing_files(facts: &Facts) -> Option<Problem> {
+    let (files, security) = (Files::stored(facts), NodeSecurity::of(&facts.cluster.spec, true));
+    let (listener, _) = security.files().find(|(listener, file)| files.get(listener, *file).is_none())?;
+    let message = format!("no pod is created or restarted until listener {listener} has its certificates");
+    let problem = Problem::transient(Reason::WaitingForCertificate, message).of(Concern::Certificates);
+    (!facts.cluster.spec.paused).then_some(problem)
+}
+
+fn used_features(facts: &Facts) -> impl Iterator<Item = &'static Feature> {
+    FEATURES.iter().filter(|feature| (feature.is_used)(&facts.cluster.spec))
+}
+
+/// The stall of a cluster whose brokers run the requested image and do not report a feature that the spec uses.
+pub(in crate::cluster) fn running_image_too_old(facts: &Facts) -> Option<Problem> {
+    let configs = facts.configs.as_ref()?;
+    let feature = used_features(facts).find(|feature| !(feature.is_supported)(configs))?;
+    // The first ready broker is the one that reports its configuration.
+    let names = Names(&facts.cluster);
+    let brokers =
+        broker_pools(&facts.cluster).flat_map(|pool| node_ids(pool).map(move |id| names.pod(pool, id)));
+    let first_ready = brokers.filter_map(|name| pods::find(facts, &name)).find(|pod| pods::is_ready(pod))?;
+    let is_too_old = image::requested(first_ready)? == facts.image();
+    is_too_old.then(|| too_old(facts, feature, "the pods keep their previous settings"))
+}
+
+/// The stall of a cluster with a pod whose agent refuses the settings. The pod's broker never starts, which stops a
+/// rolling restart.
+pub(in crate::cluster) fn requested_image_too_old(facts: &Facts) -> Option<Problem> {
+    used_features(facts).find_map(|feature| {
+        let refusal = feature.refusal?;
+        let refuses = |container: &ContainerStatus| {
+            termination_messages(container).any(|message| refusal.iter().all(|part| message.contains(part)))
+        };
+        let (id, _) = pods::all(facts).find(|(_, pod)| {
+            pod.init_container_statuses().iter().any(refuses) && image::requested(*pod) == Some(facts.image())
+        })?;
+        Some(too_old(facts, feature, &format!("pod {} does not start", id.name)))
+    })
+}
+
+fn too_old(facts: &Facts, Feature { name, .. }: &Feature, effect: &str) -> Problem {
+    let message = format!(
+        "spec.image: {} is too old for {name}, so {effect}: set spec.image to a newer image, or remove these settings",
+        facts.image()
+    );
+    Problem::stalled(Reason::ImageTooOld, message)
+}
+
+/// Annotates the pods whose files have changed. That makes the kubelet update their volumes at once, instead of at its
+/// next periodic sync.
+pub(in crate::cluster) fn refreshes(facts: &Facts) -> Vec<ObjectChange> {
+    let Some(secret) = facts.own(&Files::id(facts)) else { return Vec::new() };
+    let version = secret.resource_version();
+    let is_stale = |pod: &Pod| {
+        let spec = pod.annotation(NODE_SPEC).and_then(|text| NodeSpec::from_json(text).ok());
+        spec.is_some_and(|spec| spec.security.files().next().is_some())
+            && pod.annotation(FILES_VERSION).unwrap_or_default() != version
+            && !pod.is_terminating()
+    };
+    let patch = Patch::annotate(FILES_VERSION, version);
+    let stale = pods::all(facts).filter(|(_, pod)| is_stale(pod));
+    stale.map(|(id, _)| ObjectChange { id: id.clone(), patch: patch.clone() }).collect()
+}
