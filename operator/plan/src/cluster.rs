@@ -46,6 +46,7 @@ pub use pods::{Broker, are_all_ready, are_all_serving, brokers, internal_address
 pub(crate) use pods::{PodState, state as pod_state};
 pub use problem::{Concern, Problem};
 pub use scale::batches::{PartitionState, batch_bytes, no_disk_space, reassignment_batch, relocation_batch};
+pub use scale::reassignment::{Backlog, Reassignment, may_start_reassignments};
 pub use scale::{
     Retired, Shrink, balanced_brokers, controllers, has_enough_brokers, is_reassigning, lost_rack,
     may_need_reassignment, moves, rebalances, release_pvcs, retired, running_brokers, shrinks, stopped_sets,

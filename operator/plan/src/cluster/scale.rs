@@ -7,6 +7,7 @@
 //! Removing a pool removes all its nodes, and then its StatefulSet.
 
 pub(super) mod batches;
+pub(super) mod reassignment;
 
 use std::collections::{BTreeMap, BTreeSet};
 

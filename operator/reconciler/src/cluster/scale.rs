@@ -1,6 +1,8 @@
 //! Scaling: changes the quorum's voters to match the controllers, reassigns partitions to match the brokers and the
 //! replication factors, and cleans up after removed nodes.
 
+mod partitions;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{MovesStatus, RebalanceMode};
@@ -10,9 +12,8 @@ use gate::{Layout, MayRemove, MayShutDown, NodeState, Unregistered, VoterChange}
 use kube::api::{DeleteParams, Preconditions};
 use model::{NodeId, TopicPartition};
 use plan::Reason;
-use plan::balance::{Moves, PlacedPartition};
-use plan::cluster::{Facts, PartitionState, Plan, Problem, Retired, Shrink};
-use plan::throttle::{Throttle, Transfer, Transfers};
+use plan::balance::PlacedPartition;
+use plan::cluster::{Facts, Plan, Problem, Retired, Shrink};
 use plan::{Object, ObjectExt, ObjectId};
 use render::{Address, CONTROLLER_LISTENER};
 
@@ -22,6 +23,7 @@ use super::write::{merge, problem};
 use crate::apply::objects;
 use crate::catalog::Key;
 use crate::resources::of_kind;
+pub(super) use partitions::{rounded, with_stable_names};
 
 /// The result of scaling in one reconciliation.
 pub(super) struct Scaled {
@@ -103,23 +105,14 @@ pub(super) async fn scale<E: Env>(
     if facts.configs.is_some() && !facts.cluster.spec.paused {
         scaled.problems.extend(cordon(facts, plan, client).await.err().map(|error| unreachable(&error)));
     }
-    // Clients outside could not reach a partition on a broker whose load balancer has no address.
-    let lacks_address =
-        |problem: &Problem| matches!(problem.reason, Reason::WaitingForLoadBalancer | Reason::InvalidAddress);
-    let is_reachable = !facts.leaving.is_empty() || !plan.problems.iter().any(lacks_address);
-    let is_restarting = !plan.restarts.is_empty() && !plan::cluster::are_all_ready(facts);
-    let may_start = plan.may_scale && is_reachable && !is_restarting;
-    let has_moved = match plan::cluster::may_need_reassignment(facts) || has_seen_moves(worker, key) {
-        true => move_partitions(worker, key, facts, may_start, client, &mut scaled).await,
-        false => Ok(true),
-    };
+    let moved = partitions::move_partitions(worker, key, facts, plan, client, &mut scaled).await;
     // Voter changes wait for all pods to be ready. A pod that is not reports its own problem.
     if plan.may_change_voters && plan::cluster::are_all_ready(facts) {
         let changed = change_voters(facts, client, &mut scaled).await;
         scaled.problems.extend(changed.err());
     }
-    match has_moved {
-        Ok(true) if !facts.leaving.is_empty() && plan.may_scale => {
+    match moved {
+        Ok(step) if step.allows_scale_down() && !facts.leaving.is_empty() && plan.may_scale => {
             scaled.problems.extend(shrink(worker, key, facts, client).await);
         }
         Ok(_) => {}
@@ -130,12 +123,6 @@ pub(super) async fn scale<E: Env>(
         }
     }
     scaled
-}
-
-/// Whether this process knows of reassignments that it has not finished. If the status has no `since`, the previous
-/// operator's last status write may land while this one starts some, and claim that there are none.
-fn has_seen_moves<E: Env>(worker: &Worker<E>, key: &Key) -> bool {
-    worker.throttles.lock().contains_key(key)
 }
 
 /// Cordons the ready brokers that are being removed, unless too few brokers or racks would remain for new topics.
@@ -210,209 +197,6 @@ fn lost_rack(facts: &Facts, layout: &Layout) -> Option<Problem> {
         placed.replicas.clone_from(&partition.origin);
     }
     plan::cluster::lost_rack(facts, &layout.registered, &placed)
-}
-
-/// Starts the next reassignments, if any are needed. Returns whether all partitions are on their target brokers.
-async fn move_partitions<E: Env>(
-    worker: &Worker<E>,
-    key: &Key,
-    facts: &Facts,
-    may_start: bool,
-    client: &Client<E>,
-    scaled: &mut Scaled,
-) -> Result<bool, Problem> {
-    if !plan::cluster::are_all_serving(facts) {
-        // A pod that is down reports its own problem. One that lags is not waited for: the cause may be a throttle or a
-        // full volume, which only the reassignment's progress removes.
-        return Ok(false);
-    }
-    let layout = gate::layout(client).await.map_err(|error| unreachable(&error))?;
-    let placed = placed(facts, &layout);
-    let moves = plan::cluster::moves(facts, &layout.brokers, (&placed, &layout.log_dirs));
-    let (moves, is_refused) = match moves.and_then(|moves| lost_rack(facts, &layout).map_or(Ok(moves), Err)) {
-        Ok(moves) => (moves, false),
-        Err(problem) if !problem.is_stalled => return Err(problem),
-        // Running reassignments still finish, and their throttles are removed.
-        Err(refusal) => {
-            scaled.problems.push(refusal);
-            (Moves::default(), true)
-        }
-    };
-    let running: BTreeMap<&TopicPartition, u64> = layout
-        .partitions
-        .iter()
-        .filter_map(|(at, partition)| Some((at, partition.remaining_bytes?)))
-        .collect();
-    let in_progress: BTreeSet<&TopicPartition> =
-        running.keys().copied().chain(layout.relocations.keys().map(|(at, _)| at)).collect();
-    let waiting = moves.partitions().into_iter().filter(|at| !in_progress.contains(at));
-    let moving: Vec<&TopicPartition> = in_progress.iter().copied().chain(waiting).collect();
-    if moving.is_empty() {
-        if plan::cluster::is_reassigning(facts) || has_seen_moves(worker, key) {
-            gate::finish_reassignments(client).await.map_err(|error| unreachable(&error))?;
-        }
-        worker.throttles.lock().remove(key);
-        (scaled.moves, scaled.is_balanced) = (None, !is_refused);
-        return Ok(!is_refused);
-    }
-    let remaining_bytes: u64 = running.values().chain(layout.relocations.values()).sum();
-    let (partitions, bytes) = (rounded(moving.len() as u64), rounded(moves.bytes + remaining_bytes));
-    let rebalance = plan::cluster::rebalances(facts, &placed);
-    let limit = facts.cluster.spec.rebalance.bytes_per_second.bytes();
-    let (bytes_per_second, seconds, since) = {
-        let mut throttles = worker.throttles.lock();
-        let now = jiff::Timestamp::from_millisecond(worker.context.env.wall_clock().0).unwrap_or_default();
-        let (since, throttle) =
-            throttles.entry(key.clone()).or_insert_with(|| (now.to_string(), Throttle::default()));
-        let (transfers, is_strained) = load(&layout, &moves, throttle);
-        throttle.adapt(worker.context.env.now(), &transfers, is_strained);
-        let seconds =
-            throttle.seconds_left(limit, &transfers) + relocated_bytes_max(&layout, &moves) / limit.max(1);
-        (throttle.bytes_per_second(limit), rounded(seconds), Some(since.clone()))
-    };
-    // The status announces reassignments before they start, so that the next operator knows of them. This process must
-    // have written that status: another operator's last write, which reports none, may still be in flight, and is
-    // rejected only after a newer one.
-    let is_announced = scaled.moves.as_ref().is_some_and(|reported| match reported.since {
-        Some(_) => reported.since == since,
-        // An older CRD drops the field.
-        None => reported.seconds.is_some(),
-    });
-    let names = plan::cluster::summarize_partitions(moving);
-    let reported = MovesStatus { partitions, names, bytes, seconds: Some(seconds), rebalance, since };
-    scaled.moves = Some(with_stable_names(reported, scaled.moves.as_ref()));
-    let no_space =
-        plan::cluster::no_disk_space(&moves, |at, broker, path| layout.has_space(at, broker, path));
-    if let Some(problem) = no_space.filter(|_| may_start && in_progress.is_empty()) {
-        // All other reassignments have finished, so neither throttle removal nor the scale-down waits for disk space.
-        gate::finish_reassignments(client).await.map_err(|error| unreachable(&error))?;
-        scaled.problems.push(problem);
-        return Ok(true);
-    }
-    let left = rounded(bytes.div_ceil(1 << 20));
-    let message = format!("reassigning {partitions} partition(s); {left} MiB left to copy");
-    scaled.problems.push(Problem::transient(Reason::Rebalancing, message));
-    if may_start || !in_progress.is_empty() {
-        scaled.next = Next::AtOnce;
-    }
-    if is_announced && !facts.cluster.spec.paused && (may_start || !in_progress.is_empty()) {
-        // Running reassignments must finish in any case, at the current throttle.
-        let bytes_max = may_start.then(|| plan::cluster::batch_bytes(limit.min(bytes_per_second)));
-        // Moves between brokers come first, because they decide which replicas a broker keeps.
-        let started = match running.is_empty() && moves.targets.is_empty() {
-            true => relocate(facts, &layout, moves, bytes_max, limit.min(bytes_per_second), client).await,
-            false => reassign(facts, &layout, moves, bytes_max, bytes_per_second, client).await,
-        };
-        started.map_err(|error| unreachable(&error))?;
-    }
-    Ok(false)
-}
-
-fn partition_states(layout: &Layout) -> BTreeMap<&TopicPartition, PartitionState<'_>> {
-    let states = layout.partitions.iter().map(
-        |(at, gate::Partition { replicas, origin, bytes, remaining_bytes, .. })| {
-            (at, PartitionState { replicas, origin, bytes: *bytes, remaining_bytes: *remaining_bytes })
-        },
-    );
-    states.collect()
-}
-
-/// Whether the throttle `key` is set on the brokers to a rate other than `bytes_per_second`.
-fn is_outdated(facts: &Facts, key: &str, bytes_per_second: u64) -> bool {
-    let rate = facts.configs.as_ref().and_then(|configs| configs.defaults.get(key));
-    rate.is_some_and(|rate| *rate != bytes_per_second.to_string())
-}
-
-/// Starts about `bytes_max` of reassignments between brokers, if that is given, and updates the throttle.
-async fn reassign<E: Env>(
-    facts: &Facts,
-    layout: &Layout,
-    Moves { targets, new_replica_dirs: mut arrivals, .. }: Moves,
-    bytes_max: Option<u64>,
-    bytes_per_second: u64,
-    client: &Client<E>,
-) -> Result<(), ClientError> {
-    let batch = bytes_max.map_or_else(BTreeMap::new, |bytes_max| {
-        plan::cluster::reassignment_batch(targets, &partition_states(layout), &facts.leaving, bytes_max)
-    });
-    if batch.is_empty() && !is_outdated(facts, gate::THROTTLE_RATES[0], bytes_per_second) {
-        return Ok(());
-    }
-    let (cluster, partitions) = (&facts.cluster.metadata.name, batch.len());
-    tracing::info!(cluster, partitions, bytes_per_second, "reassigning partitions");
-    arrivals.values_mut().for_each(|paths| paths.retain(|at, _| batch.contains_key(at)));
-    gate::assign_log_dirs(client, &arrivals).await?;
-    gate::start_reassignments(client, layout, batch, bytes_per_second).await
-}
-
-/// Like [`reassign`], between the log directories of each broker that has finished its previous moves.
-async fn relocate<E: Env>(
-    facts: &Facts,
-    layout: &Layout,
-    Moves { relocations, .. }: Moves,
-    bytes_max: Option<u64>,
-    bytes_per_second: u64,
-    client: &Client<E>,
-) -> Result<(), ClientError> {
-    let busy = layout.relocations.keys().map(|(_, broker)| *broker).collect();
-    let fits = |at: &TopicPartition, broker, path: &str| layout.has_space(at, broker, path);
-    let batch = bytes_max.map_or_else(BTreeMap::new, |bytes_max| {
-        plan::cluster::relocation_batch(relocations, &partition_states(layout), &busy, fits, bytes_max)
-    });
-    if batch.is_empty() && !is_outdated(facts, gate::RELOCATION_RATE, bytes_per_second) {
-        return Ok(());
-    }
-    let (cluster, replicas) =
-        (&facts.cluster.metadata.name, batch.values().map(BTreeMap::len).sum::<usize>());
-    tracing::info!(cluster, replicas, bytes_per_second, "moving replicas between log directories");
-    gate::throttle_relocations(client, bytes_per_second).await?;
-    gate::assign_log_dirs(client, &batch).await
-}
-
-/// The most bytes that any one broker has to copy between its log directories.
-fn relocated_bytes_max(layout: &Layout, moves: &Moves) -> u64 {
-    let of_broker = |broker: &NodeId| {
-        let waiting = moves.relocations.get(broker).into_iter().flat_map(BTreeMap::keys);
-        let running = layout.relocations.iter().filter(|((_, at), _)| at == broker).map(|(_, left)| *left);
-        waiting.map(|at| layout.partitions[at].bytes).chain(running).sum()
-    };
-    layout.log_dirs.keys().map(of_broker).max().unwrap_or_default()
-}
-
-/// The running and planned transfers, and whether a replica that is not throttled is out of sync.
-fn load(layout: &Layout, moves: &Moves, throttle: &Throttle) -> (Transfers, bool) {
-    let (mut transfers, mut is_strained) = (Transfers::new(), false);
-    for (at, gate::Partition { replicas, in_sync, leader, bytes, remaining_bytes, .. }) in &layout.partitions
-    {
-        let lacks = |id: &&NodeId| layout.brokers.contains_key(id) && !in_sync.contains(id);
-        let (target, remaining_bytes) = match (remaining_bytes, moves.targets.get(at)) {
-            (Some(_), _) => (Some(replicas), *remaining_bytes),
-            (None, None) if throttle.applies_to(at) => (Some(replicas), Some(0)),
-            (None, target) => (target, None),
-        };
-        is_strained |= remaining_bytes.is_none() && replicas.iter().any(|id| lacks(&id));
-        if let Some(target) = target {
-            let to = target.iter().filter(lacks).copied().collect();
-            transfers.insert(at.clone(), Transfer { from: *leader, to, bytes: *bytes, remaining_bytes });
-        }
-    }
-    (transfers, is_strained)
-}
-
-/// Keeps the partition names of `before` while the figures are unchanged: the best candidates change with every record.
-pub(super) fn with_stable_names(mut moves: MovesStatus, before: Option<&MovesStatus>) -> MovesStatus {
-    if let Some(before) =
-        before.filter(|before| (before.partitions, before.bytes) == (moves.partitions, moves.bytes))
-    {
-        moves.names.clone_from(&before.names);
-    }
-    moves
-}
-
-/// Rounds up to two significant digits, so that the status is not rewritten for every byte.
-pub(super) fn rounded(number: u64) -> u64 {
-    let unit = 10u64.pow(number.checked_ilog10().unwrap_or_default().saturating_sub(1));
-    number.div_ceil(unit) * unit
 }
 
 /// Terminates all pods of a stopped cluster, once every replica is in sync.
@@ -566,16 +350,5 @@ async fn delete_pvc<E: Env>(
         }
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => None,
         Err(error) => Some(problem(&pvc.to_string(), &error)),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn figures_are_rounded_up_to_two_digits() {
-        let reported = [0, 7, 10, 99, 100, 101, 1_999, 123_456].map(rounded);
-        assert_eq!(reported, [0, 7, 10, 99, 100, 110, 2_000, 130_000]);
     }
 }
