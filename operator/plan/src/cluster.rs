@@ -25,7 +25,8 @@ use compare::ownership::owned;
 
 pub use build::certificates::{Certificates, Issued, Step};
 pub use build::exposure::{
-    Exposure, ROUTE_VERSIONS, SLICE_MANAGER, is_disposable, may_have_routes, nodes_with_addresses, route_ids,
+    Exposure, ROUTE_VERSIONS, SLICE_MANAGER, is_disposable, may_have_routes, node_port_conflict,
+    nodes_with_addresses, route_ids,
 };
 pub use build::identity::{Identity, nodes_with_new_volumes};
 pub use build::listeners::{CertificateStep, certificate_ids, certificate_step, clients_ca, needs_polling};
@@ -39,7 +40,7 @@ pub use compare::revisions::{revised_pods, rolled_out_sets};
 pub use compare::roll::{restart_candidates, restart_group};
 pub use compare::stale::is_stale;
 pub use decide::approval::summarize_partitions;
-pub use decide::features::FeatureChange;
+pub use decide::features::{FeatureChange, may_strand_groups};
 pub use facts::{Facts, Inputs};
 pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};
 pub use pods::{Broker, are_all_ready, are_all_serving, brokers, internal_addresses, ready_brokers};
@@ -57,6 +58,7 @@ pub use status::health::{
     new_warnings,
 };
 pub use status::preview::{preview, preview_annotation, preview_request};
+pub use status::served::facts_for_users;
 pub use status::{status, unreadable, were_all_nodes_ready};
 
 /// The outcome of applying a [`Plan`], for the status.

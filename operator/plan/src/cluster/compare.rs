@@ -12,6 +12,7 @@ pub(super) mod restarts;
 pub(super) mod retention;
 pub(super) mod revisions;
 pub(super) mod roll;
+pub(super) mod rollout;
 pub(super) mod stale;
 
 use std::collections::BTreeSet;
@@ -23,7 +24,7 @@ use super::build::{
 };
 use super::decide::{Allowed, Pods, approval, features};
 use super::validate::{Valid, security};
-use super::{Facts, Owner, Plan, expansions, owned, owner, scale};
+use super::{Facts, Owner, Plan, Restart, expansions, owned, owner, scale};
 use crate::object::{Object, TypedObject};
 use crate::{Kind, ObjectId};
 
@@ -51,6 +52,7 @@ pub(super) fn compare(facts: &Facts, valid: Valid, desired: Desired, allowed: &A
         plan.held = Some(changes);
     }
     features::plan(facts, &mut plan);
+    plan.problems.extend(features::stranded_groups(facts).filter(|_| plan.restarts.iter().any(Restart::has_new_image)));
     plan.problems.extend(fence::problem(facts));
     plan.restarts.retain(|restart| {
         allowed.restarts == Pods::All || allowed.restarts == Pods::Failing && restart.is_failing

@@ -3,10 +3,11 @@
 pub(super) mod diagnosis;
 pub(super) mod health;
 pub(super) mod preview;
+pub(super) mod served;
 
 use api::{ClusterState, KafkaClusterStatus, PoolStatus};
 
-use super::compare::corrections;
+use super::compare::{configuration, corrections};
 use super::names::{Names, node_ids};
 use super::pods::{PodFailure, PodState, find, state, stuck_terminating};
 use super::{Concern, Facts, Plan, Problem, Progress};
@@ -24,6 +25,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         .map(|(pool, (bound_size, bound_class))| PoolStatus {
             bound_size,
             bound_class,
+            ignored_restarted_at: Some(super::compare::rollout::ignored(facts, pool).to_owned()),
             name: pool.name.clone(),
             replicas: facts.desired_replicas(pool),
             ready: node_ids(pool)
@@ -45,9 +47,13 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         let problems = problems.filter(|problem| problem.concern == concern);
         // The cause of a wait for certificates says more than the wait.
         let first = problems.min_by_key(|problem| problem.reason == Reason::WaitingForCertificate);
-        let (reason, message) = first.map_or((Reason::AsWanted, "no problems found"), |problem| {
-            (problem.reason, problem.message.as_str())
-        });
+        let warning =
+            configuration::ignored_keys_warning(facts).filter(|_| concern == Concern::Configuration);
+        let (reason, message) = match (first, &warning) {
+            (Some(problem), _) => (problem.reason, problem.message.as_str()),
+            (None, Some(warning)) => (Reason::ConfigIgnored, warning.as_str()),
+            (None, None) => (Reason::AsWanted, "no problems found"),
+        };
         conditions.push(condition(
             previous,
             kind,
@@ -62,11 +68,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         observed_generation: facts.generation,
         conditions,
         cluster_id: plan.cluster_id.clone().or_else(|| facts.status.cluster_id.clone()),
-        listeners: spec
-            .listeners
-            .iter()
-            .filter_map(|listener| super::build::listeners::status(facts, listener))
-            .collect(),
+        listeners: served::statuses(facts),
         certificate_authorities: super::build::listeners::ca_statuses(facts),
         nodes: Some(format!("{ready}/{all}")),
         pools,

@@ -15,6 +15,7 @@ mod retention;
 mod rolls;
 mod scaling;
 mod security;
+mod served;
 mod texts;
 mod upgrades;
 
@@ -74,6 +75,7 @@ impl World {
             operator_image: "ottla:1".to_owned(),
             upgrades_clusters: true,
             features: None,
+            consumer_groups: Vec::new(),
             image_pull_secrets: Vec::new(),
             node_labels: BTreeMap::new(),
             exposure: Exposure::default(),

@@ -135,10 +135,11 @@ impl KafkaMirrorLink {
             .listeners
             .iter()
             .filter_map(|it| Some((link_preference(&it.spec, cluster.enforces_acls)?, it)));
-        let best = ranked.min_by_key(|(rank, _)| *rank).map(|(_, listener)| listener);
+        let best =
+            ranked.min_by_key(|(rank, listener)| (listener.is_pending, *rank)).map(|(_, listener)| listener);
         match best {
-            Some(UserListener { spec, bootstrap: None, .. }) => {
-                Err(self.waiting_for(&format!("the address and CA of listener '{}'", spec.name), side))
+            Some(listener) if listener.bootstrap.is_none() => {
+                Err(self.waiting_for(&listener.awaited(), side))
             }
             Some(listener) => Ok(listener),
             None => {

@@ -32,6 +32,33 @@ pub struct UserListener {
     pub bootstrap: Option<String>,
     /// The CA certificates that verify it, in PEM format; empty for public roots.
     pub certificates: String,
+    /// Whether the brokers get it only with their next restart.
+    pub is_pending: bool,
+}
+
+impl UserListener {
+    fn new(spec: &api::Listener, statuses: &[ListenerStatus]) -> Self {
+        let status = statuses.iter().find(|status| status.name == spec.name);
+        let needs_ca = spec.uses_listener_ca();
+        let status = status.filter(|status| !(needs_ca && status.certificates.is_empty()));
+        let pem = |status: &ListenerStatus| -> String {
+            status.certificates.iter().flat_map(|certificate| [certificate.trim_end(), "\n"]).collect()
+        };
+        Self {
+            spec: spec.clone(),
+            bootstrap: status.map(|status| status.bootstrap.clone()).filter(|address| !address.is_empty()),
+            certificates: status.map(pem).unwrap_or_default(),
+            is_pending: false,
+        }
+    }
+
+    /// What its clients wait for while it has no `bootstrap`.
+    pub(crate) fn awaited(&self) -> String {
+        match self.is_pending {
+            true => format!("the rolling restart that gives the brokers listener '{}'", self.spec.name),
+            false => format!("the address and CA of listener '{}'", self.spec.name),
+        }
+    }
 }
 
 impl ClusterFacts {
@@ -42,21 +69,6 @@ impl ClusterFacts {
         statuses: &[ListenerStatus],
         clients_ca: Option<CertifiedKey>,
     ) -> Self {
-        let listener = |spec: &api::Listener| {
-            let status = statuses.iter().find(|status| status.name == spec.name);
-            let needs_ca = spec.uses_listener_ca();
-            let status = status.filter(|status| !(needs_ca && status.certificates.is_empty()));
-            let pem = |status: &ListenerStatus| -> String {
-                status.certificates.iter().flat_map(|certificate| [certificate.trim_end(), "\n"]).collect()
-            };
-            UserListener {
-                spec: spec.clone(),
-                bootstrap: status
-                    .map(|status| status.bootstrap.clone())
-                    .filter(|address| !address.is_empty()),
-                certificates: status.map(pem).unwrap_or_default(),
-            }
-        };
         let mut secret_names = vec![
             format!("{name}-identity"),
             format!("{name}-certificates"),
@@ -76,10 +88,17 @@ impl ClusterFacts {
         Self {
             has_authorization: spec.authorization.is_some(),
             enforces_acls: spec.authorization.as_ref().is_some_and(|authorization| authorization.enforce),
-            listeners: spec.listeners.iter().map(listener).collect(),
+            listeners: spec.listeners.iter().map(|listener| UserListener::new(listener, statuses)).collect(),
             clients_ca,
             secret_names,
         }
+    }
+
+    /// Puts the listeners that the brokers serve first. Those of the spec that differ from them become pending.
+    pub(crate) fn serve(&mut self, served: &[api::Listener], statuses: &[ListenerStatus]) {
+        let pending = std::mem::take(&mut self.listeners).into_iter().filter(|it| !served.contains(&it.spec));
+        let pending = pending.map(|it| UserListener { bootstrap: None, is_pending: true, ..it });
+        self.listeners = served.iter().map(|spec| UserListener::new(spec, statuses)).chain(pending).collect();
     }
 
     /// The listener for a user's Secret; `None` if none accepts the user.
@@ -96,8 +115,8 @@ impl ClusterFacts {
         let mut accepting = self.listeners.iter().filter(accepts);
         let cluster = &user.spec.cluster;
         let found = match &user.spec.listener {
-            None => accepting.min_by_key(|UserListener { spec, .. }| {
-                (spec.distance(), !spec.tls, spec.authentication_type() == Some(Listener::Plain))
+            None => accepting.min_by_key(|UserListener { spec, is_pending, .. }| {
+                (*is_pending, spec.distance(), !spec.tls, spec.authentication_type() == Some(Listener::Plain))
             }),
             Some(name) => Some(accepting.find(|listener| listener.spec.name == *name).ok_or_else(|| {
                 let message = format!(
@@ -108,12 +127,9 @@ impl ClusterFacts {
             })?),
         };
         match found {
-            Some(UserListener { spec, bootstrap: None, .. }) => Err(Verdict::reconciling(
+            Some(listener) if listener.bootstrap.is_none() => Err(Verdict::reconciling(
                 Reason::ClusterNotReady,
-                format!(
-                    "waiting for the address and CA of listener '{}' of KafkaCluster '{cluster}'",
-                    spec.name
-                ),
+                format!("waiting for {} of KafkaCluster '{cluster}'", listener.awaited()),
             )),
             found => Ok(found),
         }

@@ -16,6 +16,12 @@ pub(super) async fn describe<E: Env>(client: &Client<E>) -> Option<BTreeMap<Stri
     Some(features.into_iter().map(|(name, feature)| (name, status(feature))).collect())
 }
 
+/// The ids of the groups that have last used the consumer protocol.
+pub(super) async fn consumer_groups<E: Env>(client: &Client<E>) -> Result<Vec<String>, ClientError> {
+    let groups = client.list_groups(&[], &["consumer".to_owned()]).await?.into_iter();
+    Ok(groups.filter(|group| group.kind.eq_ignore_ascii_case("consumer")).map(|group| group.id).collect())
+}
+
 /// Makes all changes or none, since one feature may need a level of another.
 pub(super) async fn change<E: Env>(
     client: &Client<E>,

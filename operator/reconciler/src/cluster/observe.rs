@@ -112,6 +112,17 @@ pub(super) async fn observe<E: Env>(
         Some(client) => features::describe(client).await,
         None => None,
     };
+    let mut consumer_groups = Vec::new();
+    if let Some(client) =
+        client.as_ref().filter(|_| features.is_some() && plan::cluster::may_strand_groups(&base))
+    {
+        match features::consumer_groups(client).await {
+            Ok(groups) => consumer_groups = groups,
+            Err(error) => {
+                tracing::info!(cluster = key.name, %error, "failed to list the groups of the consumer protocol; the image does not wait for them")
+            }
+        }
+    }
     let objects = base.objects.into_iter().chain(listener_objects).collect();
     let facts = Facts {
         objects,
@@ -120,6 +131,7 @@ pub(super) async fn observe<E: Env>(
         certificates: Some(certificates),
         configs,
         features,
+        consumer_groups,
         health,
         events,
         ..base

@@ -51,7 +51,7 @@ pub(super) async fn report<E: Env>(
         cluster_id: status.cluster_id.clone(),
         is_deleting: false,
         grants: spec.into(),
-        users: ClusterFacts::new(&key.name, spec, &status.listeners, plan::cluster::clients_ca(facts)),
+        users: plan::cluster::facts_for_users(facts, &status.listeners),
         client: client.clone(),
         outage: worker.monitor.outage(key),
     };

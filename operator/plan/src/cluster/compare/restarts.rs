@@ -64,6 +64,8 @@ pub enum RestartReason {
     },
     /// The restart annotation requests it.
     Requested,
+    /// `kubectl rollout restart` requests it.
+    Rollout,
 }
 
 impl fmt::Display for RestartReason {
@@ -83,6 +85,7 @@ impl fmt::Display for RestartReason {
             RestartReason::Resources => f.write_str("resources"),
             RestartReason::Template { parts } => write!(f, "template ({})", parts.join(", ")),
             RestartReason::Requested => f.write_str("requested by the restart annotation"),
+            RestartReason::Rollout => f.write_str("requested by kubectl rollout restart"),
         }
     }
 }
@@ -239,6 +242,10 @@ pub(in crate::cluster) fn reasons(
     let is_requested = wanted.restart.is_some() && running.restart != wanted.restart;
     if is_requested || pod.annotation(RESTART).is_some() {
         reasons.push(RestartReason::Requested);
+    }
+    let mut pools = facts.cluster.spec.pools.iter().filter(|pool| node_ids(pool).any(|id| id == node_id));
+    if pools.any(|pool| super::rollout::is_due(facts, pool, pod)) {
+        reasons.push(RestartReason::Rollout);
     }
     match (is_fenced(pod, node_id), is_fenced(template, node_id)) {
         (false, true) => reasons.push(RestartReason::Fence),

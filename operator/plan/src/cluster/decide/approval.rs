@@ -9,6 +9,7 @@ use serde_json::json;
 
 use super::{features, windows};
 use crate::Reason;
+use crate::cluster::compare::rollout;
 use crate::cluster::names::{APPROVED, RESTART};
 use crate::cluster::{ConfigChange, Facts, Held, ObjectChange, Plan, Problem, Progress, RestartReason};
 use crate::object::Patch;
@@ -133,7 +134,7 @@ pub(in crate::cluster) fn hold(facts: &Facts) -> Option<Problem> {
 }
 
 /// The approval token: a hash of the spec (without the fields that need no approval), the image and the restart
-/// annotation. It does not change while a plan is applied.
+/// annotations. It does not change while a plan is applied.
 fn hash(facts: &Facts) -> String {
     let mut spec = json!(facts.desired_cluster().spec);
     if let Some(fields) = spec.as_object_mut() {
@@ -145,6 +146,8 @@ fn hash(facts: &Facts) -> String {
         fields.remove("certificateAuthorities");
     }
     let restart = facts.cluster.metadata.annotations.get(RESTART).map_or("", String::as_str);
-    let wanted = json!({"spec": spec, "image": facts.image()}).to_string() + restart;
+    let rollouts: String =
+        facts.cluster.spec.pools.iter().filter_map(|pool| rollout::requested(facts, pool)).collect();
+    let wanted = json!({"spec": spec, "image": facts.image()}).to_string() + restart + &rollouts;
     format!("{:08x}", crc32c::crc32c(wanted.as_bytes()))
 }

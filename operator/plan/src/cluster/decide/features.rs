@@ -10,6 +10,8 @@ use api::ClusterState;
 use crate::Reason;
 use crate::cluster::{Concern, Facts, Plan, Problem, pods};
 
+const GROUP_VERSION: &str = "group.version";
+
 /// A change of a feature level. Its displayed text is compared with the one in the stored status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FeatureChange {
@@ -39,9 +41,36 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<FeatureChange> {
     wanted.filter(|change| runs && change.from != change.to).collect()
 }
 
-/// Whether a new image must wait for a feature downgrade, because it may not start at the current level.
+/// Whether a new image must wait for a feature downgrade, because it may not start at the current level, or for groups
+/// that it may not be able to read.
 pub(in crate::cluster) fn holds_image(facts: &Facts) -> bool {
-    changes(facts).iter().any(|change| change.to < change.from)
+    changes(facts).iter().any(|change| change.to < change.from) || stranded_groups(facts).is_some()
+}
+
+/// Whether the image changes while the consumer protocol is to be off, as in a rollback to an image without it.
+/// [`Facts::consumer_groups`] is needed only then.
+pub fn may_strand_groups(facts: &Facts) -> bool {
+    facts.cluster.spec.features.get(GROUP_VERSION) == Some(&0)
+        && facts.status.image.as_ref().is_some_and(|image| *image != facts.image())
+}
+
+/// Names the groups that such an image could neither serve nor delete.
+pub(in crate::cluster) fn stranded_groups(facts: &Facts) -> Option<Problem> {
+    const NAMED_MAX: usize = 10;
+    let groups =
+        Some(&facts.consumer_groups).filter(|groups| !groups.is_empty() && may_strand_groups(facts))?;
+    let named: Vec<String> =
+        groups.iter().take(NAMED_MAX).map(|id| format!("'{}'", &id[..id.floor_char_boundary(100)])).collect();
+    let more =
+        groups.len().checked_sub(NAMED_MAX).filter(|more| *more > 0).map(|more| format!(" and {more} more"));
+    let message = format!(
+        "image {} waits, because it may lack the consumer protocol, which these groups have last used: {}{}; start a \
+         consumer of each with group.protocol=classic, which keeps its offsets, or delete them",
+        facts.image(),
+        named.join(", "),
+        more.unwrap_or_default()
+    );
+    Some(Problem::stalled(Reason::FeatureRefused, message).of(Concern::Features))
 }
 
 /// Adds the changes that are due to a plan that already has its restarts. They are announced in the status first.

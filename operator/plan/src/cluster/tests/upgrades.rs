@@ -85,3 +85,53 @@ fn a_level_waits_for_approval() {
     world.facts.cluster.metadata.annotations.insert(names::APPROVED.to_owned(), told.hash);
     assert_eq!(levels(&world.reconcile()), [30]);
 }
+
+#[test]
+fn a_rollback_waits_for_the_groups_of_the_consumer_protocol() {
+    let mut world = ready_cluster();
+    world.facts.cluster.spec.image = Some("ottla:0".to_owned());
+    world.facts.cluster.spec.features = [("group.version".to_owned(), 0)].into();
+    world.facts.consumer_groups = vec!["billing".to_owned()];
+    let mut may_restart_any = |groups: &[&str]| {
+        world.facts.consumer_groups = groups.iter().map(ToString::to_string).collect();
+        world.reconcile();
+        let plan = world.reconcile();
+        (
+            plan.restarts.iter().any(|restart| may_restart(&world.facts, restart)),
+            world.message().contains("'billing'"),
+        )
+    };
+    assert_eq!(may_restart_any(&["billing"]), (false, true));
+    assert!(!may_restart_any(&[]).1);
+    assert_eq!(
+        text(&world.get(Kind::StatefulSet, "demo-nodes"), "/spec/template/spec/containers/0/image"),
+        "ottla:0"
+    );
+}
+
+/// What `kubectl rollout restart` does. The operator's applies leave the annotation alone.
+fn rollout_restart(world: &mut World, time: &str) {
+    let patch = json!({"spec": {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": time}}}}});
+    merge(&mut world.edit(Kind::StatefulSet, "demo-nodes"), &patch);
+}
+
+#[test]
+fn kubectl_rollout_restart_restarts_each_pod_once_unless_it_is_from_before_the_upgrade() {
+    let mut world = ready_cluster();
+    world.facts.status.pools[0].ignored_restarted_at = None;
+    rollout_restart(&mut world, "2025-01-01T00:00:00Z");
+    for _ in 0..2 {
+        let plan = world.plan();
+        assert_eq!(plan.restarts, []);
+        world.facts.status = status(&world.facts, &plan, &Progress::default());
+    }
+    rollout_restart(&mut world, "2026-01-01T00:00:00Z");
+    for id in 0..3 {
+        assert_eq!(
+            restarts(&world.plan())[0],
+            format!("demo-nodes-{id}: requested by kubectl rollout restart")
+        );
+        world.start_node("demo", id);
+    }
+    assert_eq!(world.plan().restarts, []);
+}

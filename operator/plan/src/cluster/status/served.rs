@@ -1,0 +1,109 @@
+//! The listeners as the brokers serve them. Clients get a changed listener only once no broker has the old one, and a
+//! new one once all brokers have it.
+
+use api::{Listener, ListenerStatus, ListenerType};
+use k8s_openapi::api::apps::v1::StatefulSet;
+use render::{NodeSpec, Placement};
+use serde_json::json;
+
+use crate::cluster::build::listeners;
+use crate::cluster::names::{NODE_SPEC, Names, PLACEMENT, broker_pools, node_ids};
+use crate::cluster::{Facts, clients_ca, pods};
+use crate::object::{ObjectExt, StatefulSetExt};
+use crate::users::ClusterFacts;
+use crate::{Kind, ObjectId};
+
+/// What a broker has started with, or will start with.
+struct Settings(NodeSpec, Placement);
+
+impl Settings {
+    fn of(pod: &impl ObjectExt) -> Option<Self> {
+        let spec = NodeSpec::from_json(pod.annotation(NODE_SPEC)?).ok()?;
+        Some(Self(spec, Placement::from_json(pod.annotation(PLACEMENT)?).ok()?))
+    }
+
+    /// `listener` with the port, TLS and authentication that this broker has for its name.
+    fn apply(&self, listener: &Listener) -> Option<Listener> {
+        let security = self.0.security.listeners.get(&listener.name);
+        let kind = security.and_then(|security| security.authentication);
+        let authentication = match kind == listener.authentication_type() {
+            true => listener.authentication.clone(),
+            false => kind.and_then(|kind| serde_json::from_value(json!({"type": kind})).ok()),
+        };
+        let (port, tls) = (self.1.listeners.get(&listener.name)?.port, security.is_some_and(|it| it.tls));
+        Some(Listener { port, tls, authentication, ..listener.clone() })
+    }
+
+    /// A listener of this broker that the spec no longer has.
+    fn removed(&self, name: &str) -> Option<Listener> {
+        let at = self.1.listeners.get(name)?;
+        let kind = match (at.node_ports.is_empty(), &at.source) {
+            (false, _) => ListenerType::NodePort,
+            (true, Some(_)) => ListenerType::LoadBalancer,
+            (true, None) => ListenerType::Internal,
+        };
+        self.apply(&serde_json::from_value(json!({"name": name, "port": at.port, "type": kind})).ok()?)
+    }
+}
+
+fn brokers(facts: &Facts) -> Vec<Settings> {
+    let (names, mut all) = (Names(&facts.cluster), Vec::new());
+    for pool in broker_pools(&facts.cluster) {
+        let set = facts.own_as::<StatefulSet>(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
+        let of_node = |id| match pods::find(facts, &names.pod(pool, id)) {
+            Some(pod) => Settings::of(pod),
+            None => Settings::of(set?.template()?),
+        };
+        all.extend(node_ids(pool).filter_map(of_node));
+    }
+    all
+}
+
+fn served(facts: &Facts, brokers: &[Settings]) -> Vec<Listener> {
+    let desired = &facts.cluster.spec.listeners;
+    let current = desired.iter().filter_map(|listener| {
+        let variants: Vec<Listener> = brokers.iter().filter_map(|broker| broker.apply(listener)).collect();
+        let is_everywhere = variants.len() == brokers.len();
+        variants
+            .into_iter()
+            .find(|variant| variant != listener)
+            .or_else(|| is_everywhere.then(|| listener.clone()))
+    });
+    let removed =
+        facts.status.listeners.iter().filter(|status| desired.iter().all(|it| it.name != status.name));
+    current
+        .chain(removed.filter_map(|status| brokers.iter().find_map(|broker| broker.removed(&status.name))))
+        .collect()
+}
+
+/// For `status.listeners`.
+pub(super) fn statuses(facts: &Facts) -> Vec<ListenerStatus> {
+    let status = |listener: &Listener| {
+        let desired = facts.cluster.spec.listeners.iter().find(|it| it.name == listener.name);
+        let published = facts.status.listeners.iter().find(|it| it.name == listener.name);
+        let (Some(published), true) = (published, desired != Some(listener)) else {
+            return listeners::status(facts, listener);
+        };
+        // The Services and the Secret with the files may have changed already.
+        let mut status =
+            desired.and_then(|_| listeners::status(facts, listener)).unwrap_or_else(|| published.clone());
+        if status.certificates.is_empty() && listener.tls {
+            status.certificates.clone_from(&published.certificates);
+        }
+        Some(status)
+    };
+    served(facts, &brokers(facts)).iter().filter_map(status).collect()
+}
+
+/// What the users and links of a cluster with this `status.listeners` need to know.
+pub fn facts_for_users(facts: &Facts, statuses: &[ListenerStatus]) -> ClusterFacts {
+    let (cluster, brokers) = (&facts.cluster, brokers(facts));
+    let mut users = ClusterFacts::new(&cluster.metadata.name, &cluster.spec, statuses, clients_ca(facts));
+    users.serve(&served(facts, &brokers), statuses);
+    if !brokers.is_empty() {
+        let enforces =
+            |broker: &Settings| broker.0.security.authorization.as_ref().is_some_and(|it| it.enforce);
+        users.enforces_acls = brokers.iter().any(enforces);
+    }
+    users
+}
