@@ -53,6 +53,12 @@ spec:
               authorization:
                 description: Enables authorization with ACLs. If not set, every client that can connect has every right.
                 properties:
+                  allowSuperUserResources:
+                    description: |-
+                      If true, a `KafkaUser` in the cluster's namespace may have a name that is in `superUsers`, so whoever
+                      can create a `KafkaUser` there can get every right. A `KafkaUser` in another namespace never may.
+                      Defaults to false.
+                    type: boolean
                   enforce:
                     default: true
                     description: If false, ACLs are stored and each denial is logged, but every request is allowed.
@@ -1099,6 +1105,141 @@ spec:
                       Whether the operator creates the NetworkPolicy. If false, it deletes the one that it has created.
                       Defaults to true.
                     type: boolean
+                  metricsPeers:
+                    description: |-
+                      The clients that the NetworkPolicy admits to the metrics ports (9404 and 9405), in addition to the
+                      cluster's own pods and the operator. An empty list admits no others. If not set, it admits all.
+                    items:
+                      description: Clients that may connect, as in a NetworkPolicy.
+                      properties:
+                        ipBlock:
+                          description: Selects IP addresses.
+                          properties:
+                            cidr:
+                              description: The range, such as `192.0.2.0/24`.
+                              maxLength: 49
+                              minLength: 1
+                              type: string
+                            except:
+                              description: Ranges within it that are excluded.
+                              items:
+                                maxLength: 49
+                                minLength: 1
+                                type: string
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          required:
+                          - cidr
+                          type: object
+                        namespaceSelector:
+                          description: Selects namespaces. `{}` selects all.
+                          properties:
+                            matchExpressions:
+                              description: Further requirements.
+                              items:
+                                description: A requirement of a label selector.
+                                properties:
+                                  key:
+                                    description: Key of the label.
+                                    maxLength: 317
+                                    minLength: 1
+                                    type: string
+                                  operator:
+                                    description: |-
+                                      How the label is tested.
+                                      In: The label has one of the values.
+                                      NotIn: The label has none of the values.
+                                      Exists: The label is set.
+                                      DoesNotExist: The label is not set.
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: The values for `In` and `NotIn`.
+                                    items:
+                                      maxLength: 63
+                                      type: string
+                                    maxItems: 100
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              description: Labels that an object must have.
+                              maxProperties: 32
+                              type: object
+                          type: object
+                        podSelector:
+                          description: Selects pods in the namespaces of `namespaceSelector`, or else in the cluster's namespace.
+                          properties:
+                            matchExpressions:
+                              description: Further requirements.
+                              items:
+                                description: A requirement of a label selector.
+                                properties:
+                                  key:
+                                    description: Key of the label.
+                                    maxLength: 317
+                                    minLength: 1
+                                    type: string
+                                  operator:
+                                    description: |-
+                                      How the label is tested.
+                                      In: The label has one of the values.
+                                      NotIn: The label has none of the values.
+                                      Exists: The label is set.
+                                      DoesNotExist: The label is not set.
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: The values for `In` and `NotIn`.
+                                    items:
+                                      maxLength: 63
+                                      type: string
+                                    maxItems: 100
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              description: Labels that an object must have.
+                              maxProperties: 32
+                              type: object
+                          type: object
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set either ipBlock, or podSelector, namespaceSelector or both
+                        reason: FieldValueForbidden
+                        rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector))
+                      - fieldPath: .ipBlock
+                        message: use CIDR ranges, such as 192.0.2.0/24 or 2001:db8::/32
+                        reason: FieldValueForbidden
+                        rule: '!has(self.ipBlock) || (isCIDR(self.ipBlock.cidr) && (!has(self.ipBlock.except) || self.ipBlock.except.all(range, isCIDR(range))))'
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
                 type: object
               paused:
                 default: false
@@ -1681,18 +1822,6 @@ spec:
               message: 'this key is set by Ottla: remove it'
               reason: FieldValueForbidden
               rule: '!has(self.config) || !(''ottla.advertised.listeners.reload'' in self.config)'
-            - fieldPath: .config['authorizer.class.name']
-              message: 'this key is set by Ottla: use spec.authorization'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''authorizer.class.name'' in self.config)'
-            - fieldPath: .config['super.users']
-              message: 'this key is set by Ottla: use spec.authorization.superUsers'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''super.users'' in self.config)'
-            - fieldPath: .config['allow.everyone.if.no.acl.found']
-              message: 'this key is set by Ottla: use spec.authorization.enforce'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''allow.everyone.if.no.acl.found'' in self.config)'
             - fieldPath: .config['ottla.authorizer.enforce']
               message: 'this key is set by Ottla: use spec.authorization.enforce'
               reason: FieldValueForbidden
@@ -1701,6 +1830,18 @@ spec:
               message: 'this key is set by Ottla: remove it'
               reason: FieldValueForbidden
               rule: '!has(self.config) || !(''ottla.internal.listeners'' in self.config)'
+            - fieldPath: .config['super.users']
+              message: 'this key is set by Ottla: use spec.authorization.superUsers'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''super.users'' in self.config) || !has(self.authorization)'
+            - fieldPath: .config['allow.everyone.if.no.acl.found']
+              message: 'this key is set by Ottla: use spec.authorization.enforce'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''allow.everyone.if.no.acl.found'' in self.config) || !has(self.authorization)'
+            - fieldPath: .config['authorizer.class.name']
+              message: 'this key is set by Ottla: use spec.authorization'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''authorizer.class.name'' in self.config) || (!has(self.authorization) && self.config[''authorizer.class.name''] == '''')'
           status:
             default: {}
             description: Observed state of a `KafkaCluster`.
@@ -1961,6 +2102,11 @@ spec:
                         Size of the pool's smallest bound PersistentVolumeClaim (PVC), or `0` if none is bound. `storage.size`
                         can be decreased to this value.
                       maxLength: 32
+                      type: string
+                    ignoredRestartedAt:
+                      description: |-
+                        The value of the pod template's annotation `kubectl.kubernetes.io/restartedAt` when the operator first saw
+                        the pool, or empty. That value restarts no pod; any other does.
                       type: string
                     name:
                       description: Name of the pool in `spec.pools`.

@@ -153,6 +153,10 @@ pub struct PoolStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 253))]
     pub bound_class: Option<String>,
+    /// The value of the pod template's annotation `kubectl.kubernetes.io/restartedAt` when the operator first saw
+    /// the pool, or empty. That value restarts no pod; any other does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ignored_restarted_at: Option<String>,
 }
 
 /// Pending changes to a running cluster.

@@ -41,7 +41,14 @@ fn authorization(field: &Field<'_>) -> Value {
              the rules as ACLs of KafkaUsers",
         );
     }
-    object([("type", "simple".into()), ("superUsers", field.get("superUsers").take())])
+    let super_users = field.get("superUsers").take();
+    // Under Strimzi, a `KafkaUser` can be a super user. It may be converted in another run.
+    let has_super_users = super_users.as_array().is_some_and(|users| !users.is_empty());
+    object([
+        ("type", "simple".into()),
+        ("superUsers", super_users),
+        ("allowSuperUserResources", has_super_users.then_some(true).into()),
+    ])
 }
 
 fn rack(field: &Field<'_>) -> Value {

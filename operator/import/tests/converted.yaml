@@ -88,6 +88,7 @@ spec:
   authorization:
     type: simple
     superUsers: ["CN=admin"]
+    allowSuperUserResources: true
   config:
     auto.create.topics.enable: "false"
     min.insync.replicas: 2

@@ -69,8 +69,10 @@ pub struct Grants {
     pub user_namespaces: Vec<UserNamespace>,
     /// The namespaces whose links may use the cluster.
     pub mirror_namespaces: Vec<MirrorNamespace>,
-    /// The names, without `User:`, that no user may have.
+    /// The names of the super users, without `User:`.
     pub super_users: Vec<String>,
+    /// Whether a user in the cluster's namespace may have one of those names. No other user may.
+    pub allows_super_user_resources: bool,
 }
 
 impl From<&KafkaClusterSpec> for Grants {
@@ -82,6 +84,10 @@ impl From<&KafkaClusterSpec> for Grants {
             user_namespaces: spec.user_namespaces.clone(),
             mirror_namespaces: spec.mirror_namespaces.clone(),
             super_users: super_users.map(str::to_owned).collect(),
+            allows_super_user_resources: spec
+                .authorization
+                .as_ref()
+                .is_some_and(|authorization| authorization.allow_super_user_resources == Some(true)),
         }
     }
 }
@@ -160,6 +166,15 @@ impl Verdict {
     /// Kafka does not match the spec, and will not until a user acts.
     pub fn stalled(reason: Reason, message: impl Into<String>) -> Self {
         Self { health: Health::Stalled, reason, message: message.into() }
+    }
+
+    /// The resource waits, because the resources of `kind` in a watched namespace are unknown.
+    pub fn unlisted(kind: &str, namespace: &str) -> Self {
+        let message = format!(
+            "waiting until the operator can list the {kind} resources in namespace '{namespace}', on which this \
+             resource may depend: restore the operator's Role there, or remove the namespace from watchNamespaces"
+        );
+        Self::reconciling(Reason::NamespaceNotListed, message)
     }
 
     /// A field of the spec cannot be applied.

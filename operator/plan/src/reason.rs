@@ -64,6 +64,9 @@ reasons! {
         KafkaFails,
         /// Kafka rejected the spec. The message has its error.
         KafkaRefuses,
+        /// The operator [cannot list a watched namespace](../runbooks/alerts.md#ottlaoperatorcontrollernotrunning)
+        /// that has the resource's cluster, or may have another resource for its topic or user.
+        NamespaceNotListed,
         /// No listener, or not the one in `spec.listener`, accepts this user or this link's workers.
         NoListener,
         /// The cluster's `topicNamespaces`, `userNamespaces` or `mirrorNamespaces` does not cover this
@@ -93,6 +96,9 @@ reasons! {
         AllPartitionsLed,
         /// This area of reconciliation has no work and no problem.
         AsWanted,
+        /// `spec.config` has [authorizer keys](../operations/turn-on-authorization.md#super-users) that have no
+        /// effect. `ConfigurationReady` stays `True`.
+        ConfigIgnored,
         /// No PVC is nearly full.
         EnoughSpace,
         /// No broker is running, or none is ready.
@@ -177,7 +183,7 @@ reasons! {
         BrokerUnreachable,
         /// A listener has an `issuerRef`, and cert-manager is not installed.
         CertManagerMissing,
-        /// The active controller rejected a level in `spec.features`. The message has its error.
+        /// The active controller rejected a level in `spec.features`, or groups still use a feature that a rollback would remove. See the message.
         FeatureRefused,
         /// Another field manager owns a field that the operator needs. See [Edits to managed
         /// objects](../concepts/operator.md#edits-to-managed-objects).
@@ -233,7 +239,7 @@ reasons! {
         ResizeFailed,
         /// A pod did not become ready after its restart. The remaining pods keep running unchanged.
         RollStopped,
-        /// The Gateway rejected a route. Correct `gateway.parentRefs`, or the Gateway's listeners.
+        /// The Gateway rejected a route or its backend. Correct `gateway.parentRefs`, or the Gateway's listeners.
         RouteNotAccepted,
         /// The pool's [StorageClass](../runbooks/volume-problems.md#the-storage-class-is-wrong) does not exist,
         /// or there is no default.
@@ -288,7 +294,8 @@ reasons! {
         PasswordInvalid,
         /// The Secret or key of the given password does not exist.
         PasswordNotFound,
-        /// The principal is a super user, or that of a [link](mirror-links.md#credentials).
+        /// The principal is reserved, a [super user](../operations/turn-on-authorization.md#super-users), or that of a
+        /// [link](mirror-links.md#credentials).
         ReservedName,
         /// The refused certificates could not be updated. The operator retries.
         RevocationFails,

@@ -155,12 +155,26 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("ottla.log.level", "use spec.logLevel"),
     ("ottla.peer.domain", "remove it"),
     ("ottla.advertised.listeners.reload", "remove it"),
-    ("authorizer.class.name", "use spec.authorization"),
-    ("super.users", "use spec.authorization.superUsers"),
-    ("allow.everyone.if.no.acl.found", "use spec.authorization.enforce"),
     ("ottla.authorizer.enforce", "use spec.authorization.enforce"),
     ("ottla.internal.listeners", "remove it"),
 ];
+
+/// Config keys that Ottla derives from `spec.authorization`. Without it they are accepted and have no effect.
+const AUTHORIZER_KEYS: &[(&str, &str)] = &[
+    ("super.users", "use spec.authorization.superUsers"),
+    ("allow.everyone.if.no.acl.found", "use spec.authorization.enforce"),
+];
+
+/// Without `spec.authorization`, this key is accepted with its default value, which is empty.
+const AUTHORIZER_CLASS: (&str, &str) = ("authorizer.class.name", "use spec.authorization");
+
+impl KafkaClusterSpec {
+    /// The keys in `config` that have no effect, because `authorization` is not set.
+    pub fn ignored_config_keys(&self) -> impl Iterator<Item = &'static str> {
+        let keys = AUTHORIZER_KEYS.iter().map(|(key, _)| *key);
+        keys.filter(|key| self.authorization.is_none() && self.config.contains_key(*key))
+    }
+}
 
 pub(super) const POOL: &[Rule<Pool>] = &[Rule {
     field: "name",
@@ -280,7 +294,11 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     for (index, window) in spec.changes.windows.iter().enumerate() {
         check(WINDOW, &format!("spec.changes.windows[{index}]"), window, violations);
     }
-    for (key, advice) in OWNED_KEYS.iter().filter(|(key, _)| spec.config.contains_key(*key)) {
+    let owned_keys = OWNED_KEYS.iter().chain(AUTHORIZER_KEYS.iter().filter(|_| spec.authorization.is_some()));
+    let has_authorizer = spec.authorization.is_some()
+        || spec.config.get(AUTHORIZER_CLASS.0).is_some_and(|class| !class.to_string().is_empty());
+    let owned_keys = owned_keys.chain(has_authorizer.then_some(&AUTHORIZER_CLASS));
+    for (key, advice) in owned_keys.filter(|(key, _)| spec.config.contains_key(*key)) {
         violations.push(Violation::new(format!("spec.config.{key}"), owned_key_message(advice)));
     }
     for (index, pool) in spec.pools.iter().enumerate() {
@@ -302,6 +320,10 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
         [("spec.services", &spec.services), ("spec.serviceAccount", &spec.service_account)]
     {
         violations.extend(metadata.iter().flat_map(|metadata| metadata.violations(path)));
+    }
+    let metrics_peers = spec.network_policy.iter().flat_map(|policy| policy.metrics_peers.iter().flatten());
+    for (index, peer) in metrics_peers.enumerate() {
+        check(listener_rules::PEER, &format!("spec.networkPolicy.metricsPeers[{index}]"), peer, violations);
     }
     listener_rules::check_listeners(cluster, violations);
     security_rules::check_spec(spec, violations);
@@ -333,12 +355,15 @@ pub(crate) fn is_label_key(key: &str) -> bool {
 
 /// The CEL rules of the spec, including those for the config keys that Ottla sets.
 pub(super) fn spec_validations() -> Vec<Value> {
-    let owned_key = |(key, advice): &(&str, &str)| {
-        let cel = format!("!has(self.config) || !('{key}' in self.config)");
+    let owned_key = |unless: &str, (key, advice): &(&str, &str)| {
+        let cel = format!("!has(self.config) || !('{key}' in self.config){unless}");
         validation(&format!("config['{key}']"), &owned_key_message(advice), &cel)
     };
     let mut all = validations(SPEC, SPEC_CHANGES);
     all.extend(validations(security_rules::SPEC, &[]));
-    all.extend(OWNED_KEYS.iter().map(owned_key));
+    all.extend(OWNED_KEYS.iter().map(|key| owned_key("", key)));
+    all.extend(AUTHORIZER_KEYS.iter().map(|key| owned_key(" || !has(self.authorization)", key)));
+    let is_empty = format!(" || (!has(self.authorization) && self.config['{}'] == '')", AUTHORIZER_CLASS.0);
+    all.push(owned_key(&is_empty, &AUTHORIZER_CLASS));
     all
 }

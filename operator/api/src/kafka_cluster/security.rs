@@ -150,6 +150,11 @@ pub struct ClusterAuthorization {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(min = 1, max = 256)), extend("x-kubernetes-list-type" = "set"))]
     pub super_users: Vec<String>,
+    /// If true, a `KafkaUser` in the cluster's namespace may have a name that is in `superUsers`, so whoever
+    /// can create a `KafkaUser` there can get every right. A `KafkaUser` in another namespace never may.
+    /// Defaults to false.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub allow_super_user_resources: Option<bool>,
     /// If false, ACLs are stored and each denial is logged, but every request is allowed.
     #[serde(default = "yes")]
     pub enforce: bool,

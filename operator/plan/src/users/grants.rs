@@ -35,15 +35,24 @@ impl KafkaUser {
             }
         }
         let name = self.principal_name();
-        let is_reserved =
-            ["ANONYMOUS", WILDCARD].contains(&name.as_str()) || grants.super_users.contains(&name);
-        is_reserved.then(|| {
-            let message = format!(
-                "User:{name} is a super user or a reserved principal of KafkaCluster '{cluster}', which no KafkaUser \
-                 can own: use another name, or remove it from spec.authorization.superUsers"
-            );
-            Verdict::stalled(Reason::ReservedName, message)
-        })
+        // A link's user is in the cluster's namespace, but the link's namespace gets its credentials.
+        let is_own = !self.is_foreign() && crate::links::link_namespace(&self.name).is_none();
+        let message = if ["ANONYMOUS", WILDCARD].contains(&name.as_str()) {
+            format!("User:{name} is a reserved principal, which no KafkaUser can own: use another name")
+        } else if !grants.super_users.contains(&name) || (is_own && grants.allows_super_user_resources) {
+            return None;
+        } else if is_own {
+            format!(
+                "User:{name} is a super user of KafkaCluster '{cluster}': set \
+                 spec.authorization.allowSuperUserResources: true there, or use another name"
+            )
+        } else {
+            format!(
+                "User:{name} is a super user of KafkaCluster '{cluster}', which neither a link nor a KafkaUser of \
+                 another namespace can own: use another name, or remove it from spec.authorization.superUsers"
+            )
+        };
+        Some(Verdict::stalled(Reason::ReservedName, message))
     }
 
     /// The rules that the grant allows, and the verdict on the first that it does not.

@@ -16,7 +16,7 @@ use plan::cluster::{
 use super::observe::{Observed, Resource};
 use super::reconcile::Next;
 use super::scale::{self, Scaled};
-use super::write::{merge, problem, remove, write};
+use super::write::{merge, problem, remove, write, write_problem};
 use super::{Worker, brokers, features, listeners, roll, volumes};
 use crate::catalog::Key;
 use crate::resources::kafka_clusters;
@@ -220,7 +220,7 @@ async fn carry_out<E: Env>(
     for (id, wanted) in &plan.objects {
         match write(worker, key, facts, id, wanted).await {
             Ok(has_changed) => has_written |= has_changed,
-            Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::of_object(facts, id))),
+            Err(error) => problems.push(write_problem(facts, plan, id, &error)),
         }
     }
     for id in &plan.deletions {

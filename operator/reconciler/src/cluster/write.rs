@@ -2,7 +2,7 @@
 
 use env::Env;
 use kube::api::{DeleteParams, Patch, PatchParams, Preconditions};
-use plan::cluster::{Facts, ObjectChange, Problem};
+use plan::cluster::{Concern, Facts, ObjectChange, Plan, Problem};
 use plan::{Kind, Object, ObjectExt, ObjectId, Reason};
 use serde_json::json;
 
@@ -88,6 +88,14 @@ pub(super) async fn merge<E: Env>(
     }
     let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
     to_object(id.kind, &api.patch(&id.name, &params(), &Patch::Merge(patch)).await?)
+}
+
+/// The problem for a failed [`write()`] of one of the plan's objects.
+pub(super) fn write_problem(facts: &Facts, plan: &Plan, id: &ObjectId, error: &kube::Error) -> Problem {
+    let is_allocated =
+        matches!(error, kube::Error::Api(status) if status.message.contains("already allocated"));
+    let conflict = is_allocated.then(|| plan::cluster::node_port_conflict(facts, plan, id)).flatten();
+    conflict.unwrap_or_else(|| problem(&id.to_string(), error).of(Concern::of_object(facts, id)))
 }
 
 /// The problem for a failed request, with the API server's message. For a conflict, that names the field and its manager.

@@ -1,6 +1,7 @@
 //! How clients reach the listeners: Services, routes, Ingresses, the NetworkPolicy, and the advertised addresses.
 
 pub(in crate::cluster) mod addresses;
+mod node_ports;
 pub(in crate::cluster) mod placement;
 pub(in crate::cluster) mod policy;
 mod routes;
@@ -17,6 +18,7 @@ use crate::cluster::{Concern, Facts, Plan, Problem};
 use crate::object::{Object, ObjectExt};
 use crate::{Kind, ObjectId};
 
+pub use node_ports::node_port_conflict;
 pub use placement::nodes_with_addresses;
 pub use routes::{ROUTE_VERSIONS, route_ids};
 pub use slices::SLICE_MANAGER;

@@ -102,7 +102,10 @@ pub(in crate::cluster) fn refused(facts: &Facts) -> BTreeMap<String, String> {
         refused.extend(crate::cluster::validate::known_keys::refused(facts));
         return refused;
     };
-    for (key, value) in &facts.cluster.spec.config {
+    let spec = &facts.cluster.spec;
+    // The brokers of the first release accept the ignored keys, but report them only if they are set.
+    let is_ignored = |key: &str| spec.ignored_config_keys().any(|ignored| ignored == key);
+    for (key, value) in spec.config.iter().filter(|(key, _)| !is_ignored(key)) {
         let kind = configs.known_keys.get(key).copied();
         if let Some(error) =
             error(kind, value).filter(|_| kind.is_some() || !has_prefix(key, &PLUGIN_PREFIXES))
@@ -111,6 +114,18 @@ pub(in crate::cluster) fn refused(facts: &Facts) -> BTreeMap<String, String> {
         }
     }
     refused
+}
+
+/// The warning about the keys of the spec that have no effect, if it has any.
+pub(in crate::cluster) fn ignored_keys_warning(facts: &Facts) -> Option<String> {
+    let keys: Vec<&str> = facts.cluster.spec.ignored_config_keys().collect();
+    (!keys.is_empty()).then(|| {
+        format!(
+            "spec.config: ignoring {}, because spec.authorization is not set, so every client has every right: \
+             remove these keys, and set spec.authorization to enforce ACLs",
+            keys.join(" and ")
+        )
+    })
 }
 
 /// Why a broker would not start with a value. `kind` is `None` for an unknown key, and `Some(None)` for an unknown type.

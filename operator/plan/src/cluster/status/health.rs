@@ -317,7 +317,7 @@ pub(in crate::cluster) fn lags(facts: &Facts, pod: &str) -> bool {
 }
 
 /// The conditions of a new status that deserve a `Warning` event: a volume that fills, replicas that begin to share a
-/// Kubernetes node, and the start of an outage.
+/// Kubernetes node, the start of an outage, and config keys that have no effect.
 pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a Condition> {
     let is_new = |now: &&Condition| {
         let was = before.iter().find(|was| was.kind == now.kind);
@@ -331,7 +331,10 @@ pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a
                     && was.is_some_and(|was| was.status == "True")
                     && !matches!(Reason::parse(&now.reason), Some(Reason::Stopped | Reason::NodesNotReady))
             }
-            _ => false,
+            _ => {
+                now.reason == Reason::ConfigIgnored.as_str()
+                    && was.is_none_or(|was| was.message != now.message)
+            }
         }
     };
     after.iter().filter(is_new).collect()

@@ -267,3 +267,28 @@ fn the_log_level_changes_without_a_restart_and_an_old_image_is_named() {
     assert_eq!(removed.configs, [ConfigChange { key, value: None }]);
     assert!(removed.problems.is_empty(), "{:?}", removed.problems);
 }
+
+/// The first release accepted these keys. Its brokers do not report them, and its pods have them in their annotation.
+#[test]
+fn authorizer_keys_without_authorization_warn_and_restart_nothing() {
+    for key in ["super.users", "allow.everyone.if.no.acl.found"] {
+        let mut world = World::new(demo());
+        world.set_config(key, Some("true"));
+        world.reconcile();
+        world.start_pod("demo");
+        assert!(configuration::running_spec(&world.facts, "demo-nodes-0").unwrap().config.contains_key(key));
+        world.reconcile();
+        (world.facts.operator_image, world.facts.upgrades_clusters) = ("ottla:2".to_owned(), false);
+        assert_eq!(restarts(&world.reconcile()), [""; 0]);
+        assert_eq!(world.health(), "True Ready -");
+        let conditions = &world.facts.status.conditions;
+        let [warning] = new_warnings(&[], conditions)[..] else { panic!("{conditions:?}") };
+        assert_eq!((warning.status.as_str(), warning.reason.as_str()), ("True", "ConfigIgnored"));
+        assert!(warning.message.contains(key), "{}", warning.message);
+        assert!(new_warnings(conditions, conditions).is_empty());
+
+        world.facts.cluster.spec.authorization = Some(serde_yaml::from_str("type: simple").unwrap());
+        world.reconcile();
+        assert_eq!(world.health(), "False InvalidSpec Stalled");
+    }
+}

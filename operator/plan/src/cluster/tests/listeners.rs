@@ -192,6 +192,17 @@ fn routes_use_the_served_version_and_their_status_is_reported() {
         world.after_minutes(1);
         assert_eq!(world.health(), health);
     }
+    for (reason, health) in [
+        ("BackendNotFound", "False WaitingForGateway Reconciling"),
+        ("RefNotPermitted", "False RouteNotAccepted Stalled"),
+    ] {
+        let unresolved = json!({"type": "ResolvedRefs", "status": "False", "reason": reason});
+        world.edit(Kind::AlphaTlsRoute, "demo-out-1")["status"] =
+            json!({"parents": [{"conditions": [{"type": "Accepted", "status": "True"}, unresolved]}]});
+        world.after_minutes(1);
+        assert_eq!(world.health(), health);
+        assert!(world.message().contains(&format!("demo-out-1 ({reason})")), "{}", world.message());
+    }
 }
 
 #[test]
@@ -245,4 +256,50 @@ fn peers_close_a_port_to_others_and_the_switch_deletes_the_policy() {
     world.facts.cluster = cluster("type: internal", "networkPolicy: {enabled: false}");
     world.after_minutes(1);
     assert_eq!(world.count_of(Kind::NetworkPolicy), 0);
+}
+
+#[test]
+fn metrics_peers_close_the_metrics_ports_to_all_but_the_nodes_and_the_operator() {
+    let mut world = running("type: internal", "");
+    let internal = world.get(Kind::NetworkPolicy, "demo")["spec"]["ingress"][1]["from"].take();
+    let ports = |ports: [u16; 2]| json!(ports.map(|port| json!({"port": port, "protocol": "TCP"})));
+    for peers in [json!([]), json!([{"podSelector": {"matchLabels": {"app": "prometheus"}}}])] {
+        world.facts.cluster = cluster("type: internal", &format!("networkPolicy: {{metricsPeers: {peers}}}"));
+        assert_eq!(restarts(&world.settle()), [""; 0]);
+        let rules = world.get(Kind::NetworkPolicy, "demo")["spec"]["ingress"].take();
+        let from = [&peers, &internal].map(|peers| peers.as_array().unwrap().clone()).concat();
+        assert_eq!(rules[0], json!({"ports": ports([9094, 9092])}));
+        assert_eq!(rules[2], json!({"from": from, "ports": ports([9404, 9405])}));
+    }
+    // A rule without peers and ports would admit everything.
+    for listener in &mut world.facts.cluster.spec.listeners {
+        listener.network_policy_peers = Some(vec![serde_yaml::from_str("podSelector: {}").unwrap()]);
+    }
+    world.settle();
+    let rules = world.get(Kind::NetworkPolicy, "demo")["spec"]["ingress"].take();
+    assert!(rules.as_array().unwrap().iter().all(|rule| rule["from"][0].is_object()), "{rules}");
+}
+
+#[test]
+fn a_node_port_that_another_service_of_the_cluster_holds_is_explained() {
+    let ports = |bootstrap: u16, base: u16| {
+        format!("type: nodeport, bootstrap: {{nodePort: {bootstrap}}}, service: {{baseNodePort: {base}}}")
+    };
+    let mut world = running(&ports(30040, 30041), "");
+    let mut conflict = |bootstrap, base| {
+        world.facts.cluster = cluster(&ports(bootstrap, base), "");
+        node_port_conflict(&world.facts, &world.plan(), &ObjectId::new(Kind::Service, "demo-out-bootstrap"))
+    };
+    assert_eq!(conflict(30040, 30041), None);
+    assert_eq!(conflict(30050, 30041), None);
+    // The brokers' Services release their ports, at once or one after the other.
+    assert!(!conflict(30041, 30050).unwrap().is_stalled);
+    assert!(!conflict(30041, 30042).unwrap().is_stalled);
+    // Each Service waits for the port of the next.
+    let cycle = conflict(30043, 30040).unwrap();
+    assert!(cycle.is_stalled);
+    assert!(
+        cycle.message.contains("node port 30043, because Service demo-out-2 of this cluster"),
+        "{cycle:?}"
+    );
 }

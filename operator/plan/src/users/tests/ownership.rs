@@ -72,6 +72,27 @@ fn no_user_takes_the_name_of_a_super_user() {
 }
 
 #[test]
+fn a_cluster_can_allow_super_users_in_its_own_namespace_only() {
+    let spec = CLUSTER.replace("type: simple,", "type: simple, allowSuperUserResources: true,");
+    let mut grants = Grants::from(&serde_yaml::from_str::<KafkaClusterSpec>(&spec).unwrap());
+    let of_link = "ottla-mirror-00000000-0000-0000-0000-000000000000-source";
+    grants.super_users.push(of_link.to_owned());
+    for (namespace, name, spec, is_reserved) in [
+        ("kafka", "admin", SCRAM, false),
+        ("kafka", "root", TLS, false),
+        ("kafka", "other", "userName: ANONYMOUS", true),
+        ("kafka", "other", "userName: '*'", true),
+        ("kafka", &format!("{of_link}.kafka"), &format!("userName: {of_link}"), true),
+        ("shop", "shop.admin", SCRAM, true),
+    ] {
+        let reason = user(namespace, name, spec).denial(&grants).map(|verdict| verdict.reason.as_str());
+        assert_eq!(reason, is_reserved.then_some("ReservedName"), "{name} {spec}");
+    }
+    let mut world = World { grants, ..World::new(user("kafka", "admin", SCRAM)) };
+    assert_eq!(world.reconcile(), ("Ready", None));
+}
+
+#[test]
 fn a_user_that_was_made_by_hand_is_neither_changed_nor_deleted() {
     for account in made_by_hand() {
         for (namespace, spec) in
@@ -247,4 +268,16 @@ fn an_older_status_outranks_no_owner_that_has_a_better_right() {
         approach(&restored, ClusterAvailability::Reachable, &grants, &[&owner("kafka", 1)]),
         "UserTaken"
     );
+}
+
+#[test]
+fn only_adoption_waits_for_a_namespace_that_may_have_a_rival() {
+    let World { user: mut new, grants, .. } = World::new(user("kafka", "shop.app", SCRAM));
+    assert!(!new.needs_namespace("shop", &grants));
+    new.spec.adopt = true;
+    assert!(new.needs_namespace("shop", &grants));
+    assert!(!new.needs_namespace("unrelated", &grants));
+    let mut owner = KafkaUser { is_deleting: true, ..World::ready(SCRAM).user };
+    owner.spec.adopt = true;
+    assert!(!owner.needs_namespace("shop", &grants));
 }

@@ -13,8 +13,11 @@ use crate::links::link_preference;
 use crate::object::{match_labels, metadata, string_map, strings};
 use crate::pod_spec::policy_port;
 
-/// Opens the internal ports to the nodes and operators, listeners with `networkPolicyPeers` to those, and all other ports
-/// to all. `None` if the policy is switched off.
+/// The ports of the broker's and the agent's metrics. The kubelet's probes use them too, but no policy applies to those.
+const METRICS_PORTS: [u16; 2] = [HTTP_PORT, AGENT_PORT];
+
+/// Opens the internal ports to the nodes and operators, listeners with `networkPolicyPeers` and the metrics ports with
+/// `metricsPeers` to those, and all other ports to all. `None` if the policy is switched off.
 pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<NetworkPolicy> {
     let spec = &cluster.spec;
     if spec.network_policy.as_ref().is_some_and(|settings| settings.enabled == Some(false)) {
@@ -29,14 +32,21 @@ pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<Netwo
         ip_block: None,
     };
     let open = spec.listeners.iter().filter(|listener| listener.network_policy_peers.is_none());
-    let open = open.map(|listener| listener.port).chain([HTTP_PORT, AGENT_PORT]);
-    let mut ingress = vec![
-        NetworkPolicyIngressRule { from: None, ports: Some(open.map(policy_port).collect()) },
-        NetworkPolicyIngressRule {
-            from: Some(vec![nodes.clone(), operators]),
-            ports: Some([CONTROLLER_PORT, REPLICATION_PORT].map(policy_port).into()),
-        },
-    ];
+    let metrics_peers = spec.network_policy.as_ref().and_then(|settings| settings.metrics_peers.as_ref());
+    let open_metrics = METRICS_PORTS.into_iter().filter(|_| metrics_peers.is_none());
+    let open = open.map(|listener| listener.port).chain(open_metrics).map(policy_port).collect();
+    // A rule without ports would open all of them.
+    let open = listed(open).map(|ports| NetworkPolicyIngressRule { from: None, ports: Some(ports) });
+    let mut ingress = Vec::from_iter(open);
+    let internal = [nodes.clone(), operators];
+    ingress.push(NetworkPolicyIngressRule {
+        from: Some(internal.to_vec()),
+        ports: Some([CONTROLLER_PORT, REPLICATION_PORT].map(policy_port).into()),
+    });
+    ingress.extend(metrics_peers.map(|peers| NetworkPolicyIngressRule {
+        from: Some(peers.iter().map(peer).chain(internal).collect()),
+        ports: Some(METRICS_PORTS.map(policy_port).into()),
+    }));
     let enforces_acls = spec.authorization.as_ref().is_some_and(|authorization| authorization.enforce);
     let ranked = spec
         .listeners

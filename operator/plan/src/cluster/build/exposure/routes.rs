@@ -134,7 +134,7 @@ pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
         );
         return Some(Problem::stalled(Reason::GatewayApiMissing, message));
     }
-    let mut waiting = Vec::new();
+    let (mut waiting, mut unresolved) = (Vec::new(), None);
     for id in of_listener(facts, listener).iter().map(Object::id) {
         // The failure to create one is reported separately.
         let Some(live) = facts.own(&id) else { continue };
@@ -151,9 +151,25 @@ pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
             );
             return Some(Problem::stalled(Reason::RouteNotAccepted, message));
         }
+        if let Some(failure) = current().find(|it| it.kind == "ResolvedRefs" && it.status == "False") {
+            let message = format!(
+                "listener {name}: a Gateway cannot resolve the backend of {id} ({}), so it forwards no connections: \
+                 check that Service {} exists, and that the Gateway's controller may read it",
+                [failure.reason.as_str(), &failure.message].join(" ").trim(),
+                id.name
+            );
+            // The Gateway's controller may see a new route before it sees its Service.
+            unresolved.get_or_insert(match failure.reason.as_str() {
+                "BackendNotFound" => Problem::transient(Reason::WaitingForGateway, message),
+                _ => Problem::stalled(Reason::RouteNotAccepted, message),
+            });
+        }
         if !current().any(|it| it.kind == "Accepted" && it.status == "True") {
             waiting.push(id);
         }
+    }
+    if unresolved.is_some() {
+        return unresolved;
     }
     let message = format!(
         "listener {name} is waiting for a Gateway to accept {}: check that the Gateway in gateway.parentRefs exists, and \
