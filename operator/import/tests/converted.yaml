@@ -87,8 +87,8 @@ spec:
     tls: true
   authorization:
     type: simple
-    superUsers: ["CN=admin"]
     allowSuperUserResources: true
+    superUsers: ["CN=admin"]
   config:
     auto.create.topics.enable: "false"
     min.insync.replicas: 2
