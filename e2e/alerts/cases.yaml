@@ -427,6 +427,18 @@ OttlaOperatorDown:
     'up{$operator, ottla_component="operator", pod="b"}': 1x8
     'ottla_operator_leading{$operator, pod="b"}': 0 0 0 1x5
 
+OttlaOperatorControllerNotRunning:
+- name: one watched namespace cannot be listed
+  at: 7m
+  fires: 'namespace="ottla", kind="KafkaTopic", watched_namespace="retired"'
+  series:
+    'ottla_operator_controller_running{$operator, kind="KafkaTopic", resource="kafkatopics", watched_namespace="retired"}': '0x7'
+    'ottla_operator_controller_running{$operator, kind="KafkaTopic", resource="kafkatopics", watched_namespace="shop"}': 1x7
+- name: a watch recovers
+  at: 8m
+  series:
+    'ottla_operator_controller_running{$operator, kind="KafkaTopic", resource="kafkatopics", watched_namespace="shop"}': 1 0 0 0 1x4
+
 OttlaOperatorReconcileErrors:
 - name: most fail
   at: 17m

@@ -302,6 +302,14 @@ groups:
       summary: The operator has no leader.
       description: Clusters keep running, but no change is applied and no status is updated.
       runbook_url: docs/runbooks/alerts.md#ottlaoperatordown
+  - alert: OttlaOperatorControllerNotRunning
+    expr: min by (namespace, kind, watched_namespace) (ottla_operator_controller_running) == 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: A controller of the operator is not running.
+      description: The {{ $labels.kind }} controller of the operator in {{ $labels.namespace }} cannot list or watch its resources in namespace {{ $labels.watched_namespace }}.
+      runbook_url: docs/runbooks/alerts.md#ottlaoperatorcontrollernotrunning
   - alert: OttlaOperatorReconcileErrors
     expr: |-
       sum by (namespace, kind) (rate(ottla_operator_reconciles_total{result="error"}[10m]))

@@ -1,7 +1,7 @@
 //! What `KafkaTopic`, `KafkaUser` and `KafkaMirrorLink` have in common: metadata, the availability of their cluster,
 //! namespace grants and verdicts.
 
-use api::{Condition, KafkaClusterSpec, MirrorNamespace, UserNamespace, Violation};
+use api::{ClusterState, Condition, KafkaClusterSpec, MirrorNamespace, Role, UserNamespace, Violation};
 
 use crate::Health;
 use crate::Reason;
@@ -56,13 +56,19 @@ pub enum ClusterAvailability {
     Deleting,
     /// Its brokers cannot be reached.
     Unreachable,
+    /// Its brokers cannot be reached, and `spec.state` is `Stopped`.
+    Stopped,
     /// Its brokers can be reached.
     Reachable,
 }
 
-/// Which resources a cluster accepts from which namespaces.
+/// Which resources a cluster's spec accepts, and from which namespaces.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Grants {
+    /// Whether `spec.state` is `Stopped`.
+    pub is_stopped: bool,
+    /// The number of brokers in the spec, which limits the replicas of a topic.
+    pub broker_count: usize,
     /// The namespaces that may have topics; `*` stands for all.
     pub topic_namespaces: Vec<String>,
     /// The namespaces that may have users and topics with certain prefixes.
@@ -79,7 +85,10 @@ impl From<&KafkaClusterSpec> for Grants {
     fn from(spec: &KafkaClusterSpec) -> Self {
         let super_users =
             spec.authorization.iter().flat_map(|authorization| authorization.super_user_names());
+        let broker_pools = spec.pools.iter().filter(|pool| pool.roles.contains(&Role::Broker));
         Self {
+            is_stopped: spec.state == ClusterState::Stopped,
+            broker_count: broker_pools.map(|pool| pool.replicas as usize).sum(),
             topic_namespaces: spec.topic_namespaces.clone(),
             user_namespaces: spec.user_namespaces.clone(),
             mirror_namespaces: spec.mirror_namespaces.clone(),
@@ -225,6 +234,16 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
         }
     }
 
+    /// The verdict on a resource whose cluster is stopped.
+    pub(crate) fn stopped(&self) -> Verdict {
+        let action = if self.is_deleting { "delete" } else { "use" };
+        let message = format!(
+            "KafkaCluster '{}' is stopped: set its spec.state to Running to {action} this resource",
+            self.spec.cluster()
+        );
+        Verdict::reconciling(Reason::ClusterStopped, message)
+    }
+
     /// The approach for a resource that depends only on the availability of its cluster.
     pub(crate) fn approach_cluster(&self, cluster: ClusterAvailability) -> Approach {
         let name = self.spec.cluster();
@@ -237,6 +256,7 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
                 Reason::ClusterNotReady,
                 format!("waiting for the brokers of KafkaCluster '{name}' to respond"),
             )),
+            ClusterAvailability::Stopped => Approach::Report(self.stopped()),
             ClusterAvailability::Missing => Approach::Report(Verdict::reconciling(
                 Reason::ClusterNotFound,
                 format!(

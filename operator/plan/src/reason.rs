@@ -50,6 +50,8 @@ reasons! {
         ClusterNotFound,
         /// The resource waits for its cluster, a listener's address or CA, or a link's credentials.
         ClusterNotReady,
+        /// The cluster of a topic or user [is stopped](../operations/stop-and-start.md).
+        ClusterStopped,
         /// A user's credentials could not be generated, or the `KafkaUser` of a link's workers is stalled.
         CredentialsFailed,
         /// A topic or user was changed directly in Kafka. As a topic's condition:
@@ -195,7 +197,7 @@ reasons! {
         GatewayApiMissing,
         /// The Secret that holds the cluster ID is corrupt.
         IdentityLost,
-        /// The brokers' image [lacks a feature](upgrade-notes.md) that the spec uses. Set `spec.image`.
+        /// The brokers' image [lacks a feature](upgrade-notes.md) that the spec or a `KafkaUser` uses. Set `spec.image`.
         ImageTooOld,
         /// A load balancer reports neither a DNS name nor an IP address. Check its controller.
         InvalidAddress,

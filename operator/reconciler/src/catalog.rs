@@ -1,6 +1,6 @@
 //! State that the controllers share: the existing clusters, and the topics whose replication factor must change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use client::Client;
@@ -36,11 +36,20 @@ pub(crate) struct ClusterEntry<E: Env> {
     pub(crate) outage: Option<Outage>,
 }
 
+impl<E: Env> ClusterEntry<E> {
+    /// Whether its spec stops it, and no broker is left.
+    pub(crate) fn is_stopped(&self) -> bool {
+        self.grants.is_stopped && self.client.is_none()
+    }
+}
+
 /// A snapshot of all clusters.
 #[derive(Clone)]
 pub(crate) struct CatalogSnapshot<E: Env> {
-    /// Whether all clusters have been reconciled once. Until then, a missing cluster may still exist.
+    /// Whether all clusters that could be listed at the start have been reconciled once.
     pub(crate) is_complete: bool,
+    /// The watched namespaces whose clusters have not been listed, or not all been reconciled since.
+    pub(crate) unlisted: BTreeSet<String>,
     /// The clusters.
     pub(crate) clusters: BTreeMap<Key, Arc<ClusterEntry<E>>>,
     /// By cluster, the desired replication factors of the topics that do not have them yet.
@@ -49,7 +58,24 @@ pub(crate) struct CatalogSnapshot<E: Env> {
 
 impl<E: Env> Default for CatalogSnapshot<E> {
     fn default() -> Self {
-        Self { is_complete: false, clusters: BTreeMap::new(), replication_factors: BTreeMap::new() }
+        Self {
+            is_complete: false,
+            unlisted: BTreeSet::new(),
+            clusters: BTreeMap::new(),
+            replication_factors: BTreeMap::new(),
+        }
+    }
+}
+
+impl<E: Env> CatalogSnapshot<E> {
+    /// Whether a cluster of this namespace that is missing here does not exist.
+    pub(crate) fn knows(&self, namespace: &str) -> bool {
+        self.is_complete && !self.unlisted.contains(namespace)
+    }
+
+    /// Whether the operator has started without the clusters of this namespace, and still lacks them.
+    pub(crate) fn is_unlisted(&self, namespace: &str) -> bool {
+        self.is_complete && self.unlisted.contains(namespace)
     }
 }
 
@@ -74,9 +100,14 @@ impl<E: Env> ClusterCatalog<E> {
         self.snapshot.borrow().clusters.get(key).cloned()
     }
 
-    /// Whether all clusters have been listed.
-    pub(crate) fn is_complete(&self) -> bool {
-        self.snapshot.borrow().is_complete
+    /// See [`CatalogSnapshot::knows`].
+    pub(crate) fn knows(&self, namespace: &str) -> bool {
+        self.snapshot.borrow().knows(namespace)
+    }
+
+    /// See [`CatalogSnapshot::is_unlisted`].
+    pub(crate) fn is_unlisted(&self, namespace: &str) -> bool {
+        self.snapshot.borrow().is_unlisted(namespace)
     }
 
     /// The desired replication factors of a cluster's topics that do not have them yet.

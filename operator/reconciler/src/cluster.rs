@@ -25,7 +25,7 @@ mod status;
 mod volumes;
 mod write;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -42,6 +42,7 @@ use crate::apply::Applied;
 use crate::catalog::Key;
 use crate::context::Context;
 use crate::resources::{kafka_clusters, of_kind};
+use crate::watch::{self, FirstLists, Update};
 use brokers::Brokers;
 use certificates::Identities;
 use monitor::Monitor;
@@ -119,8 +120,9 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
     let (mut clusters, mut replication_factors) = (context.clusters.watch(), BTreeMap::new());
     let mut health_changes = Box::pin(monitor::changes(&worker));
     let mut queue = Queue::default();
-    // Watches of KafkaClusters that have not listed all of them yet.
-    let mut unlisted = context.options.namespaces.len().max(1);
+    let mut lists = FirstLists::new(&context.options.namespaces);
+    // The clusters from a namespace's first list that have not been reconciled yet.
+    let mut unreconciled = BTreeSet::new();
     let mut running = FuturesUnordered::new();
     loop {
         while running.len() < CONCURRENCY_MAX
@@ -130,17 +132,24 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
         }
         tokio::select! {
             biased;
-            Some((key, next)) = running.next() => queue.finish(&key, next.delay().map(|delay| env.now() + delay)),
+            Some((key, next)) = running.next() => {
+                unreconciled.remove(&key);
+                queue.finish(&key, next.delay().map(|delay| env.now() + delay));
+            }
             Some(trigger) = triggers.next() => match trigger {
                 Trigger::Changed(key) => queue.add(key, env.now() + DEBOUNCE),
-                Trigger::Listed { are_clusters } => {
-                    unlisted = unlisted.saturating_sub(are_clusters.into());
-                    if unlisted == 0 {
-                        queue.end_listing();
+                Trigger::Found(source, key) => {
+                    if !lists.is_listed(source) {
+                        unreconciled.insert(key.clone());
                     }
+                    queue.add(key, env.now() + DEBOUNCE);
+                }
+                Trigger::Listed { clusters_of } => {
+                    clusters_of.into_iter().for_each(|source| lists.complete(source));
                     // Events may have been missed while the watch was down.
                     queue.add_all(env.now() + DEBOUNCE);
                 }
+                Trigger::Failed(source) => lists.fail(source),
             },
             Some(key) = health_changes.next() => queue.add(key, env.now()),
             Ok(()) = clusters.changed() => {
@@ -150,6 +159,14 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
                 replication_factors = wanted;
             }
             () = context.sleep_until(queue.next_due()), if running.len() < CONCURRENCY_MAX => {}
+        }
+        if lists.are_settled() {
+            queue.end_listing();
+        }
+        let mut unlisted = lists.unlisted();
+        unlisted.extend(unreconciled.iter().map(|key| key.namespace.clone()));
+        if clusters.borrow().unlisted != unlisted {
+            context.clusters.update(|known| known.unlisted = unlisted);
         }
         if queue.ends_first_round() {
             context.clusters.update(|known| known.is_complete = true);
@@ -196,26 +213,33 @@ async fn reconcile_and_record<E: Env>(worker: &Worker<E>, key: Key) -> (Key, Nex
 enum Trigger {
     /// This cluster or one of its objects has changed.
     Changed(Key),
-    /// A watch has finished listing, at its start or after it missed events.
-    Listed { are_clusters: bool },
+    /// The watch of clusters with this index has listed this one.
+    Found(usize, Key),
+    /// A watch has finished listing, at its start or after it missed events. A watch of clusters gives its index.
+    Listed { clusters_of: Option<usize> },
+    /// The watch of clusters with this index has failed.
+    Failed(usize),
 }
 
 /// Watches the `KafkaCluster` resources and the objects created for them. Only metadata is read.
 fn triggers<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static, Trigger>> {
-    let watch = |api, config, trigger: fn(Event<PartialObjectMeta>) -> Option<Trigger>| {
-        context.watch(api, config).filter_map(move |event| std::future::ready(trigger(event))).boxed()
+    let watch = |resource, config, trigger: fn(usize, Update<PartialObjectMeta>) -> Option<Trigger>| {
+        let updates = watch::all(context, "KafkaCluster", &resource, config);
+        updates.filter_map(move |(source, update)| std::future::ready(trigger(source, update))).boxed()
     };
-    let of_clusters = context.watched(&kafka_clusters()).into_iter().map(|api| {
-        watch(api, watcher::Config::default(), |event| match event {
-            Event::Apply(object) | Event::InitApply(object) | Event::Delete(object) => {
-                Some(Trigger::Changed(Key {
-                    namespace: object.metadata.namespace?,
-                    name: object.metadata.name?,
-                }))
+    let of_clusters = watch(kafka_clusters(), watcher::Config::default(), |source, update| {
+        let key = |object: PartialObjectMeta| {
+            Some(Key { namespace: object.metadata.namespace?, name: object.metadata.name? })
+        };
+        match update {
+            Update::Event(Event::Apply(object) | Event::Delete(object)) => {
+                Some(Trigger::Changed(key(object)?))
             }
-            Event::InitDone => Some(Trigger::Listed { are_clusters: true }),
-            Event::Init => None,
-        })
+            Update::Event(Event::InitApply(object)) => Some(Trigger::Found(source, key(object)?)),
+            Update::Event(Event::InitDone) => Some(Trigger::Listed { clusters_of: Some(source) }),
+            Update::Event(Event::Init) => None,
+            Update::Failed => Some(Trigger::Failed(source)),
+        }
     });
     let kinds = [
         Kind::ServiceAccount,
@@ -226,16 +250,16 @@ fn triggers<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static
         Kind::StatefulSet,
         Kind::Pod,
     ];
-    let of_objects = kinds.into_iter().flat_map(|kind| context.watched(&of_kind(kind))).map(|api| {
+    let of_objects = kinds.into_iter().map(|kind| {
         let config = watcher::Config::default().labels(plan::cluster::CLUSTER);
-        watch(api, config, |event| match event {
-            Event::Apply(object) | Event::Delete(object) => {
+        watch(of_kind(kind), config, |_, update| match update {
+            Update::Event(Event::Apply(object) | Event::Delete(object)) => {
                 let name = object.metadata.labels?.remove(plan::cluster::CLUSTER)?;
                 Some(Trigger::Changed(Key { namespace: object.metadata.namespace?, name }))
             }
-            Event::InitDone => Some(Trigger::Listed { are_clusters: false }),
-            Event::Init | Event::InitApply(_) => None,
+            Update::Event(Event::InitDone) => Some(Trigger::Listed { clusters_of: None }),
+            Update::Event(Event::Init | Event::InitApply(_)) | Update::Failed => None,
         })
     });
-    stream::select_all(of_clusters.chain(of_objects))
+    stream::select_all([of_clusters].into_iter().chain(of_objects))
 }

@@ -1,16 +1,13 @@
 //! The context that all controllers share.
 
-use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
 use env::machine::Tls;
-use futures::stream::{self, BoxStream, StreamExt};
 use kube::Api;
 use kube::api::ApiResource;
 use kube::core::Resource;
-use kube::runtime::watcher::{self, Event, watcher};
 use model::Instant;
 use serde::de::DeserializeOwned;
 
@@ -19,12 +16,6 @@ use crate::events::Events;
 use crate::metrics::Metrics;
 use crate::options::Options;
 use crate::supervisor::Supervisor;
-
-/// The page size of list requests, which bounds their memory.
-const PAGE_SIZE: u32 = 500;
-/// The backoff of a watch after its first failure, and after many in a row.
-const WATCH_BACKOFF_MIN: Duration = Duration::from_millis(800);
-const WATCH_BACKOFF_MAX: Duration = Duration::from_secs(30);
 
 /// The clients, options and state that all controllers share.
 pub struct Context<E: Env> {
@@ -92,36 +83,6 @@ impl<E: Env> Context<E> {
             [] => vec![Api::all_with(self.kube.clone(), resource)],
             names => names.iter().map(|name| self.namespaced(name, resource)).collect(),
         }
-    }
-
-    /// Lists and then watches resources forever, and lists again after missed events. Failures are logged and retried
-    /// with exponential backoff on the environment's clock.
-    pub(crate) fn watch<K>(&self, api: Api<K>, config: watcher::Config) -> BoxStream<'static, Event<K>>
-    where
-        K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
-    {
-        let path = api.resource_url().to_owned();
-        let events = watcher(api, config.page_size(PAGE_SIZE)).boxed();
-        let state = (events, self.env.clone(), path, WATCH_BACKOFF_MIN);
-        let retrying = stream::unfold(state, |(mut events, env, path, mut backoff)| async move {
-            loop {
-                let started = env.now();
-                match events.next().await? {
-                    // This precedes every attempt to list, so it does not reset the backoff.
-                    Ok(Event::Init) => return Some((Event::Init, (events, env, path, backoff))),
-                    Ok(event) => return Some((event, (events, env, path, WATCH_BACKOFF_MIN))),
-                    Err(error) => tracing::warn!(path, %error, "failed to watch resources; retrying"),
-                }
-                if env.now().saturating_since(started) > WATCH_BACKOFF_MAX {
-                    // The watch was healthy, only idle.
-                    backoff = WATCH_BACKOFF_MIN;
-                }
-                // Jitter keeps watches that fail together from retrying together.
-                env.sleep(backoff * (100 + (env.random_u64() % 50) as u32) / 100).await;
-                backoff = WATCH_BACKOFF_MAX.min(backoff * 2);
-            }
-        });
-        retrying.boxed()
     }
 
     /// Sleeps until `due`, or forever if it is `None`.

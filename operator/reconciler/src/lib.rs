@@ -24,6 +24,7 @@ mod secret_access;
 mod supervisor;
 mod topics;
 mod users;
+mod watch;
 
 use std::sync::Arc;
 

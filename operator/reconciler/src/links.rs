@@ -15,7 +15,7 @@ use plan::managed::Verdict;
 
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
-use crate::managed::{self, Item, Kind, Outcomes, concurrently};
+use crate::managed::{self, Item, Kind, Listed, Outcomes, concurrently};
 use crate::metrics::Metrics;
 
 /// No watch reports a link's lag, its Secrets or its source's grants.
@@ -73,7 +73,7 @@ impl Kind for Links {
     async fn act<E: Env>(
         context: &Context<E>,
         _target: Option<&ClusterEntry<E>>,
-        _is_complete: bool,
+        _listed: &Listed,
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self> {
         concurrently(items.into_iter().map(|item| update::reconcile(context, item.resource)).collect()).await

@@ -18,13 +18,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use env::Env;
-use futures::stream::{self, BoxStream, FuturesUnordered, SelectAll, StreamExt};
+use futures::stream::{FuturesUnordered, StreamExt};
 use kube::runtime::watcher::{self, Event};
 use model::Instant;
 
 use crate::catalog::{CatalogSnapshot, ClusterEntry, Key};
 use crate::context::Context;
 use crate::resources::RawResource;
+use crate::watch::{self, FirstLists, Update};
 pub(crate) use batch::{Batch, act_in_kafka, check_cluster, concurrently};
 pub(crate) use kind::{InKafka, Kind, Outcomes};
 use queue::WorkQueue;
@@ -37,14 +38,15 @@ pub(crate) use write::{add_finalizer, record_namespace, set_status};
 /// Reconciles all resources of a kind, forever. May be dropped at any moment.
 pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
     let mut worker = Worker::<E, K>::new(&context);
-    let mut events = watch::<E, K>(&context);
+    let mut events = watch::all(&context, K::NAME, &K::api_resource(), watcher::Config::default());
     let mut clusters = context.clusters.watch();
     clusters.mark_changed();
     let mut batches = FuturesUnordered::new();
     loop {
         while let Some((key, items)) = worker.take_batch() {
             let cluster = worker.known.clusters.get(&key).cloned();
-            batches.push(reconcile(&context, key, cluster, worker.known.is_complete, items));
+            let listed = worker.listed(&key);
+            batches.push(reconcile(&context, key, cluster, listed, items));
         }
         for (state, count) in worker.queue.states() {
             K::count(&context.metrics, state.name(), *count);
@@ -53,10 +55,20 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
             biased;
             Some(done) = batches.next() => worker.queue.finish(&done.cluster, done.outcomes, context.env.now()),
             Ok(()) = clusters.changed() => worker.handle_cluster_change(clusters.borrow_and_update().clone()),
-            Some((source, event)) = events.next() => worker.handle_event(source, event),
+            Some((source, update)) = events.next() => worker.handle_update(source, update),
             () = context.sleep_until(worker.next_due()) => {}
         }
     }
+}
+
+/// What had been listed when a batch was taken.
+pub(crate) struct Listed {
+    /// Whether the batch's cluster does not exist if it is not in the catalog.
+    knows_cluster: bool,
+    /// Whether the clusters of its namespace could not be listed.
+    is_cluster_unlisted: bool,
+    /// The namespaces whose resources of this kind could not be listed.
+    unlisted: BTreeSet<String>,
 }
 
 /// The result of a batch.
@@ -69,12 +81,12 @@ async fn reconcile<E: Env, K: Kind>(
     context: &Context<E>,
     key: Key,
     cluster: Option<Arc<ClusterEntry<E>>>,
-    is_complete: bool,
+    listed: Listed,
     items: Vec<Item<K>>,
 ) -> FinishedBatch<K> {
     let started = context.env.now();
     let resources = items.iter().map(|item| Arc::clone(&item.resource)).collect();
-    let work = Box::pin(K::act(context, cluster.as_deref(), is_complete, items));
+    let work = Box::pin(K::act(context, cluster.as_deref(), &listed, items));
     let outcomes = match context.supervisor.run(&context.env, K::NAME, &key, work).await {
         Ok(outcomes) => outcomes,
         Err(interruption) => interrupted::outcomes(context, resources, &interruption).await,
@@ -87,47 +99,60 @@ async fn reconcile<E: Env, K: Kind>(
     FinishedBatch { cluster: key, outcomes }
 }
 
-type WatchEvent = Event<RawResource>;
-
-/// The watch events of all resources, each with the index of its watch.
-fn watch<E: Env, K: Kind>(context: &Context<E>) -> SelectAll<BoxStream<'static, (usize, WatchEvent)>> {
-    let watches = context.watched(&K::api_resource()).into_iter().enumerate().map(|(source, api)| {
-        context.watch(api, watcher::Config::default()).map(move |change| (source, change)).boxed()
-    });
-    stream::select_all(watches)
-}
-
 struct Worker<'a, E: Env, K: Kind> {
     context: &'a Context<E>,
     queue: WorkQueue<K>,
     known: CatalogSnapshot<E>,
     /// How often each watch has started a list.
     listings: Vec<u32>,
-    /// The watches that have not completed their first list.
-    unlisted: BTreeSet<usize>,
+    first_lists: FirstLists,
+    /// For each watch, the pages of a first list that is incomplete.
+    pages: Vec<Vec<Resource<K>>>,
 }
 
 impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
     fn new(context: &'a Context<E>) -> Self {
-        let listings = vec![0; context.options.namespaces.len().max(1)];
-        let unlisted = (0..listings.len()).collect();
-        Self { context, queue: WorkQueue::default(), known: CatalogSnapshot::default(), listings, unlisted }
+        let count = context.options.namespaces.len().max(1);
+        Self {
+            context,
+            queue: WorkQueue::default(),
+            known: CatalogSnapshot::default(),
+            listings: vec![0; count],
+            first_lists: FirstLists::new(&context.options.namespaces),
+            pages: (0..count).map(|_| Vec::new()).collect(),
+        }
     }
 
-    /// Nothing is reconciled before all resources are listed: an unlisted one could own the name that another claims.
+    /// Nothing is reconciled while a first list is in progress: an unlisted resource could own the name that another
+    /// claims. For a namespace whose list has failed, see [`InKafka::needs_namespace`].
     fn take_batch(&mut self) -> Option<(Key, Vec<Item<K>>)> {
-        if self.unlisted.is_empty() { self.queue.take_batch(self.context.env.now()) } else { None }
+        if self.first_lists.are_settled() { self.queue.take_batch(self.context.env.now()) } else { None }
     }
 
     fn next_due(&self) -> Option<Instant> {
-        if self.unlisted.is_empty() { self.queue.next_due() } else { None }
+        if self.first_lists.are_settled() { self.queue.next_due() } else { None }
     }
 
-    fn handle_event(&mut self, source: usize, change: WatchEvent) {
+    fn listed(&self, cluster: &Key) -> Listed {
+        Listed {
+            knows_cluster: self.known.knows(&cluster.namespace),
+            is_cluster_unlisted: self.known.is_unlisted(&cluster.namespace),
+            unlisted: self.first_lists.unlisted(),
+        }
+    }
+
+    fn handle_update(&mut self, source: usize, update: Update<RawResource>) {
+        let Update::Event(event) = update else { return self.first_lists.fail(source) };
         let now = self.context.env.now();
         let listing = self.listings[source];
-        match change {
-            Event::Init => self.listings[source] += 1,
+        match event {
+            Event::Init => {
+                self.listings[source] += 1;
+                self.pages[source].clear();
+            }
+            Event::InitApply(object) if !self.first_lists.is_listed(source) => {
+                self.pages[source].extend(Resource::of(object));
+            }
             Event::Apply(object) | Event::InitApply(object) => {
                 if let Some(resource) = Resource::of(object) {
                     self.queue.put(resource, listing, now);
@@ -139,7 +164,10 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
                 }
             }
             Event::InitDone => {
-                self.unlisted.remove(&source);
+                self.first_lists.complete(source);
+                for resource in std::mem::take(&mut self.pages[source]) {
+                    self.queue.put(resource, listing, now);
+                }
                 let namespace = self.context.options.namespaces.get(source);
                 self.queue.remove_unlisted(namespace.map(String::as_str), listing, now);
             }
@@ -152,14 +180,21 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
         let before = std::mem::replace(&mut self.known, known);
         for cluster in self.queue.clusters() {
             let (old, new) = (before.clusters.get(&cluster), self.known.clusters.get(&cluster));
+            let namespace = &cluster.namespace;
             let is_same = match (old, new) {
                 (Some(old), Some(new)) => Arc::ptr_eq(old, new),
-                (None, None) => before.is_complete == self.known.is_complete,
+                (None, None) => {
+                    before.is_complete == self.known.is_complete
+                        && before.knows(namespace) == self.known.knows(namespace)
+                }
                 _ => false,
             };
             let affects_all = match (old, new) {
                 (Some(old), Some(new)) => {
-                    old.is_deleting != new.is_deleting || old.grants != new.grants || K::is_affected(old, new)
+                    old.is_deleting != new.is_deleting
+                        || old.is_stopped() != new.is_stopped()
+                        || old.grants != new.grants
+                        || K::is_affected(old, new)
                 }
                 (old, new) => old.is_some() != new.is_some(),
             };

@@ -23,6 +23,7 @@ pub(crate) struct Metrics {
     /// Whether the API server has responded.
     is_started: AtomicBool,
     leading: Gauge,
+    running: Family<Labels, Gauge>,
     reconciles: Family<Reconcile, Counter>,
     reconcile_seconds: Family<Kind, Histogram>,
     clusters: Family<State, Gauge>,
@@ -36,7 +37,7 @@ pub(crate) struct Metrics {
     cluster_series: ClusterSeries,
 }
 
-/// Labels that begin with those of a cluster.
+/// The names and values of labels.
 type Labels = Vec<(&'static str, String)>;
 
 fn labels(key: &Key) -> Labels {
@@ -86,6 +87,9 @@ impl Default for Metrics {
             "1 while this operator is the leader, 0 while it is on standby",
             leading.clone(),
         );
+        let running = Family::default();
+        let help = "1 while a controller has listed a resource in a namespace and watches it, otherwise 0";
+        registry.register("controller_running", help, running.clone());
         let reconciles = Family::<Reconcile, Counter>::default();
         let reconcile_seconds = Family::<Kind, Histogram>::new_with_constructor(|| {
             Histogram::new(exponential_buckets(0.001, 4.0, 8))
@@ -120,6 +124,7 @@ impl Default for Metrics {
             registry,
             is_started,
             leading,
+            running,
             reconciles,
             reconcile_seconds,
             clusters,
@@ -150,6 +155,12 @@ impl Metrics {
     pub(crate) fn set_leading(&self) {
         self.set_started();
         self.leading.set(1);
+    }
+
+    /// The series that says whether the controller of `kind` follows a resource in a namespace. It starts at 0.
+    pub(crate) fn controller_running(&self, kind: &str, resource: &str, namespace: &str) -> Gauge {
+        let labels = [("kind", kind), ("resource", resource), ("watched_namespace", namespace)];
+        self.running.get_or_create(&labels.map(|(name, value)| (name, value.to_owned())).to_vec()).clone()
     }
 
     /// Records one reconciliation of a resource or a batch.

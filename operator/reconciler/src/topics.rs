@@ -14,7 +14,7 @@ use plan::topics::{KafkaTopic, LiveTopic};
 
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
-use crate::managed::{self, Batch, InKafka, Item, Kind, Outcomes, Report, Resource};
+use crate::managed::{self, Batch, InKafka, Item, Kind, Listed, Outcomes, Report, Resource};
 use crate::metrics::Metrics;
 
 /// The kind `KafkaTopic`.
@@ -55,10 +55,10 @@ impl Kind for Topics {
     async fn act<E: Env>(
         context: &Context<E>,
         cluster: Option<&ClusterEntry<E>>,
-        is_complete: bool,
+        listed: &Listed,
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self> {
-        managed::act_in_kafka(context, cluster, is_complete, items).await
+        managed::act_in_kafka(context, cluster, listed, items).await
     }
 }
 
@@ -76,6 +76,10 @@ impl InKafka for Topics {
         rivals: &[&KafkaTopic],
     ) -> Approach {
         topic.approach(cluster, denial, rivals.iter().copied())
+    }
+
+    fn needs_namespace(topic: &KafkaTopic, namespace: &str, grants: &Grants) -> bool {
+        topic.needs_namespace(namespace, grants)
     }
 
     fn during_outage(topic: &KafkaTopic, outage: &Outage, verdict: Option<&Verdict>) -> Option<Verdict> {

@@ -19,7 +19,7 @@ use plan::users::KafkaUser;
 
 use crate::catalog::{self, Key};
 use crate::context::Context;
-use crate::managed::{self, Batch, INTERVAL, InKafka, Item, Kind, Outcomes, Requeue};
+use crate::managed::{self, Batch, INTERVAL, InKafka, Item, Kind, Listed, Outcomes, Requeue};
 use crate::metrics::Metrics;
 
 /// The operator may not watch Secrets, so each reconciliation reads one. This bounds the periodic reads of a cluster.
@@ -70,10 +70,10 @@ impl Kind for Users {
     async fn act<E: Env>(
         context: &Context<E>,
         cluster: Option<&catalog::ClusterEntry<E>>,
-        is_complete: bool,
+        listed: &Listed,
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self> {
-        managed::act_in_kafka(context, cluster, is_complete, items).await
+        managed::act_in_kafka(context, cluster, listed, items).await
     }
 }
 
@@ -101,6 +101,10 @@ impl InKafka for Users {
         user.approach(cluster, denial, rivals)
     }
 
+    fn needs_namespace(user: &KafkaUser, namespace: &str, grants: &Grants) -> bool {
+        user.needs_namespace(namespace, grants)
+    }
+
     async fn unverified<E: Env>(
         context: &Context<E>,
         resources: &[&Resource],
@@ -121,6 +125,21 @@ impl InKafka for Users {
     }
 }
 
+/// The reports of a batch for which the cluster's credentials and quotas could not be read.
+fn catalog_failed(resources: Vec<Arc<Resource>>, error: &ClientError) -> Vec<Report> {
+    match error {
+        ClientError::Unsupported { .. } => {
+            resources.into_iter().map(|resource| image_too_old(resource, error)).collect()
+        }
+        _ => Report::unreachable(resources, error),
+    }
+}
+
+fn image_too_old(resource: Arc<Resource>, error: &ClientError) -> Report {
+    let verdict = resource.object.image_too_old(&error.to_string());
+    Report::with_verdict(resource, verdict, Requeue::Blocked)
+}
+
 /// The report of a user for which a request to Kafka failed.
 fn kafka_failed<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, error: &ClientError) -> Report {
     if accounts::lacks_authorizer(error) {
@@ -128,6 +147,7 @@ fn kafka_failed<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, error: &C
         return Report::with_verdict(resource, verdict, Requeue::Failed);
     }
     match error {
+        ClientError::Unsupported { .. } => image_too_old(resource, error),
         ClientError::Broker(_) if error.retry_class() == RetryClass::Never => Report::with_verdict(
             resource,
             Verdict::stalled(Reason::KafkaRefuses, error.to_string()),
@@ -140,5 +160,32 @@ fn kafka_failed<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, error: &C
             );
             Report::with_verdict(resource, verdict, Requeue::Failed)
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use plan::Health;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn brokers_without_the_requests_for_users_stall_them() {
+        let metadata = json!({"namespace": "ns", "name": "u", "uid": "u", "resourceVersion": "1"});
+        let object = serde_json::from_value(json!({"metadata": metadata, "spec": {"cluster": "c"}})).unwrap();
+        let user = Arc::new(Resource::of(object).unwrap());
+        let outcome = |error| {
+            let verdict = catalog_failed(vec![Arc::clone(&user)], &error).remove(0).verdict.unwrap();
+            (verdict.health, verdict.reason)
+        };
+        let unsupported = ClientError::Unsupported {
+            address: "c-nodes-0:9092".to_owned(),
+            api: "DescribeUserScramCredentials",
+            reason: "the broker does not offer it".to_owned(),
+        };
+        assert_eq!(outcome(unsupported), (Health::Stalled, Reason::ImageTooOld));
+        let down = ClientError::NotAvailable("no broker".to_owned());
+        assert_eq!(outcome(down), (Health::Reconciling, Reason::ClusterNotReady));
     }
 }

@@ -7,7 +7,7 @@
 //! `kubectl replace` drops the finalizer but not the status. A resource whose status has the id of the topic in Kafka
 //! therefore gets the finalizer back.
 
-use api::{Condition, DeletionPolicy, DriftMode, KafkaTopicSpec, KafkaTopicStatus};
+use api::{Condition, DeletionPolicy, DriftMode, KafkaTopicSpec, KafkaTopicStatus, Violation};
 
 use super::{Change, CopyOf, Topic, changes};
 use crate::Health;
@@ -116,6 +116,13 @@ impl KafkaTopic {
         Some(Verdict::stalled(Reason::NotGranted, message))
     }
 
+    /// Whether the resource would delete or adopt a topic that a resource in `namespace` may declare too.
+    pub fn needs_namespace(&self, namespace: &str, grants: &Grants) -> bool {
+        let mut rival = Self { namespace: namespace.to_owned(), ..self.clone() };
+        rival.spec.cluster_namespace = Some(self.cluster_namespace().to_owned());
+        (self.is_deleting || self.spec.adopt && !self.has_finalizer) && rival.denial(grants).is_none()
+    }
+
     /// The verdict that replaces `verdict`, or else the stored one, while clients cannot use the topic. A verdict about the
     /// resource itself stays.
     pub fn during_outage(&self, outage: &Outage, verdict: Option<&Verdict>) -> Option<Verdict> {
@@ -183,6 +190,7 @@ impl KafkaTopic {
             }
             _ if has_successor => Approach::Release("another KafkaTopic declares the same topic".to_owned()),
             ClusterAvailability::Reachable => Approach::Delete,
+            ClusterAvailability::Stopped => Approach::Report(self.stopped()),
             ClusterAvailability::Unreachable => Approach::Report(Verdict::reconciling(
                 Reason::ClusterNotReady,
                 format!("the topic will be deleted once the brokers of KafkaCluster '{name}' respond"),
@@ -267,6 +275,21 @@ impl KafkaTopic {
                 describe(changes)
             ),
         })
+    }
+
+    /// The verdict on a request that Kafka rejected while `ready` of the spec's `desired` brokers were ready.
+    pub fn refused(&self, violation: &Violation, ready: usize, desired: usize) -> Verdict {
+        let fits =
+            self.spec.replicas.is_none_or(|replicas| usize::try_from(replicas).is_ok_and(|it| it <= desired));
+        if violation.path != "spec.replicas" || !fits || ready >= desired {
+            return Verdict::refused(Reason::KafkaRefuses, violation);
+        }
+        let message = format!(
+            "waiting for the brokers of KafkaCluster '{}' to register: {ready} of {desired} are ready, too few for the \
+             topic's replicas",
+            self.spec.cluster
+        );
+        Verdict::reconciling(Reason::ClusterNotReady, message)
     }
 
     /// The second step. `live` is the topic in Kafka, if it exists.

@@ -3,7 +3,7 @@
 use api::{Condition, KafkaUserSpec, KafkaUserStatus};
 
 use crate::Reason;
-use crate::managed::{Approach, ClusterAvailability, Managed, ManagedSpec, ManagedStatus, Verdict};
+use crate::managed::{Approach, ClusterAvailability, Grants, Managed, ManagedSpec, ManagedStatus, Verdict};
 
 /// The finalizer of a resource that owns a principal.
 pub const FINALIZER: &str = "ottla.dev/user";
@@ -84,6 +84,7 @@ impl KafkaUser {
                     Approach::Release(format!("KafkaCluster '{name}' is being deleted"))
                 }
                 ClusterAvailability::Reachable => Approach::Delete,
+                ClusterAvailability::Stopped => Approach::Report(self.stopped()),
                 ClusterAvailability::Unreachable => Approach::Report(Verdict::reconciling(
                     Reason::ClusterNotReady,
                     format!("the user is deleted once the brokers of KafkaCluster '{name}' respond"),
@@ -96,6 +97,22 @@ impl KafkaUser {
             (None, Some(owner)) => Approach::Report(self.taken_by(owner)),
             (None, None) => self.approach_cluster(cluster),
         }
+    }
+
+    /// Whether the resource would adopt a principal that a resource in `namespace` may own. A deletion never waits,
+    /// because it revokes only the resource's own access.
+    pub fn needs_namespace(&self, namespace: &str, grants: &Grants) -> bool {
+        let is_granted = grants.prefixes(namespace).is_some() || namespace == self.cluster_namespace();
+        self.spec.adopt && !self.is_owner() && is_granted
+    }
+
+    /// The verdict on a user whose brokers lack a request that users need. `error` names it.
+    pub fn image_too_old(&self, error: &str) -> Verdict {
+        let message = format!(
+            "the image of KafkaCluster '{}' is too old for users: set its spec.image to a newer image ({error})",
+            self.spec.cluster
+        );
+        Verdict::stalled(Reason::ImageTooOld, message)
     }
 
     /// The verdict on a resource whose principal `owner` owns.

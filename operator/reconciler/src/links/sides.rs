@@ -44,7 +44,7 @@ pub(super) fn cluster<E: Env>(
     context.clusters.get(&key).filter(|cluster| !cluster.is_deleting)
 }
 
-/// Reads a side's Secrets, or makes its user what the spec and the grant say. All clusters must have been listed.
+/// Reads a side's Secrets, or makes its user what the spec and the grant say. Its cluster must have been listed.
 pub(super) async fn prepare<E: Env>(
     context: &Context<E>,
     resource: &Resource,

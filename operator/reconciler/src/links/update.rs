@@ -33,7 +33,12 @@ pub(super) async fn reconcile<E: Env>(
         Err(report) => return (report.resource, Requeue::Blocked),
     };
     let Some(Outcome { verdict, status, is_due, events }) = update(context, &resource).await else {
-        return (resource, Requeue::Blocked);
+        let is_inactive =
+            ["Paused", "Promoted", "FailedOver"].iter().any(|kind| resource.object.has_condition(kind));
+        let unlisted = namespaces(&resource).find(|namespace| context.clusters.is_unlisted(namespace));
+        let verdict =
+            unlisted.filter(|_| !is_inactive).map(|namespace| Verdict::unlisted("KafkaCluster", namespace));
+        return Report { verdict, ..Report::unchanged(resource, Requeue::Blocked) }.publish(context).await;
     };
     // Every other backoff can grow beyond the interval at which workers are polled.
     let requeue = if verdict.health == Health::Ready { Requeue::Settled } else { Requeue::Blocked };
@@ -51,11 +56,18 @@ pub(super) async fn reconcile<E: Env>(
     (resource, requeue)
 }
 
+/// The namespaces whose clusters a link depends on. In its own, it must not use the Secrets of a cluster.
+fn namespaces(resource: &Resource) -> impl Iterator<Item = &str> {
+    let link = &resource.object;
+    let of_sides = Side::BOTH.into_iter().filter_map(|side| Some(link.cluster_of(side)?.0));
+    of_sides.chain([link.namespace.as_str()])
+}
+
 /// `None` if the status is to stay as it is for now.
 async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Outcome> {
     let (link, uid) = (&resource.object, resource.uid.as_str());
     // Read before the clusters are, so that one that is missing then does not exist.
-    let knows_clusters = context.clusters.is_complete();
+    let knows_clusters = namespaces(resource).all(|namespace| context.clusters.knows(namespace));
     let mut live = objects::observe(context, resource).await;
     let deployment = live.as_ref().ok().and_then(|live| Some((live, live.own_deployment(uid)?)));
     // Before a failover, which ends the measuring of lag.

@@ -9,11 +9,11 @@ use client::{Client, ClientError};
 use env::Env;
 use futures::{StreamExt, stream};
 use plan::cluster::Outage;
-use plan::managed::Approach;
+use plan::managed::{Approach, Verdict};
 
 use super::queue::{Item, Requeue};
 use super::scope::BatchScope;
-use super::{InKafka, Outcomes, Report, Resource, add_finalizer};
+use super::{InKafka, Listed, Outcomes, Report, Resource, add_finalizer};
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
 
@@ -37,13 +37,22 @@ pub(crate) async fn concurrently<F: Future>(futures: Vec<F>) -> Vec<F::Output> {
 pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
     context: &Context<E>,
     cluster: Option<&ClusterEntry<E>>,
-    is_complete: bool,
+    listed: &Listed,
     items: Vec<Item<K>>,
 ) -> Outcomes<K> {
+    // Nothing is concluded from what cannot be read in the namespace of a cluster that may exist.
+    if cluster.is_none() && !listed.knows_cluster {
+        let report = |Item { resource, .. }: Item<K>| {
+            let namespace = resource.object.cluster_namespace();
+            let verdict = listed.is_cluster_unlisted.then(|| Verdict::unlisted("KafkaCluster", namespace));
+            Report { verdict, ..Report::unchanged(resource, Requeue::Blocked) }.publish(context)
+        };
+        return concurrently(items.into_iter().map(report).collect()).await;
+    }
     let with_rivals = items.iter().flat_map(|item| item.rivals.iter().chain([&item.resource]));
     let with_rivals: Vec<&Resource<K>> = with_rivals.map(Arc::as_ref).collect();
     let observed = futures::try_join!(
-        BatchScope::observe(context, cluster, is_complete, &items),
+        BatchScope::observe(context, cluster, listed.knows_cluster, &items),
         K::unverified(context, &with_rivals)
     );
     let (scope, unverified) = match observed {
@@ -87,6 +96,19 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
         let approach = K::approach(&resource.object, state, denial, &others);
         if rivals.is_empty() && (is_denied || matches!(approach, Approach::Release(_))) {
             abandoned.push(Arc::clone(&resource));
+        }
+        let is_needed = |namespace: &&String| {
+            cluster.is_some_and(|cluster| K::needs_namespace(&resource.object, namespace, &cluster.grants))
+        };
+        if matches!(approach, Approach::Reconcile | Approach::Delete)
+            && let Some(namespace) = listed.unlisted.iter().find(is_needed)
+        {
+            reports.push(Report::with_verdict(
+                resource,
+                Verdict::unlisted(K::NAME, namespace),
+                Requeue::Blocked,
+            ));
+            continue;
         }
         match approach {
             Approach::Skip => reports.push(Report::unchanged(resource, Requeue::Settled)),

@@ -12,7 +12,7 @@ use plan::managed::{Approach, ClusterAvailability, Grants, Managed, ManagedSpec,
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{Batch, INTERVAL, Item, Report, Requeue, Resource};
+use super::{Batch, INTERVAL, Item, Listed, Report, Requeue, Resource};
 use crate::catalog::{self, Key};
 use crate::context::Context;
 use crate::metrics::Metrics;
@@ -76,12 +76,12 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
         false
     }
 
-    /// Reconciles one batch. `cluster` is `None` if it is not known, and `is_complete` says whether all clusters have been
-    /// listed. Returns the newest version of each resource, and how soon it is due again.
+    /// Reconciles one batch. `cluster` is `None` if it is not known. Returns the newest version of each resource, and
+    /// how soon it is due again.
     async fn act<E: Env>(
         context: &Context<E>,
         cluster: Option<&catalog::ClusterEntry<E>>,
-        is_complete: bool,
+        listed: &Listed,
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self>;
 }
@@ -114,6 +114,9 @@ pub(crate) trait InKafka: Kind {
         denial: Option<Verdict>,
         rivals: &[&Object<Self>],
     ) -> Approach;
+
+    /// Whether it is unsafe to change Kafka for a resource while its rivals in `namespace` are unknown.
+    fn needs_namespace(object: &Object<Self>, namespace: &str, grants: &Grants) -> bool;
 
     /// The verdict that replaces `verdict`, or else the stored one, during an outage of the cluster.
     fn during_outage(

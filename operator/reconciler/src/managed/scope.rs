@@ -24,17 +24,18 @@ pub(super) struct BatchScope {
 }
 
 impl BatchScope {
-    /// `is_complete` says whether all clusters have been listed.
+    /// `knows_cluster` says whether the clusters of its namespace have been listed.
     pub(super) async fn observe<E: Env, K: InKafka>(
         context: &Context<E>,
         cluster: Option<&catalog::ClusterEntry<E>>,
-        is_complete: bool,
+        knows_cluster: bool,
         items: &[Item<K>],
     ) -> kube::Result<Self> {
         let state = match cluster {
-            None if is_complete => ClusterAvailability::Missing,
+            None if knows_cluster => ClusterAvailability::Missing,
             None => ClusterAvailability::Unknown,
             Some(cluster) if cluster.is_deleting => ClusterAvailability::Deleting,
+            Some(cluster) if cluster.is_stopped() => ClusterAvailability::Stopped,
             Some(cluster) if cluster.client.is_none() => ClusterAvailability::Unreachable,
             Some(_) => ClusterAvailability::Reachable,
         };

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use client::Client;
 use env::Env;
-use plan::Reason;
 use plan::managed::{ResourceEvent, Verdict};
 use plan::topics::{self, Change, LiveTopic, Topic, TopicAction};
+use plan::{Health, Reason};
 
 use super::kafka::{self, Failure, Found};
 use super::{Topics, copies};
@@ -25,6 +25,13 @@ pub(super) struct Task {
     /// The existing topic and its changes; `None` if it must be created.
     changes: Option<(LiveTopic, Vec<Change>)>,
     event: Option<ResourceEvent>,
+}
+
+/// How many brokers are ready, and how many the cluster's spec has.
+#[derive(Clone, Copy, Default)]
+struct Brokers {
+    ready: usize,
+    desired: usize,
 }
 
 /// Deletes topics, and releases the resources of those that no longer exist.
@@ -48,7 +55,7 @@ pub(super) async fn delete<E: Env>(
     for resource in resources {
         match failures.remove(resource.object.topic_name()) {
             None => reports.push(Report::released(resource)),
-            Some(failure) => reports.push(failed(resource, failure)),
+            Some(failure) => reports.push(failed(resource, failure, Brokers::default())),
         }
     }
 }
@@ -122,9 +129,13 @@ pub(super) async fn reconcile<E: Env>(
             }
         }
     }
-    let tasks = validate(client, tasks, reports).await;
+    // From the metadata that the batch started with: a broker that registers after a rejection must not make it look
+    // permanent.
+    let brokers =
+        Brokers { ready: client.metadata().brokers.len(), desired: batch.cluster.grants.broker_count };
+    let tasks = validate(client, tasks, brokers, reports).await;
     let tasks = add_finalizers(context, tasks, reports).await;
-    let tasks = execute(client, tasks, reports).await;
+    let tasks = execute(client, tasks, brokers, reports).await;
     resize(context, &all, &tasks);
     if tasks.is_empty() {
         return;
@@ -173,21 +184,26 @@ pub(super) fn resize<E: Env>(context: &Context<E>, resources: &[Arc<Resource>], 
 }
 
 /// Validates new topics with Kafka, so that a rejected one gets no finalizer. Also rejects more replicas than brokers.
-async fn validate<E: Env>(client: &Client<E>, tasks: Vec<Task>, reports: &mut Vec<Report>) -> Vec<Task> {
+async fn validate<E: Env>(
+    client: &Client<E>,
+    tasks: Vec<Task>,
+    brokers: Brokers,
+    reports: &mut Vec<Report>,
+) -> Vec<Task> {
     let is_new = |task: &&Task| task.changes.is_none() && !task.resource.object.has_finalizer;
     let new: Vec<kafka::Wanted<'_>> = tasks.iter().filter(is_new).map(Task::wanted).collect();
     let mut failures = kafka::create(client, &new, true).await;
     if tasks.iter().any(|task| task.new_replication_factor().is_some()) {
         // Brokers that are temporarily down count too.
-        let brokers = client.describe_cluster().await.map_or(usize::MAX, |cluster| cluster.brokers.len());
+        let registered = client.describe_cluster().await.map_or(usize::MAX, |cluster| cluster.brokers.len());
         let too_many = tasks.iter().filter_map(|task| {
             let (_, changes) = task.changes.as_ref()?;
-            let refusal = changes.iter().find_map(|change| change.refusal(brokers))?;
+            let refusal = changes.iter().find_map(|change| change.refusal(registered))?;
             Some((task.resource.object.topic_name().to_owned(), Failure::Refused(refusal)))
         });
         failures.extend(too_many);
     }
-    without_failed(tasks, failures, reports)
+    without_failed(tasks, failures, brokers, reports)
 }
 
 /// Adds the finalizer where it is missing.
@@ -211,18 +227,24 @@ async fn add_finalizers<E: Env>(
 }
 
 /// Creates and changes topics. Returns the tasks that succeeded.
-async fn execute<E: Env>(client: &Client<E>, tasks: Vec<Task>, reports: &mut Vec<Report>) -> Vec<Task> {
+async fn execute<E: Env>(
+    client: &Client<E>,
+    tasks: Vec<Task>,
+    brokers: Brokers,
+    reports: &mut Vec<Report>,
+) -> Vec<Task> {
     let missing = tasks.iter().filter(|task| task.changes.is_none());
     let missing: Vec<kafka::Wanted<'_>> = missing.map(Task::wanted).collect();
     let mut failures = kafka::create(client, &missing, false).await;
     let changes: Vec<(kafka::Wanted<'_>, &[Change])> = tasks.iter().filter_map(Task::changes).collect();
     failures.extend(kafka::change(client, &changes).await);
-    without_failed(tasks, failures, reports)
+    without_failed(tasks, failures, brokers, reports)
 }
 
 fn without_failed(
     tasks: Vec<Task>,
     mut failures: BTreeMap<String, Failure>,
+    brokers: Brokers,
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
     let mut rest = Vec::with_capacity(tasks.len());
@@ -231,7 +253,7 @@ fn without_failed(
             None => rest.push(task),
             Some(failure) => {
                 let live = task.changes.map(|(live, _)| live);
-                reports.push(Report { observed: live, ..failed(task.resource, failure) });
+                reports.push(Report { observed: live, ..failed(task.resource, failure, brokers) });
             }
         }
     }
@@ -282,13 +304,14 @@ fn leaderless(resource: Arc<Resource>, observed: Option<LiveTopic>) -> Report {
     Report { observed, ..Report::with_verdict(resource, verdict, Requeue::Failed) }
 }
 
-fn failed(resource: Arc<Resource>, failure: Failure) -> Report {
+fn failed(resource: Arc<Resource>, failure: Failure, brokers: Brokers) -> Report {
     match failure {
-        Failure::Refused(violation) => Report::with_verdict(
-            resource,
-            Verdict::refused(Reason::KafkaRefuses, &violation),
-            Requeue::Refused,
-        ),
+        Failure::Refused(violation) => {
+            let verdict = resource.object.refused(&violation, brokers.ready, brokers.desired);
+            let requeue =
+                if verdict.health == Health::Stalled { Requeue::Refused } else { Requeue::InProgress };
+            Report::with_verdict(resource, verdict, requeue)
+        }
         Failure::Transient(message) => {
             Report::with_verdict(resource, Verdict::reconciling(Reason::KafkaFails, message), Requeue::Failed)
         }

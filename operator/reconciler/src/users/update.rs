@@ -13,7 +13,7 @@ use plan::users::refused::RefusedList;
 use plan::users::{Facts, Plan, Secret};
 
 use super::seal::Sealer;
-use super::{Report, Resource, kafka_failed, refused, secrets};
+use super::{Report, Resource, catalog_failed, kafka_failed, refused, secrets};
 use crate::managed::{Batch, Requeue, add_finalizer, concurrently, set_status};
 
 /// What is read once for a batch.
@@ -34,7 +34,7 @@ pub(super) async fn reconcile<E: Env>(
     }
     let catalog = match Catalog::read(batch.client).await {
         Ok(catalog) => catalog,
-        Err(error) => return Report::unreachable(resources, &error),
+        Err(error) => return catalog_failed(resources, &error),
     };
     let mut refused = RefusedList::default();
     let needs_list = |resource: &&Arc<Resource>| {

@@ -327,3 +327,41 @@ fn the_spec_of_a_copy_still_decides_what_no_link_sets() {
     assert_eq!(next(&topic, Some(&live)), ("change", None));
     assert_eq!(topic.verdict_on_copy(&live).unwrap().reason, Reason::Ready);
 }
+
+#[test]
+fn only_deletion_and_adoption_wait_for_a_namespace_that_may_have_a_rival() {
+    let grants = Grants { topic_namespaces: vec!["shop".to_owned()], ..Grants::default() };
+    let mut adopting = resource("t", 0);
+    adopting.spec.adopt = true;
+    for (topic, waits) in
+        [(resource("t", 0), false), (settled("t"), false), (deleting(settled("t")), true), (adopting, true)]
+    {
+        assert_eq!(topic.needs_namespace("shop", &grants), waits, "{topic:?}");
+        assert!(!topic.needs_namespace("other", &grants), "{topic:?}");
+    }
+}
+
+#[test]
+fn too_few_brokers_stall_a_topic_only_if_no_more_are_expected() {
+    for (path, replicas, ready, health) in [
+        ("spec.replicas", Some(3), 2, Health::Reconciling),
+        ("spec.replicas", None, 2, Health::Reconciling),
+        ("spec.replicas", Some(4), 2, Health::Stalled),
+        ("spec.replicas", None, 3, Health::Stalled),
+        ("spec.config", Some(3), 2, Health::Stalled),
+    ] {
+        let mut topic = resource("t", 0);
+        topic.spec.replicas = replicas;
+        let violation = Violation { path: path.to_owned(), message: "rejected".to_owned() };
+        assert_eq!(topic.refused(&violation, ready, 3).health, health, "{path} {replicas:?} {ready}");
+    }
+}
+
+#[test]
+fn a_topic_of_a_stopped_cluster_is_not_ready_and_keeps_its_finalizer() {
+    for topic in [settled("t"), deleting(settled("t"))] {
+        let approach = topic.approach(ClusterAvailability::Stopped, None, []);
+        let Approach::Report(verdict) = approach else { panic!("{approach:?}") };
+        assert_eq!((verdict.health, verdict.reason), (Health::Reconciling, Reason::ClusterStopped));
+    }
+}

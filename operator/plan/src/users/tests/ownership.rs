@@ -172,10 +172,18 @@ fn deletion_in_every_state_of_the_cluster() {
         (ClusterAvailability::Missing, "release"),
         (ClusterAvailability::Deleting, "release"),
         (ClusterAvailability::Unreachable, "ClusterNotReady"),
+        (ClusterAvailability::Stopped, "ClusterStopped"),
         (ClusterAvailability::Reachable, "delete"),
     ] {
         assert_eq!(approach(&user, cluster, &grants, &[]), expected);
     }
+}
+
+#[test]
+fn a_user_stays_ready_while_brokers_restart_but_not_while_they_are_stopped() {
+    let World { user, grants, .. } = World::ready(SCRAM);
+    assert_eq!(approach(&user, ClusterAvailability::Unreachable, &grants, &[]), "skip");
+    assert_eq!(approach(&user, ClusterAvailability::Stopped, &grants, &[]), "ClusterStopped");
 }
 
 #[test]
