@@ -24,6 +24,10 @@ watchNamespaces: []
 # spec.rack or a listener's nodeAddressType require it. Without watchNamespaces, the operator always has these
 # permissions.
 readNodes: false
+# Grants the operator `delete` on Secrets and ServiceAccounts. It deletes none, but OpenShift requires the
+# permission to change their owner, as after a restore. You can set it to false unless the API server has the
+# admission plugin OwnerReferencesPermissionEnforcement.
+deleteSecretsAndServiceAccounts: true
 # Adds Ottla's resources to Kubernetes' view, edit and admin roles. Defaults to true, and to false with
 # watchNamespaces.
 aggregateRoles: null

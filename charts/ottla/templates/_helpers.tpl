@@ -56,3 +56,16 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- define "ottla.image" -}}
 {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end -}}
+
+{{- /* The rules in the watched namespaces. After an upgrade with --reuse-values the value can be missing, which means true. */}}
+{{- define "ottla.watchedRules" -}}
+{{- $rules := include "ottla.rules.watched" . | fromYamlArray }}
+{{- if eq (toString .Values.deleteSecretsAndServiceAccounts) "false" }}
+{{- range $rule := $rules }}
+{{- if or (has "secrets" $rule.resources) (has "serviceaccounts" $rule.resources) }}
+{{- $_ := set $rule "verbs" (without $rule.verbs "delete") }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- toYaml $rules }}
+{{- end }}

@@ -8,7 +8,7 @@ metadata:
     {{- include "ottla.labels" . | nindent 4 }}
 rules:
   {{- if not $namespaces }}
-  {{- include "ottla.rules.watched" . | nindent 2 }}
+  {{- include "ottla.watchedRules" . | nindent 2 }}
   {{- end }}
   {{- include "ottla.rules.nodes" . | nindent 2 }}
 ---
@@ -37,7 +37,7 @@ metadata:
   labels:
     {{- include "ottla.labels" $ | nindent 4 }}
 rules:
-  {{- include "ottla.rules.watched" $ | nindent 2 }}
+  {{- include "ottla.watchedRules" $ | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -73,6 +73,11 @@ pub fn chart(lab: &Lab) -> Result<()> {
     }
     let secrets = render("imagePullSecrets[0].name=one,imagePullSecrets[1].name=two")?;
     ensure!(secrets.contains(r#"{name: OTTLA_IMAGE_PULL_SECRETS, value: "one,two"}"#), "{secrets}");
+    let deletes = |value: &str| -> Result<usize> {
+        Ok(render(&format!("deleteSecretsAndServiceAccounts={value}"))?.matches("- delete\n").count())
+    };
+    ensure!(deletes("false")? + 2 == deletes("true")?, "false must remove delete from exactly two rules");
+    ensure!(deletes("null")? == deletes("true")?, "a missing value must keep the permission to delete");
     let kinds = |values: &str| -> Result<Vec<String>> {
         let rendered = render(values)?;
         Ok(rendered.lines().filter_map(|line| Some(line.strip_prefix("kind: ")?.to_owned())).collect())
