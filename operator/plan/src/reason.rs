@@ -185,7 +185,8 @@ reasons! {
         BrokerUnreachable,
         /// A listener has an `issuerRef`, and cert-manager is not installed.
         CertManagerMissing,
-        /// The active controller rejected a level in `spec.features`, or groups still use a feature that a rollback would remove. See the message.
+        /// The active controller rejected a level in `spec.features`, or groups still use a feature that a rollback
+        /// would remove. See the message.
         FeatureRefused,
         /// Another field manager owns a field that the operator needs. See [Edits to managed
         /// objects](../concepts/operator.md#edits-to-managed-objects).

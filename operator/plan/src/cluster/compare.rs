@@ -52,7 +52,9 @@ pub(super) fn compare(facts: &Facts, valid: Valid, desired: Desired, allowed: &A
         plan.held = Some(changes);
     }
     features::plan(facts, &mut plan);
-    plan.problems.extend(features::stranded_groups(facts).filter(|_| plan.restarts.iter().any(Restart::has_new_image)));
+    plan.problems.extend(
+        features::stranded_groups(facts).filter(|_| plan.restarts.iter().any(Restart::has_new_image)),
+    );
     plan.problems.extend(fence::problem(facts));
     plan.restarts.retain(|restart| {
         allowed.restarts == Pods::All || allowed.restarts == Pods::Failing && restart.is_failing
