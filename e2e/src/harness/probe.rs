@@ -272,10 +272,16 @@ impl Probe {
 
     /// All of a partition's bytes from `offset` to its high watermark, as fetched batch after batch.
     pub fn fetch_all(&mut self, topic: &str, partition: i32, offset: i64) -> Result<Vec<u8>> {
+        const NOT_LEADER_OR_FOLLOWER: i16 = 6;
+        const LEADER_LIMIT: Duration = Duration::from_secs(30);
         let mut all = Vec::new();
         let mut offset = offset;
         loop {
-            let fetched = self.fetch(topic, partition, offset, 1 << 20)?;
+            // A broker that has just started responds to Metadata before it leads its partitions.
+            let fetched = super::process::wait_for("the partition's leader", LEADER_LIMIT, || {
+                let fetched = self.fetch(topic, partition, offset, 1 << 20)?;
+                Ok((fetched.error != NOT_LEADER_OR_FOLLOWER).then_some(fetched))
+            })?;
             no_error("Fetch", fetched.error)?;
             for (_, batch) in crate::harness::batch::split(&fetched.records) {
                 let next = crate::harness::batch::next_offset(batch);
