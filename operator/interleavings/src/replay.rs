@@ -165,7 +165,9 @@ impl RealServer {
         ensure!(is_terminating(expected) == is_terminating(real), "only one of them is being deleted");
         let own: &[&str] = if [CLUSTER, TOPIC].contains(&kind) { &["/spec", "/status"] } else { &["/data"] };
         for part in own.iter().chain(&["/metadata/annotations", "/metadata/labels"]) {
-            let (expected, real) = (expected.pointer(part), real.pointer(part));
+            // The API server stores no empty map.
+            let [expected, real] = [expected, real]
+                .map(|it| it.pointer(part).filter(|it| it.as_object().is_none_or(|map| !map.is_empty())));
             ensure!(expected == real, "{part} is {real:?}, not {expected:?}");
         }
         // List items have no kind.
