@@ -20,7 +20,7 @@ use futures::{FutureExt, StreamExt, stream};
 use model::{ErrorCode, TopicPartition};
 
 use crate::flush::flush;
-use crate::link::{Route, Session};
+use crate::link::{Route, Session, offsets_of};
 use crate::mm2;
 use crate::problem::{Side, cause, is_denied, of_link, some_of};
 use crate::returning::RETURNED_PREFIX;
@@ -242,16 +242,6 @@ async fn copy<E: Env>(
     .await
 }
 
-async fn current_offsets<E: Env>(
-    session: &Session<'_, E>,
-    group: &str,
-) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
-    match session.link.target.fetch_offsets(group, None).await {
-        Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => Ok(BTreeMap::new()),
-        current => current,
-    }
-}
-
 /// Stores the offsets that have changed, and in mode MirrorMaker2 writes their checkpoints.
 async fn note<E: Env>(
     session: &Session<'_, E>,
@@ -298,7 +288,7 @@ async fn commit<E: Env>(
     offsets: &[Translated],
 ) -> Result<(), ClientError> {
     let target = &session.link.target;
-    let current = current_offsets(session, group).await?;
+    let current = offsets_of(target, group).await?;
     let changed = offsets
         .iter()
         .filter(|offset| offset.offsets.replaces(current.get(&offset.target).map(|commit| commit.offset.0)));

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use api::kafka_mirror_link::{LinkState, MirrorMode};
 use api::mirror_worker::{Endpoint, MirrorMaker2Names, WorkerConfig};
-use client::{Client, ClientConfig, ListedGroup, Rank, RankedMember};
+use client::{Client, ClientConfig, ClientError, ListedGroup, OffsetCommit, Rank, RankedMember};
 use env::Env;
-use model::{Instant, PartitionIndex, TopicPartition, Uuid};
+use model::{ErrorCode, Instant, PartitionIndex, TopicPartition, Uuid};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -33,6 +33,17 @@ pub fn client_config(endpoint: &Endpoint, link: &str) -> ClientConfig {
     config.connection.client_id = format!("ottla-mirror.{link}");
     config.connection.connect_timeout = Duration::from_secs(5);
     config
+}
+
+/// A group's committed offsets; none if the group does not exist.
+pub(crate) async fn offsets_of<E: Env>(
+    client: &Client<E>,
+    group: &str,
+) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
+    match client.fetch_offsets(group, None).await {
+        Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => Ok(BTreeMap::new()),
+        offsets => offsets,
+    }
 }
 
 /// A link, for as long as its file is unchanged.

@@ -16,7 +16,7 @@ use futures::{FutureExt, StreamExt, stream};
 use model::{ErrorCode, Offset, TopicPartition, Uuid};
 
 use crate::lag;
-use crate::link::{Link, Session};
+use crate::link::{Link, Session, offsets_of};
 use crate::mm2::formats::{parse_checkpoint, parse_sync};
 use crate::offset_map::OffsetMap;
 use crate::problem::{is_denied, of_link, some_of};
@@ -186,16 +186,6 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
         });
         link.monitor.set("returning", Vec::new(), warning.into_iter().collect());
         link.env().sleep_until(next).await;
-    }
-}
-
-async fn offsets_of<E: Env>(
-    client: &Client<E>,
-    group: &str,
-) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
-    match client.fetch_offsets(group, None).await {
-        Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => Ok(BTreeMap::new()),
-        offsets => offsets,
     }
 }
 

@@ -1,5 +1,6 @@
-//! Fetches the committed batches of many partitions, with one fetch session for each leader. Before the first fetch
-//! from a leader it checks that the leader has what was read (KIP-320).
+//! Fetches the committed batches of many partitions, with one fetch session for each leader. When a partition is
+//! assigned, it checks that the leader has what was read (KIP-320). After an error or a change of leader, the partition
+//! fails with [`FetchFailure::Interrupted`] and has to be assigned again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -11,8 +11,8 @@ use model::{LeaderEpoch, Offset, TopicPartition};
 
 use super::offset::{self, Copied, Translation};
 use super::trust::Trust;
-use super::{Committed, Synced, Translated, current_offsets, failure, local_records};
-use crate::link::{Route, Session};
+use super::{Committed, Synced, Translated, failure, local_records};
+use crate::link::{Route, Session, offsets_of};
 use crate::partition::Progress;
 use crate::problem::Side;
 use crate::{lag, mm2};
@@ -65,7 +65,7 @@ async fn unmoved<E: Env>(
     if !offsets.keys().any(is_first) {
         return Ok(BTreeMap::new());
     }
-    let mut current = current_offsets(session, group).await?;
+    let mut current = offsets_of(&session.link.target, group).await?;
     let digests = offset::digests(group, &current);
     current.retain(|at, _| {
         routes.get(&at.topic).is_some_and(|route| route.promoted_groups.contains(&digests[&at.topic]))
