@@ -4,3 +4,4 @@ pub mod dist;
 pub mod image;
 pub mod index;
 pub mod previous;
+pub mod tag;

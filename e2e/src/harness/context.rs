@@ -90,6 +90,11 @@ impl Context {
         self.build
     }
 
+    /// Whether our programs are taken from a directory instead of being built.
+    pub fn has_prebuilt_programs(&self) -> bool {
+        self.programs.is_some()
+    }
+
     /// The broker under test: Ottla, or Apache Kafka to validate a check.
     pub fn broker_kind(&self) -> Kind {
         self.broker_kind

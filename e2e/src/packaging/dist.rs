@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 
-use super::image;
+use super::{image, tag};
 use crate::harness::archive::Archive;
 use crate::harness::context::Context;
 use crate::harness::oci::{gzip, sha256};
@@ -13,6 +13,8 @@ use crate::harness::oci::{gzip, sha256};
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const ARCH: &str = std::env::consts::ARCH;
 pub const CHECKSUMS: &str = "SHA256SUMS";
+/// The name of `Chart.yaml` in the packaged chart.
+pub const CHART_METADATA: &str = "ottla/Chart.yaml";
 
 /// The files of a release, besides [`CHECKSUMS`].
 #[derive(Debug)]
@@ -21,26 +23,31 @@ pub struct Release {
     pub tarball: PathBuf,
     pub image: PathBuf,
     pub chart: PathBuf,
+    /// The tag of the image, which is the chart's `appVersion`.
+    pub tag: String,
 }
 
 /// Runs the subcommand `dist`.
 pub fn command(context: &Context, dir: &Path) -> Result<()> {
-    let Release { tarball, image, chart } = write(context, dir)?;
+    let Release { tarball, image, chart, tag } = write(context, dir)?;
     for file in [tarball, image, chart, dir.join(CHECKSUMS)] {
         println!("{:>6.1} MB  {}", fs::metadata(&file)?.len() as f64 / 1e6, file.display());
     }
+    println!("Push the image with the tag {tag}, which the chart installs.");
     Ok(())
 }
 
 /// Writes a release into `dir`, replacing files of the same names.
 pub fn write(context: &Context, dir: &Path) -> Result<Release> {
     fs::create_dir_all(dir).with_context(|| format!("cannot create the directory {}", dir.display()))?;
+    let tag = tag::of_build(context)?;
     let release = Release {
         tarball: dir.join(format!("{}.tar.gz", tarball_directory())),
         image: dir.join(format!("ottla-{VERSION}-{ARCH}-image.tar")),
-        chart: package_chart(context, dir)?,
+        chart: package_chart(context, &tag, dir)?,
+        tag,
     };
-    image::write(context, &image::reference(), &release.image)?;
+    image::write(context, &image::with_tag(&release.tag), &release.image)?;
     write_tarball(context, &release.tarball)?;
     let mut checksums = String::new();
     for file in [&release.tarball, &release.image, &release.chart] {
@@ -65,12 +72,15 @@ fn write_tarball(context: &Context, to: &Path) -> Result<()> {
     write_file(to, &gzip(&archive.finish())?)
 }
 
-/// Writes the chart into `dir` in the format of `helm package`, so that a release needs no Helm.
-pub fn package_chart(context: &Context, dir: &Path) -> Result<PathBuf> {
+/// Writes the chart into `dir` in the format of `helm package`, so that a release needs no Helm. It installs the image
+/// with this tag.
+pub fn package_chart(context: &Context, tag: &str, dir: &Path) -> Result<PathBuf> {
     let chart = context.root().join("charts/ottla");
-    let metadata: serde_yaml::Value = serde_yaml::from_slice(&read(&chart.join("Chart.yaml"))?)?;
-    let version = metadata["version"].as_str().context("charts/ottla/Chart.yaml has no version")?;
+    let mut metadata: serde_yaml::Value = serde_yaml::from_slice(&read(&chart.join("Chart.yaml"))?)?;
+    let version = metadata["version"].as_str().context("charts/ottla/Chart.yaml has no version")?.to_owned();
+    metadata["appVersion"] = tag.into();
     let mut archive = Archive::default();
+    archive.add(CHART_METADATA, 0o644, serde_yaml::to_string(&metadata)?.as_bytes())?;
     add_directory(&mut archive, &chart, "ottla")?;
     let to = dir.join(format!("ottla-{version}.tgz"));
     write_file(&to, &gzip(&archive.finish())?)?;
@@ -90,6 +100,7 @@ fn add_directory(archive: &mut Archive, dir: &Path, name_in_archive: &str) -> Re
         let name = format!("{name_in_archive}/{name}");
         match path.is_dir() {
             true => add_directory(archive, &path, &name)?,
+            false if name == CHART_METADATA => {}
             false => archive.add(&name, 0o644, &read(&path)?)?,
         }
     }

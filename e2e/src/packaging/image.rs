@@ -19,9 +19,14 @@ const REPOSITORY: &str = "docker.io/library/ottla";
 /// The limit on what a node must pull: 10 MiB for each of the five programs.
 const COMPRESSED_BYTES_MAX: usize = 50 << 20;
 
-/// The image that the chart installs by default.
+/// The image that the checkout's chart installs by default.
 pub fn reference() -> String {
-    format!("{REPOSITORY}:{}", env!("CARGO_PKG_VERSION"))
+    with_tag(env!("CARGO_PKG_VERSION"))
+}
+
+/// The image with this tag in the chart's default repository.
+pub fn with_tag(tag: &str) -> String {
+    format!("{REPOSITORY}:{tag}")
 }
 
 /// Writes the image to a file, building its programs if needed.

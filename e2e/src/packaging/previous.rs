@@ -1,4 +1,4 @@
-//! The older build for upgrade and downgrade tests, built from this repository's history.
+//! The previous release for upgrade and downgrade tests, built from this repository's history.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -6,13 +6,25 @@ use std::process::Command;
 use anyhow::{Context as _, Result};
 
 use crate::harness::context::Context;
-use crate::harness::programs::BUILD_LIMIT;
+use crate::harness::programs::{BUILD_LIMIT, PROGRAMS};
 use crate::harness::{cache, process};
 
-/// The programs that the older commit has.
-const PROGRAMS: [&str; 4] = ["ottla", "ottla-agent", "ottla-broker", "ottla-operator"];
-/// The oldest commit whose nodes can be in one cluster with today's; it becomes the last release's once there is one.
-const COMMIT: &str = "8d7373908d9972f628ee3c3e215b46d8fe7e6c32";
+/// The commit of the previous release.
+const COMMIT: &str = "abb5bac0397471ee799304979f42bc123c13cc22";
+const HISTORY_NEEDED: &str = "the whole history is needed: git fetch --unshallow";
+/// The image tag that its chart installs.
+pub const TAG: &str = "0.1.0";
+
+/// Unpacks its chart, and returns the chart's directory.
+pub fn chart(context: &Context) -> Result<PathBuf> {
+    let dir = context.scratch("previous-chart")?;
+    let tarball = dir.join("chart.tar.gz");
+    let mut git = Command::new("git");
+    git.current_dir(context.root()).args(["archive", COMMIT, "charts/ottla", "--output"]).arg(&tarball);
+    process::run("git archive", &mut git, BUILD_LIMIT)?.success("git archive").context(HISTORY_NEEDED)?;
+    process::unpack(&tarball, &dir)?;
+    Ok(dir.join("charts/ottla"))
+}
 
 /// Builds its programs, static and unoptimised.
 pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
@@ -22,8 +34,7 @@ pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
             process::run(name, command.current_dir(&source), BUILD_LIMIT)?.success(name)
         };
         run("git clone", Command::new("git").args(["clone", "--no-checkout"]).arg(context.root()).arg("."))?;
-        run("git checkout", Command::new("git").args(["checkout", COMMIT]))
-            .context("the whole history is needed: git fetch --unshallow")?;
+        run("git checkout", Command::new("git").args(["checkout", COMMIT])).context(HISTORY_NEEDED)?;
         // With an explicit target, the flags do not apply to build scripts and procedural macros.
         let target = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
         let mut cargo = context.cargo(&["build", "--locked", "--target", &target, "--target-dir", "target"]);
@@ -33,17 +44,17 @@ pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
             "--config",
             "profile.dev.debug=false",
         ]);
-        cargo.args(PROGRAMS.iter().flat_map(|name| ["--bin", name]));
+        cargo.args(PROGRAMS.iter().flat_map(|(name, _)| ["--bin", name]));
         run(
             "cargo build",
             cargo
                 .env("RUSTFLAGS", "-Ctarget-feature=+crt-static -Cstrip=symbols")
                 .env("CARGO_INCREMENTAL", "0"),
         )?;
-        for name in PROGRAMS {
+        for (name, _) in PROGRAMS {
             std::fs::copy(source.join("target").join(&target).join("debug").join(name), dir.join(name))?;
         }
         Ok(())
     })?;
-    Ok(PROGRAMS.iter().map(|name| dir.join(name)).collect())
+    Ok(PROGRAMS.iter().map(|(name, _)| dir.join(name)).collect())
 }

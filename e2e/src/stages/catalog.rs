@@ -55,7 +55,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("rolling-restart", 95, "from helm install to a rolling restart under load", &[Kubernetes], super::rolling_restart::run),
     Stage::extra("operator", 720, "from helm install to uninstall, with clients, crashes and lost nodes", &[Kubernetes, Java, Python], super::operator::run),
     Stage::extra("operator-kills", 300, "rolling restarts and scaling while the operator is killed repeatedly", &[Kubernetes], super::operator_kills::run),
-    Stage::extra("upgrades", 240, "a downgrade to an older build and back, under load", &[Kubernetes, Git], super::upgrades::run),
+    Stage::extra("upgrades", 240, "an upgrade from the previous release, and back, under load", &[Kubernetes, Git], super::upgrades::run),
     Stage::extra("operations", 600, "the commands of docs/operations, under load", &[Kubernetes], super::operations::run),
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
     Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),

@@ -32,10 +32,26 @@ pub fn from_tarball(context: &Context) -> Result<()> {
     let verified = process::run("sha256sum", &mut sha256sum, LIMIT)?.success("sha256sum")?.stdout;
     let file_count = std::fs::read_dir(&downloads)?.count();
     ensure!(verified.lines().count() == file_count - 1, "not every file has a checksum:\n{verified}");
+    chart_names_its_own_image(context, &release)?;
     process::unpack(&release.tarball, &installed)?;
     let plugin = installed.join(dist::tarball_directory()).join("kubectl-ottla");
     process::run("kubectl-ottla", Command::new(plugin).arg("--version"), LIMIT)?.success("kubectl-ottla")?;
     use_programs(context, &installed.join(dist::tarball_directory()))
+}
+
+/// The chart's default tag is that of the image beside it, and is more than the version, which other builds share.
+fn chart_names_its_own_image(context: &Context, release: &dist::Release) -> Result<()> {
+    let unpacked = context.scratch("chart")?;
+    process::unpack(&release.chart, &unpacked)?;
+    let chart: serde_yaml::Value =
+        serde_yaml::from_slice(&std::fs::read(unpacked.join(dist::CHART_METADATA))?)?;
+    let tag = chart["appVersion"].as_str().unwrap_or_default();
+    ensure!(tag.starts_with(concat!(env!("CARGO_PKG_VERSION"), "-")), "the chart's appVersion is '{tag}'");
+    let mut tar = Command::new("tar");
+    tar.arg("-xOf").arg(&release.image).arg("index.json");
+    let index = process::run("tar", &mut tar, LIMIT)?.success("tar")?.stdout;
+    ensure!(index.contains(&format!("/ottla:{tag}\"")), "the image does not have the tag {tag}: {index}");
+    Ok(())
 }
 
 /// Installs the checkout's last commit; uncommitted changes are not part of it.

@@ -93,12 +93,16 @@ pub fn chart(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
-fn installs(lab: &Lab) -> Result<()> {
+fn create_namespace(lab: &Lab) -> Result<()> {
     lab.kubernetes.apply(&format!(
         "apiVersion: v1\nkind: Namespace\nmetadata:\n  name: {NAMESPACE}\n  \
          labels: {{pod-security.kubernetes.io/enforce: restricted}}\n"
-    ))?;
-    let chart = dist::package_chart(lab.context, &lab.context.scratch("chart")?)?;
+    ))
+}
+
+fn installs(lab: &Lab) -> Result<()> {
+    create_namespace(lab)?;
+    let chart = dist::package_chart(lab.context, env!("CARGO_PKG_VERSION"), &lab.context.scratch("chart")?)?;
     lab.install_chart(&chart.display().to_string(), &[])
 }
 

@@ -1,16 +1,24 @@
-//! The stage `upgrades`: a downgrade to an older build and back, under load.
+//! The stage `upgrades`: an upgrade from the previous release, a downgrade to it and back, under load.
 
 use anyhow::Result;
 
-use super::scenarios::runner::{self, INSTALL, LARGE_CLUSTER, scenario};
+use super::scenarios::runner::{self, LARGE_CLUSTER, scenario};
 use super::scenarios::upgrades;
 use crate::harness::context::Context;
 use crate::harness::tally::Tally;
 
 pub fn run(context: &Context) -> Result<Tally> {
-    let downgrade = scenario(
-        "all nodes are downgraded and upgraded again; a feature level is a separate step",
-        upgrades::downgraded,
-    );
-    runner::run(context, &[INSTALL, LARGE_CLUSTER, downgrade])
+    let scenarios = [
+        scenario("Helm installs the previous release", upgrades::previous_release_installed),
+        LARGE_CLUSTER,
+        scenario(
+            "the packaged chart upgrades its operator and restarts no pod",
+            upgrades::previous_operator_upgraded,
+        ),
+        scenario(
+            "all nodes are upgraded, downgraded and upgraded again; a feature level is a separate step",
+            upgrades::downgraded,
+        ),
+    ];
+    runner::run(context, &scenarios)
 }

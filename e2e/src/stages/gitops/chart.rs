@@ -58,7 +58,7 @@ pub fn fleet(lab: &Lab) -> Result<()> {
 pub fn subchart(lab: &Lab) -> Result<()> {
     let parent = lab.context.scratch("parent")?;
     fs::create_dir(parent.join("charts"))?;
-    dist::package_chart(lab.context, &parent.join("charts"))?;
+    dist::package_chart(lab.context, env!("CARGO_PKG_VERSION"), &parent.join("charts"))?;
     let dependencies = ["blue", "greenOperator"]
         .map(|alias| json!({"name": "ottla", "version": "*", "alias": alias, "condition": format!("{alias}.enabled")}));
     let chart =

@@ -11,11 +11,10 @@ use super::lab::{Lab, text};
 use super::replicated::{CLUSTER, ROLL_LIMIT, change, pods, restarted, wait_reason};
 use super::writer::while_writing;
 use crate::harness::process;
-use crate::packaging::{image, previous};
+use crate::packaging::{dist, image, previous, tag};
 
 /// The same programs under the tag that `docs/operations/upgrade.md` uses.
 const NEXT: &str = "docker.io/library/ottla:next";
-const PREVIOUS: &str = "docker.io/library/ottla:previous";
 /// Nothing listens at this registry address.
 const BROKEN: &str = "127.0.0.1:1/ottla:broken";
 
@@ -24,18 +23,46 @@ pub fn operator_upgraded(lab: &Lab) -> Result<()> {
     load(lab, &lab.context.programs()?, NEXT)?;
     let before = lab.versions()?;
     lab.install(&["--set", "image.tag=next"])?;
+    wait_for_new_operator(lab, NEXT)?;
+    let after = lab.versions()?;
+    ensure!(before == after, "the operator changed objects: {}", super::difference(&before, &after));
+    Ok(())
+}
+
+/// Installs the chart of the previous release, with its default image.
+pub fn previous_release_installed(lab: &Lab) -> Result<()> {
+    load(lab, &previous::programs(lab.context)?, &image::with_tag(previous::TAG))?;
+    super::create_namespace(lab)?;
+    lab.install_chart(&previous::chart(lab.context)?.display().to_string(), &[])
+}
+
+/// The packaged chart replaces the previous release's operator without any values. No pod restarts, not even for a
+/// `kubectl rollout restart` that the previous operator ignored.
+pub fn previous_operator_upgraded(lab: &Lab) -> Result<()> {
+    let tag = tag::of_build(lab.context)?;
+    load(lab, &lab.context.programs()?, &image::with_tag(&tag))?;
+    let chart = dist::package_chart(lab.context, &tag, &lab.context.scratch("chart")?)?;
+    let before = pods(lab)?;
+    lab.kubectl(&["rollout", "restart", &format!("statefulset/{CLUSTER}-brokers")])?;
+    lab.install_chart(&chart.display().to_string(), &[])?;
+    wait_for_new_operator(lab, &image::with_tag(&tag))?;
+    wait_image(lab, &image::with_tag(previous::TAG))?;
+    let restarted = restarted(lab, &before)?;
+    ensure!(restarted.is_empty(), "restarted pods: {restarted:?}");
+    Ok(())
+}
+
+/// Waits until the operator with this image leads and has reconciled the cluster.
+fn wait_for_new_operator(lab: &Lab, image: &str) -> Result<()> {
     process::wait_for_slowly("the new operator to lead", ROLL_LIMIT, || {
         let (pod, lease) = (lab.operator()?, lab.find("lease/ottla-operator")?);
-        let is_new = text(&pod, "/spec/containers/0/image") == NEXT;
+        let is_new = text(&pod, "/spec/containers/0/image") == image;
         Ok(lease.filter(|lease| is_new && lease["spec"]["holderIdentity"] == pod["metadata"]["name"]))
     })?;
     // Once it has created a topic in the cluster, it has reconciled the cluster.
     lab.apply(&super::topic("marker", 1).replace(super::CLUSTER, CLUSTER))?;
     lab.wait_ready("kafkatopic/marker")?;
-    lab.kubectl(&["delete", "kafkatopic/marker"])?;
-    let after = lab.versions()?;
-    ensure!(before == after, "the operator changed objects: {}", super::difference(&before, &after));
-    Ok(())
+    lab.kubectl(&["delete", "kafkatopic/marker"]).map(drop)
 }
 
 /// A missing image breaks only one pod, and a valid image resumes the rolling restart. When the upgrade is reverted
@@ -59,15 +86,16 @@ pub fn reverted(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
-/// All nodes are downgraded to the previous build, with the features that it lacks off, and upgraded again. The features
-/// stay off until the spec enables them.
+/// All nodes are upgraded from the previous release, downgraded to it with lower feature levels, and upgraded again. The
+/// features stay off until the spec enables them.
 pub fn downgraded(lab: &Lab) -> Result<()> {
     const FEATURES: [(&str, i32); 3] =
         [("eligible.leader.replicas.version", 1), ("group.version", 1), ("transaction.version", 2)];
-    load(lab, &previous::programs(lab.context)?, PREVIOUS)?;
-    let this = image::reference();
+    let (previous, this) = (image::with_tag(previous::TAG), image::reference());
     while_writing(lab, || {
-        for (image, is_enabled) in [(PREVIOUS, Some(false)), (&this, None), (&this, Some(true))] {
+        for (image, is_enabled) in
+            [(&this, Some(true)), (&previous, Some(false)), (&this, None), (&this, Some(true))]
+        {
             let started = Instant::now();
             let requested = FEATURES.map(|(name, max)| (name, is_enabled.map(|on| if on { max } else { 0 })));
             change(lab, json!({"image": image, "features": BTreeMap::from(requested)}))?;
