@@ -119,6 +119,9 @@ enum Command {
         /// Build nothing, and merge these archives of different architectures into one multi-platform image
         #[arg(long, value_name = "ARCHIVE", num_args = 1..)]
         merge: Vec<PathBuf>,
+        /// Write an image for tests, as the stages do: the dev build with its shared libraries, and no size limit
+        #[arg(long, conflicts_with = "merge")]
+        dev: bool,
     },
     /// Write a release: a tarball of the static programs, the image, the packaged chart, and their checksums
     Dist {
@@ -210,12 +213,13 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             fleet::run(&Context::new(Build::Release, programs)?.with_depth(Depth::Full), size)?;
             Ok(true)
         }
-        Command::Image { output, reference, merge } if !merge.is_empty() => {
+        Command::Image { output, reference, merge, .. } if !merge.is_empty() => {
             index::command(&merge, reference, &output)?;
             Ok(true)
         }
-        Command::Image { output, reference, .. } => {
-            image::command(&Context::new(Build::Release, programs)?, reference, &output)?;
+        Command::Image { output, reference, dev, .. } => {
+            let build = if dev { Build::Dev } else { Build::Release };
+            image::command(&Context::new(build, programs)?, reference, &output)?;
             Ok(true)
         }
         Command::Dist { output } => {

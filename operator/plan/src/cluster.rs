@@ -58,7 +58,7 @@ pub use status::health::{
     new_warnings,
 };
 pub use status::preview::{preview, preview_annotation, preview_request};
-pub use status::served::facts_for_users;
+pub use status::served::{facts_for_users, grants};
 pub use status::{status, unreadable, were_all_nodes_ready};
 
 /// The outcome of applying a [`Plan`], for the status.

@@ -190,17 +190,51 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
                 _ => false,
             };
             let affects_all = match (old, new) {
-                (Some(old), Some(new)) => {
-                    old.is_deleting != new.is_deleting
-                        || old.is_stopped() != new.is_stopped()
-                        || old.grants != new.grants
-                        || K::is_affected(old, new)
-                }
+                (Some(old), Some(new)) => affects_ready_resources::<E, K>(old, new),
                 (old, new) => old.is_some() != new.is_some(),
             };
             if !is_same {
                 self.queue.trigger_cluster(&cluster, affects_all, now);
             }
         }
+    }
+}
+
+/// Whether a change of a cluster requires reconciling even its resources that are ready.
+fn affects_ready_resources<E: Env, K: Kind>(old: &ClusterEntry<E>, new: &ClusterEntry<E>) -> bool {
+    old.is_deleting != new.is_deleting
+        || old.is_stopped() != new.is_stopped()
+        || old.grants != new.grants
+        // They were skipped while no broker was ready, whatever changed meanwhile.
+        || old.client.is_none() && new.client.is_some()
+        || K::is_affected(old, new)
+}
+
+#[cfg(test)]
+mod tests {
+    use client::{Client, ClientConfig};
+
+    use super::*;
+    use crate::users::Users;
+
+    /// The only broker restarts with another listener: users learn of that before they can be reconciled.
+    #[test]
+    fn ready_resources_are_reconciled_when_the_brokers_return() {
+        let test = |env| async move {
+            let config =
+                ClientConfig { bootstrap: vec!["127.0.0.1:1".to_owned()], ..ClientConfig::default() };
+            let entry = |client| ClusterEntry {
+                cluster_id: None,
+                is_deleting: false,
+                grants: Default::default(),
+                users: Default::default(),
+                client,
+                outage: None,
+            };
+            let (down, up) = (entry(None), entry(Some(Client::new(env, config).unwrap())));
+            assert!(affects_ready_resources::<_, Users>(&down, &up));
+            assert!(!affects_ready_resources::<_, Users>(&up, &up));
+        };
+        env::machine::run(1, test).unwrap();
     }
 }

@@ -49,7 +49,8 @@ impl KafkaUser {
         } else {
             format!(
                 "User:{name} is a super user of KafkaCluster '{cluster}', which neither a link nor a KafkaUser of \
-                 another namespace can own: use another name, or remove it from spec.authorization.superUsers"
+                 another namespace can own: use another name, or remove it from spec.authorization.superUsers and \
+                 wait for the rolling restart"
             )
         };
         Some(Verdict::stalled(Reason::ReservedName, message))

@@ -50,7 +50,7 @@ pub(super) async fn report<E: Env>(
     let entry = ClusterEntry {
         cluster_id: status.cluster_id.clone(),
         is_deleting: false,
-        grants: spec.into(),
+        grants: plan::cluster::grants(facts),
         users: plan::cluster::facts_for_users(facts, &status.listeners),
         client: client.clone(),
         outage: worker.monitor.outage(key),

@@ -122,7 +122,7 @@ pub(in crate::cluster) fn ignored_keys_warning(facts: &Facts) -> Option<String> 
     (!keys.is_empty()).then(|| {
         format!(
             "spec.config: ignoring {}, because spec.authorization is not set, so every client has every right: \
-             remove these keys, and set spec.authorization to enforce ACLs",
+             remove these keys, which restarts the pods, and set spec.authorization to enforce ACLs",
             keys.join(" and ")
         )
     })

@@ -9,6 +9,7 @@ use serde_json::json;
 use crate::cluster::build::listeners;
 use crate::cluster::names::{NODE_SPEC, Names, PLACEMENT, broker_pools, node_ids};
 use crate::cluster::{Facts, clients_ca, pods};
+use crate::managed::Grants;
 use crate::object::{ObjectExt, StatefulSetExt};
 use crate::users::ClusterFacts;
 use crate::{Kind, ObjectId};
@@ -106,4 +107,17 @@ pub fn facts_for_users(facts: &Facts, statuses: &[ListenerStatus]) -> ClusterFac
         users.enforces_acls = brokers.iter().any(enforces);
     }
     users
+}
+
+/// The grants of the spec. The name of a removed super user stays reserved until no pod has it.
+pub fn grants(facts: &Facts) -> Grants {
+    let mut grants = Grants::from(&facts.cluster.spec);
+    let running =
+        pods::all(facts).filter_map(|(_, pod)| NodeSpec::from_json(pod.annotation(NODE_SPEC)?).ok());
+    for name in running.filter_map(|spec| spec.security.authorization).flat_map(|it| it.super_users) {
+        if !grants.super_users.contains(&name) {
+            grants.super_users.push(name);
+        }
+    }
+    grants
 }

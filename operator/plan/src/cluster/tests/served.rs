@@ -61,3 +61,18 @@ fn a_change_of_listeners_is_published_after_the_last_restart() {
         assert_eq!(users, expected);
     }
 }
+
+#[test]
+fn the_name_of_a_removed_super_user_stays_reserved_while_a_pod_has_it() {
+    let authorization =
+        |names: Value| serde_json::from_value(json!({"type": "simple", "superUsers": names})).unwrap();
+    let mut world = World::new(demo());
+    world.facts.cluster.spec.authorization = authorization(json!(["admin"]));
+    world.reconcile();
+    world.start_pod("demo");
+    world.facts.cluster.spec.authorization = authorization(json!(["root"]));
+    assert_eq!(crate::cluster::grants(&world.facts).super_users, ["root", "admin"]);
+    world.reconcile();
+    world.start_pod("demo");
+    assert_eq!(crate::cluster::grants(&world.facts).super_users, ["root"]);
+}
