@@ -212,16 +212,17 @@ KafkaLogDirectoryFull:
   series:
     'ottla_log_dir_full{$pod0, dir="/var/lib/ottla/log"}': 0 1 0
 
+# The stage `monitoring` makes this one fire with a real failure.
 OfflineLogDirectoryCount:
-- name: a directory is offline
-  at: 2m
-  fires: '$pod0'
+- name: a volume has stopped a broker
+  at: 1m
+  fires: '$pod0, persistentvolumeclaim="data-main-nodes-0"'
   series:
-    'kafka_log_logmanager_offlinelogdirectorycount{$broker0}': 1x2
-- name: none is offline
+    'ottla_operator_cluster_failed_volume{$resource, cluster_pod="main-nodes-0", persistentvolumeclaim="data-main-nodes-0"}': 1x2
+- name: the cluster is stalled for another reason
   at: 2m
   series:
-    'kafka_log_logmanager_offlinelogdirectorycount{$broker0}': '0x2'
+    'ottla_operator_cluster_condition{$resource, condition="Stalled", status="True", reason="OOMKilled"}': 1x2
 
 KafkaCorruptSegments:
 - name: no replica has the records

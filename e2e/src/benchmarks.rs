@@ -6,6 +6,7 @@
 mod cases;
 mod cluster;
 pub mod fleet;
+mod isolation;
 mod load;
 mod mirror;
 mod offsets;

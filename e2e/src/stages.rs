@@ -59,6 +59,7 @@ mod security;
 mod sim;
 mod sim_links;
 mod sim_mutations;
+mod slow_disks;
 mod storage_oracle;
 mod streams;
 mod test;

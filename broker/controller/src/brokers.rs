@@ -26,7 +26,8 @@ const IN_CONTROLLED_SHUTDOWN: i8 = 1;
 /// previous incarnation loses its leaderships. The same incarnation only amends its registration.
 ///
 /// A second live incarnation of an id is rejected, except on the controller's own node: this process holds the log
-/// directories, so the previous one has exited and its session need not expire.
+/// directories, so the previous one has exited and its session need not expire. Nor need a session that this controller
+/// has only presumed, as after all nodes were killed, if the new incarnation has the old one's directories and address.
 pub fn decide_register_broker(
     context: &Context<'_>,
     heartbeats: &mut Heartbeats,
@@ -64,6 +65,7 @@ fn register_broker(
         // Only a clean shutdown leaves the epoch on disk, so the registered process has exited.
         && request.previous_broker_epoch != existing.epoch.0
         && heartbeats.has_session(id, existing.epoch, context.now)
+        && !(heartbeats.is_presumed(id) && has_taken_over(request, existing))
     {
         let message = format!("another live broker has id {id}");
         return Err(ApiError::new(ErrorCode::DuplicateBrokerRegistration, message));
@@ -134,6 +136,17 @@ fn register_broker(
     }
     let response = BrokerRegistrationResponse { broker_epoch: epoch.0, ..Default::default() };
     Ok(Decision { records, response })
+}
+
+/// Whether a new incarnation has locked the registered one's log directories and listens at one of its addresses, neither
+/// of which two processes can do at once.
+fn has_taken_over(request: &BrokerRegistrationRequest, existing: &BrokerRegistration) -> bool {
+    let has_address = |old: &image::Endpoint| {
+        request.listeners.iter().any(|new| new.host == old.host && new.port == old.port)
+    };
+    !existing.log_dirs.is_empty()
+        && existing.log_dirs.iter().all(|dir| request.log_dirs.contains(dir))
+        && existing.listeners.iter().any(has_address)
 }
 
 fn check_log_dirs(

@@ -14,6 +14,8 @@ struct BrokerSession {
     last_contact: Option<Instant>,
     /// The last heartbeat, even while fenced, as during log recovery.
     last_heartbeat: Option<Instant>,
+    /// Whether this controller has taken the session over, and has not heard from the broker itself.
+    is_presumed: bool,
     /// Whether its process has exited since.
     has_exited: bool,
     /// The metadata offset that it last reported.
@@ -47,6 +49,7 @@ impl Heartbeats {
                 epoch: broker.epoch,
                 last_contact,
                 last_heartbeat: (!broker.fenced).then_some(now),
+                is_presumed: true,
                 has_exited: false,
                 metadata_offset: Offset::UNKNOWN,
                 registered_at: log_end.plus(-1),
@@ -65,12 +68,18 @@ impl Heartbeats {
         })
     }
 
+    /// Whether the broker has sent this controller no heartbeat since it became active.
+    pub(crate) fn is_presumed(&self, id: NodeId) -> bool {
+        self.brokers.get(&id).is_some_and(|session| session.is_presumed)
+    }
+
     /// A new incarnation is registered, fenced, by the record at `registered_at`.
     pub(crate) fn register(&mut self, id: NodeId, epoch: BrokerEpoch, registered_at: Offset) {
         let session = BrokerSession {
             epoch,
             last_contact: None,
             last_heartbeat: None,
+            is_presumed: false,
             has_exited: false,
             metadata_offset: Offset::UNKNOWN,
             registered_at,
@@ -90,7 +99,7 @@ impl Heartbeats {
         if let Some(session) = self.brokers.get_mut(&id) {
             session.last_contact = (!fenced).then_some(now);
             session.last_heartbeat = (!is_last).then_some(now);
-            session.has_exited = false;
+            (session.is_presumed, session.has_exited) = (false, false);
             session.metadata_offset = metadata_offset;
         }
     }

@@ -57,6 +57,11 @@ pub trait Disk: Clone + Send + Sync + 'static {
     /// Opens a file. Inline.
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Self::File>;
 
+    /// How many inline calls are stuck on the volume of `path`.
+    fn stalled_call_count(&self, _path: &Path) -> usize {
+        0
+    }
+
     /// The entries of a directory, sorted by name.
     fn list(&self, dir: &Path) -> impl Future<Output = io::Result<Vec<DirEntry>>> + Send;
 

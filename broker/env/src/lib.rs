@@ -6,8 +6,8 @@
 //!
 //! There are two kinds of disk calls. *Inline* calls (open, write, cached read) are synchronous and run on the request's
 //! own task, under short locks. In the simulator they return immediately and accumulate latency, which [`Env::settle`]
-//! waits out. A task that made inline calls awaits it before responding, so that a hung disk stalls the node as it would
-//! stall a real worker thread. *Blocking* calls (fsync, uncached read, directory operations) are futures.
+//! waits out. A task that made inline calls awaits it before responding, so that a hung disk delays the response. In
+//! production, a thread that is stuck in one is replaced. *Blocking* calls (fsync, uncached read, directory operations) are futures.
 
 mod disk;
 #[cfg(feature = "machine")]
@@ -51,6 +51,17 @@ pub trait Env: Clone + Send + Sync + 'static {
 
     /// Runs `task` until it completes or the node's process exits. `name` is for traces and metrics.
     fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static);
+
+    /// This environment with threads that only its own tasks and sockets use: those of the metadata quorum and of
+    /// heartbeats.
+    fn reserved(&self) -> Self {
+        self.clone()
+    }
+
+    /// Runs `wait`, which blocks its thread for long. Other tasks continue on another thread meanwhile.
+    fn block<T>(wait: impl FnOnce() -> T) -> T {
+        wait()
+    }
 
     /// Runs a computation that would hold up other tasks. In production it gets a thread of its own.
     fn compute<T: Send + 'static>(

@@ -2,7 +2,7 @@
 //!
 //! A request's work stays on its task, except for blocking disk calls (fsync, uncached reads, directory operations).
 //! These run on at most [`BLOCKING_THREADS_MAX`] threads, which exit when idle. DNS lookups never use those threads. An
-//! idle environment uses almost no memory or CPU.
+//! idle environment uses almost no memory or CPU. A broker adds threads with [`Machine::for_node`].
 //!
 //! Everything here must be called inside [`run`].
 
@@ -10,36 +10,35 @@ mod disk;
 mod net;
 mod resolver;
 mod socket_buffers;
+mod standby;
 #[cfg(test)]
 mod tests;
+mod threads;
 mod tls;
+mod volume;
 
 use std::collections::BTreeMap;
 use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use model::{Instant, TimestampMs};
+use tokio::runtime::Handle;
+
+use threads::Runtimes;
+use volume::Volume;
 
 pub use disk::{MachineDisk, MachineFile, MachineLock};
 pub use net::{MachineConn, MachineListener, MachineNet, MachineReader, MachineWriter};
 pub use socket_buffers::limit_socket_buffers;
 pub use tls::{ClientAuth, Tls, TlsAlgorithms, TlsError, TlsIdentity, TlsPolicy};
 
-/// The maximum number of threads for blocking disk calls.
+/// The maximum number of threads for the blocking calls of one volume.
 pub const BLOCKING_THREADS_MAX: usize = 8;
 
-/// How many of those threads may compute at once, so that the others are always free for the disk.
+/// How many computations run at once.
 const COMPUTING_THREADS_MAX: usize = 2;
-
-/// How long an idle blocking thread is kept.
-const BLOCKING_THREAD_KEEP_ALIVE: Duration = Duration::from_secs(5);
-
-/// How long a hung disk may delay the return of [`run`].
-const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(100);
-
-/// The virtual size of a thread's stack; only touched pages use memory.
-const STACK_BYTES: usize = 1 << 20;
 
 /// The environment of this process. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -47,6 +46,11 @@ pub struct Machine {
     origin: std::time::Instant,
     disk: MachineDisk,
     net: MachineNet,
+    runtimes: Arc<Runtimes>,
+    /// The runtime of [`Env::reserved`](crate::Env::reserved).
+    reserved: Option<Handle>,
+    /// Where tasks are spawned; `None` for the runtime of the spawning task.
+    tasks: Option<Handle>,
 }
 
 /// Runs `main` on `worker_threads` threads (at least one) and returns its output. Unfinished tasks are dropped.
@@ -57,21 +61,19 @@ where
     F: Future<Output = T> + Send + 'static,
     T: Send + 'static,
 {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(worker_threads.max(1))
-        .max_blocking_threads(BLOCKING_THREADS_MAX)
-        .thread_keep_alive(BLOCKING_THREAD_KEEP_ALIVE)
-        .thread_stack_size(STACK_BYTES)
-        .thread_name("ottla")
-        .enable_io()
-        .enable_time()
-        .build()?;
-    let machine =
-        Machine { origin: std::time::Instant::now(), disk: MachineDisk::new(), net: MachineNet::default() };
+    let (runtime, runtimes) = (threads::workers("ottla", worker_threads)?, Arc::<Runtimes>::default());
+    let machine = Machine {
+        origin: std::time::Instant::now(),
+        disk: MachineDisk::new(vec![Volume::new(&runtimes, PathBuf::new(), false)?]),
+        net: MachineNet::default(),
+        runtimes: Arc::clone(&runtimes),
+        reserved: None,
+        tasks: None,
+    };
     // Run on a worker: on the calling thread, each of main's steps would cost a cross-thread wake-up.
     let main = main(machine);
     let result = runtime.block_on(async { tokio::spawn(main).await });
-    runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
+    runtimes.shut_down(runtime);
     match result {
         Ok(output) => Ok(output),
         Err(error) => std::panic::resume_unwind(error.into_panic()),
@@ -79,6 +81,18 @@ where
 }
 
 impl Machine {
+    /// This machine with the threads of a node: a runtime for [`Env::reserved`](crate::Env::reserved), blocking threads
+    /// for each of `dirs`, which may be nested, and a replacement for a worker whose inline call stalls in one of them.
+    ///
+    /// Fails if threads cannot be started.
+    pub fn for_node(&self, dirs: impl IntoIterator<Item = PathBuf>) -> io::Result<Self> {
+        let reserved = self.runtimes.keep(threads::workers("ottla-quorum", 1)?);
+        let dirs = dirs.into_iter().chain([PathBuf::new()]);
+        let volumes = dirs.map(|dir| Volume::new(&self.runtimes, dir, true)).collect::<io::Result<_>>()?;
+        let tasks = Some(Handle::current());
+        Ok(Self { disk: MachineDisk::new(volumes), reserved: Some(reserved), tasks, ..self.clone() })
+    }
+
     /// This machine with `tls` applied to every socket that it listens or connects on.
     pub fn with_tls(&self, tls: Arc<Tls>) -> Self {
         Self { net: MachineNet { tls: Some(tls), ..self.net.clone() }, ..self.clone() }
@@ -118,7 +132,7 @@ impl crate::Env for Machine {
             let _permit = permit;
             Ok(work())
         };
-        match disk::blocking(work).await {
+        match volume::blocking(&Handle::current(), work).await {
             Ok(output) => output,
             // The process is exiting.
             Err(_) => std::future::pending().await,
@@ -133,7 +147,19 @@ impl crate::Env for Machine {
     }
 
     fn spawn(&self, _name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
-        drop(tokio::spawn(task));
+        drop(match &self.tasks {
+            Some(runtime) => runtime.spawn(task),
+            None => tokio::spawn(task),
+        });
+    }
+
+    fn reserved(&self) -> Self {
+        let net = MachineNet { runtime: self.reserved.clone(), ..self.net.clone() };
+        Self { tasks: self.reserved.clone(), net, ..self.clone() }
+    }
+
+    fn block<T>(wait: impl FnOnce() -> T) -> T {
+        standby::replaced(wait)
     }
 
     async fn sleep_until(&self, deadline: Instant) {

@@ -141,6 +141,8 @@ pub struct NodeConfig {
     /// `ottla.replication.by.inter.broker.listener.only`: whether replica fetches on other listeners are rejected. A
     /// client that poses as a caught-up follower could get records committed that only the leader has.
     pub restricts_replica_fetches: bool,
+    /// `replica.fetch.max.bytes`, at least 1.
+    pub replica_fetch_bytes_max: i32,
     /// `ottla.peer.domain`.
     pub peer_domain: PeerDomain,
     /// The first of `controller.listener.names`: the listener for requests to controllers.
@@ -255,6 +257,7 @@ impl NodeConfig {
             listeners: Vec::new(),
             inter_broker_listener: "PLAINTEXT".to_owned(),
             restricts_replica_fetches: false,
+            replica_fetch_bytes_max: 1 << 20,
             peer_domain: PeerDomain::default(),
             controller_listener: "CONTROLLER".to_owned(),
             log_dirs: vec![log_dir],

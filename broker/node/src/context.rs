@@ -1,5 +1,7 @@
 //! The context that all parts of a node share: the environment, the configuration, the node's identity and its tasks.
 
+mod stall_lock;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
@@ -12,6 +14,8 @@ use tokio::sync::{Notify, oneshot, watch};
 
 use crate::config::NodeConfig;
 use crate::metrics::Metrics;
+
+pub(crate) use stall_lock::{STALL_CHECK_INTERVAL, StallLock};
 
 /// The state of a node that belongs to no single part. It refers to none of them.
 pub(crate) struct NodeContext<E: Env> {
@@ -99,8 +103,24 @@ impl<E: Env> NodeContext<E> {
 
     /// Spawns a task that is cancelled when the node stops.
     pub(crate) fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
+        self.spawn_on(&self.env, name, task);
+    }
+
+    /// Like [`NodeContext::spawn`], on the threads that are [reserved](Env::reserved) for the quorum and heartbeats. The
+    /// task must not lock a partition.
+    pub(crate) fn spawn_reserved(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
+        self.spawn_on(&self.env.reserved(), name, task);
+    }
+
+    /// Like [`NodeContext::spawn`], on the threads of `env`.
+    pub(crate) fn spawn_on(
+        &self,
+        env: &E,
+        name: &'static str,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
         let mut stopping = self.stopping.subscribe();
-        self.env.spawn(name, async move {
+        env.spawn(name, async move {
             tokio::select! {
                 biased;
                 _ = stopping.wait_for(|stopping| *stopping) => {}

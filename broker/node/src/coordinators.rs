@@ -38,11 +38,9 @@ impl<E: Env> Coordinators<E> {
         }
     }
 
-    /// Starts the timers, and the writing of transaction markers.
+    /// Starts the writing of transaction markers.
     pub(crate) fn start(self: &Arc<Self>) {
-        self.transactions.runtime.start();
         self.start_completing_transactions();
-        self.groups.runtime.start();
     }
 
     /// Unloads all coordinators, and fails the requests that wait for them.

@@ -30,7 +30,7 @@ use crate::config::{ListenerRole, NodeConfig};
 use crate::context::NodeContext;
 use crate::handlers::BrokerParts;
 use crate::logs::{LogDirs, ShutdownState, lock_directories, prepare_space};
-use crate::network::{BoundListener, ListenerOf, SocketServer};
+use crate::network::{BoundListener, ListenerOf, SocketServer, env_of_listener};
 use crate::raft::{
     ControllerChannel, MetadataCache, MetadataLog, MetadataLogError, OpenMetadataLog, RecordError,
 };
@@ -128,7 +128,7 @@ impl<E: Env> Node<E> {
         let bootstrap = bootstrap::Bootstrap::read(&env, &config, log_dir).await?;
         let files = FileCache::new(&env, config.log_file_count_max);
         let raft = OpenMetadataLog {
-            env: env.protected_as(&config.controller_listener),
+            env: env.reserved().protected_as(&config.controller_listener),
             dir: metadata_partition_dir(log_dir.path()),
             files: Arc::clone(&files),
             config: metadata_log_config(&config),
@@ -210,7 +210,7 @@ impl<E: Env> Node<E> {
         self.logs.start(Arc::clone(&self.raft), Arc::clone(&self.controller));
         broker.replicas.start();
         broker.coordinators.start();
-        self.context.spawn("heartbeat", Arc::clone(&self.membership).heartbeat_loop());
+        self.context.spawn_reserved("heartbeat", Arc::clone(&self.membership).heartbeat_loop());
         self.context.spawn_periodic(
             "retry",
             RETRY_INTERVAL,
@@ -264,7 +264,7 @@ async fn bind<E: Env>(
             port: listener.port,
             reason,
         };
-        let env = env.protected_as(&listener.name);
+        let env = env_of_listener(env, listener.role).protected_as(&listener.name);
         let socket = env.net().listen(&listener.host, listener.port).await.map_err(fail)?;
         let port = socket.local_addr().map_err(fail)?.port();
         let bound = BoundListener::new(listener, port);

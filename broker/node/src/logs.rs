@@ -16,11 +16,13 @@ mod remove;
 mod scrub;
 mod shutdown_state;
 mod space;
+mod stalls;
 mod table;
 mod topic_config;
 mod unopened;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use env::Env;
 use model::{TopicPartition, Uuid};
@@ -37,6 +39,7 @@ pub(crate) use failure::{CorruptSegment, DiskFailures};
 pub(crate) use open::{Opening, create_files, create_files_with};
 pub(crate) use shutdown_state::ShutdownState;
 pub(crate) use space::prepare_space;
+pub(crate) use stalls::{STALLED_CALL_COUNT_MAX, is_directory_stalled};
 
 /// A topic id and a partition index. A topic that is deleted and created again has other keys.
 pub(crate) type PartitionKey = (Uuid, i32);
@@ -46,6 +49,9 @@ pub(crate) trait LogOwner<E: Env>: LogAccess<E> + 'static {
     fn at(&self) -> &TopicPartition;
 
     fn key(&self) -> PartitionKey;
+
+    /// Like [`LogAccess::with`], but `None` while a disk call under the lock is stalled. For work on many logs.
+    fn try_with<R>(&self, operation: impl FnOnce(&mut Log<E>) -> R) -> Option<R>;
 
     /// Called after each successful flush.
     fn on_flushed(&self);
@@ -64,6 +70,8 @@ pub(crate) struct LogManager<E: Env, P> {
     pub(crate) failures: Arc<DiskFailures<E>>,
     files: Arc<FileCache<E>>,
     flusher: Flusher<P>,
+    /// Whether any log has ever had `flush.ms`.
+    has_timed_flushes: AtomicBool,
 }
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
@@ -74,8 +82,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         files: Arc<FileCache<E>>,
     ) -> Self {
         let failures = Arc::new(DiskFailures::new(Arc::clone(&node)));
-        let (table, unopened, flusher) = Default::default();
-        Self { node, metadata, dirs, table, unopened, failures, files, flusher }
+        let (table, unopened, flusher, has_timed_flushes) = Default::default();
+        Self { node, metadata, dirs, table, unopened, failures, files, flusher, has_timed_flushes }
     }
 
     pub(crate) fn open_file_count(&self) -> usize {

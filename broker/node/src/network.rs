@@ -21,6 +21,7 @@ use env::Env;
 use parking_lot::Mutex;
 use security::Requester;
 
+use crate::config::ListenerRole;
 use crate::context::NodeContext;
 use crate::raft::{ActiveController, MetadataCache};
 use acceptor::ConnectionCounts;
@@ -82,7 +83,12 @@ impl<E: Env> SocketServer<E> {
     /// Accepts connections on these sockets until the node stops.
     pub(crate) fn serve(self: &Arc<Self>, sockets: Vec<(ListenerOf<E>, BoundListener)>) {
         for (socket, listener) in sockets {
-            self.node.spawn("listener", acceptor::accept(Arc::clone(self), socket, Arc::new(listener)));
+            let env = env_of_listener(&self.node.env, listener.role);
+            self.node.spawn_on(
+                &env,
+                "listener",
+                acceptor::accept(Arc::clone(self), socket, Arc::new(listener)),
+            );
         }
     }
 
@@ -92,5 +98,13 @@ impl<E: Env> SocketServer<E> {
 
     pub(crate) fn memory_pools(&self) -> Vec<MemoryPoolView> {
         self.request_memory.views()
+    }
+}
+
+/// The environment of a listener and its connections. A controller's carry the quorum's requests and the heartbeats.
+pub(crate) fn env_of_listener<E: Env>(env: &E, role: ListenerRole) -> E {
+    match role {
+        ListenerRole::Controller => env.reserved(),
+        ListenerRole::Broker => env.clone(),
     }
 }

@@ -14,6 +14,7 @@ mod read_positions;
 mod repair;
 mod throttle;
 mod truncation;
+mod watch;
 
 use std::sync::Arc;
 
@@ -33,7 +34,9 @@ use throttle::ReplicationThrottle;
 use truncation::Truncations;
 
 pub(crate) use assignment::LeadershipListener;
-pub(crate) use fetch_session::{FetchContext, PartitionFetch, PartitionResult, SessionRequest, TopicKey};
+pub(crate) use fetch_session::{
+    Activity, FetchContext, PartitionFetch, PartitionResult, ReadConditions, SessionRequest, TopicKey,
+};
 pub(crate) use partition::{LeaderAppend, Partition, PartitionError};
 pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST, connect_to_broker};
 pub(crate) use read::{FetchParams, PartitionRead, read_allowed};
@@ -131,6 +134,13 @@ impl<E: Env> ReplicaManager<E> {
     pub(crate) fn partition(&self, topic: &str, partition: i32) -> Result<Arc<Partition<E>>, ErrorCode> {
         let found = self.logs.table.by_name(topic, partition);
         found.ok_or_else(|| self.unknown_partition(&TopicKey::Name(topic.into()), partition))
+    }
+
+    /// See [`Partition::readable`]. Does not wait for a partition that is not on this broker.
+    pub(crate) async fn readable(&self, topic: &str, partition: i32) {
+        if let Some(partition) = self.logs.table.by_name(topic, partition) {
+            partition.readable(&self.node.env).await;
+        }
     }
 
     /// The error code for a partition that is not on this broker.

@@ -156,6 +156,29 @@ impl LeaderView {
         Some(has_start_changed)
     }
 
+    /// Records that a follower still had the whole log at `at`, when its fetch session left the partition out.
+    pub fn on_idle_fetch(&mut self, id: NodeId, at: Instant) {
+        if let Some(follower) = self.followers.get_mut(&id).filter(|it| it.log_end >= it.leader_end) {
+            follower.fetched_at = follower.fetched_at.max(at);
+            follower.caught_up_at = follower.caught_up_at.max(at);
+        }
+    }
+
+    /// Whether a replica is in the ISR.
+    pub fn is_in_sync(&self, id: NodeId) -> bool {
+        self.assignment.isr.contains(&id)
+    }
+
+    /// Whether time alone cannot give [`LeaderView::next_isr`] anything to do: all replicas are in sync, have the log up
+    /// to `leader_end` and have disk space, and no request is open.
+    pub fn is_settled(&self, leader_end: Offset) -> bool {
+        self.followers.iter().all(|(id, follower)| follower.log_end >= leader_end && self.is_in_sync(*id))
+            && !self.is_request_in_flight
+            && !self.has_unknown_outcome
+            && self.pending_isr.is_empty()
+            && self.full.is_empty()
+    }
+
     /// Adds a follower that has caught up to the maximal ISR, and returns whether it did. The high watermark then waits
     /// for the follower until [`LeaderView::next_isr`] decides; otherwise a busy leader would always be ahead again by
     /// then.

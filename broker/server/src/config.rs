@@ -135,6 +135,7 @@ fn node_config(
         listeners: listeners.own,
         inter_broker_listener: listeners.inter_broker,
         restricts_replica_fetches: entries.own_boolean(keys::REPLICATION_ONLY)?,
+        replica_fetch_bytes_max: entries.int("replica.fetch.max.bytes").max(1),
         peer_domain: node::PeerDomain::new(entries.own_text(keys::PEER_DOMAIN)),
         controller_listener: listeners.controller,
         log_dirs: log_dirs(entries.properties)?,

@@ -64,7 +64,11 @@ pub fn run(options: Options) -> Result<(), Failure> {
     machine::run(options.worker_threads.unwrap_or(cpu_count.min(threads_max)), |env| {
         serve(env, settings, options)
     })
-    .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot start threads: {error}")))?
+    .map_err(thread_failure)?
+}
+
+fn thread_failure(error: std::io::Error) -> Failure {
+    Failure::new(ExitCode::Other, format_args!("cannot start threads: {error}"))
 }
 
 pub(crate) fn read_settings(options: &Options) -> Result<Settings, Failure> {
@@ -94,6 +98,8 @@ fn raise_open_file_limit() -> usize {
 async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(), Failure> {
     let Settings { node: config, memory, security, http_listener, reloads_advertised_listeners, remarks } =
         settings;
+    let metadata_dir = storage::metadata_partition_dir(&config.log_dirs[0]);
+    let env = env.for_node(config.log_dirs.iter().cloned().chain([metadata_dir])).map_err(thread_failure)?;
     let (env, certificates) = load_security(env, security).await?;
     let mut triggers = ShutdownTriggers::new(options.stop_on_stdin_eof)
         .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot handle signals: {error}")))?;

@@ -1,18 +1,19 @@
 //! Log operations that may wait for the disk. They do not hold the log's lock while they wait.
 
+use std::path::PathBuf;
+
 use env::{Env, FileOf};
 use model::{LeaderEpoch, Offset, TimestampMs};
 
 use crate::aborted_transaction::AbortedTransaction;
-use crate::error::{AppendError, LogError, ReadError, StorageError, TimestampedOffset};
-use crate::large_records::first_record;
+use crate::error::{AppendError, LogError, ReadError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
 use crate::log::{AppendInfo, Dirtiness, Log, Reach, ReadRequest, ReadSlice, Removal, derive_transactions};
 use crate::mirrored_batches::MirroredBatches;
 use crate::pages::{Missing, Pages};
 use crate::produced_batch::ProducedBatch;
 
-/// An operation that needs more attempts than this is not making progress.
+/// An operation that needs more attempts than this, without getting to a later segment, is not making progress.
 const ATTEMPT_COUNT_MAX: usize = 1000;
 
 /// A log protected by its owner's lock, which is only held briefly.
@@ -99,36 +100,6 @@ async fn is_intact<E: Env>(log: &impl LogAccess<E>, slice: &ReadSlice<FileOf<E>>
     match &slice.unverified {
         Some(unverified) => Ok(unverified.verify(log, u64::MAX).await?.is_some() && !unverified.repeats_read),
         None => Ok(true),
-    }
-}
-
-/// Finds the first record with this timestamp or a later one. The caller discards a result that its client may not see.
-pub async fn offset_for_timestamp<E: Env>(
-    log: &impl LogAccess<E>,
-    timestamp: TimestampMs,
-) -> Result<Option<TimestampedOffset>, ReadError> {
-    let mut from = Offset(0);
-    loop {
-        let found = attempt(log, |log, pages| log.find_timestamp(timestamp, from, pages)).await?;
-        let Some(batch) = found else { return Ok(None) };
-        let record =
-            first_record(log, &batch, |at, offset| at >= timestamp && offset >= batch.log_start_offset)
-                .await?;
-        if record.is_some() {
-            return Ok(record);
-        }
-        // The header's maximum timestamp is later than those of the records, or the log starts within the batch.
-        from = batch.header.next_offset();
-    }
-}
-
-/// The first record that has the largest timestamp of the log.
-pub async fn max_timestamp_offset<E: Env>(
-    log: &impl LogAccess<E>,
-) -> Result<Option<TimestampedOffset>, ReadError> {
-    match attempt(log, |log, pages| log.find_max_timestamp(pages)).await? {
-        Some(batch) => first_record(log, &batch, |at, _| at == batch.header.indexed_timestamp()).await,
-        None => Ok(None),
     }
 }
 
@@ -260,7 +231,7 @@ pub(crate) async fn attempt<E: Env, T, X: Attempt>(
     mut operation: impl FnMut(&mut Log<E>, &Pages) -> Result<T, X>,
 ) -> Result<T, X> {
     let mut pages = Pages::default();
-    let mut attempt_count = 0;
+    let (mut attempt_count, mut furthest) = (0, PathBuf::new());
     let mut failed: Option<(Missing, ReadError)> = None;
     loop {
         let (result, env) = log.with(|log| {
@@ -272,6 +243,12 @@ pub(crate) async fn attempt<E: Env, T, X: Attempt>(
         attempt_count += 1;
         let missing = result.as_ref().err().and_then(Attempt::missing);
         let (Some(missing), Some((env, renaming))) = (missing, env) else { return result };
+        // The files of a segment are named after its base offset, with leading zeros.
+        if let Missing::Bytes { path, .. } = missing
+            && *path > furthest
+        {
+            (attempt_count, furthest) = (0, path.clone());
+        }
         if attempt_count == ATTEMPT_COUNT_MAX {
             return result;
         }

@@ -41,6 +41,7 @@ mod small_file;
 mod snapshot_file;
 #[cfg(test)]
 mod testing;
+mod time_lookup;
 mod transaction_index;
 mod transaction_marker;
 mod verification;
@@ -49,8 +50,8 @@ mod verified_ranges;
 pub use aborted_transaction::AbortedTransaction;
 pub use access::{
     LogAccess, append_as_follower, append_as_leader, append_mirrored, create, delete_old_segments, dirtiness,
-    flush, flush_all, max_timestamp_offset, offset_for_timestamp, read, read_committed, retire,
-    truncate_fully_and_start_at, truncate_to, wait_for_file_io,
+    flush, flush_all, read, read_committed, retire, truncate_fully_and_start_at, truncate_to,
+    wait_for_file_io,
 };
 pub use bootstrap_file::{read_bootstrap, write_bootstrap};
 pub use checkpoint::OffsetCheckpoint;
@@ -86,5 +87,6 @@ pub use snapshot_file::{
     PartialSnapshot, SnapshotHead, SnapshotId, SnapshotReader, SnapshotWriter, list_snapshots,
     remove_snapshots_before,
 };
+pub use time_lookup::{max_timestamp_offset, offset_for_timestamp};
 pub use transaction_marker::TransactionMarker;
 pub use verification::{scrub_segment, scrub_transactions, verify_again};

@@ -50,7 +50,7 @@ pub(crate) use corruption::SET_ASIDE_SUFFIX;
 pub(crate) use derivation::{Derived, LostMarker, Outcome, is_filler};
 pub use open::OpenLog;
 pub(crate) use open::{is_leftover, parse_offset};
-pub(crate) use read::FoundBatch;
+pub(crate) use read::{FoundBatch, SearchRange};
 pub use read::{ReadRequest, ReadSlice};
 pub(crate) use rederive::{Reach, derive_transactions};
 pub(crate) use relocation::SUPERSEDES_FILE_NAME;

@@ -619,8 +619,9 @@ impl Segment {
         self.find_batch(location, pages, start, |header| header.last_offset() >= offset)
     }
 
-    /// The first batch from `offset` on that has a record of `timestamp` or later.
-    pub fn batch_at_or_after_timestamp<E: Env>(
+    /// The batch from `offset` on at which a search for `timestamp` starts. The time index has no entry between batches
+    /// of one timestamp, so the search may be long.
+    pub fn search_start_for_timestamp<E: Env>(
         &self,
         location: &LogLocation<E>,
         pages: &Pages,
@@ -632,13 +633,7 @@ impl Segment {
             segment.time_index.find(segment.base, stored, |entry| entry.timestamp < timestamp)
         })?;
         let from = entry.map_or(offset, |entry| entry.offset.max(offset));
-        let Some((start, _)) = self.batch_at_or_after(location, pages, from)? else {
-            return Ok(None);
-        };
-        self.find_batch(location, pages, start, |header| {
-            (header.max_timestamp.0 >= timestamp || header.has_unset_max_timestamp())
-                && header.last_offset() >= offset
-        })
+        self.batch_at_or_after(location, pages, from)
     }
 
     /// The last boundary up to `end` and the position `limit`. The batch `first`, at its position, is before both.

@@ -140,14 +140,6 @@ groups:
       summary: A log directory is full.
       description: '{{ $labels.dir }} of pod {{ $labels.namespace }}/{{ $labels.pod }} accepts no records.'
       runbook_url: docs/runbooks/alerts.md#kafkalogdirectoryfull
-  - alert: OfflineLogDirectoryCount
-    expr: max by (namespace, kafka_cluster, pod) (kafka_log_logmanager_offlinelogdirectorycount{ottla_component="broker"}) > 0
-    for: 1m
-    labels: {severity: critical}
-    annotations:
-      summary: A log directory has failed.
-      description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value }} offline log directories.'
-      runbook_url: docs/runbooks/alerts.md#offlinelogdirectorycount
   - alert: KafkaCorruptSegments
     expr: max by (namespace, kafka_cluster, pod) (ottla_log_corrupt_segments) > 0
     for: 15m
@@ -229,6 +221,17 @@ groups:
       summary: A cluster is not available.
       description: 'Clients may be unable to use {{ $labels.namespace }}/{{ $labels.kafka_cluster }}.'
       runbook_url: docs/runbooks/alerts.md#kafkaclusterunavailable
+  # The broker exits at once, so its own gauge is never scraped.
+  - alert: OfflineLogDirectoryCount
+    expr: |-
+      max by (namespace, kafka_cluster, pod, persistentvolumeclaim) (label_replace(label_replace(label_replace(
+        ottla_operator_cluster_failed_volume,
+      "namespace", "$1", "cluster_namespace", "(.*)"), "kafka_cluster", "$1", "cluster", "(.*)"), "pod", "$1", "cluster_pod", "(.*)")) > 0
+    labels: {severity: critical}
+    annotations:
+      summary: A log directory has failed.
+      description: 'An I/O error of volume {{ $labels.persistentvolumeclaim }} has stopped the broker in pod {{ $labels.namespace }}/{{ $labels.pod }}.'
+      runbook_url: docs/runbooks/alerts.md#offlinelogdirectorycount
   - alert: KafkaClusterStalled
     expr: max by (namespace, kafka_cluster) (ottla:cluster_condition{condition="Stalled", status="True"})
     for: 10m

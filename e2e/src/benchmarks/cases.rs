@@ -8,7 +8,8 @@ use anyhow::{Context as _, Result, ensure};
 use super::load::{self, Load};
 use super::report::Metric;
 use super::{
-    Reading, Scale, cluster, mirror, offsets, rebalances, security, transactions, validation, warm_broker,
+    Reading, Scale, cluster, isolation, mirror, offsets, rebalances, security, transactions, validation,
+    warm_broker,
 };
 use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
@@ -135,6 +136,24 @@ pub const CASES: &[Case] = &[
         number: "29",
         about: "One broker, rebalances: 10 members on 900 partitions and 200 on 2,000 in both group protocols, and 1,000 on 10,000 in the consumer protocol. Members send a heartbeat every 500 ms, unless a row says otherwise.",
         run: rebalances::run,
+    },
+    Case {
+        number: "30",
+        about: "Three brokers: one 1,024-byte record at a time with `acks=all`, alone and beside 10,000 idle partitions, all with replication factor 3.",
+        run: |context, kind, scale| isolation::idle(context, kind, scale, 10_000),
+    },
+    Case {
+        number: "30a",
+        about: "Case 30 beside 100,000 idle partitions. Only Ottla runs at full load, because Apache Kafka would keep 300,000 files open.",
+        run: |context, kind, scale| match kind {
+            Kind::Kafka if scale.divisor == 1 => Ok(Vec::new()),
+            _ => isolation::idle(context, kind, scale, 100_000),
+        },
+    },
+    Case {
+        number: "31",
+        about: "Three brokers: the producer of case 30, while `strace` holds one write to another partition in the same log directory for 6 seconds.",
+        run: isolation::stalled,
     },
 ];
 

@@ -27,7 +27,7 @@ const DISK_BYTES: u64 = 16 << 30;
 /// The settings of a cluster with Kafka's default timeouts.
 pub const KAFKA_TIMEOUTS: &str = "min.insync.replicas=2\noffsets.topic.replication.factor=3\n";
 
-fn start(context: &Context, kind: Kind, settings: &str) -> Result<Cluster> {
+pub fn start(context: &Context, kind: Kind, settings: &str) -> Result<Cluster> {
     start_cluster(context, kind, settings, false)
 }
 
@@ -70,11 +70,11 @@ fn fill(context: &Context, cluster: &Cluster, topic: &str, records: u64) -> Resu
     load.options(&["-a", "-1", "-X", "linger.ms=10"]);
     // Statistics every 500 ms for a million records, and more often for a smaller load, which ends sooner.
     load.options(&["-T", &(records / 2000).max(1).to_string()]);
-    let cpu = || {
-        cluster.members.iter().try_fold(Cpu::default(), |sum, member| Ok(sum.plus(usage::cpu(member.id()?)?)))
-    };
-    let measured =
-        cases::measure_by(cpu, &load, || load.start_by(|program| cluster.network.command(program)))?;
+    let measured = cases::measure_by(
+        || cpu(cluster),
+        &load,
+        || load.start_by(|program| cluster.network.command(program)),
+    )?;
     Ok((measured, load))
 }
 
@@ -250,8 +250,13 @@ fn kill_controller(cluster: &mut Cluster, active: u8) -> Result<Duration> {
     Ok(killed.elapsed())
 }
 
+/// The CPU time of all nodes so far.
+pub fn cpu(cluster: &Cluster) -> Result<Cpu> {
+    cluster.members.iter().try_fold(Cpu::default(), |sum, member| Ok(sum.plus(usage::cpu(member.id()?)?)))
+}
+
 /// The total RSS of all nodes, in bytes.
-fn resident(cluster: &Cluster) -> Result<u64> {
+pub fn resident(cluster: &Cluster) -> Result<u64> {
     cluster.members.iter().map(|member| Ok(usage::memory(member.id()?)?.resident)).sum()
 }
 

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use anyhow::{Result, ensure};
 
 use super::cases::{CASES, Case};
-use super::{Scale, mirror, page, rebalances, transactions};
+use super::{Scale, isolation, mirror, page, rebalances, transactions};
 use crate::harness::broker::Kind;
 
 /// The header of a table of results, and the line below it.
@@ -77,6 +77,14 @@ const TARGETS: &[(&str, &str, Target)] = &[
     ("29", rebalances::LARGE_GROUP[0], TimesKafka(1.0)),
     ("29", rebalances::LARGE_GROUP[1], TimesKafka(1.0)),
     ("29", rebalances::LARGE_GROUP[2], TimesKafka(1.0)),
+    ("30", isolation::LATENCY_RATIO, Is(1.5)),
+    ("30", isolation::CPU_RATIO, Is(1.5)),
+    ("30", isolation::MEMORY, Is(4.0)),
+    ("30a", isolation::LATENCY_RATIO, Is(3.0)),
+    ("30a", isolation::CPU_RATIO, Is(3.0)),
+    ("30a", isolation::MEMORY, Is(4.0)),
+    ("31", isolation::STALLED[0], Is(100.0)),
+    ("31", isolation::STALLED[1], Is(100.0)),
 ];
 
 /// Readings of one metric of one case.

@@ -3,6 +3,7 @@
 pub mod host;
 pub mod member;
 pub mod nodes;
+pub mod stall;
 pub mod workload;
 
 use anyhow::{Result, ensure};

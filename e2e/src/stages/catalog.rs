@@ -41,6 +41,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("compat-franz-go", 90, "franz-go's own tests", &[Go, Root], super::compat_franz_go::run),
     Stage::extra("compat-kafka-tools", 45, "Apache Kafka's command line tools", &[Java], super::compat_kafka_tools::run),
     Stage::gate("failover", 15, "kill -9 of a leader among three nodes, under Kafka's Java clients", &[Java, Root], super::failover::run),
+    Stage::gate("slow-disks", 20, "stalled writes delay only their partitions, and cause no election", &[Root], super::slow_disks::run),
     Stage::extra("cluster", 380, "three nodes under kills, partitions, power cuts and bad disks; mixed with Apache Kafka", &[Java, Root], super::cluster::run),
     Stage::extra("streams", 90, "a Kafka Streams word count stays exact while its instances and the brokers are killed", &[Java, Root], super::streams::run),
     Stage::extra("connect", 90, "an exactly-once source of Kafka Connect, while its workers and the brokers are killed", &[Java, Root], super::connect::run),

@@ -4,6 +4,7 @@
 
 mod chart;
 mod dashboards;
+mod failed_volume;
 mod scrape;
 mod standard_alerts;
 mod status;
@@ -32,6 +33,8 @@ const SCENARIOS: &[Scenario] = &[
     scenario("every dashboard query returns data, and no alert is pending", healthy).isolated("healthy"),
     scenario("ottla status shows health, a held plan and a stalled topic", status::shows).isolated("status"),
     scenario("a crashed broker raises an alert with its labels", crashed).isolated("crash"),
+    scenario("a failed volume is named in the status and raises its alert", failed_volume::is_reported)
+        .isolated("failed-volume"),
 ];
 
 const MANIFEST: &str = "
@@ -148,7 +151,9 @@ fn healthy(lab: &Lab) -> Result<()> {
 
 /// The series of the alerts' firing cases that the cluster does not have with the same label names.
 fn missing_inputs(lab: &Lab, prometheus: &Prometheus) -> Result<Vec<String>> {
-    let cases = alerts::cases(lab.context)?;
+    let mut cases = alerts::cases(lab.context)?;
+    // Its series exists only after a failure, which another scenario causes.
+    cases.remove(failed_volume::ALERT);
     let firing = cases.values().flatten().filter(|case| case.fires.is_some());
     let selector = |series: &String| {
         let (name, labels) = series.trim_end_matches('}').split_once('{').unwrap_or((series, ""));

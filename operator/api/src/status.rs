@@ -77,6 +77,22 @@ pub struct KafkaClusterStatus {
     /// other brokers once all nodes are ready.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub balanced_brokers: Vec<i32>,
+    /// Volumes whose I/O errors have stopped a node. Each is listed until 15 minutes after that node has
+    /// last stopped and is running again, or until its pod is replaced.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pvc"]))]
+    pub failed_volumes: Vec<FailedVolume>,
+}
+
+/// A volume whose I/O error has stopped a node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct FailedVolume {
+    /// Name of the PersistentVolumeClaim.
+    pub pvc: String,
+    /// Name of the node's pod.
+    pub pod: String,
+    /// The error with which the container exited.
+    pub message: String,
 }
 
 /// What clients need to connect to a listener.

@@ -253,6 +253,9 @@ reasons! {
         /// Removing a broker would leave a partition in fewer racks. Keep a broker there, lower the replication
         /// factor, or use `ottla reassign`.
         TooFewRacks,
+        /// An I/O error of a volume has [stopped a node](../runbooks/volume-problems.md#a-volume-has-failed). The
+        /// message names the PVC.
+        VolumeFailed,
         /// A PVC [takes no more records](../runbooks/full-disk.md), or lacks the space for a partition that is
         /// to be moved to it.
         VolumeFull,

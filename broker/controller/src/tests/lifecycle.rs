@@ -149,6 +149,27 @@ fn a_cleanly_stopped_broker_registers_again_within_its_session() {
     assert_eq!(code(world.register_after(2, 2, epoch).error_code), ErrorCode::None);
 }
 
+/// When all nodes are killed, the next controller presumes that the brokers are alive.
+#[test]
+fn a_presumed_session_yields_only_to_a_broker_with_its_directories_and_address() {
+    let mut world = World::with_broker();
+    world.start_broker(2, 1);
+    let take_over = |world: &mut World| {
+        world.heartbeats = Heartbeats::at_leadership(&world.image, SESSION, world.next_offset, world.now);
+    };
+    take_over(&mut world);
+    let (mut elsewhere, mut other_disk) = (registration(2, 2), registration(2, 2));
+    elsewhere.listeners[0].port += 1;
+    other_disk.log_dirs = vec![Uuid([5; 16])];
+    for request in [elsewhere, other_disk] {
+        assert_eq!(code(world.register_as(&request).error_code), ErrorCode::DuplicateBrokerRegistration);
+    }
+    world.heartbeat(&world.heartbeat_request(2));
+    assert_eq!(code(world.register(2, 2).error_code), ErrorCode::DuplicateBrokerRegistration);
+    take_over(&mut world);
+    assert_eq!(code(world.register(2, 2).error_code), ErrorCode::None);
+}
+
 #[test]
 fn registrations_are_rejected_as_in_kafka() {
     let mut world = World::with_broker();

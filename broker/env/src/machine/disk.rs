@@ -1,13 +1,13 @@
 //! Files and directories of the machine.
 //!
-//! Inline calls are direct system calls. Blocking calls run on the runtime's small pool of blocking threads.
+//! Inline calls are direct system calls. Blocking calls run on the threads of their [`Volume`].
 
 use std::fs;
 use std::io::{self, IoSlice, IoSliceMut};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use model::TimestampMs;
@@ -15,6 +15,7 @@ use rustix::fs::{FallocateFlags, FlockOperation};
 use rustix::io::{Errno, ReadWriteFlags};
 
 use super::timestamp_of;
+use super::volume::Volume;
 use crate::{DirEntry, Disk, DiskUsage, File, OpenMode};
 
 /// The maximum number of buffers in one system call (`IOV_MAX`).
@@ -26,12 +27,30 @@ const WRITE_BACKS_MAX: u32 = 4;
 /// The file system of this machine.
 #[derive(Clone, Debug)]
 pub struct MachineDisk {
-    write_backs: Arc<AtomicU32>,
+    /// The deepest first. The last one has the empty path.
+    volumes: Arc<[Arc<Volume>]>,
 }
 
 impl MachineDisk {
-    pub(super) fn new() -> Self {
-        Self { write_backs: Arc::default() }
+    /// One of `volumes` must have the empty path.
+    pub(super) fn new(mut volumes: Vec<Volume>) -> Self {
+        volumes.sort_by_key(|volume| std::cmp::Reverse(volume.dir.components().count()));
+        Self { volumes: volumes.into_iter().map(Arc::new).collect() }
+    }
+
+    fn volume(&self, path: &Path) -> &Arc<Volume> {
+        let found = self.volumes.iter().find(|volume| path.starts_with(&volume.dir));
+        found.expect("every path starts with the empty one")
+    }
+
+    /// Runs `work` on `path`, on a thread of its volume.
+    async fn blocking<T: Send + 'static>(
+        &self,
+        path: &Path,
+        work: impl FnOnce(PathBuf) -> io::Result<T> + Send + 'static,
+    ) -> io::Result<T> {
+        let owned = path.to_path_buf();
+        self.volume(path).blocking(move || work(owned)).await
     }
 }
 
@@ -42,38 +61,28 @@ pub struct MachineLock {
     _file: fs::File,
 }
 
-/// Runs `work` on a blocking thread.
-pub(super) async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> io::Result<T> + Send + 'static,
-) -> io::Result<T> {
-    match tokio::task::spawn_blocking(work).await {
-        Ok(output) => output,
-        Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-        Err(_) => Err(io::Error::other("the process is shutting down")),
-    }
-}
-
 impl Disk for MachineDisk {
     type File = MachineFile;
     type Lock = MachineLock;
 
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<MachineFile> {
-        let file = fs::OpenOptions::new()
-            .read(true)
-            .write(mode != OpenMode::Read)
-            .create(mode == OpenMode::Create)
-            .mode(0o644)
-            .open(path)?;
-        Ok(MachineFile {
-            file: Arc::new(file),
-            supports_no_wait: AtomicBool::new(true),
-            write_backs: Arc::clone(&self.write_backs),
-        })
+        let mut options = fs::OpenOptions::new();
+        options.read(true).write(mode != OpenMode::Read).create(mode == OpenMode::Create).mode(0o644);
+        let volume = Arc::clone(self.volume(path));
+        let file = Arc::new(volume.inline(|| options.open(path))?);
+        Ok(MachineFile { file, supports_no_wait: AtomicBool::new(true), volume })
+    }
+
+    fn stalled_call_count(&self, path: &Path) -> usize {
+        // Every append calls this, and comparing paths takes longer.
+        match self.volumes.iter().any(|volume| volume.stalled_call_count() > 0) {
+            true => self.volume(path).stalled_call_count(),
+            false => 0,
+        }
     }
 
     async fn list(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
-        let dir = dir.to_path_buf();
-        blocking(move || {
+        self.blocking(dir, move |dir| {
             let mut entries = Vec::new();
             for entry in fs::read_dir(&dir)? {
                 let entry = entry?;
@@ -96,13 +105,11 @@ impl Disk for MachineDisk {
     }
 
     async fn read(&self, path: &Path) -> io::Result<Bytes> {
-        let path = path.to_path_buf();
-        blocking(move || Ok(Bytes::from(fs::read(path)?))).await
+        self.blocking(path, move |path| Ok(Bytes::from(fs::read(path)?))).await
     }
 
     async fn write_atomic(&self, path: &Path, contents: Bytes) -> io::Result<()> {
-        let path = path.to_path_buf();
-        blocking(move || {
+        self.blocking(path, move |path| {
             let mut temporary = path.clone().into_os_string();
             temporary.push(".tmp");
             let temporary = PathBuf::from(temporary);
@@ -118,33 +125,28 @@ impl Disk for MachineDisk {
     }
 
     async fn create_dir_all(&self, dir: &Path) -> io::Result<()> {
-        let dir = dir.to_path_buf();
-        blocking(move || fs::create_dir_all(dir)).await
+        self.blocking(dir, fs::create_dir_all).await
     }
 
     async fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        let (from, to) = (from.to_path_buf(), to.to_path_buf());
-        blocking(move || fs::rename(from, to)).await
+        let to = to.to_path_buf();
+        self.blocking(from, move |from| fs::rename(from, to)).await
     }
 
     async fn remove_file(&self, path: &Path) -> io::Result<()> {
-        let path = path.to_path_buf();
-        blocking(move || fs::remove_file(path)).await
+        self.blocking(path, fs::remove_file).await
     }
 
     async fn remove_dir_all(&self, dir: &Path) -> io::Result<()> {
-        let dir = dir.to_path_buf();
-        blocking(move || fs::remove_dir_all(dir)).await
+        self.blocking(dir, fs::remove_dir_all).await
     }
 
     async fn sync_dir(&self, dir: &Path) -> io::Result<()> {
-        let dir = dir.to_path_buf();
-        blocking(move || sync_dir(&dir)).await
+        self.blocking(dir, move |dir| sync_dir(&dir)).await
     }
 
     async fn lock(&self, path: &Path) -> io::Result<MachineLock> {
-        let path = path.to_path_buf();
-        blocking(move || {
+        self.blocking(path, move |path| {
             let file =
                 fs::OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)?;
             rustix::fs::flock(&file, FlockOperation::NonBlockingLockExclusive)?;
@@ -160,8 +162,7 @@ impl Disk for MachineDisk {
     }
 
     async fn usage(&self, dir: &Path) -> io::Result<DiskUsage> {
-        let dir = dir.to_path_buf();
-        blocking(move || {
+        self.blocking(dir, move |dir| {
             let volume = rustix::fs::statvfs(dir)?;
             Ok(DiskUsage {
                 total_bytes: volume.f_blocks.saturating_mul(volume.f_frsize),
@@ -197,13 +198,13 @@ pub struct MachineFile {
     file: Arc<fs::File>,
     /// Whether the file system supports `RWF_NOWAIT` (overlayfs, for example, does not).
     supports_no_wait: AtomicBool,
-    write_backs: Arc<AtomicU32>,
+    volume: Arc<Volume>,
 }
 
 impl MachineFile {
-    /// The file itself, for `sendfile`.
-    pub(super) fn handle(&self) -> &Arc<fs::File> {
-        &self.file
+    /// Runs a system call on the file that usually does not wait for the disk.
+    pub(super) fn inline<T>(&self, call: impl FnOnce(&fs::File) -> T) -> T {
+        self.volume.inline(|| call(&self.file))
     }
 
     /// One non-blocking read; `None` if it would block.
@@ -237,16 +238,17 @@ impl MachineFile {
         /// Reading one byte per stride is enough to wait for the read-ahead.
         const STRIDE_BYTES: usize = 64 * 1024;
         let file = Arc::clone(&self.file);
-        blocking(move || {
-            let advice = rustix::fs::Advice::WillNeed;
-            rustix::fs::fadvise(&*file, position, std::num::NonZeroU64::new(size_bytes), advice)?;
-            let end = position + size_bytes;
-            for position in (position..end).step_by(STRIDE_BYTES).chain(end.checked_sub(1)) {
-                file.read_at(&mut [0], position)?;
-            }
-            Ok(())
-        })
-        .await
+        self.volume
+            .blocking(move || {
+                let advice = rustix::fs::Advice::WillNeed;
+                rustix::fs::fadvise(&*file, position, std::num::NonZeroU64::new(size_bytes), advice)?;
+                let end = position + size_bytes;
+                for position in (position..end).step_by(STRIDE_BYTES).chain(end.checked_sub(1)) {
+                    file.read_at(&mut [0], position)?;
+                }
+                Ok(())
+            })
+            .await
     }
 }
 
@@ -264,7 +266,7 @@ impl File for MachineFile {
         IoSlice::advance_slices(&mut buffers, 0);
         while !buffers.is_empty() {
             let batch = &buffers[..buffers.len().min(BUFFERS_MAX)];
-            match rustix::io::pwritev(&*self.file, batch, position) {
+            match self.inline(|file| rustix::io::pwritev(file, batch, position)) {
                 Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
                 Ok(count) => {
                     IoSlice::advance_slices(&mut buffers, count);
@@ -291,7 +293,7 @@ impl File for MachineFile {
     }
 
     fn set_size(&self, size_bytes: u64) -> io::Result<()> {
-        self.file.set_len(size_bytes)
+        self.inline(|file| file.set_len(size_bytes))
     }
 
     fn reserve(&self, size_bytes: u64) {
@@ -299,7 +301,9 @@ impl File for MachineFile {
         if size_bytes > current_bytes {
             let extra_bytes = size_bytes - current_bytes;
             // Only a hint: writes do not depend on it if the file system is full or lacks `fallocate`.
-            let _ = rustix::fs::fallocate(&*self.file, FallocateFlags::KEEP_SIZE, current_bytes, extra_bytes);
+            let _ = self.inline(|file| {
+                rustix::fs::fallocate(file, FallocateFlags::KEEP_SIZE, current_bytes, extra_bytes)
+            });
         }
     }
 
@@ -308,39 +312,40 @@ impl File for MachineFile {
             return;
         };
         // The call blocks when the device's queue is full, so it must not run inline.
-        if self.write_backs.fetch_add(1, Ordering::Relaxed) >= WRITE_BACKS_MAX {
-            self.write_backs.fetch_sub(1, Ordering::Relaxed);
+        if self.volume.write_backs.fetch_add(1, Ordering::Relaxed) >= WRITE_BACKS_MAX {
+            self.volume.write_backs.fetch_sub(1, Ordering::Relaxed);
             return;
         }
-        let (file, write_backs) = (Arc::clone(&self.file), Arc::clone(&self.write_backs));
-        drop(tokio::task::spawn_blocking(move || {
+        let (file, volume) = (Arc::clone(&self.file), Arc::clone(&self.volume));
+        drop(self.volume.pool.spawn_blocking(move || {
             sync_file_range(&file, position, size_bytes);
-            write_backs.fetch_sub(1, Ordering::Relaxed);
+            volume.write_backs.fetch_sub(1, Ordering::Relaxed);
         }));
     }
 
     async fn read_at(&self, position: u64, size_bytes: usize) -> io::Result<Bytes> {
         let file = Arc::clone(&self.file);
-        blocking(move || {
-            let mut buffer = Vec::with_capacity(size_bytes);
-            while buffer.len() < size_bytes {
-                let at = position + buffer.len() as u64;
-                match rustix::io::pread(&*file, rustix::buffer::spare_capacity(&mut buffer), at) {
-                    Ok(0) => break,
-                    Ok(_) | Err(Errno::INTR) => {}
-                    Err(errno) => return Err(errno.into()),
+        self.volume
+            .blocking(move || {
+                let mut buffer = Vec::with_capacity(size_bytes);
+                while buffer.len() < size_bytes {
+                    let at = position + buffer.len() as u64;
+                    match rustix::io::pread(&*file, rustix::buffer::spare_capacity(&mut buffer), at) {
+                        Ok(0) => break,
+                        Ok(_) | Err(Errno::INTR) => {}
+                        Err(errno) => return Err(errno.into()),
+                    }
                 }
-            }
-            // The allocator may have returned more capacity than requested.
-            buffer.truncate(size_bytes);
-            Ok(Bytes::from(buffer))
-        })
-        .await
+                // The allocator may have returned more capacity than requested.
+                buffer.truncate(size_bytes);
+                Ok(Bytes::from(buffer))
+            })
+            .await
     }
 
     async fn sync(&self) -> io::Result<()> {
         let file = Arc::clone(&self.file);
-        blocking(move || file.sync_data()).await
+        self.volume.blocking(move || file.sync_data()).await
     }
 }
 

@@ -16,10 +16,12 @@ use rustix::net::{SendAncillaryBuffer, SendFlags};
 use tokio::io::Interest;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::runtime::Handle;
 
 use super::disk::MachineFile;
 use super::resolver::Resolver;
 use super::socket_buffers::{self, copy_bytes};
+use super::threads::registering_with;
 use super::tls::{Tls, TlsReader, TlsWriter};
 use crate::{Conn, ConnReader, ConnWriter, File, Listener, Net, Part};
 
@@ -50,6 +52,23 @@ pub struct MachineNet {
     pub(super) listeners: Arc<BTreeMap<String, Arc<Tls>>>,
     /// Resolves every host name; tokio would do that on the blocking threads of the disk.
     pub(super) resolver: Arc<Resolver>,
+    /// The runtime that polls new sockets; `None` for that of the task which creates them.
+    pub(super) runtime: Option<Handle>,
+}
+
+impl MachineNet {
+    async fn bind(&self, host: &str, port: u16) -> io::Result<TcpListener> {
+        if !host.is_empty() {
+            return TcpListener::bind(&self.resolver.resolve(host, port).await?[..]).await;
+        }
+        // One dual-stack socket if the machine supports IPv6.
+        match TcpListener::bind((Ipv6Addr::UNSPECIFIED, port)).await {
+            Err(error) if error.kind() != io::ErrorKind::AddrInUse => {
+                TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).await
+            }
+            bound => bound,
+        }
+    }
 }
 
 impl Net<MachineFile> for MachineNet {
@@ -57,23 +76,14 @@ impl Net<MachineFile> for MachineNet {
     type Listener = MachineListener;
 
     async fn listen(&self, host: &str, port: u16) -> io::Result<MachineListener> {
-        let listener = if host.is_empty() {
-            // One dual-stack socket if the machine supports IPv6.
-            match TcpListener::bind((Ipv6Addr::UNSPECIFIED, port)).await {
-                Err(error) if error.kind() != io::ErrorKind::AddrInUse => {
-                    TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).await?
-                }
-                bound => bound?,
-            }
-        } else {
-            TcpListener::bind(&self.resolver.resolve(host, port).await?[..]).await?
-        };
+        let listener = registering_with(self.runtime.as_ref(), self.bind(host, port)).await?;
         Ok(MachineListener { listener, tls: self.tls.clone() })
     }
 
     async fn connect(&self, host: &str, port: u16) -> io::Result<MachineConn> {
         let addresses = self.resolver.resolve(host, port).await?;
-        let (stream, peer_addr) = configure_stream(TcpStream::connect(&addresses[..]).await?)?;
+        let stream = registering_with(self.runtime.as_ref(), TcpStream::connect(&addresses[..])).await?;
+        let (stream, peer_addr) = configure_stream(stream)?;
         let stream = match &self.tls {
             None => Stream::Plain(stream),
             Some(tls) => Stream::Tls(tls.connect(host, stream).await?),
@@ -307,7 +317,7 @@ impl MachineWriter {
                     .async_io(Interest::WRITABLE, || {
                         let mut from = at;
                         retry_on_eintr(|| {
-                            rustix::fs::sendfile(stream, &**file.handle(), Some(&mut from), wanted)
+                            file.inline(|file| rustix::fs::sendfile(stream, file, Some(&mut from), wanted))
                         })
                     })
                     .await?;

@@ -14,7 +14,7 @@ use std::{fmt, io, thread};
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
-use super::STACK_BYTES;
+use super::threads::STACK_BYTES;
 
 /// How many names are looked up at once, each on one thread. Further names wait for a free thread.
 const LOOKUP_THREADS_MAX: usize = 256;

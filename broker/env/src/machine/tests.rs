@@ -198,9 +198,9 @@ fn uncached_files_are_read_and_sent() {
         for small in [true, false] {
             file.sync().await.unwrap();
             let advice = rustix::fs::Advice::DontNeed;
-            rustix::fs::fadvise(&**file.handle(), 0, None, advice).unwrap();
+            file.inline(|file| rustix::fs::fadvise(file, 0, None, advice)).unwrap();
             assert_eq!(file.read_at(2 << 20, 5000).await.unwrap(), &contents[2 << 20..(2 << 20) + 5000]);
-            rustix::fs::fadvise(&**file.handle(), 0, None, advice).unwrap();
+            file.inline(|file| rustix::fs::fadvise(file, 0, None, advice)).unwrap();
             let size_bytes = if small { 5000 } else { size_bytes };
             let part = Part::File { file: Arc::clone(&file), position: 0, size_bytes };
             let (done, finished) = tokio::sync::oneshot::channel();

@@ -58,9 +58,9 @@ impl Default for MemoryConfig {
 }
 
 impl MemoryConfig {
-    /// The size limit of a fetch from one of `leader_count` leaders. A leader sends one batch even if it is larger.
-    pub(crate) fn replica_fetch_bytes(&self, leader_count: usize) -> i32 {
-        let share = self.replica_responses_bytes_max / leader_count.max(1);
+    /// The size limit of a fetch by one of `fetcher_count` fetchers. A leader sends one batch even if it is larger.
+    pub(crate) fn replica_fetch_bytes(&self, fetcher_count: usize) -> i32 {
+        let share = self.replica_responses_bytes_max / fetcher_count.max(1);
         i32::try_from(share.min(self.replica_response_bytes_max).max(1)).unwrap_or(i32::MAX)
     }
 }

@@ -41,7 +41,6 @@ pub(super) struct CoordinatorRuntime<E: Env, S: StateMachine> {
     shards: RwLock<BTreeMap<PartitionIndex, Arc<Shard<E, S>>>>,
     waiting: Mutex<HashMap<RequestToken, oneshot::Sender<S::Response>>>,
     next_token: AtomicU64,
-    deadlines_changed: Notify,
     /// When a request may wait again for the topic to appear in the metadata.
     next_topic_wait: Mutex<Instant>,
     /// The key of the last batch that was logged as invalid, and when that was.
@@ -53,6 +52,8 @@ pub(super) struct Shard<E: Env, S> {
     partition: Arc<Partition<E>>,
     /// `None` while it is loading. The lock is held while a decision is made and appended.
     state: tokio::sync::Mutex<Option<S>>,
+    /// Notified when a deadline has become earlier, and when the shard is unloaded.
+    deadlines_changed: Notify,
 }
 
 /// The producer in whose transaction records are written.
@@ -93,15 +94,9 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             shards: RwLock::default(),
             waiting: Mutex::default(),
             next_token: AtomicU64::default(),
-            deadlines_changed: Notify::new(),
             next_topic_wait: Mutex::default(),
             last_rejected: Mutex::default(),
         }
-    }
-
-    /// Starts the task that runs the shards' timers.
-    pub(super) fn start(self: &Arc<Self>) {
-        self.node.spawn("coordinator-timers", Arc::clone(self).run_timers());
     }
 
     /// All shards, in order of partition.
@@ -132,8 +127,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         let mut locked = shard.state.lock().await;
         let state = locked.as_mut().ok_or(WriteError::Loading)?;
         let decision = decide(state, token, self.now());
-        let (held, end) =
-            self.apply(&shard.partition, state, decision, producer).await.map_err(WriteError::Append)?;
+        let (held, end) = self.apply(shard, state, decision, producer).await.map_err(WriteError::Append)?;
         drop(locked);
         self.respond_when_committed(&shard.partition, held, end);
         Ok(pending)
@@ -149,7 +143,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             let mut locked = shard.state.lock().await;
             let Some(state) = locked.as_mut() else { return };
             let Some(decision) = next(state, self.now()) else { return };
-            let Ok((held, end)) = self.apply(&shard.partition, state, decision, None).await else { return };
+            let Ok((held, end)) = self.apply(shard, state, decision, None).await else { return };
             drop(locked);
             self.respond_when_committed(&shard.partition, held, end);
         }
@@ -195,7 +189,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     /// Appends a decision's records and applies it.
     async fn apply(
         &self,
-        partition: &Arc<Partition<E>>,
+        Shard { partition, deadlines_changed, .. }: &Shard<E, S>,
         state: &mut S,
         decision: S::Decision,
         producer: Option<TransactionalProducer>,
@@ -217,7 +211,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         };
         // Most heartbeats postpone the earliest deadline. The timer task notices that when it wakes for the old one.
         if state.deadline().is_some_and(|deadline| deadline_before.is_none_or(|before| deadline < before)) {
-            self.deadlines_changed.notify_one();
+            deadlines_changed.notify_one();
         }
         // In the simulator, an inline append takes its time before any client hears of it. The caller may be cancelled
         // here, so the state must already match the log.
@@ -296,9 +290,11 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         }
     }
 
-    async fn run_timers(self: Arc<Self>) {
-        loop {
-            let next = self.next_deadline().await;
+    /// Runs a shard's timers until it is unloaded. Each has a task of its own, so that a stalled one delays no other.
+    async fn run_timers(self: Arc<Self>, shard: Arc<Shard<E, S>>) {
+        let index = shard.partition.at.partition;
+        while self.shards.read().get(&index).is_some_and(|current| Arc::ptr_eq(current, &shard)) {
+            let next = shard.state.lock().await.as_ref().and_then(S::deadline);
             let sleep = async {
                 match next {
                     Some(deadline) => self.node.env.sleep_until(deadline).await,
@@ -307,23 +303,11 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             };
             tokio::select! {
                 biased;
-                () = self.deadlines_changed.notified() => continue,
-                () = sleep => {}
-            }
-            for shard in self.shards() {
+                () = shard.deadlines_changed.notified() => {}
                 // After a failed append, the state machine sets a later deadline.
-                self.write_each(&shard, S::on_deadline).await;
+                () = sleep => self.write_each(&shard, S::on_deadline).await,
             }
         }
-    }
-
-    async fn next_deadline(&self) -> Option<Instant> {
-        let mut next = None;
-        for shard in self.shards() {
-            let deadline = shard.state.lock().await.as_ref().and_then(S::deadline);
-            next = next.into_iter().chain(deadline).min();
-        }
-        next
     }
 
     fn now(&self) -> Now {

@@ -16,6 +16,11 @@ pub(crate) async fn handle<E: Env>(
     _: Call<E>,
     request: DescribeProducersRequest,
 ) -> DescribeProducersResponse {
+    for topic in &request.topics {
+        for index in &topic.partition_indexes {
+            replicas.readable(&topic.name, *index).await;
+        }
+    }
     // A partition is described once, so that a small request cannot build an arbitrarily large response.
     let mut seen = std::collections::BTreeSet::new();
     let topics = request.topics.iter().map(|topic| {

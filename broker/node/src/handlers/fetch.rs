@@ -20,8 +20,8 @@ use crate::metrics::Traffic;
 use crate::network::dispatch::{self, Outcome, RequestContext};
 use crate::network::{EncodedResponse, PeerKind};
 use crate::replicas::{
-    ANY_REPLICA, FetchContext, FetchParams, PartitionFetch, PartitionRead, PartitionResult, ReplicaManager,
-    SessionRequest, TopicKey, read_allowed,
+    ANY_REPLICA, Activity, FetchContext, FetchParams, PartitionFetch, PartitionRead, PartitionResult,
+    ReadConditions, ReplicaManager, SessionRequest, TopicKey, read_allowed,
 };
 
 /// The first version that names topics by id.
@@ -76,43 +76,48 @@ async fn fetch<E: Env>(
         .min(replicas.node.config.fetch_bytes_max)
         .min(quota.map_or(i32::MAX, |bytes| bytes.max(1.0) as i32));
     let may_choose = follower.is_none() && head.api_version >= REPLICA_CHOICE_VERSION;
+    let access = access.filter(|_| follower.is_none());
     let limits = FetchParams {
         bytes_max: bytes_max.max(0) as u64,
         bytes_min: i64::from(request.min_bytes.min(bytes_max)),
         wait_max: Duration::from_millis(request.max_wait_ms.max(0) as u64),
-        reads_committed: request.isolation_level == READ_COMMITTED,
-        follower,
-        reads_followers: may_choose,
-        preferred_brokers: match may_choose {
-            true => preferred_brokers(replicas, &request.rack_id, &peer.listener.name),
-            false => Vec::new(),
+        conditions: ReadConditions {
+            reads_committed: request.isolation_level == READ_COMMITTED,
+            follower,
+            reads_followers: may_choose,
+            preferred_brokers: match may_choose {
+                true => preferred_brokers(replicas, &request.rack_id, &peer.listener.name),
+                false => Vec::new(),
+            },
+            acl_version: access.as_ref().map(|access| access.control.version()),
         },
     };
-    let session = session_request(request, uses_topic_ids);
+    let session = session_request(request, uses_topic_ids, &limits.conditions);
     let session_epoch = session.epoch;
     if replicas.node.env.buggify(200) {
         // Simulates an eviction from the session cache.
         replicas.fetch_sessions.forget(session.id);
     }
-    let context = match replicas.fetch_sessions.begin(session, replicas.node.env.now()) {
+    let mut context = match replicas.fetch_sessions.begin(session, replicas.node.env.now()) {
         Ok(context) => context,
         Err(error) => {
             tracing::debug!(%error, session_epoch, "rejected a fetch because of its session");
             return reply.encode(failure(error), &[]);
         }
     };
-    let denials = match access.filter(|_| follower.is_none()) {
-        Some(access) => denials(&access, context.partitions(), is_denied_replica),
+    let deny = |partitions: &[PartitionFetch]| match &access {
+        Some(access) => denials(access, partitions, is_denied_replica),
         None => Vec::new(),
     };
+    let is_small = context.partitions.len() <= UNRESERVED_PARTITION_COUNT_MAX;
     let memory_wanted = || {
-        if context.partitions().len() <= UNRESERVED_PARTITION_COUNT_MAX {
+        if is_small {
             memory.keep_for_response(0);
         }
         memory.wanted()
     };
-    let reads = read_allowed(replicas, &memory_wanted, context.partitions(), &denials, &limits).await;
-    respond(replicas, call, reply, &context, uses_topic_ids, follower.map(|(id, _)| id), reads)
+    let reads = read_allowed(replicas, &memory_wanted, &mut context, deny, &limits).await;
+    respond(replicas, call, reply, &context, uses_topic_ids, &limits.conditions, reads)
 }
 
 /// For each partition, why the client may not read it.
@@ -149,7 +154,11 @@ fn preferred_brokers<E: Env>(replicas: &ReplicaManager<E>, rack: &str, listener:
     nearer.map(|other| other.id).collect()
 }
 
-fn session_request(request: FetchRequest, uses_topic_ids: bool) -> SessionRequest {
+fn session_request(
+    request: FetchRequest,
+    uses_topic_ids: bool,
+    conditions: &ReadConditions,
+) -> SessionRequest<'_> {
     let key = |name: String, id| if uses_topic_ids { TopicKey::Id(id) } else { TopicKey::Name(name.into()) };
     let mut partitions = Vec::new();
     for topic in request.topics {
@@ -176,6 +185,7 @@ fn session_request(request: FetchRequest, uses_topic_ids: bool) -> SessionReques
         uses_topic_ids,
         partitions,
         forgotten,
+        conditions,
     }
 }
 
@@ -185,9 +195,10 @@ fn respond<E: Env>(
     mut reply: Reply<FetchRequest, E>,
     context: &FetchContext,
     uses_topic_ids: bool,
-    follower: Option<NodeId>,
+    conditions: &ReadConditions,
     reads: Vec<PartitionRead<E>>,
 ) -> Option<EncodedResponse<E>> {
+    let follower = conditions.follower.map(|(id, _)| id);
     if follower.is_none() {
         reply.charge(QuotaKind::Fetch, reads.iter().map(|read| read.size_bytes).sum());
     }
@@ -195,17 +206,17 @@ fn respond<E: Env>(
     let (session_id, named) = replicas.fetch_sessions.finish(
         context,
         uses_topic_ids,
-        follower.is_some(),
+        conditions,
         &results,
         replicas.node.env.now(),
         || replicas.node.env.random_u64(),
     );
     let mut response = FetchResponse { session_id, ..FetchResponse::default() };
     let mut files = Vec::new();
-    for ((fetch, read), named) in context.partitions().iter().zip(reads).zip(named) {
+    for ((fetch, read), named) in context.partitions.iter().zip(reads).zip(named) {
         let partition = read.partition.as_deref();
         replicas.count(partition, Traffic::Fetch, 1);
-        if !read.error.is_none() {
+        if !read.error.is_none() && read.activity != Activity::Stalled {
             replicas.count(partition, Traffic::FailedFetch, 1);
         }
         if !named {
@@ -267,6 +278,7 @@ impl<E: Env> PartitionRead<E> {
             log_start_offset: self.log_start_offset,
             has_records: self.size_bytes > 0,
             redirects: self.diverging.is_some() || self.preferred_replica != NodeId::NONE,
+            activity: self.activity,
         }
     }
 }

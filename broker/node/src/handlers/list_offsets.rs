@@ -102,6 +102,7 @@ async fn find<E: Env>(
     isolation: FetchIsolation,
 ) -> Result<TimestampedOffset, ErrorCode> {
     let partition = replicas.partition(topic, requested.partition_index)?;
+    partition.readable(&replicas.node.env).await;
     let epoch = match (isolation, partition.check_leader(requested.current_leader_epoch)) {
         (FetchIsolation::AnyReplicaLogEnd, Err(ErrorCode::NotLeaderOrFollower)) => {
             partition.following().map_or(LeaderEpoch::NONE, |following| following.epoch)

@@ -57,16 +57,19 @@ pub(crate) async fn describe<E: Env>(
             }
         });
     };
-    match &request.topics {
-        None => logs.table.all().iter().for_each(|partition| describe(partition)),
+    let partitions = match &request.topics {
+        None => logs.table.all(),
         // The work is linear in the request's size, whatever its order and duplicates.
         Some(requested) => {
-            for topic in requested {
-                let here =
-                    topic.partitions.iter().filter_map(|index| logs.table.by_name(&topic.topic, *index));
-                here.for_each(|partition| describe(&partition));
-            }
+            let named = requested
+                .iter()
+                .flat_map(|topic| topic.partitions.iter().map(|index| (&topic.topic, *index)));
+            named.filter_map(|(topic, index)| logs.table.by_name(topic, index)).collect()
         }
+    };
+    for partition in partitions {
+        partition.readable(&call.node().env).await;
+        describe(&partition);
     }
     let mut results = Vec::new();
     for (dir, topics) in log_dirs.all.iter().zip(described) {

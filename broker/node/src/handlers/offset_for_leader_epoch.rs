@@ -17,6 +17,11 @@ pub(crate) async fn handle<E: Env>(
     _: Call<E>,
     request: OffsetForLeaderEpochRequest,
 ) -> OffsetForLeaderEpochResponse {
+    for topic in &request.topics {
+        for requested in &topic.partitions {
+            replicas.readable(&topic.topic, requested.partition).await;
+        }
+    }
     let topics = request.topics.into_iter().map(|topic| OffsetForLeaderTopicResult {
         partitions: topic
             .partitions

@@ -56,7 +56,7 @@ enum Appended<E: Env> {
     ToAppend(Arc<Partition<E>>, ProducedBatch, i32),
     /// The transaction coordinator must confirm the partition before the append.
     ToVerify(Arc<Partition<E>>, ProducedBatch, i32),
-    /// The records are too large to be checked at once.
+    /// The records are too large to be checked at once, or the partition's disk is stalled.
     ToValidate(Arc<Partition<E>>, Bytes, i32),
 }
 
@@ -179,7 +179,9 @@ fn append<E: Env>(
     if model::is_internal_topic(&partition.at.topic) && head.client_id.as_deref() != Some(ADMIN_CLIENT_ID) {
         return failed(index, ErrorCode::InvalidTopicException);
     }
-    let config = partition.with(|log| Arc::clone(log.config()));
+    let Some(config) = partition.if_writable(|log| Arc::clone(log.config())) else {
+        return Appended::ToValidate(partition, records.clone(), index);
+    };
     let validated =
         ProducedBatch::validate(records, head.api_version, &config, replicas.node.env.wall_clock());
     let batch = match validated {
@@ -270,6 +272,7 @@ async fn validate_waiting<E: Env>(
 ) {
     let Appended::ToValidate(partition, records, index) = appended else { return };
     let (partition, index) = (Arc::clone(partition), *index);
+    partition.writable(&replicas.node.env).await;
     let config = partition.with(|log| Arc::clone(log.config()));
     let now = replicas.node.env.wall_clock();
     let validated = storage::validate_large(&*partition, records, head.api_version, &config, now).await;

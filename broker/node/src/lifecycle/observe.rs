@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use controller::config::ConfigValue;
-use env::Env;
+use env::{Disk, Env};
 use image::{MetadataImage, MetadataVersion};
 use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition, Uuid};
-use storage::LogAccess;
 
 use super::Node;
 use crate::coordinators::Groups;
@@ -17,6 +17,9 @@ use crate::raft::QuorumState;
 
 /// How long after `transaction.max.timeout.ms` an open transaction counts as late (KIP-664).
 const LATE_TRANSACTION_GRACE_MS: i64 = 5 * 60 * 1000;
+
+/// How long a view waits for partitions whose disk is stalled. It then leaves them out.
+const STALL_WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// The state of one replica on this node.
 #[derive(Clone, Debug)]
@@ -70,6 +73,8 @@ pub struct LogDirView {
     pub reserve_bytes: u64,
     /// Whether it rejects records.
     pub is_full: bool,
+    /// The writes that have not returned after 10 to 20 ms.
+    pub stalled_write_count: usize,
 }
 
 /// The state of the whole node, for metrics.
@@ -168,6 +173,7 @@ impl<E: Env> Node<E> {
         let late_after_ms =
             i64::from(self.context.config.transactions.timeout_max_ms) + LATE_TRANSACTION_GRACE_MS;
         let late_before = TimestampMs(self.context.env.wall_clock().0 - late_after_ms);
+        let stall_deadline = self.context.env.now() + STALL_WAIT_MAX;
         let mut isr_min = (Uuid::ZERO, 0);
         let partitions = self.logs.table.all().into_iter().filter_map(|partition| {
             let at = partition.at.clone();
@@ -183,25 +189,27 @@ impl<E: Env> Node<E> {
             }
             let traffic = partition.traffic.get();
             let is_leader = partition.leader_epoch().is_some();
-            Some(partition.with(|log| PartitionView {
-                topic_partition: at,
-                is_leader,
-                size_bytes: log.size_bytes(),
-                log_start_offset: log.log_start_offset(),
-                log_end_offset: log.log_end_offset(),
-                high_watermark: log.high_watermark(),
-                last_stable_offset: log.last_stable_offset(),
-                has_late_transaction: log.producers().has_transaction_idle_since(late_before),
-                segment_count: log.segment_count(),
-                leader: registration.leader,
-                preferred_leader: registration.replicas.first().copied().unwrap_or(NodeId::NONE),
-                replica_count: registration.replicas.len() - registration.adding_replicas.len(),
-                in_sync_count: registration.isr.len(),
-                min_isr: isr_min.1.min(registration.replicas.len()),
-                is_reassigning: registration.is_reassigning(),
-                fetch_lag: if is_leader { 0 } else { partition.fetch_lag.get() },
-                traffic,
-            }))
+            partition.with_within(stall_deadline.saturating_since(self.context.env.now()), |log| {
+                PartitionView {
+                    topic_partition: at,
+                    is_leader,
+                    size_bytes: log.size_bytes(),
+                    log_start_offset: log.log_start_offset(),
+                    log_end_offset: log.log_end_offset(),
+                    high_watermark: log.high_watermark(),
+                    last_stable_offset: log.last_stable_offset(),
+                    has_late_transaction: log.producers().has_transaction_idle_since(late_before),
+                    segment_count: log.segment_count(),
+                    leader: registration.leader,
+                    preferred_leader: registration.replicas.first().copied().unwrap_or(NodeId::NONE),
+                    replica_count: registration.replicas.len() - registration.adding_replicas.len(),
+                    in_sync_count: registration.isr.len(),
+                    min_isr: isr_min.1.min(registration.replicas.len()),
+                    is_reassigning: registration.is_reassigning(),
+                    fetch_lag: if is_leader { 0 } else { partition.fetch_lag.get() },
+                    traffic,
+                }
+            })
         });
         let brokers = &image.cluster.brokers;
         let (mut global, mut offline, mut imbalanced) = (0, 0, 0);
@@ -220,6 +228,7 @@ impl<E: Env> Node<E> {
                 free_bytes: space.free_bytes(),
                 reserve_bytes: space.reserve_bytes(),
                 is_full: space.is_full(),
+                stalled_write_count: self.context.env.disk().stalled_call_count(dir.log_dir.path()),
             }
         });
         let transactions =

@@ -104,16 +104,36 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
+    /// Writes the logs' current offsets in one directory. A stalled log keeps its entry.
+    pub(super) async fn checkpoint_responsive(&self, dir: &Directory<E>, which: OffsetCheckpoint) {
+        let offsets = |written: &Offsets| {
+            let mut stalled = Vec::new();
+            let here = self.table.all().into_iter().filter_map(|partition| {
+                let checkpoint = partition.try_with(|log| self.checkpoint_in(dir, log));
+                stalled.extend(checkpoint.is_none().then(|| partition.at().clone()));
+                Some((partition.at().clone(), checkpoint??))
+            });
+            let mut offsets = select(which, here);
+            offsets.extend(stalled.into_iter().filter_map(|at| written.get(&at).map(|offset| (at, *offset))));
+            offsets
+        };
+        // The error is logged, and the next checkpoint retries.
+        let _ = self.write_checkpoint(dir, which, offsets).await;
+    }
+
+    fn checkpoint_in(&self, dir: &Directory<E>, log: &Log<E>) -> Option<LogCheckpoint> {
+        self.dirs.checkpoint_dirs(log).any(|index| index == dir.index).then(|| log.checkpoint())
+    }
+
     /// Writes the logs' current offsets in one directory, for callers that depend on the result.
     pub(crate) async fn try_checkpoint(
         &self,
         dir: &Directory<E>,
         which: OffsetCheckpoint,
     ) -> Result<(), StorageError> {
-        let offsets = || {
+        let offsets = |_: &Offsets| {
             let here = self.table.all().into_iter().filter_map(|partition| {
-                let is_here = |log: &Log<E>| self.dirs.checkpoint_dirs(log).any(|index| index == dir.index);
-                let checkpoint = partition.with(|log| is_here(log).then(|| log.checkpoint()))?;
+                let checkpoint = partition.with(|log| self.checkpoint_in(dir, log))?;
                 Some((partition.at().clone(), checkpoint))
             });
             select(which, here)
@@ -125,14 +145,17 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         &self,
         dir: &Directory<E>,
         which: OffsetCheckpoint,
-        offsets: impl FnOnce() -> Offsets,
+        offsets: impl FnOnce(&Offsets) -> Offsets,
     ) -> Result<(), StorageError> {
         let with_unopened = |written: &Offsets| {
             // Read before the table: a log that is opened meanwhile enters the table before it leaves this list.
             let unopened = self.unopened.all().into_iter();
-            let mut merged: Offsets =
+            let unopened: Vec<_> =
                 unopened.filter_map(|at| written.get(&at).map(|offset| (at, *offset))).collect();
-            merged.extend(offsets());
+            let mut merged = offsets(written);
+            for (at, offset) in unopened {
+                merged.entry(at).or_insert(offset);
+            }
             merged
         };
         let written = dir.checkpoints.write(&dir.log_dir, which, with_unopened).await;

@@ -64,7 +64,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let now = self.node.env.wall_clock();
         let mut dirtiest = None;
         let mut ratio_max = 0.0;
-        for partition in self.table.all() {
+        for partition in self.responsive_logs() {
             let is_cleanable =
                 partition.with(|log| log.config().cleanup_policy.compact && log.future().is_none());
             if !is_cleanable || uncleanable.contains_key(&partition.key()) {

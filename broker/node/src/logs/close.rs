@@ -65,7 +65,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
         for (dir, checkpoints) in self.dirs.all.iter().zip(&checkpoints) {
             for which in OffsetCheckpoint::ALL {
-                let offsets = || select(which, checkpoints.iter().cloned());
+                let offsets = |_: &_| select(which, checkpoints.iter().cloned());
                 is_clean &= self.write_checkpoint(dir, which, offsets).await.is_ok();
             }
         }

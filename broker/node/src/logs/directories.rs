@@ -84,6 +84,11 @@ impl<E: Env> LogDirs<E> {
         std::iter::once(self.of(log).index).chain(self.future_of(log).map(|dir| dir.index))
     }
 
+    /// Whether a directory rejects records.
+    pub(crate) fn is_any_full(&self) -> bool {
+        self.all.iter().any(|dir| dir.log_dir.space().is_full())
+    }
+
     /// The directory ids.
     pub(crate) fn ids(&self) -> Vec<Uuid> {
         self.all.iter().map(|dir| dir.log_dir.directory_id()).collect()
@@ -123,7 +128,7 @@ impl LogPlacement {
         let counts = counts.get_or_insert_with(|| {
             let mut counts = vec![0; all.len()];
             for partition in logs.table.all() {
-                counts[partition.with(|log| logs.dirs.of(log).index)] += 1;
+                partition.try_with(|log| counts[logs.dirs.of(log).index] += 1);
             }
             counts
         });

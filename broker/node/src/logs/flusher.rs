@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use env::Env;
 use model::Offset;
@@ -11,6 +12,9 @@ use tokio::sync::Notify;
 
 use super::{LogManager, LogOwner, PartitionKey};
 use crate::context::spawn_detached;
+
+/// How long a background flush may hold up the next one.
+const FLUSH_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// The logs that wait for a background flush. Each is listed at most once.
 pub(super) struct Flusher<P> {
@@ -48,10 +52,14 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         partition: &Arc<P>,
         flush: impl Future<Output = Result<(), LogError>> + Send + 'static,
     ) -> Result<(), LogError> {
-        let owner = Arc::clone(partition);
-        let flush = async move { flush.await.inspect(|()| owner.on_flushed()) };
-        let flushed = spawn_detached(&self.node.env, "flush", flush).await;
-        flushed.inspect_err(|error| self.failures.log_failed(partition.at(), error))
+        let (owner, failures) = (Arc::clone(partition), Arc::clone(&self.failures));
+        let flush = async move {
+            flush
+                .await
+                .inspect(|()| owner.on_flushed())
+                .inspect_err(|error| failures.log_failed(owner.at(), error))
+        };
+        spawn_detached(&self.node.env, "flush", flush).await
     }
 
     /// Queues a background flush of everything that is in the log now.
@@ -64,7 +72,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         loop {
             let next = self.flusher.queue.lock().pop_first();
             match next {
-                Some((_, partition)) => drop(self.flush_all(&partition).await),
+                // A stalled flush goes on by itself.
+                Some((_, partition)) => {
+                    drop(env::timeout(&self.node.env, FLUSH_WAIT_MAX, self.flush_all(&partition)).await)
+                }
                 None => self.flusher.work.notified().await,
             }
         }

@@ -1,6 +1,7 @@
 //! The background tasks of the log manager, and the short periodic ones: retention, `flush.ms` and producer expiry.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use env::Env;
@@ -14,6 +15,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     pub(crate) fn start(self: &Arc<Self>, raft: Arc<MetadataLog<E>>, channel: Arc<ControllerChannel<E>>) {
         let (node, config) = (&self.node, &self.node.config);
         node.spawn("flusher", Arc::clone(self).flush_loop());
+        node.spawn("stalls", Arc::clone(self).report_stalls());
         node.spawn("directories", Arc::clone(self).report_directories(channel));
         if self.dirs.all.len() > 1 {
             node.spawn("move-logs", Arc::clone(self).move_logs());
@@ -35,9 +37,12 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             (OffsetCheckpoint::RecoveryPoint, config.recovery_point_checkpoint_interval),
             (OffsetCheckpoint::LogStart, config.log_start_checkpoint_interval),
         ] {
-            node.spawn_periodic("checkpoint", interval, self, move |logs| async move {
-                logs.checkpoint(which).await
-            });
+            // A task for each directory, so that a stalled one does not hold up the others.
+            for index in 0..self.dirs.all.len() {
+                node.spawn_periodic("checkpoint", interval, self, move |logs| async move {
+                    logs.checkpoint_responsive(&logs.dirs.all[index], which).await
+                });
+            }
         }
     }
 
@@ -51,7 +56,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
 
     /// Deletes the segments that exceed the retention time or size.
     async fn apply_retention(self: &Arc<Self>) {
-        for partition in self.table.all() {
+        for partition in self.responsive_logs() {
             let now = self.node.env.wall_clock();
             match storage::delete_old_segments(&self.node.env, &*partition, now).await {
                 Ok(removal) if removal.is_empty() => {}
@@ -72,12 +77,15 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     }
 
     async fn flush_due(&self) {
-        let now = self.node.env.wall_clock();
+        if !self.has_timed_flushes.load(Ordering::Relaxed) {
+            return;
+        }
+        let (env, now) = (&self.node.env, self.node.env.wall_clock());
         for partition in self.table.all() {
-            let end = partition.with(|log| log.is_flush_due(now).then(|| log.log_end_offset()));
-            if let Some(end) = end {
-                // A failure is reported, and the next check tries again.
-                let _ = self.flush(&partition, end).await;
+            let end = partition.try_with(|log| log.is_flush_due(now).then(|| log.log_end_offset()));
+            if let Some(end) = end.flatten() {
+                // A slow flush goes on by itself. A failure is reported, and the next check tries again.
+                env::timeout(env, self.node.config.flush_check_interval, self.flush(&partition, end)).await;
             }
         }
     }
@@ -85,7 +93,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     fn expire_producers(&self) {
         let now = self.node.env.wall_clock();
         for partition in self.table.all() {
-            partition.with(|log| log.remove_expired_producers(now));
+            partition.try_with(|log| log.remove_expired_producers(now));
         }
     }
 }

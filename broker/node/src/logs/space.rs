@@ -122,7 +122,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     }
 
     fn release_space(&self, dir: &Directory<E>) {
-        for partition in self.table.all() {
+        for partition in self.responsive_logs() {
             match partition.with(|log| (self.dirs.of(log).index == dir.index).then(|| log.release_space())) {
                 Some(Ok(true)) => self.flush_soon(&partition),
                 Some(Err(error)) => self.failures.log_failed(partition.at(), &error),

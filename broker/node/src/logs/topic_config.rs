@@ -1,6 +1,7 @@
 //! Builds a log's config from the effective config of its topic.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use controller::config::{ConfigValue, EffectiveConfig};
 use env::Env;
@@ -21,7 +22,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         };
         let (validation, link) = (self.node.config.produce_validation, image.mirror_mark(topic).link);
         let memory = self.node.config.memory.logs.clone();
-        Arc::new(log_config(&configs.topic(topic), producer_id_expiration_ms, validation, memory, link))
+        let config = log_config(&configs.topic(topic), producer_id_expiration_ms, validation, memory, link);
+        self.has_timed_flushes.fetch_or(config.flush_ms < i64::MAX, Ordering::Relaxed);
+        Arc::new(config)
     }
 }
 

@@ -9,7 +9,7 @@ use env::{Conn, Env, Listener};
 use parking_lot::Mutex;
 
 use super::connection::{self, Unauthenticated};
-use super::{BoundListener, ListenerOf, SocketServer};
+use super::{BoundListener, ListenerOf, SocketServer, env_of_listener};
 use crate::config::SecurityProtocol;
 
 /// How long to wait before accepting again when the process has no file descriptor left.
@@ -27,6 +27,7 @@ pub(crate) async fn accept<E: Env>(
     let is_for_nodes = listener.is_for_nodes(&server.node.config);
     let unauthenticated = Arc::new(Unauthenticated::default());
     server.unauthenticated.lock().push(Arc::clone(&unauthenticated));
+    let env = env_of_listener(&server.node.env, listener.role);
     let limits = &server.node.config.security;
     loop {
         let conn = match socket.accept().await {
@@ -50,7 +51,7 @@ pub(crate) async fn accept<E: Env>(
         let is_secured = listener.security_protocol != SecurityProtocol::Plaintext;
         let login_slot = is_secured.then(|| unauthenticated.enter(limits.unauthenticated_count_max));
         let listener = Arc::clone(&listener);
-        server.node.spawn("connection", async move {
+        server.node.spawn_on(&env, "connection", async move {
             let server = &slot.server;
             let mut excess =
                 if is_for_nodes { None } else { server.client_quotas.charge_connection(address.ip()) };

@@ -48,10 +48,10 @@ impl<E: Env> ActiveController<E> {
 
     /// Starts the tasks of a node with the controller role. `bootstrap` is what an empty metadata log begins with.
     pub(crate) fn start(self: &Arc<Self>, bootstrap: Records, registration: ControllerRegistrationRequest) {
-        self.node.spawn("controller", Arc::clone(self).run(bootstrap, registration));
-        self.node.spawn("track-brokers", Arc::clone(self).track_brokers());
+        self.node.spawn_reserved("controller", Arc::clone(self).run(bootstrap, registration));
+        self.node.spawn_reserved("track-brokers", Arc::clone(self).track_brokers());
         if let Some(idle_max) = self.node.config.metadata_idle_max {
-            self.node.spawn("no-op", Arc::clone(self).write_when_idle(idle_max));
+            self.node.spawn_reserved("no-op", Arc::clone(self).write_when_idle(idle_max));
         }
     }
 

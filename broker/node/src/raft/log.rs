@@ -22,7 +22,6 @@ use bytes::Bytes;
 use env::Env;
 use image::MetadataImage;
 use model::{LeaderEpoch, NodeId, Offset, TimestampMs};
-use parking_lot::Mutex;
 use quorum::{Leadership, Quorum, QuorumDescription, RetentionPolicy, VoterSet};
 use records::BatchBuilder;
 use storage::{AppendError, LeaderEpochs, Log, LogAccess, Pages};
@@ -30,6 +29,7 @@ use tokio::sync::{Notify, mpsc, watch};
 use wire::MetadataRecord;
 
 use super::status::{QuorumRole, QuorumState};
+use crate::context::StallLock;
 use crate::raft::commit_queue::CommitQueue;
 use peers::Peers;
 use run::QuorumInput;
@@ -53,7 +53,7 @@ pub(crate) struct MetadataLog<E: Env> {
     cluster_id: String,
     retention: RetentionPolicy,
     peers: Peers<E>,
-    state: Mutex<State<E>>,
+    state: StallLock<E, State<E>>,
     /// Sends messages to the task that drives the quorum.
     inputs: mpsc::Sender<QuorumInput>,
     /// Locked by that task while it runs.

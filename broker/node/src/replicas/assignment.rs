@@ -14,7 +14,7 @@ use storage::{LogAccess, LogConfig};
 use super::changes::log_changes;
 use super::truncation::Truncation;
 use super::{Partition, ReplicaManager};
-use crate::logs::{LogPlacement, Opening, ShutdownState};
+use crate::logs::{LogOwner, LogPlacement, Opening, ShutdownState};
 
 /// Receives each partition's role changes, so that it can keep state in the partitions that this broker leads.
 pub(crate) trait LeadershipListener<E: Env>: Sync {
@@ -57,6 +57,7 @@ impl<E: Env> ReplicaManager<E> {
         shutdown_state: Arc<ShutdownState>,
         listener: &impl LeadershipListener<E>,
     ) {
+        self.fetchers.resize(image);
         let mut changed = Vec::new();
         for topic in &delta.topics {
             match &topic.change {
@@ -199,6 +200,7 @@ impl<E: Env> ReplicaManager<E> {
             partition.with(|log| log.set_mirror_link(image.mirror_mark(&partition.at.topic).link));
             partition.lead(own_id, registration, isr_min, self.node.env.now());
             if !was_leader {
+                self.isr.changes.add(partition.key());
                 listener.on_elected(partition);
             }
             return;

@@ -5,13 +5,19 @@
 //! when responses are full. The cache has a fixed number of slots. When it is full, it evicts the least recently used
 //! session that has been idle for [`EVICTION_IDLE`], or a consumer's session in favour of a follower; otherwise the new
 //! client gets no session.
+//!
+//! A fetch reads only the session's *active* partitions. One that has nothing for the client becomes idle, and is active
+//! again when the client names it or its [watch](super::watch) reports a change.
 
-use std::collections::{BTreeMap, HashMap};
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use model::{ErrorCode, Instant, Uuid};
+use model::{BrokerEpoch, ErrorCode, Instant, NodeId, Uuid};
 use parking_lot::Mutex;
+
+use super::purgatory::FetchWaiter;
+use super::watch::Changes;
 
 /// How long a session must have been idle before another client may take its slot.
 const EVICTION_IDLE: Duration = Duration::from_secs(120);
@@ -61,57 +67,102 @@ pub(crate) struct PartitionResult {
     pub(crate) has_records: bool,
     /// Whether the response has a diverging epoch or a preferred read replica.
     pub(crate) redirects: bool,
+    pub(crate) activity: Activity,
+}
+
+/// Whether the next fetch of a session reads a partition again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Activity {
+    Active,
+    /// It has nothing for the client, and the session watches it.
+    Idle,
+    /// It was not read, because a disk call under its lock is stalled.
+    Stalled,
+}
+
+/// What the results of a fetch depend on besides its partitions. When that changes, no partition stays idle.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ReadConditions {
+    pub(crate) reads_committed: bool,
+    /// The fetching replica, or `None` for a consumer. A replica may read beyond the high watermark.
+    pub(crate) follower: Option<(NodeId, BrokerEpoch)>,
+    /// Whether a follower may serve the fetch.
+    pub(crate) reads_followers: bool,
+    /// The brokers that the client prefers to read from, if they have its offset (KIP-392).
+    pub(crate) preferred_brokers: Vec<NodeId>,
+    /// How often the ACLs have changed, if they apply to the client.
+    pub(crate) acl_version: Option<u64>,
 }
 
 #[derive(Debug)]
 struct Session {
     epoch: i32,
     uses_topic_ids: bool,
-    is_follower: bool,
+    conditions: ReadConditions,
     last_used: Instant,
     /// The partitions in read order, keyed by position.
     order: BTreeMap<u64, (PartitionFetch, Option<CachedPartition>)>,
     positions: BTreeMap<(TopicKey, i32), u64>,
     next_position: u64,
+    /// The positions of the partitions that are not idle.
+    active: BTreeSet<u64>,
+    /// Its tokens are positions.
+    changes: Arc<Changes>,
     /// The sum of [`PartitionFetch::size_bytes`].
     size_bytes: usize,
 }
 
-/// How a fetch request relates to sessions.
+/// The partitions that a fetch request reads, and how it relates to sessions.
 #[derive(Debug)]
-pub(crate) enum FetchContext {
+pub(crate) struct FetchContext {
+    /// In reading order.
+    pub(crate) partitions: Vec<PartitionFetch>,
+    kind: FetchKind,
+}
+
+#[derive(Debug)]
+enum FetchKind {
     /// A full fetch without a session.
-    Sessionless(Vec<PartitionFetch>),
+    Sessionless,
     /// A full fetch whose response opens a session.
-    Full(Vec<PartitionFetch>),
-    /// The session's partitions, already updated by the request.
-    Incremental {
-        /// The session.
-        id: i32,
-        /// All its partitions in reading order.
-        partitions: Vec<PartitionFetch>,
-    },
+    Full,
+    /// A fetch of the active partitions of a session.
+    Incremental(Incremental),
+}
+
+#[derive(Debug)]
+struct Incremental {
+    id: i32,
+    /// The session's epoch until its next request, which a client may send without waiting for this one.
+    epoch: i32,
+    /// The position of each of the context's partitions.
+    positions: Vec<u64>,
+    changes: Arc<Changes>,
+    has_idle: bool,
 }
 
 impl FetchContext {
-    /// The partitions to read, in order.
-    pub(crate) fn partitions(&self) -> &[PartitionFetch] {
-        match self {
-            FetchContext::Sessionless(partitions)
-            | FetchContext::Full(partitions)
-            | FetchContext::Incremental { partitions, .. } => partitions,
-        }
+    /// Where changes of the partition at `index` are to be reported, and with which token.
+    pub(super) fn watcher(&self, index: usize) -> Option<(&Arc<Changes>, u64)> {
+        let FetchKind::Incremental(session) = &self.kind else { return None };
+        Some((&session.changes, session.positions[index]))
+    }
+
+    /// Whether the request is also for partitions that it does not read yet.
+    pub(super) fn has_idle(&self) -> bool {
+        matches!(&self.kind, FetchKind::Incremental(session) if session.has_idle)
     }
 }
 
 /// The session part of a fetch request.
 #[derive(Debug)]
-pub(crate) struct SessionRequest {
+pub(crate) struct SessionRequest<'a> {
     pub(crate) id: i32,
     pub(crate) epoch: i32,
     pub(crate) uses_topic_ids: bool,
     pub(crate) partitions: Vec<PartitionFetch>,
     pub(crate) forgotten: Vec<(TopicKey, i32)>,
+    pub(crate) conditions: &'a ReadConditions,
 }
 
 /// All sessions of a node.
@@ -145,15 +196,13 @@ impl FetchSessions {
     }
 
     /// Finds or prepares the session of a request. An error is the response's top-level error.
-    pub(crate) fn begin(&self, request: SessionRequest, now: Instant) -> Result<FetchContext, ErrorCode> {
+    pub(crate) fn begin(&self, request: SessionRequest<'_>, now: Instant) -> Result<FetchContext, ErrorCode> {
         if request.epoch == FINAL_EPOCH || request.epoch == INITIAL_EPOCH {
             if request.id != 0 {
                 self.state.lock().remove(request.id);
             }
-            return Ok(match request.epoch {
-                FINAL_EPOCH => FetchContext::Sessionless(request.partitions),
-                _ => FetchContext::Full(request.partitions),
-            });
+            let kind = if request.epoch == FINAL_EPOCH { FetchKind::Sessionless } else { FetchKind::Full };
+            return Ok(FetchContext { partitions: request.partitions, kind });
         }
         let mut state = self.state.lock();
         let Some(session) = state.sessions.get_mut(&request.id) else {
@@ -174,14 +223,37 @@ impl FetchSessions {
         }
         session.epoch = next_epoch(session.epoch);
         session.last_used = now;
-        let partitions: Vec<_> = session.order.values().map(|(fetch, _)| fetch.clone()).collect();
-        let size_now = session.size_bytes;
-        state.size_bytes = state.size_bytes + size_now - size_before;
-        if partitions.is_empty() || state.size_bytes > self.size_bytes_max {
-            state.remove(request.id);
-            return Ok(FetchContext::Sessionless(partitions));
+        if session.conditions != *request.conditions {
+            session.conditions = request.conditions.clone();
+            session.active = session.order.keys().copied().collect();
         }
-        Ok(FetchContext::Incremental { id: request.id, partitions })
+        session.activate_changed(Weak::new(), now);
+        let (size_now, positions) = (session.size_bytes, Vec::from_iter(session.active.iter().copied()));
+        let partitions = positions.iter().map(|position| session.order[position].0.clone()).collect();
+        let (changes, has_idle) = (Arc::clone(&session.changes), positions.len() < session.order.len());
+        let incremental = Incremental { id: request.id, epoch: session.epoch, positions, changes, has_idle };
+        let is_follower = session.is_follower();
+        state.size_bytes = state.size_bytes + size_now - size_before;
+        if size_now == 0 || !state.make_space(0, self.size_bytes_max, is_follower) {
+            let closed = state.remove(request.id).into_iter().flat_map(|session| session.order.into_values());
+            return Ok(FetchContext {
+                partitions: closed.map(|(fetch, _)| fetch).collect(),
+                kind: FetchKind::Sessionless,
+            });
+        }
+        Ok(FetchContext { partitions, kind: FetchKind::Incremental(incremental) })
+    }
+
+    /// Appends the idle partitions that have changed to those of `context`. The next change wakes `waiter`.
+    pub(super) fn add_changed(&self, context: &mut FetchContext, waiter: &Arc<FetchWaiter>, now: Instant) {
+        let FetchKind::Incremental(incremental) = &mut context.kind else { return };
+        let mut state = self.state.lock();
+        let session = state.sessions.get_mut(&incremental.id);
+        let Some(session) = session.filter(|session| session.epoch == incremental.epoch) else { return };
+        for position in session.activate_changed(Arc::downgrade(waiter), now) {
+            context.partitions.push(session.order[&position].0.clone());
+            incremental.positions.push(position);
+        }
     }
 
     /// Returns the response's session id and, for each of the context's partitions, whether the response includes it.
@@ -189,15 +261,16 @@ impl FetchSessions {
         &self,
         context: &FetchContext,
         uses_topic_ids: bool,
-        is_follower: bool,
+        conditions: &ReadConditions,
         results: &[PartitionResult],
         now: Instant,
         random_u64: impl FnMut() -> u64,
     ) -> (i32, Vec<bool>) {
-        match context {
-            FetchContext::Sessionless(partitions) => (0, vec![true; partitions.len()]),
-            FetchContext::Full(partitions) => {
-                let mut session = Session::new(uses_topic_ids, is_follower, now);
+        let partitions = &context.partitions;
+        match &context.kind {
+            FetchKind::Sessionless => (0, vec![true; partitions.len()]),
+            FetchKind::Full => {
+                let mut session = Session::new(uses_topic_ids, conditions.clone(), now);
                 for (partition, result) in partitions.iter().zip(results) {
                     session.put(partition.clone());
                     session.update_cached(&partition.key(), result);
@@ -211,19 +284,22 @@ impl FetchSessions {
                 );
                 (id, vec![true; partitions.len()])
             }
-            FetchContext::Incremental { id, partitions } => {
+            FetchKind::Incremental(Incremental { id, epoch, positions, .. }) => {
                 let mut state = self.state.lock();
-                let Some(session) = state.sessions.get_mut(id) else {
-                    // Evicted while the fetch waited. The client's next request gets the error.
+                let Some(session) = state.sessions.get_mut(id).filter(|session| session.epoch == *epoch)
+                else {
+                    // Evicted or overtaken while the fetch waited. After an eviction, the next request gets the error.
                     return (*id, vec![true; partitions.len()]);
                 };
-                let included = partitions.iter().zip(results);
-                (
-                    *id,
-                    included
-                        .map(|(partition, result)| session.update_cached(&partition.key(), result))
-                        .collect(),
-                )
+                let included =
+                    partitions.iter().zip(positions).zip(results).map(|((partition, position), result)| {
+                        if result.activity == Activity::Idle {
+                            session.active.remove(position);
+                        }
+                        result.activity != Activity::Stalled
+                            && session.update_cached(&partition.key(), result)
+                    });
+                (*id, included.collect())
             }
         }
     }
@@ -244,17 +320,31 @@ impl PartitionFetch {
 }
 
 impl Session {
-    fn new(uses_topic_ids: bool, is_follower: bool, now: Instant) -> Self {
+    fn new(uses_topic_ids: bool, conditions: ReadConditions, now: Instant) -> Self {
         Self {
             epoch: next_epoch(INITIAL_EPOCH),
             uses_topic_ids,
-            is_follower,
+            conditions,
             last_used: now,
             order: BTreeMap::new(),
             positions: BTreeMap::new(),
             next_position: 0,
+            active: BTreeSet::new(),
+            changes: Arc::default(),
             size_bytes: 0,
         }
+    }
+
+    fn is_follower(&self) -> bool {
+        self.conditions.follower.is_some()
+    }
+
+    /// Makes the idle partitions that have changed active, and returns their positions.
+    fn activate_changed(&mut self, waiter: Weak<FetchWaiter>, now: Instant) -> Vec<u64> {
+        let changed = self.changes.take_for_fetch(waiter, now).into_iter().map(|(_, position)| position);
+        changed
+            .filter(|position| self.order.contains_key(position) && self.active.insert(*position))
+            .collect()
     }
 
     /// Adds a partition at the end, or updates it in place.
@@ -267,13 +357,13 @@ impl Session {
         let cached = replaced.as_ref().and_then(|(_, cached)| *cached);
         self.size_bytes -= replaced.map_or(0, |(fetch, _)| fetch.size_bytes());
         self.order.insert(position, (fetch, cached));
+        self.active.insert(position);
     }
 
     fn forget(&mut self, key: &(TopicKey, i32)) {
-        if let Some((fetch, _)) = self.positions.remove(key).and_then(|position| self.order.remove(&position))
-        {
-            self.size_bytes -= fetch.size_bytes();
-        }
+        let Some(position) = self.positions.remove(key) else { return };
+        self.active.remove(&position);
+        self.size_bytes -= self.order.remove(&position).map_or(0, |(fetch, _)| fetch.size_bytes());
     }
 
     /// Updates the cached offsets, and returns whether the response must include the partition.
@@ -291,7 +381,9 @@ impl Session {
         if result.has_records
             && let Some(entry) = self.order.remove(position)
         {
+            self.active.remove(position);
             *position = self.next_position;
+            self.active.insert(self.next_position);
             self.order.insert(self.next_position, entry);
             self.next_position += 1;
         }
@@ -300,10 +392,26 @@ impl Session {
 }
 
 impl State {
-    fn remove(&mut self, id: i32) {
-        if let Some(session) = self.sessions.remove(&id) {
-            self.size_bytes -= session.size_bytes;
+    fn remove(&mut self, id: i32) -> Option<Session> {
+        self.sessions.remove(&id).inspect(|session| self.size_bytes -= session.size_bytes)
+    }
+
+    /// Whether `size_bytes` more fit. For a follower, the sessions of consumers are evicted if that is enough.
+    fn make_space(&mut self, size_bytes: usize, size_bytes_max: usize, is_follower: bool) -> bool {
+        if self.size_bytes + size_bytes > size_bytes_max && is_follower {
+            let consumers = self.sessions.iter().filter(|(_, held)| !held.is_follower());
+            let mut consumers: Vec<_> = consumers.map(|(id, held)| (held.size_bytes, *id)).collect();
+            let evictable_bytes: usize = consumers.iter().map(|(size_bytes, _)| size_bytes).sum();
+            consumers.sort_unstable();
+            if self.size_bytes - evictable_bytes + size_bytes <= size_bytes_max {
+                while let Some((_, id)) =
+                    consumers.pop().filter(|_| self.size_bytes + size_bytes > size_bytes_max)
+                {
+                    self.remove(id);
+                }
+            }
         }
+        self.size_bytes + size_bytes <= size_bytes_max
     }
 
     /// Opens a session and returns its id, or 0 if the cache is full.
@@ -315,13 +423,15 @@ impl State {
         now: Instant,
         mut random_u64: impl FnMut() -> u64,
     ) -> i32 {
-        if session.order.is_empty() || self.size_bytes + session.size_bytes > size_bytes_max {
+        if session.order.is_empty()
+            || !self.make_space(session.size_bytes, size_bytes_max, session.is_follower())
+        {
             return 0;
         }
         if self.sessions.len() >= slot_count_max {
             let evictable = self.sessions.iter().filter(|(_, held)| {
                 now.saturating_since(held.last_used) > EVICTION_IDLE
-                    || session.is_follower && !held.is_follower
+                    || session.is_follower() && !held.is_follower()
             });
             // Ties are broken by the id, so that the choice does not depend on the map's order.
             let Some((&oldest, _)) = evictable.min_by_key(|(id, held)| (held.last_used, **id)) else {
@@ -346,145 +456,4 @@ fn next_epoch(epoch: i32) -> i32 {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    const SIZE_BYTES_MAX: usize = 64 << 20;
-
-    fn fetch(partition: i32, offset: i64) -> PartitionFetch {
-        PartitionFetch {
-            topic: TopicKey::Name("t".into()),
-            partition,
-            current_leader_epoch: -1,
-            fetch_offset: offset,
-            last_fetched_epoch: -1,
-            log_start_offset: -1,
-            max_bytes: 1,
-        }
-    }
-
-    fn request(id: i32, epoch: i32, partitions: Vec<PartitionFetch>) -> SessionRequest {
-        SessionRequest { id, epoch, uses_topic_ids: false, partitions, forgotten: vec![] }
-    }
-
-    fn result(high_watermark: i64, has_records: bool) -> PartitionResult {
-        PartitionResult {
-            error: ErrorCode::None,
-            high_watermark,
-            log_start_offset: 0,
-            has_records,
-            redirects: false,
-        }
-    }
-
-    fn open(sessions: &FetchSessions, count: i32, now: Instant, id: u64) -> i32 {
-        let partitions = (0..count).map(|partition| fetch(partition, 0)).collect();
-        let context = sessions.begin(request(0, 0, partitions), now).unwrap();
-        let results = vec![result(0, false); count as usize];
-        sessions.finish(&context, false, false, &results, now, || id).0
-    }
-
-    #[test]
-    fn an_incremental_response_has_only_changes_and_rotates_partitions_with_records() {
-        let sessions = FetchSessions::new(10, SIZE_BYTES_MAX);
-        let now = Instant::default();
-        let id = open(&sessions, 3, now, 7);
-        assert_eq!(id, 7);
-        let context = sessions.begin(request(id, 1, vec![]), now).unwrap();
-        let results = [result(5, true), result(0, false), result(0, false)];
-        let (_, included) = sessions.finish(&context, false, false, &results, now, || 1);
-        assert_eq!(included, [true, false, false]);
-        let context = sessions.begin(request(id, 2, vec![fetch(0, 5)]), now).unwrap();
-        let order: Vec<_> = context.partitions().iter().map(|p| (p.partition, p.fetch_offset)).collect();
-        assert_eq!(order, [(1, 0), (2, 0), (0, 5)]);
-    }
-
-    #[test]
-    fn wrong_epochs_and_unknown_sessions_are_refused() {
-        let sessions = FetchSessions::new(10, SIZE_BYTES_MAX);
-        let now = Instant::default();
-        let id = open(&sessions, 1, now, 7);
-        assert_eq!(
-            sessions.begin(request(id, 5, vec![]), now).err(),
-            Some(ErrorCode::InvalidFetchSessionEpoch)
-        );
-        assert_eq!(sessions.begin(request(8, 1, vec![]), now).err(), Some(ErrorCode::FetchSessionIdNotFound));
-        let with_ids = SessionRequest { uses_topic_ids: true, ..request(id, 1, vec![]) };
-        assert_eq!(sessions.begin(with_ids, now).err(), Some(ErrorCode::FetchSessionTopicIdError));
-    }
-
-    #[test]
-    fn forgetting_all_partitions_closes_the_session() {
-        let sessions = FetchSessions::new(10, SIZE_BYTES_MAX);
-        let now = Instant::default();
-        let id = open(&sessions, 1, now, 7);
-        let mut forget = request(id, 1, vec![]);
-        forget.forgotten = vec![(TopicKey::Name("t".into()), 0)];
-        assert!(matches!(sessions.begin(forget, now), Ok(FetchContext::Sessionless(p)) if p.is_empty()));
-        assert_eq!(sessions.len(), 0);
-        assert_eq!(sessions.state.lock().size_bytes, 0);
-    }
-
-    /// Unknown topics with the longest possible names must not make sessions grow without bound.
-    #[test]
-    fn sessions_hold_a_bounded_count_of_bytes() {
-        let sessions = FetchSessions::new(1000, SIZE_BYTES_MAX);
-        let now = Instant::default();
-        let long = |index: usize| PartitionFetch {
-            topic: TopicKey::Name(format!("{index:032767}").into()),
-            ..fetch(0, 0)
-        };
-        let mut opened = Vec::new();
-        for id in 1..=10 {
-            let partitions: Vec<_> = (0..400).map(long).collect();
-            let context = sessions.begin(request(0, 0, partitions), now).unwrap();
-            let results = vec![result(0, false); 400];
-            opened.push(sessions.finish(&context, false, false, &results, now, || id).0);
-            assert!(sessions.state.lock().size_bytes <= SIZE_BYTES_MAX);
-        }
-        assert_eq!(opened, [1, 2, 3, 4, 5, 0, 0, 0, 0, 0]);
-        // A session that grows beyond the limit is closed, and its memory is freed.
-        let more: Vec<_> = (400..800).map(long).collect();
-        assert!(matches!(sessions.begin(request(1, 1, more), now), Ok(FetchContext::Sessionless(_))));
-        assert_eq!(sessions.len(), 4);
-        // Updating and forgetting partitions keeps the accounting right.
-        let again = sessions.begin(request(2, 1, (0..400).map(long).collect()), now);
-        assert!(matches!(again, Ok(FetchContext::Incremental { .. })));
-        let mut forget = request(2, 2, vec![]);
-        forget.forgotten = (0..400).map(|index| long(index).key()).collect();
-        sessions.begin(forget, now).unwrap();
-        for id in 3..=5 {
-            sessions.begin(request(id, -1, vec![]), now).unwrap();
-        }
-        assert_eq!((sessions.len(), sessions.state.lock().size_bytes), (0, 0));
-    }
-
-    #[test]
-    fn a_full_cache_evicts_only_idle_sessions() {
-        let sessions = FetchSessions::new(2, SIZE_BYTES_MAX);
-        let now = Instant::default();
-        assert_eq!(open(&sessions, 1, now, 1), 1);
-        assert_eq!(open(&sessions, 1, now, 2), 2);
-        assert_eq!(open(&sessions, 1, now, 3), 0);
-        let later = now + EVICTION_IDLE + Duration::from_secs(1);
-        assert_eq!(open(&sessions, 1, later, 3), 3);
-        assert_eq!(sessions.len(), 2);
-    }
-
-    #[test]
-    fn an_error_and_the_recovery_from_it_are_both_sent() {
-        let sessions = FetchSessions::new(2, SIZE_BYTES_MAX);
-        let now = Instant::default();
-        let id = open(&sessions, 1, now, 1);
-        let mut epoch = 0;
-        let mut round = |result: PartitionResult| {
-            epoch += 1;
-            let context = sessions.begin(request(id, epoch, vec![]), now).unwrap();
-            sessions.finish(&context, false, false, &[result], now, || 1).1[0]
-        };
-        assert!(!round(result(0, false)));
-        assert!(round(PartitionResult { error: ErrorCode::KafkaStorageError, ..result(0, false) }));
-        assert!(round(result(0, false)));
-        assert!(!round(result(0, false)));
-    }
-}
+mod tests;

@@ -1,6 +1,6 @@
 //! Shrinks and expands the ISRs of the partitions that this broker leads, with AlterPartition requests.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,8 +13,10 @@ use tokio::sync::Notify;
 use wire::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use wire::{AlterPartitionRequest, AlterPartitionResponse, alter_partition_response};
 
+use super::watch::{Changes, Interest};
 use super::{Logs, Partition};
 use crate::context::NodeContext;
+use crate::logs::{LogOwner, PartitionKey};
 use crate::raft::{ControllerChannel, MetadataCache, RecordError};
 
 /// How often the ISRs are checked.
@@ -28,6 +30,8 @@ pub(super) struct IsrUpdater<E: Env> {
     controller: Arc<ControllerChannel<E>>,
     /// Notified when a follower has caught up, so that it joins without delay.
     pub(super) due: Notify,
+    /// The partitions whose ISR is no longer settled, and those that this broker has begun to lead.
+    pub(super) changes: Arc<Changes>,
 }
 
 impl<E: Env> IsrUpdater<E> {
@@ -43,14 +47,16 @@ impl<E: Env> IsrUpdater<E> {
             logs: Arc::clone(logs),
             controller: Arc::clone(controller),
             due: Notify::new(),
+            changes: Arc::default(),
         }
     }
 
     /// Runs until the node stops.
     pub(super) async fn run(self: Arc<Self>) {
+        let mut unsettled = BTreeSet::new();
         loop {
             env::timeout(&self.node.env, CHECK_INTERVAL, self.due.notified()).await;
-            let changes = self.isr_changes();
+            let changes = self.isr_changes(&mut unsettled);
             if changes.is_empty() {
                 continue;
             }
@@ -131,17 +137,36 @@ impl<E: Env> IsrUpdater<E> {
         });
     }
 
-    fn isr_changes(&self) -> Vec<IsrChange<E>> {
+    /// Checks the partitions that may need another ISR. Those that are settled are watched instead from then on.
+    fn isr_changes(&self, unsettled: &mut BTreeSet<PartitionKey>) -> Vec<IsrChange<E>> {
         let (lag_max, now) = (self.node.config.cluster.replica_lag_max, self.node.env.now());
         let image = self.metadata.image();
-        let all = self.logs.table.all().into_iter();
-        let changes = all.filter_map(|partition| {
-            let epoch = partition.leader_epoch()?;
-            let (isr, partition_epoch) =
-                partition.next_isr(lag_max, now, |node, epoch| may_join(&image, node, epoch))?;
-            Some(IsrChange { partition, leader_epoch: epoch.0, isr, partition_epoch })
+        unsettled.extend(self.changes.take().into_iter().map(|(key, _)| key));
+        if self.logs.dirs.is_any_full() {
+            unsettled.extend(self.logs.table.all().iter().map(|partition| partition.key()));
+        }
+        let mut changes = Vec::new();
+        unsettled.retain(|(topic_id, index)| {
+            let Some(partition) = self.logs.table.by_id(*topic_id, *index) else { return false };
+            let Some(epoch) = partition.leader_epoch() else { return false };
+            let Some(mut locked) = partition.try_lock() else { return true };
+            if let Some((isr, partition_epoch)) =
+                locked.next_isr(lag_max, now, |node, epoch| may_join(&image, node, epoch))
+            {
+                changes.push(IsrChange {
+                    partition: Arc::clone(&partition),
+                    leader_epoch: epoch.0,
+                    isr,
+                    partition_epoch,
+                });
+            }
+            let is_settled = locked.is_isr_settled();
+            if is_settled {
+                locked.watch(&self.changes, Interest::Isr, 0);
+            }
+            !is_settled
         });
-        changes.collect()
+        changes
     }
 
     fn alter_partition_request(&self, changes: &[IsrChange<E>]) -> AlterPartitionRequest {

@@ -1,19 +1,18 @@
 //! One partition on this node: its log, whether this node leads or follows, and the requests that wait for it.
 
+mod locked;
 mod mirror;
 mod refusals;
 mod transactions;
 
-use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, AtomicU32, Ordering};
-use std::time::Duration;
 
 use bytes::Bytes;
 use env::{Env, FileOf};
 use image::PartitionRegistration;
-use model::{BrokerEpoch, ErrorCode, Instant, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
-use parking_lot::{Mutex, MutexGuard};
+use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
+use parking_lot::Mutex;
 use records::Batches;
 use replication::{Assignment, LeaderLog, LeaderView};
 use storage::{
@@ -23,9 +22,13 @@ use storage::{
 
 use super::purgatory::{FetchWaiter, WaiterList};
 use super::read_positions::ReadPositions;
+use super::watch::{Position, Watches};
+use crate::context::StallLock;
 use crate::logs::{LogOwner, PartitionKey, create_files_with};
 use crate::metrics::{Gauge, TrafficCounters};
 use crate::raft::read_parts;
+pub(super) use locked::Locked;
+use locked::PublishedOffsets;
 use refusals::Refusals;
 
 /// The read size of a scan of the whole log.
@@ -38,7 +41,8 @@ const NOT_LEADING: i32 = -1;
 pub(crate) struct Partition<E: Env> {
     pub(crate) at: TopicPartition,
     pub(crate) topic_id: Uuid,
-    state: Mutex<PartitionState<E>>,
+    state: StallLock<E, PartitionState<E>>,
+    published: PublishedOffsets,
     leader_epoch: AtomicI32,
     /// The first epoch of this node's uninterrupted leadership, if it leads. The log has not been truncated since.
     led_since: AtomicI32,
@@ -60,13 +64,18 @@ pub(crate) struct Partition<E: Env> {
     pub(crate) read_positions: Mutex<ReadPositions>,
 }
 
-/// The state under the partition's lock, which is held only briefly.
-struct PartitionState<E: Env> {
+/// The state under the partition's lock, which is held only briefly unless the disk stalls.
+pub(super) struct PartitionState<E: Env> {
     log: Log<E>,
     role: Role,
     /// `min.insync.replicas`.
     isr_min: usize,
     refusals: Refusals,
+    /// See [`Position::role_version`].
+    role_version: u32,
+    /// The position at the last release of the lock.
+    position: Position,
+    watches: Watches,
 }
 
 /// This node's role for the partition.
@@ -86,7 +95,7 @@ pub(crate) struct FollowedLeader {
 
 impl<E: Env> LogAccess<E> for Partition<E> {
     fn with<R>(&self, operation: impl FnOnce(&mut Log<E>) -> R) -> R {
-        operation(&mut self.state.lock().log)
+        operation(&mut self.lock().log)
     }
 }
 
@@ -99,8 +108,12 @@ impl<E: Env> LogOwner<E> for Partition<E> {
         (self.topic_id, self.at.partition.0)
     }
 
+    fn try_with<R>(&self, operation: impl FnOnce(&mut Log<E>) -> R) -> Option<R> {
+        self.try_lock().map(|mut state| operation(&mut state.log))
+    }
+
     fn on_flushed(&self) {
-        self.commit(self.state.lock());
+        self.lock().commit();
     }
 
     fn into_log(self) -> Log<E> {
@@ -113,11 +126,15 @@ impl<E: Env> Partition<E> {
         Self {
             at,
             topic_id,
-            state: Mutex::new(PartitionState {
+            published: PublishedOffsets::default(),
+            state: StallLock::new(PartitionState {
                 log,
                 role: Role::Idle,
                 isr_min: 1,
                 refusals: Refusals::default(),
+                role_version: 0,
+                position: Position::default(),
+                watches: Watches::default(),
             }),
             leader_epoch: AtomicI32::new(NOT_LEADING),
             led_since: AtomicI32::new(NOT_LEADING),
@@ -147,7 +164,7 @@ impl<E: Env> Partition<E> {
             partition_epoch: registration.partition_epoch,
         };
         let epoch = registration.leader_epoch;
-        let mut state = self.state.lock();
+        let mut state = self.lock();
         let log_end = state.log.log_end_offset();
         if !matches!(state.role, Role::Leader(_)) {
             self.led_since.store(epoch.0, Ordering::Release);
@@ -159,16 +176,22 @@ impl<E: Env> Partition<E> {
             role => *role = Role::Leader(LeaderView::new(own_id, assignment, log_end, now)),
         }
         state.isr_min = isr_min;
+        state.on_role_changed();
         state.log.assign_leader_epoch(epoch);
         self.followed_epoch.store(NOT_LEADING, Ordering::Release);
         self.leader_epoch.store(epoch.0, Ordering::Release);
-        self.commit(state);
+        state.commit();
     }
 
     /// Becomes a follower of `leader`.
     pub(crate) fn follow(&self, leader: NodeId, epoch: LeaderEpoch) {
-        let mut state = self.state.lock();
+        // Without the lock, so that a stalled follower does not hold up the metadata when it leaves the ISR.
+        if self.follows(FollowedLeader { leader, epoch }) {
+            return;
+        }
+        let mut state = self.lock();
         state.role = Role::Follower(FollowedLeader { leader, epoch });
+        state.on_role_changed();
         self.leader_epoch.store(NOT_LEADING, Ordering::Release);
         self.followed_epoch.store(epoch.0, Ordering::Release);
         drop(state);
@@ -177,10 +200,7 @@ impl<E: Env> Partition<E> {
 
     /// The leader that this node follows, if any.
     pub(crate) fn following(&self) -> Option<FollowedLeader> {
-        match self.state.lock().role {
-            Role::Follower(following) => Some(following),
-            _ => None,
-        }
+        self.lock().following()
     }
 
     /// Whether this node still follows in the same epoch. May be called under the lock.
@@ -190,41 +210,11 @@ impl<E: Env> Partition<E> {
 
     /// Applies a new topic config.
     pub(crate) fn reconfigure(&self, config: Arc<LogConfig>, isr_min: usize) {
-        let mut state = self.state.lock();
+        let mut state = self.lock();
         state.log.set_config(config);
         state.isr_min = isr_min;
-        self.commit(state);
-    }
-
-    /// Records a fetch from a follower whose log covers `log`, and whose log directory may be full. Returns whether that
-    /// added it to the maximal ISR, or `None` if it is not a replica or its broker epoch is stale.
-    pub(crate) fn on_follower_fetch(
-        &self,
-        follower: (NodeId, BrokerEpoch),
-        (log, is_full): (Range<Offset>, bool),
-        now: Instant,
-        may_join: impl FnOnce() -> bool,
-    ) -> Option<bool> {
-        let mut state = self.state.lock();
-        let (high_watermark, leader_end) = (state.log.high_watermark(), state.log.log_end_offset());
-        let Role::Leader(view) = &mut state.role else { return None };
-        let has_start_changed = view.on_fetch(follower, log, leader_end, now)?;
-        view.set_follower_full(follower.0, is_full);
-        let joins = view.add_to_maximal_isr(follower.0, high_watermark, may_join);
-        self.commit(state);
-        if has_start_changed {
-            // DeleteRecords requests wait for the follower's log start offset.
-            self.waiters.wake_all();
-        }
-        Some(joins)
-    }
-
-    /// The follower among `nodes` that a consumer should read `offset` from, instead of this leader.
-    pub(crate) fn readable_follower(&self, offset: Offset, nodes: &[NodeId]) -> Option<NodeId> {
-        match &self.state.lock().role {
-            Role::Leader(view) => view.readable_follower(offset, nodes),
-            _ => None,
-        }
+        state.on_role_changed();
+        state.commit();
     }
 
     /// Waits until all live replicas have deleted the records before `start`, and returns the low watermark.
@@ -236,7 +226,7 @@ impl<E: Env> Partition<E> {
         is_live: impl Fn(NodeId) -> bool + Sync,
     ) -> Result<Offset, ErrorCode> {
         let low_watermark = || {
-            let state = self.state.lock();
+            let state = self.lock();
             let Role::Leader(view) = &state.role else { return Some(Err(ErrorCode::NotLeaderOrFollower)) };
             let low_watermark = view.low_watermark(state.log.log_start_offset(), &is_live);
             (low_watermark >= start).then_some(Ok(low_watermark))
@@ -244,37 +234,18 @@ impl<E: Env> Partition<E> {
         self.wait_until(env, deadline, low_watermark).await.unwrap_or(Err(ErrorCode::RequestTimedOut))
     }
 
-    /// The ISR to request from the controller and the partition epoch, if a request is needed.
-    pub(crate) fn next_isr(
-        &self,
-        lag_max: Duration,
-        now: Instant,
-        may_join: impl Fn(NodeId, BrokerEpoch) -> bool,
-    ) -> Option<(Vec<(NodeId, BrokerEpoch)>, i32)> {
-        let mut state = self.state.lock();
-        let (high_watermark, log_end) = (state.log.high_watermark(), state.log.log_end_offset());
-        let (is_full, isr_min) = (state.log.space().is_full(), state.isr_min);
-        state.refusals.remove_expired(now);
-        let Role::Leader(view) = &mut state.role else { return None };
-        view.set_leader_full(is_full, isr_min, now);
-        let next = view.next_isr(high_watermark, log_end, lag_max, now, may_join);
-        // The maximal ISR may have shrunk.
-        self.commit(state);
-        next
-    }
-
     /// Records the outcome of an AlterPartition request that is not known to have changed the ISR.
     pub(crate) fn isr_not_changed(&self, outcome: impl FnOnce(&mut LeaderView)) {
-        let mut state = self.state.lock();
+        let mut state = self.lock();
         if let Role::Leader(view) = &mut state.role {
             outcome(view);
         }
-        self.commit(state);
+        state.commit();
     }
 
     /// Whether the high watermark covers everything that an earlier leader may have exposed to consumers.
     pub(crate) fn has_caught_up(&self) -> bool {
-        let state = self.state.lock();
+        let state = self.lock();
         match &state.role {
             Role::Leader(view) => view.has_caught_up(state.log.high_watermark()),
             _ => false,
@@ -283,7 +254,7 @@ impl<E: Env> Partition<E> {
 
     /// Whether the records before `end` need no further replication to be committed.
     pub(crate) fn is_committed(&self, end: Offset) -> bool {
-        let state = self.state.lock();
+        let state = self.lock();
         !state.is_replicated() || state.log.high_watermark() >= end
     }
 
@@ -300,7 +271,7 @@ impl<E: Env> Partition<E> {
             if self.leader_epoch().is_none() || epoch.0 < self.led_since.load(Ordering::Acquire) {
                 return Some(Err(ErrorCode::NotLeaderOrFollower));
             }
-            let (is_committed, has_min_isr) = self.state.lock().committed(end);
+            let (is_committed, has_min_isr) = self.lock().committed(end);
             is_committed.then(|| has_min_isr.then_some(()).ok_or(ErrorCode::NotEnoughReplicasAfterAppend))
         };
         self.wait_until(env, deadline, committed).await.unwrap_or(Err(ErrorCode::RequestTimedOut))
@@ -339,20 +310,12 @@ impl<E: Env> Partition<E> {
         }
     }
 
-    /// Advances the high watermark, and wakes the requests that wait for it.
-    fn commit(&self, mut state: MutexGuard<'_, PartitionState<E>>) {
-        let visible_from = state.commit();
-        drop(state);
-        if visible_from.is_some() {
-            self.waiters.wake_all();
-        }
-    }
-
     /// Stops leading or following, and wakes all waiting requests.
     pub(crate) fn resign(&self) {
         // Under the lock, so that no append that saw the leadership is still in progress.
-        let mut state = self.state.lock();
+        let mut state = self.lock();
         state.role = Role::Idle;
+        state.on_role_changed();
         self.leader_epoch.store(NOT_LEADING, Ordering::Release);
         self.followed_epoch.store(NOT_LEADING, Ordering::Release);
         drop(state);
@@ -387,7 +350,7 @@ impl<E: Env> Partition<E> {
         batch: &ProducedBatch,
         needs_all: bool,
     ) -> Result<LeaderAppend, PartitionError> {
-        let mut state = self.state.lock();
+        let mut state = self.lock();
         let appended = self
             .admit(&state, batch, needs_all)
             .and_then(|epoch| Ok((state.log.append_as_leader(batch, epoch, &Pages::default())?, epoch)));
@@ -429,27 +392,28 @@ impl<E: Env> Partition<E> {
         batch: &ProducedBatch,
         needs_all: bool,
     ) -> Result<LeaderAppend, PartitionError> {
+        self.writable(env).await;
         let append = async {
-            let epoch = self.admit(&self.state.lock(), batch, needs_all)?;
+            let epoch = self.admit(&self.lock(), batch, needs_all)?;
             let access = self.with(|log| log.reserve_access_of(batch.header()));
             create_files_with(env, self, access).await.map_err(AppendError::from)?;
             let same_epoch = || self.leader_epoch().filter(|now| *now == epoch);
             let info = storage::append_as_leader(&**self, batch, same_epoch).await?;
-            Ok(self.appended(self.state.lock(), batch, info, epoch))
+            Ok(self.appended(self.lock(), batch, info, epoch))
         };
-        append.await.map_err(|error| self.state.lock().refused(batch, error))
+        append.await.map_err(|error| self.lock().refused(batch, error))
     }
 
     /// Advances the high watermark after an append, and wakes the waiting requests.
     fn appended(
         &self,
-        mut state: MutexGuard<'_, PartitionState<E>>,
+        mut state: Locked<'_, E>,
         batch: &ProducedBatch,
         info: AppendInfo,
         epoch: LeaderEpoch,
     ) -> LeaderAppend {
         state.on_batch_waiting(batch, info.last_offset.plus(1));
-        let visible_from = state.commit();
+        let visible_from = state.advance_high_watermark();
         let is_replicated = state.is_replicated();
         // The lock may have been released since the append.
         let is_deposed = self.leader_epoch() != Some(epoch);
@@ -496,7 +460,7 @@ impl<E: Env> Partition<E> {
                 appended => Ok(Some(appended?)),
             };
         }
-        let mut state = self.state.lock();
+        let mut state = self.lock();
         if !self.follows(following) {
             return Err(AppendError::NotLeader);
         }
@@ -505,7 +469,7 @@ impl<E: Env> Partition<E> {
         if state.log.update_high_watermark(end) {
             drop(state);
             self.waiters.wake_all();
-            state = self.state.lock();
+            state = self.lock();
         }
         mistakes::inject!(DeletedRecordsStayAtFollowers => return info);
         // Follow the leader's log start offset, up to the high watermark.
@@ -580,6 +544,10 @@ pub(crate) struct LeaderAppend {
 }
 
 impl<E: Env> PartitionState<E> {
+    fn on_role_changed(&mut self) {
+        self.role_version = self.role_version.wrapping_add(1);
+    }
+
     fn has_enough_in_sync(&self) -> bool {
         matches!(&self.role, Role::Leader(view) if view.has_min_isr(self.isr_min))
     }
@@ -616,7 +584,7 @@ impl<E: Env> PartitionState<E> {
     }
 
     /// Advances the high watermark, and returns its previous value if it has moved.
-    fn commit(&mut self) -> Option<Offset> {
+    fn advance_high_watermark(&mut self) -> Option<Offset> {
         let Role::Leader(view) = &self.role else { return None };
         let log = &mut self.log;
         let own = LeaderLog {

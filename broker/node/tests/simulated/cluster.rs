@@ -11,6 +11,7 @@ mod damage;
 mod disks;
 mod full_disks;
 mod grown_internal_topics;
+mod idle_partitions;
 mod liveness;
 mod log_lines;
 mod mirror;

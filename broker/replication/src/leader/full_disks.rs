@@ -30,6 +30,13 @@ pub(super) struct FullDisks {
     marker_end: Option<Offset>,
 }
 
+impl FullDisks {
+    /// Whether no replica is known to be full.
+    pub(super) fn is_empty(&self) -> bool {
+        self.followers.is_empty() && self.own_since.is_none()
+    }
+}
+
 impl LeaderView {
     /// Records whether a follower's fetch reported that its log directory is full.
     pub fn set_follower_full(&mut self, id: NodeId, is_full: bool) {
@@ -80,7 +87,7 @@ impl LeaderView {
         (lag_max, now): (Duration, Instant),
         may_join: impl Fn(NodeId, BrokerEpoch) -> bool,
     ) {
-        if self.full.followers.is_empty() && self.full.own_since.is_none() {
+        if self.full.is_empty() {
             return;
         }
         let isr_min = self.full.isr_min.min(self.assignment.replicas.len()).max(1);

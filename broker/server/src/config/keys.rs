@@ -209,11 +209,9 @@ const NOT_YET: &[&str] = &[
     "metadata.log.segment.ms",
     "num.io.threads",
     "num.network.threads",
-    "num.replica.fetchers",
     "offsets.commit.timeout.ms",
     "queued.max.requests",
     "replica.fetch.backoff.ms",
-    "replica.fetch.max.bytes",
     "replica.fetch.min.bytes",
     "replica.fetch.wait.max.ms",
     "replica.socket.timeout.ms",
@@ -254,10 +252,11 @@ pub fn topic_key_has_effect(key: &ConfigKey) -> bool {
     }
 }
 
-const APPLIED_LIVE: [&str; 6] = [
+const APPLIED_LIVE: [&str; 7] = [
     "cordoned.log.dirs",
     "follower.replication.throttled.rate",
     "leader.replication.throttled.rate",
+    "num.replica.fetchers",
     "producer.id.expiration.ms",
     "replica.alter.log.dirs.io.max.bytes.per.second",
     "transaction.partition.verification.enable",

@@ -1,4 +1,4 @@
-//! The disk space of each log directory.
+//! The disk space and the stalls of each log directory.
 
 use ::process::metrics::Text;
 use node::{LogDirView, NodeView};
@@ -18,4 +18,9 @@ pub(super) fn write(text: &mut Text, view: &NodeView) {
     gauge("ottla_log_dir_full", "1 while the log directory rejects records, else 0.", |dir| {
         dir.is_full.into()
     });
+    gauge(
+        "ottla_log_dir_stalled_writes",
+        "Writes that have been waiting for the disk for over 10 ms.",
+        |dir| dir.stalled_write_count as u64,
+    );
 }

@@ -113,6 +113,7 @@ fn view() -> NodeView {
             PartitionView { is_leader: false, leader: NodeId(2), fetch_lag: 12, ..partition("orders", 2, 7) },
         ],
         log_dirs: vec![node::LogDirView {
+            stalled_write_count: 0,
             path: "/data".into(),
             total_bytes: 200,
             free_bytes: 15,

@@ -53,6 +53,13 @@ pub struct ReadSlice<F> {
     pub(crate) unverified: Option<Unverified<F>>,
 }
 
+impl<F> ReadSlice<F> {
+    /// Whether it may be used as it is. Otherwise [`crate::read`] must repeat the read.
+    pub fn is_verified(&self) -> bool {
+        self.unverified.is_none()
+    }
+}
+
 /// A batch that was found by timestamp, and is still on disk.
 pub(crate) struct FoundBatch<F> {
     pub file: Arc<F>,
@@ -63,6 +70,17 @@ pub(crate) struct FoundBatch<F> {
     pub header: BatchHeader,
     /// Records before this offset are deleted.
     pub log_start_offset: Offset,
+}
+
+/// The batches from one up to the end of its segment.
+pub(crate) struct SearchRange<F> {
+    pub first: FoundBatch<F>,
+    /// The size of the segment.
+    pub end: u64,
+    /// The base offset of the next segment, or the log end offset.
+    pub end_offset: Offset,
+    /// The positions are valid only in this generation of the log.
+    pub generation: u64,
 }
 
 impl<E: Env> Log<E> {
@@ -224,13 +242,13 @@ impl<E: Env> Log<E> {
         Ok(upper.map_or(end, |(position, header)| Boundary::before(position, header)))
     }
 
-    /// The first batch at or after `from` that may have a record of `timestamp` or later.
+    /// The next batches at or after `from` that may have a record of `timestamp` or later.
     pub(crate) fn find_timestamp(
         &mut self,
         timestamp: TimestampMs,
         from: Offset,
         pages: &Pages,
-    ) -> Result<Option<FoundBatch<FileOf<E>>>, ReadError> {
+    ) -> Result<Option<SearchRange<FileOf<E>>>, ReadError> {
         if self.is_retired() {
             return Err(ReadError::NotLeader);
         }
@@ -240,9 +258,14 @@ impl<E: Env> Log<E> {
             if segment.largest(&self.location, pages)?.timestamp < timestamp.0 {
                 continue;
             }
-            let batch = segment.batch_at_or_after_timestamp(&self.location, pages, timestamp.0, from)?;
+            let batch = segment.search_start_for_timestamp(&self.location, pages, timestamp.0, from)?;
             if let Some((position, header)) = batch {
-                return self.found(index, position, header).map(Some);
+                return Ok(Some(SearchRange {
+                    end: segment.size_bytes,
+                    first: self.found(index, position, header)?,
+                    end_offset: self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base),
+                    generation: self.generation,
+                }));
             }
         }
         Ok(None)

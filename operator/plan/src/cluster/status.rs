@@ -1,6 +1,7 @@
 //! Builds the status of a `KafkaCluster`.
 
 pub(super) mod diagnosis;
+mod failed_volumes;
 pub(super) mod health;
 pub(super) mod preview;
 pub(super) mod served;
@@ -70,6 +71,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         cluster_id: plan.cluster_id.clone().or_else(|| facts.status.cluster_id.clone()),
         listeners: served::statuses(facts),
         certificate_authorities: super::build::listeners::ca_statuses(facts),
+        failed_volumes: failed_volumes::statuses(facts),
         nodes: Some(format!("{ready}/{all}")),
         pools,
         image: super::build::image::last_ready_image(facts),

@@ -21,6 +21,7 @@ pub(super) struct ClusterSeries {
     restarts: Gauges,
     reassignments: Gauges,
     listener_certificates: Gauges,
+    failed_volumes: Gauges,
     exported: Mutex<HashMap<Key, Vec<(Gauges, Labels)>>>,
 }
 
@@ -43,6 +44,10 @@ impl ClusterSeries {
             listener_certificates: gauges(
                 "listener_certificate_expiration_timestamp_seconds",
                 "Unix time at which the certificate of a listener expires",
+            ),
+            failed_volumes: gauges(
+                "cluster_failed_volume",
+                "1 for each volume whose I/O error has stopped a node",
             ),
             exported: Mutex::default(),
         }
@@ -69,6 +74,13 @@ impl ClusterSeries {
         export(&self.restarts, &[], restarts.try_into().unwrap_or(i64::MAX));
         let moves = plan.and_then(|plan| plan.moves.as_ref()).map_or(0, |moves| moves.partitions);
         export(&self.reassignments, &[], moves.try_into().unwrap_or(i64::MAX));
+        for volume in &status.failed_volumes {
+            export(
+                &self.failed_volumes,
+                &[("cluster_pod", &volume.pod), ("persistentvolumeclaim", &volume.pvc)],
+                1,
+            );
+        }
         for listener in &status.listeners {
             if let Some(Ok(time)) =
                 listener.certificate_not_after.as_deref().map(str::parse::<jiff::Timestamp>)

@@ -26,8 +26,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if partition.at.topic != S::TOPIC {
             return;
         }
-        let shard =
-            Arc::new(Shard { partition: Arc::clone(partition), state: tokio::sync::Mutex::new(None) });
+        let (state, deadlines_changed) = Default::default();
+        let shard = Arc::new(Shard { partition: Arc::clone(partition), state, deadlines_changed });
         self.shards.write().insert(partition.at.partition, Arc::clone(&shard));
         let (load, after_load) = (Arc::clone(self).load(Arc::clone(&shard)), after_load(shard));
         self.node.spawn("load-coordinator", async move {
@@ -55,6 +55,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     }
 
     async fn unload(&self, shard: &Shard<E, S>) {
+        shard.deadlines_changed.notify_one();
         if let Some(state) = shard.state.lock().await.take() {
             self.respond(state.on_unloaded());
         }
@@ -94,7 +95,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         }
         state.on_loaded(self.now());
         *shard.state.lock().await = Some(state);
-        self.deadlines_changed.notify_one();
+        self.node.spawn("coordinator-timers", Arc::clone(&self).run_timers(shard));
     }
 }
 

@@ -1,6 +1,7 @@
 //! The node's ACLs, and the checks of one request against them.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use controller::{ApiError, acl_of};
 use image::MetadataImage;
@@ -19,12 +20,18 @@ pub(crate) struct AccessControl {
     config: AuthorizerConfig,
     /// `None` until the first metadata image; only super users are allowed before that.
     authorizer: RwLock<Option<Authorizer>>,
+    version: AtomicU64,
     metrics: Arc<Metrics>,
 }
 
 impl AccessControl {
     pub(crate) fn new(config: AuthorizerConfig, metrics: Arc<Metrics>) -> Self {
-        Self { config, authorizer: RwLock::new(None), metrics }
+        Self { config, authorizer: RwLock::new(None), version: AtomicU64::new(0), metrics }
+    }
+
+    /// Changes whenever the ACLs do. A check that follows this call sees at least that version.
+    pub(crate) fn version(&self) -> u64 {
+        self.version.load(Ordering::Acquire)
     }
 
     /// Applies all ACL changes between two images at once.
@@ -37,6 +44,7 @@ impl AccessControl {
             return;
         };
         for change in before.acls.diff(&image.acls) {
+            self.version.fetch_add(1, Ordering::Release);
             match change {
                 DiffItem::Add(_, entry) => authorizer.insert(&acl_of(entry)),
                 DiffItem::Remove(_, entry) => authorizer.remove(&acl_of(entry)),

@@ -38,7 +38,9 @@ impl<E: Env> ActiveController<E> {
                 // Brokers may have exited together with the previous controller.
                 for broker in self.metadata.image().cluster.brokers.values() {
                     let (this, node, epoch) = (Arc::clone(&self), broker.id, broker.epoch);
-                    self.node.spawn("probe-liveness", async move { this.probe_liveness(node, epoch).await });
+                    self.node.spawn_reserved("probe-liveness", async move {
+                        this.probe_liveness(node, epoch).await
+                    });
                 }
                 while env::timeout(&self.node.env, self.next_check_delay(), led.changed()).await.is_none() {
                     if let Err(error) = self.fence_stale_brokers().await {

@@ -74,7 +74,7 @@ impl<E: Env> ActiveController<E> {
             for other in self.metadata.image().cluster.brokers.values() {
                 let (node, epoch) = (other.id, other.epoch);
                 if node != self.node.config.node_id && self.reachable_brokers.track((node, epoch)) {
-                    self.node.spawn("probe-broker", Arc::clone(&self).probe_listeners(node, epoch));
+                    self.node.spawn_reserved("probe-broker", Arc::clone(&self).probe_listeners(node, epoch));
                 }
             }
         }

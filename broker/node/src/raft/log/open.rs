@@ -257,7 +257,7 @@ impl<E: Env> OpenMetadataLog<E> {
             dir: self.dir,
             cluster_id: self.cluster_id,
             retention: self.retention,
-            state: Mutex::new(state),
+            state: crate::context::StallLock::new(state),
             inputs,
             receiver: tokio::sync::Mutex::new(receiver),
             fetching: tokio::sync::Mutex::default(),

@@ -42,7 +42,7 @@ pub(super) enum QuorumInput {
 }
 
 impl<E: Env> MetadataLog<E> {
-    /// Runs the quorum until the node stops. `publish` applies an image to the node. The quorum continues meanwhile, and
+    /// Runs the quorum until the node stops. `publish` applies an image to the node. The quorum continues on its own task, and
     /// only the newest of the images committed in that time is published next. Nothing is published before the node has
     /// caught up once: its logs may be newer than its metadata, and would be mistaken for stray logs or another topic's.
     pub(crate) async fn run<F>(self: Arc<Self>, mut publish: impl FnMut(Arc<MetadataImage>) -> F)
@@ -65,14 +65,16 @@ impl<E: Env> MetadataLog<E> {
                 self.committed.send_replace(end);
             }
         };
-        let mut receiver = self.receiver.lock().await;
         let log = Arc::clone(&self);
         self.spawn("quorum-wait", async move { log.report_waiting().await });
         for (server, address) in self.peers.bootstrap_servers() {
             let log = Arc::clone(&self);
             self.spawn("quorum-discovery", async move { log.discover(server, address).await });
         }
-        futures::join!(self.run_quorum(&mut receiver, commits), publishing);
+        let log = Arc::clone(&self);
+        self.env
+            .spawn("quorum", async move { log.run_quorum(&mut *log.receiver.lock().await, commits).await });
+        publishing.await;
     }
 
     /// Runs a task until the log is stopped.

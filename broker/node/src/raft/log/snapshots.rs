@@ -29,7 +29,7 @@ impl<E: Env> MetadataLog<E> {
         image: Arc<MetadataImage>,
         voters: VoterSet,
     ) {
-        let event = match self.write_snapshot(id, &image, &voters).await {
+        let event = match self.write_snapshot(id, image, &voters).await {
             Ok(size_bytes) => {
                 tracing::info!(
                     end_offset = id.end_offset.0,
@@ -54,10 +54,11 @@ impl<E: Env> MetadataLog<E> {
     async fn write_snapshot(
         &self,
         id: quorum::SnapshotId,
-        image: &MetadataImage,
+        image: Arc<MetadataImage>,
         voters: &VoterSet,
     ) -> Result<u64, String> {
-        let records = image.to_records().map_err(|_| "a metadata transaction is open".to_owned())?;
+        let records = self.env.compute(move || image.to_records()).await;
+        let records = records.map_err(|_| "a metadata transaction is open".to_owned())?;
         let head = SnapshotHead {
             last_contained_log_timestamp: self.state.lock().last_append_time,
             voters: (voters.kraft_version() > 0).then(|| voters.to_record()),

@@ -1,7 +1,7 @@
-//! The follower's side of an incremental fetch session (KIP-227). It caches what was sent for each partition, so that a
+//! The follower's side of an incremental fetch session (KIP-227). It has the parameters of each partition, so that a
 //! request contains only changes. The leader's side is [`crate::replicas::fetch_session`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::ErrorCode;
 use wire::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
@@ -9,42 +9,70 @@ use wire::{FetchRequest, FetchResponse};
 
 use crate::logs::PartitionKey;
 
-/// The session with one leader over one connection.
+/// The partitions to fetch from one leader, and the session that has them.
 #[derive(Debug, Default)]
 pub(crate) struct FollowerSession {
     /// 0 if there is no session, so that each request is a full fetch.
     id: i32,
     epoch: i32,
-    sent: BTreeMap<PartitionKey, FetchPartition>,
+    partitions: BTreeMap<PartitionKey, FetchPartition>,
+    /// Those that were changed or removed since the last request.
+    changed: BTreeSet<PartitionKey>,
+    /// The partition that last got records. A full fetch starts after it, so that none starves when responses are full.
+    last: Option<PartitionKey>,
 }
 
 impl FollowerSession {
-    /// Completes a request for exactly `partitions`. Their order matters only for those that are new to the session.
-    pub(crate) fn build_request(
-        &mut self,
-        request: FetchRequest,
-        partitions: impl Iterator<Item = (PartitionKey, FetchPartition)>,
-        is_fetched: impl Fn(&PartitionKey) -> bool,
-    ) -> FetchRequest {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.partitions.is_empty()
+    }
+
+    pub(crate) fn contains(&self, key: &PartitionKey) -> bool {
+        self.partitions.contains_key(key)
+    }
+
+    /// Sets the parameters of a partition, or with `None` stops fetching it.
+    pub(crate) fn set(&mut self, key: PartitionKey, fetch: Option<FetchPartition>) {
+        if self.partitions.get(&key) != fetch.as_ref() {
+            self.changed.insert(key);
+            match fetch {
+                Some(fetch) => self.partitions.insert(key, fetch),
+                None => self.partitions.remove(&key),
+            };
+        }
+    }
+
+    /// Makes the next request a full fetch that opens a new session.
+    pub(crate) fn reset(&mut self) {
+        (self.id, self.epoch) = (0, 0);
+    }
+
+    /// Records that a response has records of this partition.
+    pub(crate) fn on_records(&mut self, key: PartitionKey) {
+        self.last = Some(key);
+    }
+
+    /// Completes a request.
+    pub(crate) fn build_request(&mut self, request: FetchRequest) -> FetchRequest {
         let mut request = FetchRequest { session_id: self.id, session_epoch: self.epoch, ..request };
-        self.sent.retain(|key, _| {
-            if !is_fetched(key) {
-                forget(&mut request.forgotten_topics_data, key);
-            }
-            is_fetched(key)
-        });
-        for (key, fetch) in partitions {
-            if self.sent.get(&key) == Some(&fetch) {
+        let mut keys = Vec::from_iter(std::mem::take(&mut self.changed));
+        if self.id == 0 {
+            keys = self.partitions.keys().copied().collect();
+        }
+        let first = keys.partition_point(|key| Some(*key) <= self.last);
+        keys.rotate_left(first);
+        for key in keys {
+            let Some(fetch) = self.partitions.get(&key).cloned() else {
+                forget(&mut request.forgotten_topics_data, &key);
                 continue;
-            }
-            self.sent.insert(key, fetch.clone());
+            };
             match request.topics.last_mut().filter(|topic| topic.topic_id == key.0) {
                 Some(topic) => topic.partitions.push(fetch),
-                None => {
-                    let topic =
-                        FetchTopic { topic_id: key.0, partitions: vec![fetch], ..FetchTopic::default() };
-                    request.topics.push(topic);
-                }
+                None => request.topics.push(FetchTopic {
+                    topic_id: key.0,
+                    partitions: vec![fetch],
+                    ..FetchTopic::default()
+                }),
             }
         }
         request
@@ -54,8 +82,7 @@ impl FollowerSession {
     /// fetch that opens a new one.
     pub(crate) fn on_response(&mut self, response: &FetchResponse) {
         if response.error_code != ErrorCode::None.code() || response.session_id == 0 {
-            *self = Self::default();
-            return;
+            return self.reset();
         }
         self.id = response.session_id;
         self.epoch = self.epoch.checked_add(1).unwrap_or(1);
@@ -94,8 +121,10 @@ mod tests {
                 ((Uuid([1; 16]), *partition), fetch)
             })
             .collect();
-        let all = fetch.clone().into_iter();
-        let request = session.build_request(FetchRequest::default(), all, |key| fetch.contains_key(key));
+        for key in [0, 1].map(|partition| (Uuid([1; 16]), partition)) {
+            session.set(key, fetch.get(&key).cloned());
+        }
+        let request = session.build_request(FetchRequest::default());
         let sent = request.topics.iter().flat_map(|topic| &topic.partitions);
         let sent = sent.map(|partition| (partition.partition, partition.fetch_offset)).collect();
         let forgotten =

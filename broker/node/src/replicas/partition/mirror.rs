@@ -32,8 +32,9 @@ impl<E: Env> Partition<E> {
         expected_end: Offset,
         batches: &MirroredBatches,
     ) -> Result<(LeaderEpoch, AppendInfo), PartitionError> {
+        self.writable(env).await;
         let epoch = self.with(|log| self.appending_epoch(log))?;
-        self.state.lock().check_replicas()?;
+        self.lock().check_replicas()?;
         create_files(env, self).await.map_err(AppendError::from)?;
         let admit = |log: &Log<E>| {
             let epoch = self.leader_epoch().filter(|now| *now == epoch).ok_or(AppendError::NotLeader)?;
@@ -41,7 +42,7 @@ impl<E: Env> Partition<E> {
         };
         let appended = storage::append_mirrored(&**self, batches, admit).await;
         // Also after an error: the batches before a failed write are in the log.
-        self.commit(self.state.lock());
+        self.lock().commit();
         self.followers.wake_all();
         Ok((epoch, appended?))
     }

@@ -1,6 +1,6 @@
 use bytes::Bytes;
 use futures::FutureExt;
-use model::{PartitionIndex, TimestampMs};
+use model::{BrokerEpoch, PartitionIndex, TimestampMs};
 use records::BatchBuilder;
 use sim::{SimEnv, World};
 use storage::{FileCache, OpenLog};
@@ -64,6 +64,7 @@ fn a_write_is_acknowledged_in_a_later_epoch_of_the_same_leader() {
         let written = partition.append_inline(&batch(&config), true).unwrap();
         partition.lead(NodeId(1), &registration(&[1, 2], 6), 1, env.now());
         partition
+            .lock()
             .on_follower_fetch((NodeId(2), BrokerEpoch(1)), (Offset(0)..Offset(1), false), env.now(), || true)
             .unwrap();
         let committed = || partition.wait_for_commit(&env, written.epoch, Offset(1), env.now());
@@ -90,7 +91,7 @@ fn a_leader_deposed_after_an_append_does_not_acknowledge_it() {
         partition.lead(NodeId(1), &registration(&[1, 2], 5), 2, env.now());
         let info = storage::append_as_leader(&partition, &batch, || partition.leader_epoch()).await.unwrap();
         partition.follow(NodeId(2), LeaderEpoch(6));
-        assert!(partition.appended(partition.state.lock(), &batch, info, LeaderEpoch(5)).awaits_followers);
+        assert!(partition.appended(partition.lock(), &batch, info, LeaderEpoch(5)).awaits_followers);
     });
 }
 
@@ -141,6 +142,7 @@ fn an_acks_all_write_fails_if_the_isr_shrinks_after_the_append() {
         partition.lead(NodeId(1), &registration(&[1, 2], 5), 2, env.now());
         let written = partition.append_inline(&batch(&config), true).unwrap();
         partition
+            .lock()
             .on_follower_fetch((NodeId(2), BrokerEpoch(1)), (Offset(0)..Offset(1), false), env.now(), || true)
             .unwrap();
         let shrunk =

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use env::Env;
-use model::{NodeId, Offset, ProducerEpoch, ProducerId};
+use model::{Offset, ProducerEpoch, ProducerId};
 use storage::{LogAccess, ProducedBatch, TransactionMarker, VerificationGuard};
 
 use super::{LeaderAppend, Partition, PartitionError, PartitionState, Role};
@@ -23,7 +23,7 @@ impl<E: Env> Partition<E> {
 
     /// Refuses a batch before its append, so that the batches behind it cannot overtake it. Returns `error`.
     pub(crate) fn refuse(&self, batch: &ProducedBatch, error: PartitionError) -> PartitionError {
-        self.state.lock().refused(batch, error)
+        self.lock().refused(batch, error)
     }
 
     /// Appends a marker, if enough replicas are in sync.
@@ -32,16 +32,10 @@ impl<E: Env> Partition<E> {
         env: &E,
         marker: TransactionMarker,
     ) -> Result<LeaderAppend, PartitionError> {
+        self.writable(env).await;
         let config = self.with(|log| Arc::clone(log.config()));
         let batch = ProducedBatch::marker(marker, &config, env.wall_clock())?;
         self.append_waiting(env, &batch, true).await
-    }
-
-    /// The offset up to which a follower whose log directory is full gets records, if a marker needs it to have them.
-    pub(crate) fn end_for_full_follower(&self, follower: NodeId) -> Option<Offset> {
-        let state = self.state.lock();
-        let Role::Leader(view) = &state.role else { return None };
-        view.end_for_full_follower(follower, state.log.space().is_full(), state.isr_min)
     }
 }
 

@@ -5,7 +5,7 @@ use api::Pool;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStatus, PersistentVolumeClaim, Pod};
 
-use super::health;
+use super::{failed_volumes, health};
 use crate::cluster::compare::corrections;
 use crate::cluster::compare::pvcs::{capacity, is_unused, requested};
 use crate::cluster::names::{Names, node_ids};
@@ -92,7 +92,8 @@ pub fn event_subjects(facts: &Facts) -> Vec<(ObjectId, String)> {
 
 /// The problems of the cluster's pods and volumes: for each reason, that of the first node that has it.
 pub(in crate::cluster) fn problems(facts: &Facts) -> Vec<Problem> {
-    let mut found: Vec<Problem> = health::full_volumes(facts).into_iter().collect();
+    let mut found: Vec<Problem> =
+        failed_volumes::problem(facts).into_iter().chain(health::full_volumes(facts)).collect();
     for node in nodes(facts) {
         // Its failures are those of the previous spec.
         if let Some(problem) = corrections::problem(facts, node.pool) {

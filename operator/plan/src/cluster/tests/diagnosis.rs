@@ -83,6 +83,32 @@ fn a_broker_that_is_killed_for_memory_stalls_the_cluster_until_it_has_run_for_a_
 }
 
 #[test]
+fn a_failed_volume_is_named_while_its_broker_is_down_and_listed_for_a_while_afterwards() {
+    let mut world = three_nodes();
+    let message =
+        "stopped\nottla-broker: the node failed: log directory /var/lib/ottla/data failed: I/O error\n";
+    let (waiting, running) = (json!({"waiting": {"reason": "CrashLoopBackOff"}}), json!({"running": {}}));
+    for (state, finished_at, is_stalled, is_listed) in [
+        (&waiting, "2025-12-31T23:00:00Z", true, true),
+        (&running, "2026-01-01T00:00:00Z", false, true),
+        (&running, "2025-12-31T23:00:00Z", false, false),
+    ] {
+        let mut pod = world.edit(Kind::Pod, "demo-nodes-1");
+        let broker = &mut pod["status"]["containerStatuses"][0];
+        broker["state"] = state.clone();
+        broker["lastState"] =
+            json!({"terminated": {"exitCode": 20, "message": message, "finishedAt": finished_at}});
+        drop(pod);
+        world.reconcile();
+        match is_stalled {
+            true => world.assert_stalled("VolumeFailed", &["PVC data-demo-nodes-1", "I/O error"]),
+            false => assert_eq!(world.condition("Stalled"), None),
+        }
+        assert_eq!(world.facts.status.failed_volumes.len(), usize::from(is_listed));
+    }
+}
+
+#[test]
 fn a_failed_expansion_is_reported_with_its_error_and_can_be_lowered() {
     let mut world = three_nodes();
     world.edit(Kind::PersistentVolumeClaim, PVC)["status"] = json!({"capacity": {"storage": "1Gi"}});

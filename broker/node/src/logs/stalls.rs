@@ -1,0 +1,46 @@
+//! Log directories whose inline disk calls do not return.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use env::{Disk, Env};
+use storage::Log;
+
+use super::{LogManager, LogOwner};
+
+/// With this many stalled calls, the cause is taken to be the directory and not their files.
+pub(crate) const STALLED_CALL_COUNT_MAX: usize = 3;
+/// A stall is logged once two checks in a row have seen one.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Whether a further write in the log's directory would only occupy another thread.
+pub(crate) fn is_directory_stalled<E: Env>(log: &Log<E>) -> bool {
+    log.env().disk().stalled_call_count(log.dir()) >= STALLED_CALL_COUNT_MAX
+}
+
+impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
+    /// All logs, except those whose lock is stalled when their turn comes.
+    pub(super) fn responsive_logs(&self) -> impl Iterator<Item = Arc<P>> + Send + use<E, P> {
+        self.table.all().into_iter().filter(|partition| partition.try_with(|_| ()).is_some())
+    }
+
+    /// Logs the start and the end of each long stall of a directory.
+    pub(super) async fn report_stalls(self: Arc<Self>) {
+        let mut seen_counts = vec![0u32; self.dirs.all.len()];
+        loop {
+            self.node.env.sleep(CHECK_INTERVAL).await;
+            for (dir, seen_count) in self.dirs.all.iter().zip(&mut seen_counts) {
+                let (path, before) = (dir.log_dir.path(), *seen_count);
+                let calls = self.node.env.disk().stalled_call_count(path);
+                *seen_count = if calls > 0 { before.saturating_add(1) } else { 0 };
+                match (before, *seen_count) {
+                    (1, 2) => tracing::warn!(dir = %path.display(), calls,
+                        "writes to the log directory are stalled; their partitions wait until they return. Check the disk"),
+                    (2.., 0) => tracing::info!(dir = %path.display(), seconds = before,
+                        "writes to the log directory are no longer stalled"),
+                    _ => {}
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! The task of one fetcher: it sends a request, hands the response to its [lanes](super::lanes), and repeats.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::{ClientError, Connection};
+use env::Env;
+use futures::FutureExt;
+use model::ErrorCode;
+use tokio::sync::watch;
+use wire::fetch_request::ReplicaState;
+use wire::{FetchRequest, FetchResponse};
+
+use super::followed::{Followed, Paused};
+use super::lanes::{Job, Lanes};
+use super::session::FollowerSession;
+use super::{BACKOFF, BACKOFF_MIN, FetcherManager, ReplicaFetcher, jobs};
+use crate::context::STALL_CHECK_INTERVAL;
+use crate::replicas::connect_to_broker;
+
+/// How long the leader may wait for new records (`replica.fetch.wait.max.ms`).
+const WAIT_MAX: Duration = Duration::from_millis(500);
+
+/// The errors of a leader whose fetch session is lost or out of step. The next request is a full fetch.
+const SESSION_ERRORS: [ErrorCode; 2] =
+    [ErrorCode::FetchSessionIdNotFound, ErrorCode::InvalidFetchSessionEpoch];
+
+/// The state of a fetcher's task.
+pub(super) struct Rounds<E: Env> {
+    manager: Arc<FetcherManager<E>>,
+    fetcher: Arc<ReplicaFetcher<E>>,
+    followed: Followed<E>,
+    lanes: Lanes<E>,
+    session: FollowerSession,
+    connection: Option<Connection<E>>,
+}
+
+impl<E: Env> Rounds<E> {
+    pub(super) fn new(
+        manager: Arc<FetcherManager<E>>,
+        fetcher: Arc<ReplicaFetcher<E>>,
+        generation: watch::Receiver<()>,
+    ) -> Self {
+        Self {
+            followed: Followed::new(fetcher.leader),
+            lanes: Lanes::new(&manager.node, manager.logs.dirs.all.len(), generation),
+            session: FollowerSession::default(),
+            connection: None,
+            manager,
+            fetcher,
+        }
+    }
+
+    /// Fetches until it is dropped. Jobs that have begun go on.
+    pub(super) async fn run(mut self) {
+        let node = Arc::clone(&self.manager.node);
+        // Fetches must carry the broker epoch, because a restarted follower may have lost records.
+        node.registered().await;
+        loop {
+            let added = std::mem::take(&mut *self.fetcher.added.lock());
+            for (key, (partition, is_in_sync)) in added {
+                self.followed.insert(key, partition, is_in_sync);
+            }
+            let paused = self.followed.update(&self.manager, &self.lanes, &mut self.session);
+            if !paused.unflushed.is_empty() {
+                self.run_jobs(jobs::flushes(&self.manager, &self.followed, &paused.unflushed)).await;
+                continue;
+            }
+            if self.session.is_empty() {
+                self.wait_for_partitions(&paused).await;
+                continue;
+            }
+            match self.fetch_once(&paused).await {
+                Ok(()) if node.env.buggify(200) => self.connection = None,
+                Ok(()) if node.env.buggify(50) => node.env.sleep(BACKOFF / 8).await,
+                Ok(()) => {}
+                Err(error) => {
+                    tracing::debug!(leader = self.fetcher.leader.0, %error, "failed to fetch from the leader; retrying");
+                    self.connection = None;
+                    node.env.sleep(BACKOFF).await;
+                }
+            }
+        }
+    }
+
+    async fn run_jobs(&mut self, jobs: Vec<Job>) {
+        jobs.iter().for_each(|job| self.followed.set_busy(&job.keys));
+        self.lanes.run(jobs).await;
+    }
+
+    async fn wait_for_partitions(&mut self, paused: &Paused) {
+        let env = &self.manager.node.env;
+        let stall_check = paused.has_stalled.then(|| env.now() + STALL_CHECK_INTERVAL);
+        let resumed = async {
+            match [paused.backoff_end, paused.throttled_until, stall_check].into_iter().flatten().min() {
+                Some(until) => env.sleep_until(until).await,
+                None => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            biased;
+            () = self.fetcher.changed.notified() => {}
+            () = self.lanes.drained() => {}
+            () = resumed => {}
+        }
+    }
+
+    /// Fetches once, or only connects: the partitions may change meanwhile.
+    async fn fetch_once(&mut self, paused: &Paused) -> Result<(), ClientError> {
+        let Some(connection) = self.connection.clone().filter(|connection| !connection.is_closed()) else {
+            // Earlier restarts do not affect the new connection.
+            self.fetcher.restarted.notified().now_or_never();
+            let (manager, purpose) = (&self.manager, format!("fetcher-{}", self.fetcher.index));
+            self.connection = Some(
+                connect_to_broker(&manager.node, &manager.metadata, self.fetcher.leader, &purpose).await?,
+            );
+            self.session.reset();
+            return Ok(());
+        };
+        let response = self.request(&connection, paused).await?;
+        self.session.on_response(&response);
+        if SESSION_ERRORS.contains(&ErrorCode::from_code(response.error_code)) {
+            return Ok(());
+        }
+        ClientError::check(
+            || format!("fetch from broker {}", self.fetcher.leader),
+            response.error_code,
+            None,
+        )?;
+        let jobs = jobs::of_response(&self.manager, &self.followed, &mut self.session, &connection, response);
+        self.run_jobs(jobs).await;
+        Ok(())
+    }
+
+    async fn request(
+        &mut self,
+        connection: &Connection<E>,
+        paused: &Paused,
+    ) -> Result<FetchResponse, ClientError> {
+        let node = &self.manager.node;
+        let wait_max = match paused.backoff_end {
+            _ if paused.has_stalled => STALL_CHECK_INTERVAL,
+            Some(at) => at.saturating_since(node.env.now()).clamp(BACKOFF_MIN, WAIT_MAX),
+            None => WAIT_MAX,
+        };
+        let request = self.session.build_request(FetchRequest {
+            replica_state: ReplicaState { replica_id: node.config.node_id.0, replica_epoch: node.epoch().0 },
+            max_wait_ms: wait_max.as_millis() as i32,
+            min_bytes: 1,
+            max_bytes: node.config.memory.replica_fetch_bytes(self.manager.fetcher_count()),
+            ..FetchRequest::default()
+        });
+        tokio::select! {
+            biased;
+            () = self.fetcher.restarted.notified() => {
+                Err(ClientError::NotAvailable(format!("broker {} was restarted", self.fetcher.leader)))
+            }
+            response = connection.request(&request, node.config.request_timeout) => response,
+        }
+    }
+}

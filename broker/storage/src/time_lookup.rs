@@ -1,0 +1,139 @@
+//! Lookups by timestamp. The indexes give the start under the log's lock; the batches are scanned without it, once.
+
+use std::sync::Arc;
+
+use env::{Env, FileOf};
+use model::{Offset, TimestampMs};
+
+use crate::access::{LogAccess, attempt};
+use crate::batch_scanner::{BatchScanner, Scanned};
+use crate::error::{ReadError, StorageError, TimestampedOffset};
+use crate::large_records::first_record;
+use crate::log::{FoundBatch, SearchRange};
+
+/// Finds the first record with this timestamp or a later one. The caller discards a result that its client may not see.
+pub async fn offset_for_timestamp<E: Env>(
+    log: &impl LogAccess<E>,
+    timestamp: TimestampMs,
+) -> Result<Option<TimestampedOffset>, ReadError> {
+    let mut from = Offset(0);
+    loop {
+        let range = attempt(log, |log, pages| log.find_timestamp(timestamp, from, pages)).await?;
+        let Some(range) = range else { return Ok(None) };
+        let found = search(log, &range, timestamp).await;
+        from = match found {
+            _ if log.with(|log| log.generation) != range.generation => Offset(0),
+            Ok(None) if range.end_offset > from => range.end_offset,
+            found => return found,
+        };
+    }
+}
+
+async fn search<E: Env>(
+    log: &impl LogAccess<E>,
+    SearchRange { first, end, .. }: &SearchRange<FileOf<E>>,
+    timestamp: TimestampMs,
+) -> Result<Option<TimestampedOffset>, ReadError> {
+    let (mut batches, mut position) =
+        (BatchScanner::new(&*first.file, first.position, *end, None), first.position);
+    loop {
+        let header = match batches.next().await.map_err(StorageError::of("read", &first.path))? {
+            Scanned::Batch { header, .. } => header,
+            Scanned::End => return Ok(None),
+            Scanned::Torn { reason } => {
+                return Err(ReadError::Corrupt {
+                    path: first.path.clone(),
+                    segment: first.segment,
+                    position,
+                    reason,
+                });
+            }
+        };
+        if header.max_timestamp >= timestamp || header.has_unset_max_timestamp() {
+            let batch = FoundBatch {
+                file: Arc::clone(&first.file),
+                path: first.path.clone(),
+                position,
+                header,
+                ..*first
+            };
+            // There is none if the header's timestamp is later than those of the records, or the log starts after them.
+            let record =
+                first_record(log, &batch, |at, offset| at >= timestamp && offset >= first.log_start_offset)
+                    .await?;
+            if record.is_some() {
+                return Ok(record);
+            }
+        }
+        position += header.size_bytes() as u64;
+    }
+}
+
+/// The first record that has the largest timestamp of the log.
+pub async fn max_timestamp_offset<E: Env>(
+    log: &impl LogAccess<E>,
+) -> Result<Option<TimestampedOffset>, ReadError> {
+    match attempt(log, |log, pages| log.find_max_timestamp(pages)).await? {
+        Some(batch) => first_record(log, &batch, |at, _| at == batch.header.indexed_timestamp()).await,
+        None => Ok(None),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::PathBuf;
+
+    use env::machine::Machine;
+    use model::LeaderEpoch;
+    use parking_lot::Mutex;
+    use records::BatchBuilder;
+
+    use super::*;
+    use crate::{FileCache, LogConfig, OpenLog, ProducedBatch};
+
+    /// Appends `count` batches of one timestamp and a later one, reopens the log, and finds the later one.
+    async fn find_last(env: Machine, dir: PathBuf, segment_bytes: u32, count: i64) -> Option<Offset> {
+        let config = Arc::new(LogConfig { segment_bytes, ..LogConfig::default() });
+        let open = |recovery_point| {
+            let [log_start_offset, high_watermark, first_dirty_offset] = [Offset(0); 3];
+            let (env, files, dir, config) =
+                (env.clone(), FileCache::new(&env, 8), dir.clone(), Arc::clone(&config));
+            OpenLog {
+                env,
+                files,
+                dir,
+                config,
+                is_clean: true,
+                recovery_point,
+                log_start_offset,
+                high_watermark,
+                first_dirty_offset,
+            }
+            .open()
+        };
+        let (log, value) = (
+            Mutex::new(open(Offset(0)).await.unwrap()),
+            vec![7; segment_bytes.min(48 << 10) as usize * 2 / 3],
+        );
+        for timestamp in (0..=count).map(|index| TimestampMs(1 + index / count)) {
+            let mut builder = BatchBuilder::new();
+            builder.push(timestamp, None, Some(&value), &[]);
+            let batch = ProducedBatch::validate(&builder.build(), 9, &config, timestamp).unwrap();
+            crate::append_as_leader(&log, &batch, || Some(LeaderEpoch(0))).await.unwrap();
+        }
+        let recovery_point = log.into_inner().close().await.unwrap().recovery_point;
+        let log = Mutex::new(open(recovery_point).await.unwrap());
+        offset_for_timestamp(&log, TimestampMs(2)).await.unwrap().map(|record| record.offset)
+    }
+
+    /// On tmpfs no read is known to be cached. The time index has no entry between batches of one timestamp.
+    #[test]
+    fn a_lookup_passes_any_number_of_uncached_batches_and_segments() {
+        for (segment_bytes, count) in [(1 << 30, 700), (1 << 10, 1200)] {
+            let dir = tempfile::tempdir_in("/dev/shm").unwrap();
+            let path = dir.path().join("t-0");
+            let found = env::machine::run(1, |env| find_last(env, path, segment_bytes, count)).unwrap();
+            assert_eq!(found, Some(Offset(count)));
+        }
+    }
+}
