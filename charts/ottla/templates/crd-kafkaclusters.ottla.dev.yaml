@@ -1928,6 +1928,31 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              failedVolumes:
+                description: |-
+                  Volumes whose I/O errors have stopped a node. Each is listed until 15 minutes after that node has
+                  last stopped and is running again, or until its pod is replaced.
+                items:
+                  description: A volume whose I/O error has stopped a node.
+                  properties:
+                    message:
+                      description: The error with which the container exited.
+                      type: string
+                    pod:
+                      description: Name of the node's pod.
+                      type: string
+                    pvc:
+                      description: Name of the PersistentVolumeClaim.
+                      type: string
+                  required:
+                  - pvc
+                  - pod
+                  - message
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - pvc
+                x-kubernetes-list-type: map
               features:
                 additionalProperties:
                   description: The levels of a Kafka feature.

@@ -2,9 +2,8 @@
 //! responses name only what changed.
 //!
 //! A session keeps its partitions in read order. A partition that returned records moves to the end, so that none starves
-//! when responses are full. The cache has a fixed number of slots. When it is full, it evicts the least recently used
-//! session that has been idle for [`EVICTION_IDLE`], or a consumer's session in favour of a follower; otherwise the new
-//! client gets no session.
+//! when responses are full. The cache has a fixed number of slots and a memory limit. When it is full, it evicts the
+//! least recently used sessions that [may be evicted](Session::yields_to); otherwise the new client gets no session.
 //!
 //! A fetch reads only the session's *active* partitions. One that has nothing for the client becomes idle, and is active
 //! again when the client names it or its [watch](super::watch) reports a change.
@@ -232,9 +231,8 @@ impl FetchSessions {
         let partitions = positions.iter().map(|position| session.order[position].0.clone()).collect();
         let (changes, has_idle) = (Arc::clone(&session.changes), positions.len() < session.order.len());
         let incremental = Incremental { id: request.id, epoch: session.epoch, positions, changes, has_idle };
-        let is_follower = session.is_follower();
         state.size_bytes = state.size_bytes + size_now - size_before;
-        if size_now == 0 || !state.make_space(0, self.size_bytes_max, is_follower) {
+        if size_now == 0 || !state.make_space(0, self.size_bytes_max, request.conditions, now) {
             let closed = state.remove(request.id).into_iter().flat_map(|session| session.order.into_values());
             return Ok(FetchContext {
                 partitions: closed.map(|(fetch, _)| fetch).collect(),
@@ -335,8 +333,13 @@ impl Session {
         }
     }
 
-    fn is_follower(&self) -> bool {
-        self.conditions.follower.is_some()
+    /// Whether it may be evicted for a session under `conditions`: it has been unused for [`EVICTION_IDLE`], or the other
+    /// is a follower's and this one a consumer's, or that of the follower's previous process.
+    fn yields_to(&self, conditions: &ReadConditions, now: Instant) -> bool {
+        now.saturating_since(self.last_used) > EVICTION_IDLE
+            || conditions.follower.is_some_and(|(id, epoch)| {
+                self.conditions.follower.is_none_or(|(own_id, own_epoch)| own_id == id && own_epoch < epoch)
+            })
     }
 
     /// Makes the idle partitions that have changed active, and returns their positions.
@@ -396,22 +399,33 @@ impl State {
         self.sessions.remove(&id).inspect(|session| self.size_bytes -= session.size_bytes)
     }
 
-    /// Whether `size_bytes` more fit. For a follower, the sessions of consumers are evicted if that is enough.
-    fn make_space(&mut self, size_bytes: usize, size_bytes_max: usize, is_follower: bool) -> bool {
-        if self.size_bytes + size_bytes > size_bytes_max && is_follower {
-            let consumers = self.sessions.iter().filter(|(_, held)| !held.is_follower());
-            let mut consumers: Vec<_> = consumers.map(|(id, held)| (held.size_bytes, *id)).collect();
-            let evictable_bytes: usize = consumers.iter().map(|(size_bytes, _)| size_bytes).sum();
-            consumers.sort_unstable();
-            if self.size_bytes - evictable_bytes + size_bytes <= size_bytes_max {
-                while let Some((_, id)) =
-                    consumers.pop().filter(|_| self.size_bytes + size_bytes > size_bytes_max)
-                {
-                    self.remove(id);
-                }
-            }
+    /// The sessions that yield to one under `conditions`, least recently used first, with their sizes. Ties are broken by
+    /// the id, so that the choice does not depend on the map's order.
+    fn evictable(&self, conditions: &ReadConditions, now: Instant) -> Vec<(Instant, i32, usize)> {
+        let yielding = self.sessions.iter().filter(|(_, held)| held.yields_to(conditions, now));
+        let mut evictable: Vec<_> =
+            yielding.map(|(id, held)| (held.last_used, *id, held.size_bytes)).collect();
+        evictable.sort_unstable();
+        evictable
+    }
+
+    /// Whether `size_bytes` more fit. Evicts sessions if that is enough.
+    fn make_space(
+        &mut self,
+        size_bytes: usize,
+        size_bytes_max: usize,
+        conditions: &ReadConditions,
+        now: Instant,
+    ) -> bool {
+        let fits = |held_bytes: usize| held_bytes + size_bytes <= size_bytes_max;
+        if fits(self.size_bytes) {
+            return true;
         }
-        self.size_bytes + size_bytes <= size_bytes_max
+        let evictable = self.evictable(conditions, now);
+        if !fits(self.size_bytes - evictable.iter().map(|(.., size_bytes)| size_bytes).sum::<usize>()) {
+            return false;
+        }
+        evictable.into_iter().any(|(_, id, _)| self.remove(id).is_some() && fits(self.size_bytes))
     }
 
     /// Opens a session and returns its id, or 0 if the cache is full.
@@ -424,19 +438,12 @@ impl State {
         mut random_u64: impl FnMut() -> u64,
     ) -> i32 {
         if session.order.is_empty()
-            || !self.make_space(session.size_bytes, size_bytes_max, session.is_follower())
+            || !self.make_space(session.size_bytes, size_bytes_max, &session.conditions, now)
         {
             return 0;
         }
         if self.sessions.len() >= slot_count_max {
-            let evictable = self.sessions.iter().filter(|(_, held)| {
-                now.saturating_since(held.last_used) > EVICTION_IDLE
-                    || session.is_follower() && !held.is_follower()
-            });
-            // Ties are broken by the id, so that the choice does not depend on the map's order.
-            let Some((&oldest, _)) = evictable.min_by_key(|(id, held)| (held.last_used, **id)) else {
-                return 0;
-            };
+            let Some(&(_, oldest, _)) = self.evictable(&session.conditions, now).first() else { return 0 };
             self.remove(oldest);
         }
         loop {

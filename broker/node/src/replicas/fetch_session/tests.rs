@@ -171,14 +171,14 @@ fn an_idle_partition_is_read_again_only_if_it_is_named_or_the_conditions_change(
 }
 
 #[test]
-fn a_follower_gets_the_memory_of_consumers_sessions() {
+fn a_follower_gets_the_memory_of_consumers_and_of_its_previous_process() {
     let (sessions, now) = (FetchSessions::new(10, 10 * fetch(0, 0).size_bytes()), Instant::default());
     assert_eq!(
         [open(&sessions, 6, now, 1), open(&sessions, 3, now, 2), open(&sessions, 3, now, 3)],
         [1, 2, 0]
     );
-    let follower = ReadConditions { follower: Some((NodeId(2), BrokerEpoch(1))), ..CONSUMER.clone() };
-    for (count, expected) in [(11, (0, 2)), (5, (4, 2))] {
+    for (count, epoch, expected) in [(11, 1, (0, 2)), (5, 1, (4, 2)), (9, 1, (0, 2)), (9, 2, (4, 1))] {
+        let follower = ReadConditions { follower: Some((NodeId(2), BrokerEpoch(epoch))), ..CONSUMER.clone() };
         let context =
             sessions.begin(request(0, 0, (0..count).map(|index| fetch(index, 0)).collect()), now).unwrap();
         let (id, _) =

@@ -171,7 +171,7 @@ mod tests {
     use sim::World;
 
     use super::*;
-    use crate::NodeConfig;
+    use crate::config::NodeConfig;
 
     #[test]
     fn a_stalled_job_delays_no_other_and_a_stalled_directory_no_other_directory() {

@@ -12,8 +12,9 @@ use crate::logs::PartitionKey;
 /// The partitions to fetch from one leader, and the session that has them.
 #[derive(Debug, Default)]
 pub(crate) struct FollowerSession {
-    /// 0 if there is no session, so that each request is a full fetch.
+    /// 0 if there is no session.
     id: i32,
+    /// 0 for a full fetch, which replaces the session.
     epoch: i32,
     partitions: BTreeMap<PartitionKey, FetchPartition>,
     /// Those that were changed or removed since the last request.
@@ -42,9 +43,9 @@ impl FollowerSession {
         }
     }
 
-    /// Makes the next request a full fetch that opens a new session.
+    /// Makes the next request a full fetch, which closes the session and opens a new one.
     pub(crate) fn reset(&mut self) {
-        (self.id, self.epoch) = (0, 0);
+        self.epoch = 0;
     }
 
     /// Records that a response has records of this partition.
@@ -56,7 +57,7 @@ impl FollowerSession {
     pub(crate) fn build_request(&mut self, request: FetchRequest) -> FetchRequest {
         let mut request = FetchRequest { session_id: self.id, session_epoch: self.epoch, ..request };
         let mut keys = Vec::from_iter(std::mem::take(&mut self.changed));
-        if self.id == 0 {
+        if self.epoch == 0 {
             keys = self.partitions.keys().copied().collect();
         }
         let first = keys.partition_point(|key| Some(*key) <= self.last);
@@ -151,6 +152,16 @@ mod tests {
         assert_eq!(next_request(&mut session, &[(1, 6)]), (vec![], vec![0], 2));
         respond(&mut session, 7, ErrorCode::None);
         assert_eq!(next_request(&mut session, &[(0, 5), (1, 6)]), (vec![(0, 5)], vec![], 3));
+    }
+
+    /// Otherwise each reconnection would leave a session in the leader's memory.
+    #[test]
+    fn a_full_fetch_closes_the_previous_session() {
+        let mut session = FollowerSession::default();
+        respond(&mut session, 7, ErrorCode::None);
+        session.reset();
+        let request = session.build_request(FetchRequest::default());
+        assert_eq!((request.session_id, request.session_epoch), (7, 0));
     }
 
     #[test]

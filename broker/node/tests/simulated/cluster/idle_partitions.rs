@@ -125,6 +125,7 @@ fn the_number_of_fetchers_changes_while_records_are_replicated() {
     world.block_on(async {
         let (nodes, client) = start_all_into(&world, &hosts).await;
         create_idle(&client).await;
+        create(&client, TOPIC, 3).await;
         for (round, count) in (0..).zip([2, 4, 2]) {
             let set = AlterConfig {
                 name: "num.replica.fetchers".to_owned(),
@@ -134,7 +135,7 @@ fn the_number_of_fetchers_changes_while_records_are_replicated() {
             let change = [(ConfigResource::broker(None), vec![set])].into();
             let before = sum(&nodes, |node| node.view().fetch_session_count as u64);
             let (_, altered) = futures::join!(
-                write(&client, IDLE, round * 500..round * 500 + 500),
+                write(&client, TOPIC, round * 500..round * 500 + 500),
                 client.incremental_alter_configs(&change, false)
             );
             altered.into_iter().for_each(|(_, outcome)| outcome.unwrap());
@@ -142,7 +143,7 @@ fn the_number_of_fetchers_changes_while_records_are_replicated() {
             // Each broker follows two others. The sessions of retired fetchers stay until they are evicted.
             assert!(sum(&nodes, |node| node.view().fetch_session_count as u64) >= before + 3 * 2 * count);
         }
-        read(&client, IDLE, 0..1500).await;
+        read(&client, TOPIC, 0..1500).await;
         assert_eq!(sum(&nodes, |node| node.metrics().isr_shrinks.get()), 0);
     });
 }

@@ -72,7 +72,6 @@ fn the_name_of_a_removed_super_user_stays_reserved_while_a_pod_has_it() {
     world.start_pod("demo");
     world.facts.cluster.spec.authorization = authorization(json!(["root"]));
     assert_eq!(crate::cluster::grants(&world.facts).super_users, ["root", "admin"]);
-    world.reconcile();
-    world.start_pod("demo");
+    world.facts.objects.remove(&ObjectId::new(Kind::Pod, "demo-nodes-0"));
     assert_eq!(crate::cluster::grants(&world.facts).super_users, ["root"]);
 }
