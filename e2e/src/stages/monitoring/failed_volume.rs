@@ -17,7 +17,7 @@ kind: KafkaCluster
 metadata: {name: c}
 spec:
   pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi, volumes: 2}}]
-  listeners: [{name: external, port: 9094, type: nodeport}]
+  listeners: [{name: internal, port: 9092, type: internal}, {name: external, port: 9094, type: nodeport}]
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic
@@ -26,6 +26,8 @@ spec: {cluster: c, partitions: 2}
 ";
 
 pub fn is_reported(lab: &Lab) -> Result<()> {
+    // The alert needs only the operator's series.
+    let prometheus = scrape::start(lab)?;
     lab.apply(MANIFEST)?;
     ["kafkacluster/c", "kafkatopic/t"].iter().try_for_each(|resource| lab.wait_ready(resource))?;
     // Each volume has one of the partitions.
@@ -36,7 +38,6 @@ pub fn is_reported(lab: &Lab) -> Result<()> {
         })
     };
     produce()?;
-    let prometheus = scrape::start(lab)?;
     let volume = format!("/proc/{}/root/var/lib/ottla-1", lab.process(&lab.get("pod/c-nodes-0")?, "broker")?);
     process::run("xfs_io", Command::new("xfs_io").args(["-x", "-c", "shutdown", &volume]), LIMIT)?
         .success("xfs_io")?;
