@@ -53,11 +53,14 @@ pub(super) fn replaced<T>(call: impl FnOnce() -> T) -> T {
 fn run<T>(stalls: Option<&StallCount>, call: impl FnOnce() -> T) -> T {
     let Some(closed) = &*CLOSED_POOL else { return call() };
     let Some(mut standby) = STANDBY.take().or_else(Standby::start) else { return call() };
-    standby.watch.begin(stalls);
     let output = {
         let pool = standby.pool_for_job.take();
         let _entered = pool.as_ref().unwrap_or(closed).enter();
-        tokio::task::block_in_place(call)
+        tokio::task::block_in_place(|| {
+            // Not earlier: the takeover job does nothing until this thread has given up its worker.
+            standby.watch.begin(stalls);
+            call()
+        })
     };
     if standby.watch.end() {
         STANDBY.set(Some(standby));
@@ -186,6 +189,23 @@ mod tests {
                 }
                 assert_eq!(stalls.load(Ordering::Relaxed), 0);
                 tokio::time::sleep(CHECK_INTERVAL * 2 * round).await;
+            }
+        };
+        crate::machine::run(1, test).unwrap();
+    }
+
+    /// The standby is asleep with its job from an earlier call, and may run that as soon as it is released.
+    #[test]
+    fn a_long_call_is_always_taken_over() {
+        let test = |_| async {
+            let stalls = StallCount::default();
+            for _ in 0..300 {
+                guarded(&stalls, || ());
+                tokio::time::sleep(Duration::from_millis(1)).await;
+                let (sender, receiver) = mpsc::channel();
+                tokio::spawn(async move { sender.send(()) });
+                assert_eq!(replaced(|| receiver.recv_timeout(Duration::from_secs(60))), Ok(()));
+                tokio::task::yield_now().await;
             }
         };
         crate::machine::run(1, test).unwrap();

@@ -1,10 +1,13 @@
 //! Combines the requests of concurrent transactions to one broker.
 //!
 //! An entry is sent at once while few requests are in flight. Otherwise it waits for one of them to end, and shares the
-//! next request with the other entries that have arrived meanwhile. No timer is involved.
+//! next request with the other entries that have arrived meanwhile. A slow request stops counting, so that a
+//! stalled partition delays only the transactions in the same request.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use env::Env;
 use model::NodeId;
@@ -15,8 +18,11 @@ use super::brokers::BrokerConnections;
 use crate::context::NodeContext;
 use crate::raft::MetadataCache;
 
-/// Requests in flight to one broker; fewer than it reads ahead on a connection.
+/// Requests in flight to one broker, besides the slow ones.
 const IN_FLIGHT_COUNT_MAX: usize = 3;
+/// When a request is slow, and how many to one broker may be in flight. Each has a connection of its own.
+const SLOW_AFTER: Duration = Duration::from_millis(50);
+const SLOW_COUNT_MAX: usize = 16;
 /// A request has at most this many entries. Each of them searches the whole response.
 const ENTRY_COUNT_MAX: usize = 256;
 /// No entry is added to a request that has this many partitions.
@@ -49,6 +55,8 @@ struct Queue<T: Entry> {
     waiting: VecDeque<(T, oneshot::Sender<Reply<T>>)>,
     /// The tasks that send them.
     task_count: usize,
+    /// The tasks that wait for a slow response, and have been replaced.
+    slow_count: usize,
 }
 
 impl<E: Env, T: Entry> RequestBatcher<E, T> {
@@ -67,20 +75,43 @@ impl<E: Env, T: Entry> RequestBatcher<E, T> {
         let (sender, receiver) = oneshot::channel();
         let needs_task = self.queues.lock().entry(broker).or_insert_with(Queue::new).push(entry, sender);
         if needs_task {
-            self.node.spawn("send-transaction-requests", Arc::clone(self).send_waiting(broker));
+            self.spawn_sender(broker);
         }
         receiver.await.unwrap_or_else(|_| Err("this broker is shutting down".to_owned()))
+    }
+
+    fn spawn_sender(self: &Arc<Self>, broker: NodeId) {
+        self.node.spawn("send-transaction-requests", Arc::clone(self).send_waiting(broker));
+    }
+
+    /// Starts a task in place of one whose request is slow. Returns `false` if too many are.
+    fn replace_sender(self: &Arc<Self>, broker: NodeId) -> bool {
+        let mut queues = self.queues.lock();
+        let Some(queue) = queues.get_mut(&broker).filter(|queue| queue.slow_count < SLOW_COUNT_MAX) else {
+            return false;
+        };
+        queue.slow_count += 1;
+        self.spawn_sender(broker);
+        true
     }
 
     async fn send_waiting(self: Arc<Self>, broker: NodeId) {
         loop {
             let batch = self.queues.lock().get_mut(&broker).and_then(Queue::next_batch);
             let Some((entries, senders)) = batch else { return };
-            let response = self.connections.request(broker, |version| T::request(entries, version)).await;
+            let mut request = pin!(self.connections.request(broker, |version| T::request(entries, version)));
+            let (is_replaced, response) = match env::timeout(&self.node.env, SLOW_AFTER, &mut request).await {
+                Some(response) => (false, response),
+                None => (self.replace_sender(broker), request.await),
+            };
             let reply = response.map(Arc::new).map_err(|error| error.to_string());
             for sender in senders {
                 // The producer may have disconnected.
                 let _ = sender.send(reply.clone());
+            }
+            if is_replaced {
+                self.queues.lock().entry(broker).and_modify(|queue| queue.slow_count -= 1);
+                return;
             }
         }
     }
@@ -91,7 +122,7 @@ type Batch<T> = (Vec<T>, Vec<oneshot::Sender<Reply<T>>>);
 
 impl<T: Entry> Queue<T> {
     fn new() -> Self {
-        Self { waiting: VecDeque::new(), task_count: 0 }
+        Self { waiting: VecDeque::new(), task_count: 0, slow_count: 0 }
     }
 
     /// Returns whether the caller must start another task.

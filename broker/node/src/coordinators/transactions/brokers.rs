@@ -1,4 +1,5 @@
-//! Connections to other brokers, each shared by all transactions and opened when it is first needed.
+//! Connections to other brokers, opened when they are needed. Each carries one request at a time, because responses
+//! come in order and one may wait for a stalled partition.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,16 +13,16 @@ use crate::context::NodeContext;
 use crate::raft::MetadataCache;
 use crate::replicas::connect_to_broker;
 
-/// The lock is held while connecting.
-type Slot<E> = Arc<tokio::sync::Mutex<Option<Connection<E>>>>;
+/// The most unused connections that are kept for one broker.
+const IDLE_COUNT_MAX: usize = 3;
 
-/// One connection to each broker's inter-broker listener.
+/// Connections to each broker's inter-broker listener.
 pub(super) struct BrokerConnections<E: Env> {
     node: Arc<NodeContext<E>>,
     metadata: Arc<MetadataCache>,
     /// The end of the client id.
     purpose: &'static str,
-    slots: Mutex<BTreeMap<NodeId, Slot<E>>>,
+    idle: Mutex<BTreeMap<NodeId, Vec<Connection<E>>>>,
 }
 
 impl<E: Env> BrokerConnections<E> {
@@ -30,7 +31,7 @@ impl<E: Env> BrokerConnections<E> {
         metadata: &Arc<MetadataCache>,
         purpose: &'static str,
     ) -> Self {
-        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), purpose, slots: Mutex::default() }
+        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), purpose, idle: Mutex::default() }
     }
 
     /// Sends the request that `build` makes for the highest common version. It fails as soon as the metadata shows that
@@ -43,29 +44,31 @@ impl<E: Env> BrokerConnections<E> {
         let exchange = async {
             let connection = self.connection(broker).await?;
             let version = connection.version_of::<R>(i16::MAX)?;
-            connection.request_at(&build(version), version, self.node.config.request_timeout).await
+            let response =
+                connection.request_at(&build(version), version, self.node.config.request_timeout).await?;
+            let mut idle = self.idle.lock();
+            let idle = idle.entry(broker).or_default();
+            idle.extend((idle.len() < IDLE_COUNT_MAX).then_some(connection));
+            Ok(response)
         };
-        tokio::select! {
+        let response = tokio::select! {
             biased;
             response = exchange => response,
-            () = self.fenced(broker) => {
-                self.slots.lock().remove(&broker);
-                Err(ClientError::Invalid(format!("broker {broker} is fenced")))
-            }
-        }
+            () = self.fenced(broker) => Err(ClientError::Invalid(format!("broker {broker} is fenced"))),
+        };
+        // The other connections may lead to a process that is gone too.
+        response.inspect_err(|_| drop(self.idle.lock().remove(&broker)))
     }
 
     async fn connection(&self, broker: NodeId) -> Result<Connection<E>, ClientError> {
-        let slot = Arc::clone(self.slots.lock().entry(broker).or_default());
-        let limit = self.node.config.request_timeout;
-        let Some(mut slot) = env::timeout(&self.node.env, limit, slot.lock()).await else {
-            return Err(ClientError::Invalid(format!("no connection to broker {broker} within {limit:?}")));
-        };
-        if let Some(connection) = slot.as_ref().filter(|connection| !connection.is_closed()) {
-            return Ok(connection.clone());
+        let idle = self.idle.lock().get_mut(&broker).and_then(|idle| {
+            idle.retain(|connection| !connection.is_closed());
+            idle.pop()
+        });
+        match idle {
+            Some(connection) => Ok(connection),
+            None => connect_to_broker(&self.node, &self.metadata, broker, self.purpose).await,
         }
-        let connection = connect_to_broker(&self.node, &self.metadata, broker, self.purpose).await?;
-        Ok(slot.insert(connection).clone())
     }
 
     async fn fenced(&self, broker: NodeId) {
