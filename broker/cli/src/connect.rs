@@ -53,7 +53,16 @@ impl Connect {
         env: Machine,
         change: impl FnOnce(&mut ClientConfig),
     ) -> Result<Client<Machine>, Failure> {
-        let properties = self.properties()?;
+        self.client_of(env, self.properties()?, change)
+    }
+
+    /// Like [`Connect::client_with`], for a caller that has read the client properties itself.
+    pub fn client_of(
+        &self,
+        env: Machine,
+        properties: ClientProperties,
+        change: impl FnOnce(&mut ClientConfig),
+    ) -> Result<Client<Machine>, Failure> {
         let mut config = ClientConfig {
             bootstrap: self.bootstrap(&properties)?,
             request_timeout: self.request_timeout,
@@ -96,12 +105,13 @@ impl Connect {
         if addresses.is_empty() {
             addresses.push(properties.bootstrap_servers.as_deref().unwrap_or(DEFAULT_BOOTSTRAP).to_owned());
         }
+        let is_secured = properties.tls.is_some() || properties.sasl.is_some();
         let names_protocol = |address: &&String| {
             let listener =
                 address.split_once("://").map_or(String::new(), |(listener, _)| listener.to_uppercase());
             ["SSL", "TLS", "SASL"].iter().any(|protocol| listener.contains(protocol))
         };
-        match addresses.iter().find(names_protocol).filter(|_| self.command_config.is_none()) {
+        match addresses.iter().find(names_protocol).filter(|_| self.command_config.is_none() && !is_secured) {
             Some(address) => Err(Failure::usage(
                 format!("bootstrap address '{address}' needs TLS or SASL, but --command-config is not given"),
                 WITH_PROPERTIES,

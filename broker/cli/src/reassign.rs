@@ -2,10 +2,10 @@
 
 mod check;
 mod execute;
-mod file;
-mod format;
-mod log_dirs;
-mod progress;
+pub mod file;
+pub mod format;
+pub mod log_dirs;
+pub mod progress;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

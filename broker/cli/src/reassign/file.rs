@@ -19,19 +19,21 @@ pub const UNCHANGED: &str = "nothing was changed";
 /// Reads a file, and returns its content and a failure for each invalid entry. `-` is standard input.
 pub fn read(path: &Path) -> Result<(Content, Vec<Failure>), Failure> {
     let invalid = |reason: String| Failure::new(format!("{}: {reason}", path.display()), MAKE_PLAN);
-    let bytes = read_bytes(path).map_err(|error| invalid(error.to_string()))?;
-    if bytes.len() as u64 > FILE_BYTES_MAX {
-        return Err(invalid(format!(
-            "the file is larger than the limit of {} MiB; split it",
-            FILE_BYTES_MAX >> 20
-        )));
-    }
     let Parsed { content, heading, problems } =
-        text::decode(&bytes).and_then(|text| format::parse(&text)).map_err(invalid)?;
+        read_text(path).and_then(|text| format::parse(&text)).map_err(invalid)?;
     if let Some(heading) = heading {
         note(&format!("{}: using the plan under '{heading}'", path.display()));
     }
     Ok((content, problems.into_iter().map(invalid).collect()))
+}
+
+/// The text of a file, with lines that end in LF, or why it cannot be read. `-` is standard input.
+pub fn read_text(path: &Path) -> Result<String, String> {
+    let bytes = read_bytes(path).map_err(|error| error.to_string())?;
+    if bytes.len() as u64 > FILE_BYTES_MAX {
+        return Err(format!("the file is larger than the limit of {} MiB; split it", FILE_BYTES_MAX >> 20));
+    }
+    text::decode(&bytes)
 }
 
 /// At most one byte more than the limit: a pipe or a device has no size, and may never end.

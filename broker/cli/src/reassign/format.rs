@@ -66,9 +66,12 @@ pub fn print(target: &Target) -> Value {
     json!({"version": VERSION, "partitions": target.replicas.iter().map(partition).collect::<Vec<_>>()})
 }
 
-/// Parses text whose lines end in LF.
-pub fn parse(text: &str) -> Result<Parsed, String> {
-    let too_many = || format!("the file has more than the limit of {OBJECTS_MAX} entries; split it");
+fn too_many() -> String {
+    format!("the file has more than the limit of {OBJECTS_MAX} entries; split it")
+}
+
+/// The JSON object in text whose lines end in LF, and the heading above it.
+pub fn document(text: &str) -> Result<(Value, Option<&'static str>), String> {
     if text.matches('{').count() > OBJECTS_MAX + 1 {
         return Err(too_many());
     }
@@ -79,6 +82,12 @@ pub fn parse(text: &str) -> Result<Parsed, String> {
     if json.get("version").is_some_and(|version| version.as_i64() != Some(VERSION)) {
         return Err(format!("\"version\" is {}, but must be {VERSION}", excerpt(&json["version"])));
     }
+    Ok((json, heading))
+}
+
+/// Parses text whose lines end in LF.
+pub fn parse(text: &str) -> Result<Parsed, String> {
+    let (json, heading) = document(text)?;
     let mut problems = Vec::new();
     let content = match (&json["partitions"], &json["topics"]) {
         (Value::Array(entries), _) | (_, Value::Array(entries)) if entries.len() > OBJECTS_MAX => {

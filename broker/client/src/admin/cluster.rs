@@ -60,8 +60,25 @@ pub struct LogDirReplica {
 impl<E: Env> Client<E> {
     /// Describes the cluster, including fenced brokers if the broker supports that.
     pub async fn describe_cluster(&self) -> Result<DescribedCluster, ClientError> {
-        let build =
-            |version| DescribeClusterRequest { include_fenced_brokers: version >= 2, ..Default::default() };
+        self.describe_nodes(|version| DescribeClusterRequest {
+            include_fenced_brokers: version >= 2,
+            ..Default::default()
+        })
+        .await
+    }
+
+    /// Describes the controllers in place of the brokers, and names the active one. The client must be pinned to a
+    /// controller listener.
+    pub async fn describe_controllers(&self) -> Result<DescribedCluster, ClientError> {
+        const CONTROLLERS: i8 = 2;
+        self.describe_nodes(|_| DescribeClusterRequest { endpoint_type: CONTROLLERS, ..Default::default() })
+            .await
+    }
+
+    async fn describe_nodes(
+        &self,
+        build: fn(i16) -> DescribeClusterRequest,
+    ) -> Result<DescribedCluster, ClientError> {
         let check = |response: &wire::DescribeClusterResponse| {
             ClientError::check(
                 || "cluster".to_owned(),

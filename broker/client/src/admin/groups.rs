@@ -4,7 +4,7 @@ use env::Env;
 use futures::future::join_all;
 use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
 use wire::consumer_group_describe_request::ConsumerGroupDescribeRequest;
-use wire::consumer_group_describe_response::DescribedGroup as ConsumerGroup;
+use wire::consumer_group_describe_response::{Assignment, DescribedGroup as ConsumerGroup};
 use wire::delete_groups_request::DeleteGroupsRequest;
 use wire::describe_groups_request::DescribeGroupsRequest;
 use wire::describe_groups_response::DescribedGroup as ClassicGroup;
@@ -45,6 +45,10 @@ pub struct DescribedGroup {
     pub coordinator: NodeId,
     /// Its members.
     pub members: Vec<DescribedMember>,
+    /// Its epoch; `None` for a classic group.
+    pub epoch: Option<i32>,
+    /// The epoch of its target assignment; `None` for a classic group.
+    pub assignment_epoch: Option<i32>,
 }
 
 /// A member of a group.
@@ -60,6 +64,12 @@ pub struct DescribedMember {
     pub client_host: String,
     /// Its assigned partitions; `None` if the assignment is not in the consumer protocol's format.
     pub assignment: Option<Vec<TopicPartition>>,
+    /// The partitions that it is to own; empty in a classic group.
+    pub target_assignment: Vec<TopicPartition>,
+    /// Its epoch; `None` in a classic group.
+    pub epoch: Option<i32>,
+    /// Whether it uses the consumer protocol; `None` in a classic group, or if not reported.
+    pub is_upgraded: Option<bool>,
 }
 
 impl<E: Env> Client<E> {
@@ -173,19 +183,23 @@ impl<E: Env> Client<E> {
 }
 
 fn from_consumer_group(group: ConsumerGroup, coordinator: NodeId) -> DescribedGroup {
-    let members = group.members.into_iter().map(|member| {
-        let mut assignment = Vec::new();
-        for topic in member.assignment.topic_partitions {
+    let partitions = |assignment: Assignment| {
+        let mut partitions = Vec::new();
+        for topic in assignment.topic_partitions {
             let partition = |index| TopicPartition::new(topic.topic_name.clone(), PartitionIndex(index));
-            assignment.extend(topic.partitions.iter().copied().map(partition));
+            partitions.extend(topic.partitions.iter().copied().map(partition));
         }
-        DescribedMember {
-            id: member.member_id,
-            instance_id: member.instance_id,
-            client_id: member.client_id,
-            client_host: member.client_host,
-            assignment: Some(assignment),
-        }
+        partitions
+    };
+    let members = group.members.into_iter().map(|member| DescribedMember {
+        id: member.member_id,
+        instance_id: member.instance_id,
+        client_id: member.client_id,
+        client_host: member.client_host,
+        assignment: Some(partitions(member.assignment)),
+        target_assignment: partitions(member.target_assignment),
+        epoch: Some(member.member_epoch),
+        is_upgraded: (member.member_type >= 0).then_some(member.member_type == 1),
     });
     DescribedGroup {
         members: members.collect(),
@@ -195,6 +209,8 @@ fn from_consumer_group(group: ConsumerGroup, coordinator: NodeId) -> DescribedGr
         protocol_type: "consumer".to_owned(),
         assignor: group.assignor_name,
         coordinator,
+        epoch: Some(group.group_epoch),
+        assignment_epoch: Some(group.assignment_epoch),
     }
 }
 
@@ -209,6 +225,9 @@ fn from_classic_group(group: ClassicGroup, coordinator: NodeId) -> DescribedGrou
             "consumer" => crate::group::decode_assignment(member.member_assignment).ok(),
             _ => None,
         },
+        target_assignment: Vec::new(),
+        epoch: None,
+        is_upgraded: None,
     });
     DescribedGroup {
         members: members.collect(),
@@ -218,5 +237,7 @@ fn from_classic_group(group: ClassicGroup, coordinator: NodeId) -> DescribedGrou
         protocol_type: group.protocol_type,
         assignor: group.protocol_data,
         coordinator,
+        epoch: None,
+        assignment_epoch: None,
     }
 }

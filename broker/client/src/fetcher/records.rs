@@ -68,6 +68,11 @@ pub struct FetchedRecords {
 }
 
 impl FetchedRecords {
+    /// The header of the batch that holds the record returned last.
+    pub fn batch_header(&self) -> Option<&records::BatchHeader> {
+        self.batch.as_ref().map(RecordIter::header)
+    }
+
     /// Starts on the next batch that has records to return; `false` at the end.
     fn next_batch(&mut self) -> Result<bool, records::BatchError> {
         let Some(bytes) = self.next_committed()? else { return Ok(false) };
