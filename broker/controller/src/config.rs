@@ -12,6 +12,7 @@ mod broker_rules;
 mod effective;
 mod group_limits;
 mod key;
+mod support;
 mod tables;
 mod topic_rules;
 
@@ -21,6 +22,7 @@ pub use effective::{ConfigEntry, ConfigSource, EffectiveConfig, NodeConfigs, Syn
 pub use group_limits::validate_group_configs;
 pub use key::{ConfigDefault, ConfigKey, InvalidValue, UpdateMode, Valid};
 pub use model::{ConfigType, ConfigValue};
+pub use support::{applies_at_run_time, group_key_has_effect, has_effect, topic_key_has_effect};
 pub use tables::{BROKER_SECURITY_KEYS, broker_keys, client_metrics_keys, group_keys, topic_keys};
 pub use topic_rules::{validate_topic_configs, validate_topic_default};
 

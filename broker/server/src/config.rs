@@ -27,7 +27,8 @@ mod tests;
 mod unknown_keys;
 
 pub use self::security::SecuritySources;
-pub use keys::{OWN_KEYS, OwnKey, UNSUPPORTED, applies_at_run_time, has_effect, topic_key_has_effect};
+pub use controller::config::{applies_at_run_time, has_effect, topic_key_has_effect};
+pub use keys::{OWN_KEYS, OwnKey, UNSUPPORTED};
 pub use memory::MemoryBudget;
 pub use model::properties::ConfigError;
 

@@ -1,8 +1,6 @@
-//! The known keys (Kafka's table and Ottla's own), and which of them have an effect.
+//! The known keys (Kafka's table and Ottla's own), and the remarks on those without an effect.
 
-use controller::config::{
-    ConfigKey, UpdateMode, broker_key, broker_key_of_name, topic_keys, validate_topic_default,
-};
+use controller::config::{ConfigKey, broker_key, broker_key_of_name, has_effect, validate_topic_default};
 
 use super::{ConfigError, Remark, unknown_keys};
 use crate::properties::{Place, Properties, Property};
@@ -194,36 +192,6 @@ pub(super) fn own_key(name: &str) -> Option<&'static OwnKey> {
 /// The prefixes of keys for tiered storage plug-ins.
 const PLUGIN_PREFIXES: &[&str] = &["rlmm.config.", "rsm.config."];
 
-/// Keys that have a description in the table but no effect in this version.
-const NOT_YET: &[&str] = &[
-    "background.threads",
-    "controlled.shutdown.enable",
-    "controller.quorum.append.linger.ms",
-    "controller.quorum.request.timeout.ms",
-    "initial.broker.registration.timeout.ms",
-    "log.cleaner.io.buffer.size",
-    "log.cleaner.threads",
-    "log.local.retention.bytes",
-    "log.local.retention.ms",
-    "max.request.partition.size.limit",
-    "metadata.log.segment.ms",
-    "num.io.threads",
-    "num.network.threads",
-    "offsets.commit.timeout.ms",
-    "queued.max.requests",
-    "replica.fetch.backoff.ms",
-    "replica.fetch.min.bytes",
-    "replica.fetch.wait.max.ms",
-    "replica.socket.timeout.ms",
-    "socket.listen.backlog.size",
-    "socket.receive.buffer.bytes",
-    "socket.send.buffer.bytes",
-];
-
-/// Topic keys without an effect, among those that have no broker-level default.
-const TOPICS_NOT_YET: &[&str] =
-    &["remote.log.copy.disable", "remote.log.delete.on.disable", "remote.storage.enable"];
-
 /// Keys that must keep their default because ignoring them would be unsafe, each with the subject of its error message.
 pub const UNSUPPORTED: &[(&str, &str)] = &[
     ("alter.config.policy.class.name", "policies are"),
@@ -237,37 +205,6 @@ pub const UNSUPPORTED: &[(&str, &str)] = &[
 
 /// The prefixes of keys that are safe to ignore: they tune features whose requests the broker rejects anyway.
 const HARMLESS: &[&str] = &["group.share.", "group.streams.", "share.coordinator."];
-
-/// Whether a broker key has an effect in this version.
-pub fn has_effect(key: &ConfigKey) -> bool {
-    key.has_effect() && !NOT_YET.contains(&key.name)
-}
-
-/// Whether a topic key has an effect in this version.
-pub fn topic_key_has_effect(key: &ConfigKey) -> bool {
-    let defaults: Vec<_> = key.synonyms.iter().filter_map(|(name, _)| broker_key(name)).collect();
-    match defaults.is_empty() {
-        true => key.has_effect() && !TOPICS_NOT_YET.contains(&key.name),
-        false => defaults.into_iter().any(has_effect),
-    }
-}
-
-const APPLIED_LIVE: [&str; 7] = [
-    "cordoned.log.dirs",
-    "follower.replication.throttled.rate",
-    "leader.replication.throttled.rate",
-    "num.replica.fetchers",
-    "producer.id.expiration.ms",
-    "replica.alter.log.dirs.io.max.bytes.per.second",
-    "transaction.partition.verification.enable",
-];
-
-/// Whether this version applies a dynamic update of a broker key. It does for topic defaults and [`APPLIED_LIVE`].
-pub fn applies_at_run_time(key: &ConfigKey) -> bool {
-    let is_topic_default =
-        || topic_keys().any(|topic_key| topic_key.synonyms.iter().any(|(name, _)| *name == key.name));
-    key.update != UpdateMode::ReadOnly && (APPLIED_LIVE.contains(&key.name) || is_topic_default())
-}
 
 /// Checks every name and value. The error lists the invalid values and then the unknown keys, each in the order of the
 /// file.
