@@ -24,6 +24,8 @@ pub enum UpgradeType {
 pub struct Feature {
     /// The finalized level of the cluster; 0 if the feature is disabled.
     pub finalized: i16,
+    /// The lowest level that the responding broker supports.
+    pub supported_min: i16,
     /// The highest level that the responding broker supports.
     pub supported_max: i16,
 }
@@ -43,7 +45,14 @@ impl<E: Env> Client<E> {
         let features = response.supported_features.iter().map(|supported| {
             let finalized = response.finalized_features.iter().find(|one| one.name == supported.name);
             let finalized = finalized.map_or(0, |one| one.max_version_level);
-            (supported.name.clone(), Feature { finalized, supported_max: supported.max_version })
+            (
+                supported.name.clone(),
+                Feature {
+                    finalized,
+                    supported_min: supported.min_version,
+                    supported_max: supported.max_version,
+                },
+            )
         });
         Ok(features.collect())
     }
@@ -54,6 +63,22 @@ impl<E: Env> Client<E> {
         &self,
         levels: &BTreeMap<String, (i16, UpgradeType)>,
     ) -> Result<(), ClientError> {
+        self.request_feature_update(levels, false).await
+    }
+
+    /// Fails as [`Client::update_features`] would, and changes nothing.
+    pub async fn validate_feature_update(
+        &self,
+        levels: &BTreeMap<String, (i16, UpgradeType)>,
+    ) -> Result<(), ClientError> {
+        self.request_feature_update(levels, true).await
+    }
+
+    async fn request_feature_update(
+        &self,
+        levels: &BTreeMap<String, (i16, UpgradeType)>,
+        validate_only: bool,
+    ) -> Result<(), ClientError> {
         let update = |(feature, (level, upgrade_type)): (&String, &(i16, UpgradeType))| FeatureUpdateKey {
             feature: feature.clone(),
             max_version_level: *level,
@@ -63,7 +88,7 @@ impl<E: Env> Client<E> {
         let build = |_| UpdateFeaturesRequest {
             timeout_ms: timeout_ms(self.config().request_timeout),
             feature_updates: levels.iter().map(update).collect(),
-            validate_only: false,
+            validate_only,
         };
         let check = |response: &UpdateFeaturesResponse| {
             let subject = || "features".to_owned();
