@@ -1,11 +1,12 @@
 //! `ottla import`: converts the manifests of another operator.
 
+mod broker_configs;
+mod checks;
+mod files;
+
 use std::path::PathBuf;
 
-use api::ManifestFile;
 use clap::Subcommand;
-use controller::config::{ConfigKey, broker_key, topic_key};
-use import::Scope;
 
 use crate::failure::{self, Failure, Outcome, note};
 use crate::output::{self, counted};
@@ -16,27 +17,39 @@ use crate::up::file_failure;
 pub enum Import {
     /// Convert Strimzi's Kafka, KafkaNodePool, KafkaTopic, KafkaUser and KafkaMirrorMaker2 resources.
     ///
-    /// Prints the new resources, and lists every field that is not carried over, on standard error and as comments. It
+    /// Prints the new resources, and notes what behaves differently, on standard error and as comments. It
     /// changes nothing on Kubernetes and copies no records.
-    #[command(after_help = "Exit code 3: the result must be edited before it is applied.
+    #[command(
+        after_help = "Exit code 3: Ottla would refuse the result, or access, durability or scheduling would change.
 
 Examples:
   ottla import strimzi -f kafka.yaml -f topics.yaml > ottla.yaml
-  kubectl kustomize overlays/production | ottla import strimzi -f - > ottla.yaml")]
+  ottla import strimzi -R -f manifests/ > ottla.yaml
+  kubectl kustomize overlays/production | ottla import strimzi -f - > ottla.yaml"
+    )]
     Strimzi {
-        /// A manifest, as for kubectl apply; - for standard input. Can be repeated
+        /// A manifest or a directory of manifests, as for kubectl apply; - for standard input. Can be repeated
         #[arg(short, long, value_name = "FILE", required = true, num_args = 1..)]
         file: Vec<PathBuf>,
+        /// Also read the subdirectories of a directory
+        #[arg(short = 'R', long)]
+        recursive: bool,
     },
 }
 
-pub fn run(Import::Strimzi { file: paths }: &Import) -> Outcome {
-    let files = paths.iter().map(|path| {
-        ManifestFile::read(path)
-            .map_err(|error| Failure::new(error.to_string(), format!("ls -l {}", path.display())))
-    });
-    let files: Vec<ManifestFile> = files.collect::<Result<_, _>>()?;
-    let import = import::strimzi(&files, &check_config)
+pub fn run(Import::Strimzi { file: paths, recursive }: &Import) -> Outcome {
+    let input = files::Input::read(paths, *recursive)?;
+    for line in &input.notes {
+        note(&import::one_line(line));
+    }
+    if input.files.is_empty() {
+        let first = paths.first().map(|path| path.display().to_string()).unwrap_or_default();
+        let message = format!("{first} has no .yaml, .yml or .json file with Kubernetes objects");
+        let next =
+            if *recursive { format!("ls -R {first}") } else { format!("ottla import strimzi -R -f {first}") };
+        return Err(Failure::new(message, next));
+    }
+    let import = import::strimzi(&input.files, &checks::Ottla)
         .map_err(|errors| file_failure(&errors, "ottla import strimzi --help"))?;
     output::write(&import.manifest)?;
     for line in &import.notes {
@@ -51,16 +64,4 @@ pub fn run(Import::Strimzi { file: paths }: &Import) -> Outcome {
         count(import::Outcome::Changed),
     ));
     Ok(if edits == 0 { 0 } else { failure::DIFFERENT })
-}
-
-/// Why a broker would refuse or ignore a config.
-fn check_config(scope: Scope, name: &str, value: &str) -> Option<String> {
-    let key = if scope == Scope::Broker { broker_key(name) } else { topic_key(name) };
-    let Some(key) = key else { return Some("Kafka 4.3 has no such key".to_owned()) };
-    // A topic key has the effect of the broker keys that hold its default.
-    let mut defaults = key.synonyms.iter().filter_map(|(name, _)| broker_key(name));
-    if !key.has_effect() && !defaults.any(ConfigKey::has_effect) {
-        return Some("the key has no effect in Ottla".to_owned());
-    }
-    key.parse(value).err().map(|invalid| invalid.reason)
 }

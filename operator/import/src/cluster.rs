@@ -1,29 +1,48 @@
 //! Strimzi's `Kafka`.
 
-use serde_json::Value;
+use std::collections::BTreeSet;
 
-use crate::config::{self, ConfigCheck, Scope};
+use serde_json::{Value, json};
+
+use crate::checks::{Checks, Scope};
 use crate::field::{Field, Source, object};
-use crate::{listeners, metadata, pools};
+use crate::inventory::Inventory;
+use crate::selector::Context;
+use crate::{config, defaults, listeners, metadata, pools};
 
 /// The `KafkaCluster` for a `Kafka` and its node pools.
-pub(crate) fn convert(source: &Source, node_pools: &[&Source], check: ConfigCheck<'_>) -> Value {
-    let kafka = source.root().get("spec").get("kafka");
-    source.root().get("metadata").get("name").changed(
-        "the pods and PVCs get the same names as Strimzi's: while those exist, use another namespace or cluster name",
-    );
+pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, checks: &dyn Checks) -> Value {
+    let spec = source.root().get("spec");
+    let kafka = spec.get("kafka");
     // Every supported version of Strimzi has both features on.
     metadata::annotation(source, "strimzi.io/kraft").mark();
     metadata::annotation(source, "strimzi.io/node-pools").mark();
     let is_paused = metadata::annotation(source, "strimzi.io/pause-reconciliation").flag();
-    let pools = pools::convert(source, node_pools);
+    let context = Context { inventory, namespace: source.namespace(), own: None };
+    let rack = rack(&kafka.get("rack"));
+    let pools = pools::convert(source, inventory.pools_of(source), context, rack["topologyKey"].as_str());
+    let listeners = listeners::convert(&kafka, &pools.node_ids, context);
+    note_identity(source, &listeners);
+    note_disruption_budget(&kafka.get("template").get("podDisruptionBudget"));
+    let is_before_kafka_4 = match kafka.get("version").peek().as_str() {
+        Some(version) => version.starts_with("2.") || version.starts_with("3."),
+        None => spec.get("zookeeper").exists(),
+    };
+    let config = config::convert(&kafka.get("config"), Scope::Broker, checks);
+    // Strimzi's NetworkPolicy opens a port for metrics only if they are configured.
+    let has_metrics = kafka.get("metricsConfig").exists() || spec.get("kafkaExporter").exists();
     let spec = object([
-        ("listeners", listeners::convert(&kafka, &pools.node_ids)),
+        ("listeners", listeners),
         ("pools", pools.pools.into()),
         ("deletionPolicy", pools.deletes_claims.then_some("Delete").into()),
-        ("authorization", authorization(&kafka.get("authorization"))),
-        ("rack", rack(&kafka.get("rack"))),
-        ("config", config::convert(&kafka.get("config"), Scope::Broker, check)),
+        ("authorization", authorization(&kafka)),
+        ("rack", rack),
+        ("config", defaults::with_kafkas(config, pools.brokers, is_before_kafka_4)),
+        // Strimzi does not wait with a restart for partitions that have no more replicas than min.insync.replicas.
+        ("changes", (pools.brokers > 1).then(|| json!({"allowUnavailable": true})).into()),
+        ("rebalance", rebalance(&spec.get("cruiseControl"))),
+        ("networkPolicy", (!has_metrics).then(|| json!({"metricsPeers": []})).into()),
+        ("topicNamespaces", entity_operator(source)),
         ("logLevel", log_level(&kafka.get("logging"))),
         ("serviceAccount", metadata::of_template(&kafka.get("template").get("serviceAccount"))),
         ("paused", is_paused.filter(|paused| *paused).into()),
@@ -31,7 +50,94 @@ pub(crate) fn convert(source: &Source, node_pools: &[&Source], check: ConfigChec
     metadata::resource(source, "KafkaCluster", source.name(), spec)
 }
 
-fn authorization(field: &Field<'_>) -> Value {
+/// Notes the names and the CAs by which clients know the cluster.
+fn note_identity(source: &Source, listeners: &Value) {
+    let listeners = listeners.as_array().map_or(&[][..], Vec::as_slice);
+    let uses_cluster_ca =
+        listeners.iter().any(|it| it["tls"] == true && it["certificate"]["secretName"].is_null());
+    let uses_clients_ca = listeners.iter().any(|it| it["authentication"]["type"] == "tls");
+    let (name, trust) = (source.name(), if uses_cluster_ca { ", and must trust a new CA" } else { "" });
+    source.root().get("metadata").get("name").changed(format!(
+        "clients connect to {name}-bootstrap instead of {name}-kafka-bootstrap{trust}; pods and Secrets get the same \
+         names as Strimzi's, so while those exist, use another namespace or cluster name"
+    ));
+    let cas = [
+        (
+            "clusterCa",
+            uses_cluster_ca,
+            "give the TLS listeners a certificate of your CA in certificate.secretName",
+        ),
+        ("clientsCa", uses_clients_ca, "name a Secret with your CA in authentication.ca of the listeners"),
+    ];
+    for (name, is_used, advice) in cas {
+        let ca = source.root().get("spec").get(name);
+        if !is_used {
+            ca.omit();
+        } else if ca.peek()["generateCertificateAuthority"] == false {
+            ca.needs_edit(format!(
+                "the operator creates its own CA: {advice} (docs/operations/use-your-own-certificates.md)"
+            ));
+        } else {
+            ca.dropped(
+                "the operator's CAs have their own lifetimes; a KafkaUser has validityDays and renewalDays",
+            );
+        }
+    }
+}
+
+fn note_disruption_budget(budget: &Field<'_>) {
+    if *budget.peek() == json!({"maxUnavailable": 1}) {
+        budget.omit();
+    } else {
+        budget.dropped("the operator derives the PodDisruptionBudgets from the state of the partitions");
+    }
+}
+
+/// Strimzi reassigns partitions by itself only with `autoRebalance`.
+fn rebalance(cruise_control: &Field<'_>) -> Value {
+    if cruise_control.peek()["autoRebalance"].as_array().is_some_and(|modes| !modes.is_empty()) {
+        cruise_control.dropped(
+            "Ottla has no Cruise Control: the operator reassigns partitions when brokers are added or removed",
+        );
+        return Value::Null;
+    }
+    cruise_control
+        .dropped("Ottla has no Cruise Control: to have partitions balanced, change spec.rebalance.mode");
+    json!({"mode": "Off"})
+}
+
+/// The other namespace whose topics belong to the cluster, as a list.
+fn entity_operator(source: &Source) -> Value {
+    let operator = source.root().get("spec").get("entityOperator");
+    operator.omit();
+    let other_namespace =
+        |field: &Field<'_>| field.text().filter(|it| *it != source.namespace()).map(str::to_owned);
+    let users = operator.get("userOperator");
+    if let Some(namespace) = other_namespace(&users.get("watchedNamespace")) {
+        let message = format!(
+            "the users of another namespace are limited to name prefixes: unless the cluster is in {namespace}, add \
+             that namespace to spec.userNamespaces"
+        );
+        match source.namespace() {
+            "" => users.get("watchedNamespace").changed(message),
+            _ => users.get("watchedNamespace").needs_edit(message),
+        }
+    }
+    users.get("secretPrefix").dropped("a user's Secret has the name of its KafkaUser, without a prefix");
+    other_namespace(&operator.get("topicOperator").get("watchedNamespace")).into_iter().collect()
+}
+
+fn authorization(kafka: &Field<'_>) -> Value {
+    let field = kafka.get("authorization");
+    let allows_everyone = kafka.get("config").get("allow.everyone.if.no.acl.found");
+    if field.exists() && allows_everyone.flag() == Some(true) {
+        allows_everyone.needs_edit(
+            "a KafkaCluster denies access to a resource without ACLs, and does not accept this key: give every client \
+             ACLs; spec.authorization.enforce: false allows all requests meanwhile, and logs the denials",
+        );
+    } else {
+        allows_everyone.omit();
+    }
     if !field.exists() {
         return Value::Null;
     }
@@ -41,13 +147,19 @@ fn authorization(field: &Field<'_>) -> Value {
              the rules as ACLs of KafkaUsers",
         );
     }
-    let super_users = field.get("superUsers").take();
-    // Under Strimzi, a `KafkaUser` can be a super user. It may be converted in another run.
-    let has_super_users = super_users.as_array().is_some_and(|users| !users.is_empty());
+    let (mut super_users, mut seen) = (Vec::new(), BTreeSet::new());
+    for user in field.get("superUsers").items() {
+        if user.peek().as_str().is_some_and(|name| name.starts_with("User:")) {
+            user.dropped("Strimzi adds the prefix User: itself, so this entry made no client a super user");
+        } else if seen.insert(user.take().to_string()) {
+            super_users.push(user.take());
+        }
+    }
     object([
         ("type", "simple".into()),
-        ("superUsers", super_users),
-        ("allowSuperUserResources", has_super_users.then_some(true).into()),
+        // Under Strimzi, a `KafkaUser` can be a super user. It may be converted in another run.
+        ("allowSuperUserResources", (!super_users.is_empty()).then_some(true).into()),
+        ("superUsers", super_users.into()),
     ])
 }
 

@@ -2,40 +2,116 @@
 
 use serde_json::Value;
 
-use crate::field::{Field, object};
+use crate::checks::{Checks, Scope, Support};
+use crate::field::{Field, merged, object};
 
-/// What a config key applies to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scope {
-    /// `spec.config` of a `KafkaCluster`.
-    Broker,
-    /// `spec.config` of a `KafkaTopic`.
-    Topic,
+/// Strimzi does not pass the broker keys with these prefixes on to Kafka.
+const RESERVED_PREFIXES: [&str; 17] = [
+    "advertised.",
+    "authorizer.",
+    "broker.",
+    "controller.",
+    "cordoned.log.dirs",
+    "host.name",
+    "inter.broker.listener.name",
+    "listener.",
+    "listeners",
+    "log.dir",
+    "metadata.log.dir",
+    "node.id",
+    "process.roles",
+    "sasl.",
+    "security.",
+    "ssl.",
+    "super.user",
+];
+
+/// The keys with those prefixes that it does pass on.
+const UNRESERVED_KEYS: [&str; 11] = [
+    "broker.heartbeat.interval.ms",
+    "broker.session.timeout.ms",
+    "controller.quorum.election.backoff.max.ms",
+    "controller.quorum.election.timeout.ms",
+    "controller.quorum.fetch.timeout.ms",
+    "controller.socket.timeout.ms",
+    "sasl.server.max.receive.size",
+    "ssl.cipher.suites",
+    "ssl.enabled.protocols",
+    "ssl.protocol",
+    "ssl.secure.random.implementation",
+];
+
+/// The keys that only select the formats of a version of Kafka.
+const VERSION_KEYS: [&str; 3] =
+    ["inter.broker.protocol.version", "log.message.format.version", "message.format.version"];
+
+/// Kafka 4 has replaced the key with this ending by one for each direction.
+const TIMESTAMP_DIFFERENCE: &str = "message.timestamp.difference.max.ms";
+
+/// The keys that Ottla reads, with integers and strings as values.
+pub(crate) fn convert(config: &Field<'_>, scope: Scope, checks: &dyn Checks) -> Value {
+    let (mut replacements, mut kept) = (Vec::new(), Vec::new());
+    for (key, field) in config.entries().into_iter().filter(|(_, field)| field.exists()) {
+        let Some(text) = text(field.peek()) else {
+            field.needs_edit(
+                "expected a string, a number, a boolean or a list: add the key with such a value",
+            );
+            continue;
+        };
+        let value = if field.peek().is_i64() { field.peek().clone() } else { text.as_str().into() };
+        if let Some(prefix @ ("" | "log.")) = key.strip_suffix(TIMESTAMP_DIFFERENCE) {
+            field.mark();
+            let keys = ["before", "after"].map(|side| format!("{prefix}message.timestamp.{side}.max.ms"));
+            replacements.push(object(keys.iter().map(|key| (key.as_str(), value.clone()))));
+        } else if is_kept(&field, scope, key, text.trim(), checks) {
+            field.mark();
+            kept.push((key, value));
+        }
+    }
+    merged(replacements.into_iter().chain([object(kept)]))
 }
 
-/// Given a key and its value, returns why a broker would refuse or ignore it.
-pub type ConfigCheck<'a> = &'a dyn Fn(Scope, &str, &str) -> Option<String>;
+/// The value as Strimzi gives it to Kafka.
+fn text(value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) => Some(text.clone()),
+        Value::Bool(_) | Value::Number(_) => Some(value.to_string()),
+        Value::Array(items) => Some(items.iter().map(text).collect::<Option<Vec<_>>>()?.join(",")),
+        Value::Null | Value::Object(_) => None,
+    }
+}
 
-/// The keys that work in Ottla, with integers and strings as values.
-pub(crate) fn convert(config: &Field<'_>, scope: Scope, check: ConfigCheck<'_>) -> Value {
-    object(config.entries().into_iter().filter_map(|(key, field)| {
-        let text = match field.peek() {
-            Value::String(text) => text.clone(),
-            value @ (Value::Bool(_) | Value::Number(_)) => value.to_string(),
-            _ => {
-                field.needs_edit("expected a string, a number or a boolean: add the key with such a value");
-                return None;
-            }
-        };
-        let is_security = ["ssl.", "sasl.", "listener.name."].iter().any(|prefix| key.starts_with(prefix));
-        let requires_tls13 = key == "ssl.enabled.protocols" && text.trim() == "TLSv1.3";
-        let reason = (is_security && !requires_tls13)
-            .then(|| "spec.listeners has all settings of listeners".to_owned());
-        if let Some(reason) = reason.or_else(|| check(scope, key, &text)) {
-            field.dropped(reason);
-            return None;
+/// Whether the result has the key. If not, the reason is noted.
+fn is_kept(field: &Field<'_>, scope: Scope, key: &str, value: &str, checks: &dyn Checks) -> bool {
+    let is_reserved = scope == Scope::Broker
+        && RESERVED_PREFIXES.iter().any(|prefix| key.starts_with(prefix))
+        && !UNRESERVED_KEYS.contains(&key);
+    match key {
+        _ if VERSION_KEYS.contains(&key) => field.omit(),
+        _ if key.starts_with("listener.name.") => {
+            field.dropped("a KafkaCluster takes no config keys for single listeners");
         }
-        let value = field.take();
-        Some((key, if value.is_i64() { value } else { text.into() }))
-    }))
+        _ if is_reserved => field.dropped("Strimzi ignores this key too"),
+        _ if key.starts_with("config.providers") => field.dropped("Ottla has no config providers"),
+        // `cluster::authorization` handles it.
+        "allow.everyone.if.no.acl.found" if scope == Scope::Broker => {}
+        "principal.builder.class" if !value.ends_with(".DefaultKafkaPrincipalBuilder") => field.needs_edit(
+            "Ottla loads no Java classes, so clients can get other principals: check the names in the ACLs and in \
+             superUsers",
+        ),
+        "remote.storage.enable" if value.eq_ignore_ascii_case("true") => field.needs_edit(
+            "Ottla has no tiered storage, so the brokers keep all records: make their volumes large enough, or \
+             shorten the retention",
+        ),
+        _ => match checks.support(scope, key, value) {
+            Support::Read if value.contains("${") => {
+                field.needs_edit("Ottla has no config providers: add the key with the value of this placeholder");
+            }
+            Support::Read => return true,
+            Support::Ignored => field.dropped("the key has no effect in Ottla"),
+            Support::IgnoredDefault => field.omit(),
+            Support::Unknown => field.dropped("Ottla has no such key"),
+        },
+    }
+    false
 }

@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use api::{FileError, Place};
 use serde_json::{Map, Value};
 
-use crate::{Note, Outcome, hints};
+use crate::hints::{self, Hint};
+use crate::{Note, Outcome};
 
 /// The most keys of one mapping. Finding the line of a key takes time for each other key.
 const KEYS_MAX: usize = 5000;
@@ -20,6 +21,8 @@ pub(crate) struct Source {
     /// The addresses of the mappings and lists that a conversion has looked into.
     opened: RefCell<BTreeSet<usize>>,
     notes: RefCell<Vec<Note>>,
+    /// The paths of the fields that were left out without an effect.
+    omitted: RefCell<BTreeSet<String>>,
 }
 
 fn address(value: &Value) -> usize {
@@ -43,6 +46,7 @@ impl Source {
             used: RefCell::default(),
             opened: RefCell::default(),
             notes: RefCell::default(),
+            omitted: RefCell::default(),
         };
         if source.strimzi_kind().is_some() {
             if has_too_many_keys(&source.json) {
@@ -93,6 +97,17 @@ impl Source {
         });
         notes.dedup();
         notes
+    }
+
+    /// A line that lists what was left out without an effect. It is complete after [`Self::finish`].
+    pub(crate) fn omissions(&self) -> Option<String> {
+        let paths: Vec<String> = self.omitted.take().into_iter().collect();
+        let FileError { file, line, .. } = self.error_at("", "");
+        let (kind, name) = (self.kind(), self.name());
+        Some(match paths.first()?.as_str() {
+            "" => format!("{file}:{line}: {kind} {name} is not a resource of Strimzi: keep it as it is"),
+            _ => format!("{file}:{line}: not needed from {kind} {name}: {}", paths.join(", ")),
+        })
     }
 }
 
@@ -198,6 +213,20 @@ impl<'a> Field<'a> {
         }
     }
 
+    /// Leaves the field out, if it exists, without a note, because that changes no behaviour.
+    pub(crate) fn omit(&self) {
+        if self.exists() {
+            self.mark();
+            self.source.omitted.borrow_mut().insert(self.path.clone());
+        }
+    }
+
+    /// Whether the field, or a field within it, has been read.
+    pub(crate) fn is_read(&self) -> bool {
+        let address = address(self.value);
+        self.source.used.borrow().contains(&address) || self.source.opened.borrow().contains(&address)
+    }
+
     /// Notes a difference. The field's own fields must still be converted.
     pub(crate) fn changed(&self, message: impl Into<String>) {
         self.source.note(Outcome::Changed, &self.path, message);
@@ -219,7 +248,11 @@ impl<'a> Field<'a> {
                 self.entries().iter().for_each(|(_, field)| field.report_unused())
             }
             Value::Array(_) if is_opened => self.items().iter().for_each(Self::report_unused),
-            _ => self.dropped(hints::for_field(&self.path)),
+            _ => match hints::for_field(&self.path, self.value) {
+                Hint::NoEffect => self.omit(),
+                Hint::Dropped(reason) => self.dropped(reason),
+                Hint::NeedsEdit(advice) => self.needs_edit(advice),
+            },
         }
     }
 }

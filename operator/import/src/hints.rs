@@ -1,62 +1,176 @@
 //! The explanations for fields and kinds that are not converted.
 
+use serde_json::Value;
+
 use crate::field::Source;
 
-const NO_JVM: &str = "Ottla has no JVM";
-const METRICS: &str = "metrics and consumer lag are always exported: see docs/start/monitoring.md";
-const PROBES: &str = "the operator sets the probes";
-const IMAGE: &str = "Ottla has its own image and version; spec.image selects another one";
-const CA: &str = "the operator creates new CAs; a listener's certificate.secretName and authentication.ca keep \
-                  existing ones in use";
-const SERVICES: &str = "spec.services sets labels and annotations of all Services";
-const CONNECT: &str = "mirror workers do not use Kafka Connect";
-const INIT: &str = "the pods have no init container of this kind";
+/// What leaving out a field means.
+#[derive(Clone, Copy)]
+pub(crate) enum Hint {
+    /// Nothing that a client or an administrator would notice.
+    NoEffect,
+    /// A difference, with its reason.
+    Dropped(&'static str),
+    /// Access, durability or scheduling differs.
+    NeedsEdit(&'static str),
+}
 
-/// By the last part of the path.
-const FIELDS: &[(&str, &str)] = &[
-    ("autoRestart", "a link retries by itself"),
+use Hint::{Dropped, NeedsEdit, NoEffect};
+
+const METRICS: Hint =
+    Dropped("Ottla always exports its own metrics and the lag: see docs/start/monitoring.md");
+const SERVICES: Hint = Dropped("spec.services sets labels and annotations of all Services");
+const LIMITS: Hint = Dropped("a listener has no limit of its own: spec.config has the limits of each broker");
+const PLACEMENT: Hint = NeedsEdit("Strimzi has moved this field to template.pod: move it, and import again");
+const PRINCIPAL: Hint = NeedsEdit(
+    "the principal is always the value of userNameClaim: check that every token has it, and the names in the ACLs",
+);
+const FILTER: Hint =
+    NeedsEdit("a link runs no Java classes: write the filter as include and exclude patterns");
+
+/// By the end of the path.
+const FIELDS: &[(&str, Hint)] = &[
+    // Kafka's versions, the JVM, Strimzi's own containers and Kafka Connect.
+    ("autoRestart", NoEffect),
+    ("brokerRackInitImage", NoEffect),
+    ("clientRackInitImage", NoEffect),
+    ("config.storage.replication.factor", NoEffect),
+    ("config.storage.topic", NoEffect),
+    ("configStorageTopic", NoEffect),
+    ("group.id", NoEffect),
+    ("groupId", NoEffect),
+    ("initContainer", NoEffect),
+    ("jvmOptions", NoEffect),
+    ("kraftMetadata", NoEffect),
+    ("livenessProbe", NoEffect),
+    ("metadataVersion", NoEffect),
+    ("offset.storage.replication.factor", NoEffect),
+    ("plugin.discovery", NoEffect),
+    ("readinessProbe", NoEffect),
+    ("status.storage.replication.factor", NoEffect),
+    ("status.storage.topic", NoEffect),
+    ("statusStorageTopic", NoEffect),
+    ("tasksMax", NoEffect),
+    ("tmpDirSizeLimit", NoEffect),
+    ("version", NoEffect),
+    ("zookeeper.config", NoEffect),
+    ("zookeeper.logging", NoEffect),
+    // A link follows within seconds, and translates offsets exactly.
+    ("offset.lag.max", NoEffect),
+    ("refresh.groups.interval.seconds", NoEffect),
+    ("refresh.topics.interval.seconds", NoEffect),
+    ("sync.topic.acls.interval.seconds", NoEffect),
+    ("sync.topic.configs.interval.seconds", NoEffect),
     ("bootstrapService", SERVICES),
-    ("brokerRackInitImage", INIT),
     ("brokersService", SERVICES),
-    ("clientsCa", CA),
-    ("clusterCa", CA),
-    ("configStorageTopic", CONNECT),
-    ("cruiseControl", "the operator reassigns partitions by itself: see spec.rebalance"),
-    ("entityOperator", "the operator manages topics and users by itself"),
-    ("groupId", CONNECT),
-    ("image", IMAGE),
-    ("initContainer", INIT),
-    ("jmxOptions", NO_JVM),
-    ("jmxTrans", NO_JVM),
-    ("jvmOptions", NO_JVM),
+    (
+        "image",
+        Dropped("Ottla runs its own image; a KafkaCluster's spec.image selects another registry or tag"),
+    ),
+    ("jmxOptions", Dropped("Ottla has no JMX: see docs/start/monitoring.md")),
+    ("jmxTrans", Dropped("Ottla has no JMX: see docs/start/monitoring.md")),
+    (
+        "kafka.quotas",
+        Dropped("Ottla has no quota plug-ins: set quotas in each KafkaUser, or defaults with 'ottla quotas'"),
+    ),
     ("kafkaExporter", METRICS),
-    ("kraftMetadata", "the metadata log is on a node's first volume"),
-    ("livenessProbe", PROBES),
     (
         "maintenanceTimeWindows",
-        "certificates are renewed without a restart; spec.changes.windows delays restarts",
+        Dropped("certificates are renewed without a restart; spec.changes.windows delays restarts"),
     ),
-    ("metadataVersion", "a new cluster gets the newest version; spec.features selects another one"),
+    ("maxConnectionCreationRate", LIMITS),
+    ("maxConnections", LIMITS),
     ("metricsConfig", METRICS),
-    ("podDisruptionBudget", "the operator derives the PodDisruptionBudgets from the state of the partitions"),
-    ("quotas", "set quotas in each KafkaUser, or defaults with 'ottla quotas'"),
-    ("readinessProbe", PROBES),
-    ("statusStorageTopic", CONNECT),
-    ("tasksMax", "the partitions are divided among workers.replicas workers"),
-    ("tieredStorage", "Ottla has no tiered storage: make the volumes large enough for all records"),
-    ("version", IMAGE),
+    (
+        "strimzi.io/pause-reconciliation",
+        Dropped("only a KafkaCluster can be paused, so this resource takes effect"),
+    ),
+    ("config.property.filter.class", FILTER),
+    ("group.filter.class", FILTER),
+    ("topic.filter.class", FILTER),
+    (
+        "disableTlsHostnameVerification",
+        NeedsEdit("Ottla always verifies the host name: use one that the certificate has"),
+    ),
+    (
+        "enablePlain",
+        NeedsEdit(
+            "an oauth listener accepts only OAUTHBEARER: add a listener for the clients that use PLAIN",
+        ),
+    ),
+    (
+        "externalIPs",
+        NeedsEdit("Ottla's Services have no external IPs: use a load balancer, or a Service of your own"),
+    ),
+    ("fallbackUserNameClaim", PRINCIPAL),
+    ("fallbackUserNamePrefix", PRINCIPAL),
+    ("userNamePrefix", PRINCIPAL),
+    ("kafka.affinity", PLACEMENT),
+    ("kafka.tolerations", PLACEMENT),
+    ("zookeeper.affinity", PLACEMENT),
+    ("zookeeper.tolerations", PLACEMENT),
+    ("overrides", NeedsEdit("all nodes of a pool have one StorageClass: make a pool for each class")),
+    (
+        "selector",
+        NeedsEdit(
+            "Ottla's PVCs have no selector: give those PersistentVolumes a StorageClass, and set storage.class",
+        ),
+    ),
+    (
+        "tieredStorage",
+        NeedsEdit(
+            "Ottla has no tiered storage, so the brokers keep all records: make their volumes large enough",
+        ),
+    ),
 ];
 
-pub(crate) fn for_field(path: &str) -> &'static str {
-    let name = path.rsplit('.').next().unwrap_or(path);
-    FIELDS.iter().find(|(field, _)| *field == name).map_or("Ottla has no equivalent", |(_, hint)| hint)
+pub(crate) fn for_field(path: &str, value: &Value) -> Hint {
+    let is_it = |name: &str| path.strip_suffix(name).is_some_and(|parent| parent.ends_with('.'));
+    let is_off = *value == false
+        || value.as_array().is_some_and(Vec::is_empty)
+        || value.as_object().is_some_and(|fields| fields.is_empty())
+        || value.as_str().is_some_and(|class| class.starts_with("org.apache.kafka.connect.mirror.Default"));
+    let is_connection = [
+        "sasl.",
+        "security.protocol",
+        "bootstrap.servers",
+        "ssl.endpoint.",
+        "ssl.keystore.",
+        "ssl.truststore.",
+        "cluster.alias",
+    ];
+    match FIELDS.iter().find(|(name, _)| is_it(name)) {
+        Some((_, NeedsEdit(_))) if is_off => NoEffect,
+        Some((_, hint)) => *hint,
+        None if path.contains("Connector.config.")
+            && is_connection.iter().any(|part| path.contains(part)) =>
+        {
+            NeedsEdit("a link connects only as spec.source and spec.target say: put this setting there")
+        }
+        None => Dropped("the import does not convert this field"),
+    }
+}
+
+/// Whether a selector within `value` names a label that only Strimzi's pods have.
+fn selects_strimzi(value: &Value) -> bool {
+    let is_label = |key: &str| key.starts_with("strimzi.io/");
+    match value {
+        Value::Object(fields) => fields.iter().any(|(key, inner)| {
+            let labels = inner.as_object().filter(|_| matches!(key.as_str(), "matchLabels" | "selector"));
+            labels.is_some_and(|labels| labels.keys().any(|key| is_label(key)))
+                || key == "key" && inner.as_str().is_some_and(is_label)
+                || selects_strimzi(inner)
+        }),
+        Value::Array(items) => items.iter().any(selects_strimzi),
+        _ => false,
+    }
 }
 
 /// Notes an object that is not converted.
 pub(crate) fn note_other_kind(source: &Source) {
     let (kind, name) = (source.kind(), source.name());
     let advice = match source.strimzi_kind() {
-        Some("KafkaRebalance") => "the operator reassigns partitions by itself: see spec.rebalance",
+        Some("KafkaRebalance") => "Ottla has no Cruise Control: see spec.rebalance, and 'ottla reassign'",
         Some("KafkaMirrorMaker") => "write a KafkaMirrorLink: see docs/concepts/mirroring.md",
         Some("KafkaBridge" | "KafkaConnect" | "KafkaConnector") => {
             "Ottla has no equivalent; keep it with Strimzi, and give it the new bootstrap address"
@@ -66,7 +180,11 @@ pub(crate) fn note_other_kind(source: &Source) {
                 format!("'{kind}' is not a kind of Strimzi, so {name} was not converted: correct it");
             return source.root().needs_edit(message);
         }
-        None => "its apiVersion is not of kafka.strimzi.io; keep it as it is",
+        None if selects_strimzi(&source.root().peek()["spec"]) => {
+            "it is not a resource of Strimzi, but selects by Strimzi's labels: Ottla's pods have ottla.dev/cluster and \
+             ottla.dev/pool instead"
+        }
+        None => return source.root().omit(),
     };
     source.root().dropped(format!("{kind} {name}: {advice}"));
 }

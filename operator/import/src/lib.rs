@@ -1,17 +1,21 @@
 //! Converts Strimzi's manifests to Ottla's resources. docs/migrate/from-strimzi.md describes the result.
 //!
-//! Invariants: every field of the input is either converted or named in a note, and a converted cluster never admits a
+//! Invariants: every field of the input is converted, named in a note, or listed as not needed, and a converted cluster never admits a
 //! client that the original refuses for lack of credentials or rights.
 
+mod checks;
 mod cluster;
 mod config;
+mod defaults;
 mod field;
 mod hints;
+mod inventory;
 mod listeners;
 mod metadata;
 mod mirror;
 mod pod;
 mod pools;
+mod selector;
 mod topic;
 mod user;
 mod yaml;
@@ -19,11 +23,13 @@ mod yaml;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use api::{FileError, ManifestFile, read_documents};
+use api::{FileError, ManifestFile, Violation, read_documents};
 use serde_json::Value;
 
-pub use config::{ConfigCheck, Scope};
+pub use checks::{Checks, Scope, Support};
 use field::Source;
+use inventory::Inventory;
+pub use yaml::one_line;
 
 /// What became of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,7 +78,7 @@ pub struct Import {
 ///
 /// # Errors
 /// A file is not valid YAML, a resource is there twice, or no file has a resource of Strimzi.
-pub fn strimzi(files: &[ManifestFile], check: ConfigCheck<'_>) -> Result<Import, Vec<FileError>> {
+pub fn strimzi(files: &[ManifestFile], checks: &dyn Checks) -> Result<Import, Vec<FileError>> {
     let mut sources = Vec::new();
     for file in files {
         for place in file.objects()? {
@@ -80,54 +86,58 @@ pub fn strimzi(files: &[ManifestFile], check: ConfigCheck<'_>) -> Result<Import,
         }
     }
     check_input(files, &sources).map_err(|error| vec![error])?;
-    let mut pools: BTreeMap<_, Vec<&Source>> = BTreeMap::new();
-    for pool in sources.iter().filter(|source| source.strimzi_kind() == Some("KafkaNodePool")) {
-        pools.entry((pool.namespace(), metadata::cluster_label(pool))).or_default().push(pool);
-    }
-
-    let mut import = Import::default();
+    let inventory = Inventory::new(&sources);
+    let mut orphans = inventory.node_pools.clone();
+    let mut converted = Vec::new();
     for source in &sources {
-        let mut own_pools = Vec::new();
+        let mut inputs = vec![source];
         let resources = match source.strimzi_kind() {
             Some("Kafka") => {
-                own_pools = pools.remove(&(source.namespace(), Some(source.name()))).unwrap_or_default();
-                vec![cluster::convert(source, &own_pools, check)]
+                inputs.extend(orphans.remove(&(source.namespace(), Some(source.name()))).unwrap_or_default());
+                vec![cluster::convert(source, &inventory, checks)]
             }
             Some("KafkaNodePool") => continue,
-            Some("KafkaTopic") => topic::convert(source, check).into_iter().collect(),
-            Some("KafkaUser") => vec![user::convert(source)],
-            Some("KafkaMirrorMaker2") => mirror::convert(source),
+            Some("KafkaTopic") => topic::convert(source, &inventory, checks).into_iter().collect(),
+            Some("KafkaUser") => vec![user::convert(source, &inventory)],
+            Some("KafkaMirrorMaker2") => mirror::convert(source, &inventory),
             _ => {
                 hints::note_other_kind(source);
                 Vec::new()
             }
         };
-        let documents: Vec<String> = resources.into_iter().map(|it| validated(source, it)).collect();
-        own_pools.insert(0, source);
-        import.add(&own_pools, &documents);
+        converted.push((inputs, resources));
     }
-    for pool in pools.into_values().flatten() {
+    for pool in orphans.into_values().flatten() {
         pool.root().needs_edit(format!(
             "KafkaNodePool {} was not converted, because the input has no Kafka of its namespace that its label \
              strimzi.io/cluster names: add that file with another -f",
             pool.name()
         ));
-        import.add(&[pool], &[]);
+        converted.push((vec![pool], Vec::new()));
+    }
+    let resources =
+        converted.iter().flat_map(|(inputs, resources)| resources.iter().map(|it| (inputs[0], it)));
+    validate(resources, checks);
+
+    let mut import = Import::default();
+    for (inputs, resources) in &converted {
+        import.add(inputs, resources);
     }
     Ok(import)
 }
 
 impl Import {
-    /// Appends the documents that were made of some sources.
-    fn add(&mut self, sources: &[&Source], documents: &[String]) {
+    /// Appends the resources that were made of some sources.
+    fn add(&mut self, sources: &[&Source], resources: &[Value]) {
         let notes: Vec<Note> = sources.iter().flat_map(|source| source.finish()).collect();
-        let mut comments: String =
-            notes.iter().flat_map(|note| ["# ".into(), note.to_string(), "\n".into()]).collect();
-        for document in documents {
-            self.manifest.extend(["---\n", &std::mem::take(&mut comments), document]);
+        let omissions = sources.iter().filter_map(|source| source.omissions()).map(|it| yaml::one_line(&it));
+        let lines = notes.iter().map(Note::to_string).chain(omissions);
+        let mut comments: String = lines.flat_map(|line| ["# ".into(), line, "\n".into()]).collect();
+        for resource in resources {
+            self.manifest.extend(["---\n", &std::mem::take(&mut comments), &yaml::document(resource)]);
         }
         self.manifest.push_str(&comments);
-        self.resources += documents.len();
+        self.resources += resources.len();
         self.notes.extend(notes);
     }
 }
@@ -151,32 +161,41 @@ fn check_input(files: &[ManifestFile], sources: &[Source]) -> Result<(), FileErr
     Err(FileError { file, line: 1, field: None, message: message.to_owned() })
 }
 
-/// A resource as YAML. Whatever Ottla would refuse in it becomes a note, except that a refused config key is removed.
-fn validated(source: &Source, mut resource: Value) -> String {
-    let errors = |resource: &Value| read_documents("", &yaml::document(resource)).err().unwrap_or_default();
-    let mut found = errors(&resource);
-    let mut is_changed = false;
-    if source.strimzi_kind() == Some("Kafka") {
-        let config = source.root().get("spec").get("kafka").get("config");
-        for error in &found {
-            let key = error.field.as_deref().and_then(|field| field.strip_prefix("spec.config."));
-            let keys = resource.pointer_mut("/spec/config").and_then(Value::as_object_mut);
-            if let Some((key, keys)) = key.zip(keys)
-                && keys.remove(key).is_some()
-            {
-                config.get(key).dropped(&error.message);
-                is_changed = true;
+/// Notes whatever Ottla would refuse in the resources, each of which comes with its source.
+fn validate<'a>(resources: impl Iterator<Item = (&'a Source, &'a Value)>, checks: &dyn Checks) {
+    let (mut origins, mut accepted) = (Vec::new(), Vec::new());
+    for (source, resource) in resources {
+        match read_documents("", &yaml::document(resource)) {
+            Ok(documents) => {
+                origins.extend(documents.iter().map(|_| (source, resource)));
+                accepted.extend(documents.into_iter().map(|document| document.resource));
+            }
+            Err(errors) => {
+                for FileError { field, message, .. } in errors {
+                    note_refusal(source, resource, Violation { path: field.unwrap_or_default(), message });
+                }
             }
         }
     }
-    if is_changed {
-        found = errors(&resource);
+    for (index, violation) in checks.refusals(&accepted) {
+        let (source, resource) = origins[index];
+        note_refusal(source, resource, violation);
     }
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let (kind, name) = (text(&resource["kind"]), text(&resource["metadata"]["name"]));
-    for FileError { field, message, .. } in found {
-        let field = field.map(|field| format!("{field} of ")).unwrap_or_default();
-        source.note(Outcome::NeedsEdit, "", format!("{field}the {kind} {name}: {message}"));
-    }
-    yaml::document(&resource)
+}
+
+fn note_refusal(source: &Source, resource: &Value, Violation { path, message }: Violation) {
+    let [kind, name] =
+        [&resource["kind"], &resource["metadata"]["name"]].map(|it| it.as_str().unwrap_or_default());
+    // The fields that the input has under the same name get their own line number.
+    let place = match (kind, path.strip_prefix("spec.")) {
+        ("KafkaCluster", Some(field)) if field.starts_with("config.") => format!("spec.kafka.{field}"),
+        ("KafkaTopic" | "KafkaUser", _) => path.clone(),
+        _ => String::new(),
+    };
+    let field = if path.is_empty() || !place.is_empty() { String::new() } else { format!("{path} of ") };
+    source.note(
+        Outcome::NeedsEdit,
+        &place,
+        format!("Ottla would refuse {field}the {kind} {name}: {message}"),
+    );
 }

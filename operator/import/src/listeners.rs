@@ -6,12 +6,26 @@ use serde_json::{Value, json};
 
 use crate::field::{Field, merged, object};
 use crate::metadata;
+use crate::selector::Context;
+
+/// The templates of the bootstrap object and of each broker's object.
+const SERVICE_TEMPLATES: [&str; 2] = ["externalBootstrapService", "perPodService"];
+const INGRESS_TEMPLATES: [&str; 2] = ["externalBootstrapIngress", "perPodIngress"];
+const ROUTE_TEMPLATES: [&str; 2] = ["externalBootstrapRoute", "perPodRoute"];
 
 /// `node_ids` has the node ID of each broker by its ID under Strimzi.
-pub(crate) fn convert(kafka: &Field<'_>, node_ids: &BTreeMap<i32, i32>) -> Value {
+pub(crate) fn convert(kafka: &Field<'_>, node_ids: &BTreeMap<i32, i32>, context: Context<'_>) -> Value {
     let field = kafka.get("listeners");
-    let convert = |listener: &Field<'_>| convert_one(listener, &kafka.get("template"), node_ids);
+    let templates = kafka.get("template");
+    let convert = |listener: &Field<'_>| {
+        let converted = convert_one(listener, &templates, node_ids)?;
+        let peers = context.peers(&listener.get("networkPolicyPeers"));
+        Some(merged([converted, object([("networkPolicyPeers", peers)])]))
+    };
     let mut listeners: Vec<Value> = field.items().iter().filter_map(convert).collect();
+    // Strimzi too uses these only for listeners of their type.
+    let all = [SERVICE_TEMPLATES, INGRESS_TEMPLATES, ROUTE_TEMPLATES].concat();
+    all.iter().map(|name| templates.get(name)).filter(|it| !it.is_read()).for_each(|it| it.omit());
     let has = |key: &str, value: Value| listeners.iter().any(|listener| listener[key] == value);
     if let Some(first) = listeners.first().filter(|_| !has("type", json!("internal"))) {
         let name = (0..).map(|n| format!("internal{n}")).find(|name| !has("name", json!(name)));
@@ -51,11 +65,18 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
     };
     let config = listener.get("configuration");
     let is_routed = matches!(kind, "gateway" | "ingress");
+    let is_route = listener.get("type").peek() == "route";
     let template_names = match kind {
-        "nodeport" | "loadbalancer" | "cluster-ip" => Some(["externalBootstrapService", "perPodService"]),
-        "ingress" => Some(["externalBootstrapIngress", "perPodIngress"]),
+        "nodeport" | "loadbalancer" | "cluster-ip" => Some(SERVICE_TEMPLATES),
+        "ingress" if is_route => Some(ROUTE_TEMPLATES),
+        "ingress" => Some(INGRESS_TEMPLATES),
         _ => None,
     };
+    for name in SERVICE_TEMPLATES.iter().filter(|_| is_routed) {
+        if templates.get(name).exists() {
+            templates.get(name).changed("it is not applied to the Services behind an Ingress or a route");
+        }
+    }
     let [bootstrap_metadata, broker_metadata] = template_names
         .map(|names| names.map(|name| metadata::of_template(&templates.get(name))))
         .unwrap_or_default();
@@ -75,7 +96,6 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
         "gateway" => object([("gateway", config.copy(&["parentRefs"]))]),
         "ingress" => {
             let class = object([("className", config.get("class").take())]);
-            let is_route = listener.get("type").peek() == "route";
             let passthrough = is_route.then(|| json!({"route.openshift.io/termination": "passthrough"}));
             let annotations = merged([broker_metadata["annotations"].clone(), passthrough.into()]);
             let metadata =
@@ -89,12 +109,12 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
         ("type", kind.into()),
         ("authentication", authentication),
         ("certificate", certificate(listener)),
-        ("advertised", advertised(&config, is_routed)),
+        ("advertised", merged([node_address_type(listener, node_ids), advertised(&config, is_routed)])),
         ("bootstrap", bootstrap),
         ("brokers", config.get("brokers").items().iter().filter_map(|it| broker(it, node_ids)).collect()),
         ("service", service(&config, kind, if is_routed { &Value::Null } else { &broker_metadata })),
     ]);
-    Some(merged([listener.copy(&["name", "tls", "networkPolicyPeers"]), fields, exposure]))
+    Some(merged([listener.copy(&["name", "tls"]), fields, exposure]))
 }
 
 /// `None` if Ottla cannot refuse every client that the listener refuses.
@@ -115,6 +135,26 @@ fn authentication(field: &Field<'_>) -> Option<Value> {
                 );
             }
             let trusted = field.get("tlsTrustedCertificates").items();
+            for other in trusted.iter().skip(1) {
+                other.needs_edit(
+                    "a listener reads its CA certificates from one key of one Secret: add this one to it",
+                );
+            }
+            if let Some(first) = trusted.first() {
+                first
+                    .get("pattern")
+                    .dropped("a listener reads one key of the Secret, by default ca.crt: check ca.key");
+            }
+            if field.get("enableOauthBearer").flag() == Some(false) {
+                field
+                    .get("enableOauthBearer")
+                    .needs_edit("an oauth listener accepts only OAUTHBEARER: use the type plain");
+            }
+            if field.get("userNameClaim").peek().as_str().is_some_and(|claim| claim.starts_with('[')) {
+                field
+                    .get("userNameClaim")
+                    .needs_edit("Ottla reads no nested claim: name a claim at the top level");
+            }
             let ca = trusted.first().map(|it| {
                 object([("secretName", it.get("secretName").take()), ("key", it.get("certificate").take())])
             });
@@ -157,6 +197,23 @@ fn host(advertised: &Field<'_>, routed: &Field<'_>) -> Value {
     }
     routed.mark();
     advertised.clone().or(routed.clone()).take()
+}
+
+/// Strimzi prefers the external address of a Kubernetes node, and Ottla the internal one.
+fn node_address_type(listener: &Field<'_>, node_ids: &BTreeMap<i32, i32>) -> Value {
+    let config = listener.get("configuration").peek();
+    let brokers = config["brokers"].as_array().map_or(&[][..], Vec::as_slice);
+    let has_host = |id: &i32| brokers.iter().any(|it| it["broker"] == *id && !it["advertisedHost"].is_null());
+    let is_given =
+        ["preferredNodePortAddressType", "advertisedHostTemplate"].iter().any(|it| !config[it].is_null());
+    if listener.get("type").peek() != "nodeport" || is_given || node_ids.keys().all(has_host) {
+        return Value::Null;
+    }
+    listener.get("type").changed(
+        "the brokers advertise their node's ExternalIP, or else its InternalIP; Strimzi prefers an ExternalDNS name: \
+         check advertised.nodeAddressType",
+    );
+    json!({"nodeAddressType": "ExternalIP"})
 }
 
 fn advertised(config: &Field<'_>, is_routed: bool) -> Value {

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::field::{Field, Source, object};
+use crate::inventory::{Inventory, may_share};
 
 const CLUSTER_LABEL: &str = "strimzi.io/cluster";
 
@@ -15,14 +16,29 @@ pub(crate) fn cluster_label(source: &Source) -> Option<&str> {
     source.root().get("metadata").get("labels").get(CLUSTER_LABEL).text()
 }
 
-/// `spec.cluster` of a topic or user.
-pub(crate) fn cluster(source: &Source) -> Value {
-    let cluster = cluster_label(source);
-    if cluster.is_none() {
-        let label = source.root().get("metadata").get("labels").get(CLUSTER_LABEL);
+/// `spec.cluster` and `spec.clusterNamespace` of a topic or user, which this part of the Entity Operator manages.
+pub(crate) fn cluster(source: &Source, inventory: &Inventory<'_>, operator: &str) -> Value {
+    let label = source.root().get("metadata").get("labels").get(CLUSTER_LABEL);
+    let Some(name) = cluster_label(source) else {
         label.needs_edit("the label is missing, so the cluster is unknown: set spec.cluster");
+        return Value::Null;
+    };
+    let named: Vec<&Source> = inventory.clusters.iter().copied().filter(|it| it.name() == name).collect();
+    let mut namespace = None;
+    if !named.iter().any(|kafka| may_share(kafka.namespace(), source.namespace())) {
+        let watches = |kafka: &&&Source| {
+            kafka.root().peek()["spec"]["entityOperator"][operator]["watchedNamespace"] == source.namespace()
+        };
+        namespace = named.iter().find(watches).map(|kafka| kafka.namespace());
+        if let (None, Some(other)) = (namespace, named.first()) {
+            label.changed(format!(
+                "the Kafka {name} of the input is in the namespace {}: if that one is meant, set \
+                 spec.clusterNamespace, and allow this namespace in the KafkaCluster",
+                other.namespace()
+            ));
+        }
     }
-    cluster.into()
+    object([("cluster", name.into()), ("clusterNamespace", namespace.into())])
 }
 
 pub(crate) fn annotation<'a>(source: &'a Source, name: &str) -> Field<'a> {
@@ -42,6 +58,8 @@ pub(crate) fn mark_identity(source: &Source) {
 pub(crate) fn resource(source: &Source, kind: &str, name: &str, spec: Value) -> Value {
     mark_identity(source);
     let metadata = source.root().get("metadata");
+    // It has a meaning only on a topic or user, whose `spec.cluster` it becomes.
+    metadata.get("labels").get(CLUSTER_LABEL).mark();
     let is_kept = |key: &str| {
         let prefix = key.split_once('/').map_or("", |(prefix, _)| prefix);
         !prefix.ends_with("strimzi.io") && prefix != "kubectl.kubernetes.io"

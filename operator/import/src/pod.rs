@@ -3,17 +3,18 @@
 use serde_json::{Value, json};
 
 use crate::field::{Field, merged, object};
+use crate::inventory::{self, Labels};
 use crate::metadata;
+use crate::selector::Context;
 
 /// The fields that mean the same in a Kubernetes pod.
-const POD_FIELDS: [&str; 9] = [
+const POD_FIELDS: [&str; 8] = [
     "dnsConfig",
     "hostAliases",
     "hostUsers",
     "imagePullSecrets",
     "priorityClassName",
     "schedulerName",
-    "securityContext",
     "tolerations",
     "volumes",
 ];
@@ -21,13 +22,22 @@ const POD_FIELDS: [&str; 9] = [
 /// The prefixes of the environment variables that configure the JVM or Strimzi's scripts.
 const JAVA_VARIABLES: [&str; 6] = ["JAVA_", "JDK_", "JMX_", "JVM_", "KAFKA_", "STRIMZI_"];
 
-/// The resource whose pods a template is for, with its name.
-#[derive(Clone, Copy)]
-pub(crate) enum Owner<'a> {
-    Cluster(&'a str),
-    Link { mirror_maker: &'a str, link: &'a str },
+const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
+const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
+
+/// What Strimzi makes the pods of a pool or of a MirrorMaker 2 from.
+pub(crate) struct Template<'a> {
+    pub(crate) pod: Field<'a>,
+    pub(crate) container: Field<'a>,
+    pub(crate) resources: Field<'a>,
+    /// The labels that the pods get from their resource.
+    pub(crate) labels: Labels,
+    /// The label that the pods' Kubernetes nodes must have.
+    pub(crate) rack: Option<&'a str>,
+    pub(crate) is_link: bool,
 }
 
+/// The requests and limits of CPU and memory.
 pub(crate) fn resources(field: &Field<'_>) -> Value {
     object(["requests", "limits"].map(|part| {
         let quantities = ["cpu", "memory"].map(|name| match field.get(part).get(name).take() {
@@ -38,7 +48,18 @@ pub(crate) fn resources(field: &Field<'_>) -> Value {
     }))
 }
 
-pub(crate) fn template(pod: &Field<'_>, container: &Field<'_>, owner: Owner<'_>) -> Value {
+/// The requests and limits of other resources, such as ephemeral storage.
+fn other_resources(field: &Field<'_>) -> Value {
+    object(["requests", "limits"].map(|part| {
+        let others =
+            field.get(part).entries().into_iter().filter(|(name, _)| !matches!(*name, "cpu" | "memory"));
+        let text = |value: Value| if value.is_number() { value.to_string().into() } else { value };
+        (part, object(others.map(|(name, amount)| (name, text(amount.take())))))
+    }))
+}
+
+pub(crate) fn template(template: &Template<'_>, context: Context<'_>) -> Value {
+    let Template { pod, container, .. } = template;
     let unless = |name: &'static str, is_refused: fn(&Value) -> bool| {
         let field = pod.get(name);
         if is_refused(field.peek()) {
@@ -47,7 +68,7 @@ pub(crate) fn template(pod: &Field<'_>, container: &Field<'_>, owner: Owner<'_>)
         }
         (name, field.take())
     };
-    if matches!(owner, Owner::Link { .. }) {
+    if template.is_link {
         let references = pod.get("volumes").items().into_iter().chain(container.get("env").items());
         for field in references.filter(|field| reads_secret(field.peek())) {
             field.needs_edit(
@@ -56,21 +77,76 @@ pub(crate) fn template(pod: &Field<'_>, container: &Field<'_>, owner: Owner<'_>)
             );
         }
     }
-    let placement = |name: &'static str| {
-        let field = pod.get(name);
-        let mut value = field.take();
-        translate_selectors(&mut value, owner, &field);
-        (name, value)
-    };
+    let constraints = context.spread_constraints(&pod.get("topologySpreadConstraints"));
+    let mut affinity = context.affinity(&pod.get("affinity"));
+    if let Some(key) = template.rack {
+        require_node_label(&mut affinity, key);
+    }
+    keep_preferences(&mut affinity, &constraints);
     let spec = object([
         unless("dnsPolicy", |value| value == "Default"),
         unless("enableServiceLinks", |value| value == true),
         unless("terminationGracePeriodSeconds", |value| value.as_i64().is_some_and(|seconds| seconds < 10)),
-        placement("affinity"),
-        placement("topologySpreadConstraints"),
-        ("containers", containers(container, owner)),
+        ("affinity", affinity),
+        ("topologySpreadConstraints", constraints),
+        ("securityContext", security_context(&pod.get("securityContext"))),
+        ("containers", containers(template)),
     ]);
-    object([("metadata", metadata::of_template(pod)), ("spec", merged([pod.copy(&POD_FIELDS), spec]))])
+    object([("metadata", pod_metadata(template)), ("spec", merged([pod.copy(&POD_FIELDS), spec]))])
+}
+
+fn pod_metadata(Template { pod, labels, .. }: &Template<'_>) -> Value {
+    let mut metadata = metadata::of_template(pod);
+    let mut own = metadata.get_mut("labels").map(Value::take).unwrap_or_default();
+    if let Some(own) = own.as_object_mut() {
+        own.retain(|key, _| {
+            if inventory::is_reserved(key) {
+                pod.get("metadata")
+                    .get("labels")
+                    .get(key)
+                    .dropped("Ottla sets this label to a value of its own");
+            }
+            !inventory::is_reserved(key)
+        });
+    }
+    object([("labels", merged([json!(labels), own])), ("annotations", metadata["annotations"].clone())])
+}
+
+/// The value at a path of keys, which is created if it is missing; `None` if the path leads through another type.
+fn entry<'v>(value: &'v mut Value, path: &[&str]) -> Option<&'v mut Value> {
+    path.iter().try_fold(value, |value, key| (value.is_null() || value.is_object()).then(|| &mut value[*key]))
+}
+
+/// Strimzi schedules the brokers of a cluster with racks only on Kubernetes nodes that have the rack's label.
+fn require_node_label(affinity: &mut Value, key: &str) {
+    let Some(terms) = entry(affinity, &["nodeAffinity", REQUIRED, "nodeSelectorTerms"]) else { return };
+    if terms.as_array().is_none_or(Vec::is_empty) {
+        *terms = json!([{}]);
+    }
+    for term in terms.as_array_mut().into_iter().flatten() {
+        let Some(expressions) = entry(term, &["matchExpressions"]) else { continue };
+        let mut all = expressions.as_array().cloned().unwrap_or_default();
+        all.push(json!({"key": key, "operator": "Exists"}));
+        *expressions = all.into();
+    }
+}
+
+/// Removes Ottla's preference for spreading the pods where it would compete with a preference of the template.
+fn keep_preferences(affinity: &mut Value, constraints: &Value) {
+    let prefers = ["nodeAffinity", "podAffinity"].iter().any(|kind| !affinity[kind][PREFERRED].is_null())
+        || constraints.as_array().into_iter().flatten().any(|it| it["whenUnsatisfiable"] == "ScheduleAnyway");
+    if prefers && let Some(terms @ Value::Null) = entry(affinity, &["podAntiAffinity", PREFERRED]) {
+        *terms = json!([]);
+    }
+}
+
+/// Ottla's pods have `runAsNonRoot`, with which the kubelet does not start a container as root.
+fn security_context(field: &Field<'_>) -> Value {
+    let mut context = field.take();
+    if context["runAsUser"] == 0 && context["runAsNonRoot"].is_null() {
+        context["runAsNonRoot"] = false.into();
+    }
+    context
 }
 
 /// Whether a volume or an environment variable is one that a link's template must not have.
@@ -85,7 +161,7 @@ fn reads_secret(value: &Value) -> bool {
     }
 }
 
-fn containers(container: &Field<'_>, owner: Owner<'_>) -> Value {
+fn containers(Template { container, resources, is_link, .. }: &Template<'_>) -> Value {
     let env = container.get("env").items().into_iter().filter_map(|variable| {
         let name = variable.peek()["name"].as_str().unwrap_or_default();
         if JAVA_VARIABLES.iter().any(|prefix| name.starts_with(prefix)) {
@@ -94,80 +170,12 @@ fn containers(container: &Field<'_>, owner: Owner<'_>) -> Value {
         }
         Some(variable.take())
     });
-    let fields =
-        merged([container.copy(&["securityContext", "volumeMounts"]), object([("env", env.collect())])]);
-    let name = if matches!(owner, Owner::Cluster(_)) { "broker" } else { "mirror" };
+    let fields = object([
+        ("env", env.collect()),
+        ("resources", other_resources(resources)),
+        ("securityContext", security_context(&container.get("securityContext"))),
+        ("volumeMounts", container.get("volumeMounts").take()),
+    ]);
+    let name = if *is_link { "mirror" } else { "broker" };
     if fields.is_null() { Value::Null } else { json!([merged([json!({"name": name}), fields])]) }
-}
-
-/// Makes the label selectors within `value` select Ottla's pods where they selected Strimzi's.
-fn translate_selectors(value: &mut Value, owner: Owner<'_>, field: &Field<'_>) {
-    match value {
-        Value::Array(items) => items.iter_mut().for_each(|item| translate_selectors(item, owner, field)),
-        Value::Object(fields) => {
-            for (key, inner) in fields {
-                match key.as_str() {
-                    "labelSelector" => translate_selector(inner, owner, field),
-                    _ => translate_selectors(inner, owner, field),
-                }
-            }
-        }
-        _ => {}
-    }
-}
-
-fn translate_selector(selector: &mut Value, owner: Owner<'_>, field: &Field<'_>) {
-    let translate = |key: &str, value: &Value| {
-        let translated = label(key, value.as_str()?, owner);
-        if translated.is_none() && key.starts_with("strimzi.io/") {
-            field.changed(format!(
-                "no pod of Ottla has the label {key} with the value {value}: check the selector"
-            ));
-        }
-        translated
-    };
-    if let Some(labels) = selector.get_mut("matchLabels").and_then(Value::as_object_mut) {
-        for (key, value) in std::mem::take(labels) {
-            match translate(&key, &value) {
-                Some((key, value)) => labels.insert(key.to_owned(), value.into()),
-                None => labels.insert(key, value),
-            };
-        }
-    }
-    for expression in selector.get_mut("matchExpressions").and_then(Value::as_array_mut).into_iter().flatten()
-    {
-        let key = expression["key"].as_str().unwrap_or_default();
-        let values = expression["values"].as_array().into_iter().flatten();
-        let labels: Option<Vec<_>> = values.map(|value| translate(key, value)).collect();
-        let labels = labels.unwrap_or_default();
-        if let Some((key, _)) = labels.first().filter(|(key, _)| labels.iter().all(|label| label.0 == *key)) {
-            expression["key"] = (*key).into();
-            expression["values"] = labels.iter().map(|(_, value)| value.as_str()).collect();
-        }
-    }
-}
-
-/// The label of Ottla's pods that corresponds to a label of Strimzi's.
-fn label(key: &str, value: &str, owner: Owner<'_>) -> Option<(&'static str, String)> {
-    const CLUSTER: &str = "ottla.dev/cluster";
-    let own = match owner {
-        Owner::Cluster(name) => (CLUSTER, name.to_owned()),
-        Owner::Link { link, .. } => ("ottla.dev/mirror-link", link.to_owned()),
-    };
-    let is_own = match (key, owner) {
-        ("strimzi.io/kind", Owner::Cluster(_)) => value == "Kafka",
-        ("strimzi.io/kind", Owner::Link { .. }) => value == "KafkaMirrorMaker2",
-        ("strimzi.io/cluster", Owner::Link { mirror_maker, .. }) => value == mirror_maker,
-        ("strimzi.io/name", Owner::Link { mirror_maker, .. }) => {
-            value.strip_suffix("-mirrormaker2") == Some(mirror_maker)
-        }
-        _ => false,
-    };
-    match key {
-        _ if is_own => Some(own),
-        "strimzi.io/cluster" => Some((CLUSTER, value.to_owned())),
-        "strimzi.io/name" => Some((CLUSTER, value.strip_suffix("-kafka")?.to_owned())),
-        "strimzi.io/pool-name" => Some(("ottla.dev/pool", value.to_owned())),
-        _ => None,
-    }
 }

@@ -6,6 +6,8 @@ use api::Quantity;
 use serde_json::{Value, json};
 
 use crate::field::{Field, Source, merged, object};
+use crate::inventory::{self, CLUSTER, LEGACY_BROKERS, LEGACY_CONTROLLERS, POOL};
+use crate::selector::Context;
 use crate::{metadata, pod};
 
 /// More nodes than a pool can have. A larger number is refused when the result is validated.
@@ -21,12 +23,15 @@ pub(crate) struct Pools {
     pub(crate) pools: Vec<Value>,
     /// The node ID of each broker, by its ID under Strimzi.
     pub(crate) node_ids: BTreeMap<i32, i32>,
-    /// Whether every volume has `deleteClaim`.
+    pub(crate) brokers: i32,
+    /// Whether every volume is ephemeral or has `deleteClaim`.
     pub(crate) deletes_claims: bool,
 }
 
 struct Pool<'a> {
     name: &'a str,
+    /// The resource whose labels the pods have.
+    source: &'a Source,
     spec: Field<'a>,
     roles: Value,
     count: i32,
@@ -43,8 +48,22 @@ impl Pool<'_> {
     }
 }
 
-pub(crate) fn convert(kafka: &Source, node_pools: &[&Source]) -> Pools {
-    let pools = if node_pools.is_empty() { legacy_pools(kafka) } else { read_node_pools(kafka, node_pools) };
+/// `rack` is the label of the Kubernetes nodes that gives the brokers their racks.
+pub(crate) fn convert(
+    kafka: &Source,
+    node_pools: &[&Source],
+    context: Context<'_>,
+    rack: Option<&str>,
+) -> Pools {
+    let mut pools =
+        if node_pools.is_empty() { legacy_brokers(kafka) } else { read_node_pools(kafka, node_pools) };
+    let zookeeper = kafka.root().get("spec").get("zookeeper");
+    if inventory::replaces_zookeeper(kafka, node_pools) {
+        zookeeper.changed(format!("ZooKeeper becomes the pool '{LEGACY_CONTROLLERS}'"));
+        pools.push(legacy_pool(kafka, LEGACY_CONTROLLERS, "controller", zookeeper));
+    } else {
+        zookeeper.omit();
+    }
     let keeps_ids = |pool: &Pool<'_>| pool.is_broker() && pool.ids.windows(2).all(|ids| ids[0] + 1 == ids[1]);
     let mut taken: BTreeSet<i32> =
         pools.iter().filter(|it| keeps_ids(it)).flat_map(|it| it.ids.clone()).collect();
@@ -69,11 +88,21 @@ pub(crate) fn convert(kafka: &Source, node_pools: &[&Source]) -> Pools {
         };
         if pool.is_broker() {
             result.node_ids.extend(pool.ids.iter().copied().zip(first..));
+            result.brokers += pool.count;
         }
         let [own, shared] = &pool.templates;
         let part = |name: &str| own.get(name).or(shared.get(name));
         let container = part("kafkaContainer").or(own.get("zookeeperContainer"));
         let claim = object([("metadata", metadata::of_template(&part("persistentVolumeClaim")))]);
+        let template = pod::Template {
+            pod: part("pod"),
+            container,
+            resources: pool.resources.clone(),
+            labels: inventory::inherited_labels(pool.source),
+            rack: rack.filter(|_| pool.is_broker()),
+            is_link: false,
+        };
+        let own = context.inventory.find(kafka.namespace(), &[(CLUSTER, kafka.name()), (POOL, pool.name)]);
         result.pools.push(object([
             ("name", pool.name.into()),
             ("roles", pool.roles.clone()),
@@ -81,11 +110,19 @@ pub(crate) fn convert(kafka: &Source, node_pools: &[&Source]) -> Pools {
             ("firstNodeId", Some(first).filter(|first| *first != 0).into()),
             ("storage", merged([storage(&pool.spec.get("storage"), &mut delete_claims), claim])),
             ("resources", pod::resources(&pool.resources)),
-            ("template", pod::template(&part("pod"), &container, pod::Owner::Cluster(kafka.name()))),
+            ("template", pod::template(&template, Context { own, ..context })),
         ]));
     }
+    if !node_pools.is_empty() {
+        let shared = kafka.root().get("spec").get("kafka");
+        let templates =
+            ["pod", "kafkaContainer", "persistentVolumeClaim"].map(|it| shared.get("template").get(it));
+        for field in templates.iter().chain([&shared.get("resources")]).filter(|field| !field.is_read()) {
+            field.dropped("every node pool overrides it");
+        }
+    }
     let (delete, keep): (Vec<_>, Vec<_>) = delete_claims.into_iter().partition(|it| it.flag() == Some(true));
-    result.deletes_claims = !delete.is_empty() && keep.is_empty();
+    result.deletes_claims = !pools.is_empty() && keep.is_empty();
     for field in delete.iter().filter(|_| !keep.is_empty()) {
         field.dropped("spec.deletionPolicy applies to all volumes, so all are kept");
     }
@@ -100,14 +137,35 @@ fn count(spec: &Field<'_>) -> i32 {
 fn read_node_pools<'a>(kafka: &'a Source, sources: &[&'a Source]) -> Vec<Pool<'a>> {
     let shared = kafka.root().get("spec").get("kafka");
     for ignored in [shared.get("replicas"), shared.get("storage")] {
-        ignored.dropped("the node pools override it");
+        ignored.omit();
     }
     let mut sources = sources.to_vec();
     sources.sort_by_key(|source| source.name());
     let mut taken: BTreeSet<i32> = sources.iter().flat_map(|source| current_ids(source)).collect();
+    // Ottla has no pool without nodes.
+    for empty in sources.extract_if(.., |source| source.root().peek()["spec"]["replicas"] == 0) {
+        empty.root().dropped(format!("KafkaNodePool {}: it has no nodes", empty.name()));
+    }
     let pools = sources.into_iter().map(|source| {
         metadata::mark_identity(source);
         let spec = source.root().get("spec");
+        let inherited = inventory::inherited_labels(source);
+        for (key, label) in source.root().get("metadata").get("labels").entries() {
+            match inherited.contains_key(key) {
+                true => label.mark(),
+                false if !label.is_read() => label.omit(),
+                false => {}
+            }
+        }
+        for name in ["perPodService", "perPodIngress", "perPodRoute"] {
+            let template = spec.get("template").get(name);
+            if template.exists() {
+                template.needs_edit(
+                    "a pool has no settings for Services and routes: put these labels and annotations into the \
+                     listener, or into its entries of brokers",
+                );
+            }
+        }
         let count = count(&spec);
         let mut ids = current_ids(source);
         let preferred = metadata::annotation(source, "strimzi.io/next-node-ids").text().unwrap_or_default();
@@ -120,6 +178,7 @@ fn read_node_pools<'a>(kafka: &'a Source, sources: &[&'a Source]) -> Vec<Pool<'a
         ids.truncate(wanted);
         Pool {
             name: source.name(),
+            source,
             roles: spec.get("roles").take(),
             count,
             ids,
@@ -150,30 +209,30 @@ fn id_ranges(text: &str) -> impl Iterator<Item = i32> {
     ranges.flatten()
 }
 
-/// The brokers of a cluster without node pools, and controllers in place of its ZooKeeper nodes.
-fn legacy_pools(kafka: &Source) -> Vec<Pool<'_>> {
-    let spec = kafka.root().get("spec");
-    let (brokers, zookeeper) = (spec.get("kafka"), spec.get("zookeeper"));
+/// The brokers of a cluster without node pools.
+fn legacy_brokers(kafka: &Source) -> Vec<Pool<'_>> {
+    let brokers = kafka.root().get("spec").get("kafka");
     if !brokers.get("replicas").exists() {
         let message =
             "the input has no KafkaNodePool of this cluster and namespace: add their files with more -f";
-        spec.get("kafka").get("replicas").needs_edit(message);
+        brokers.get("replicas").needs_edit(message);
         return Vec::new();
     }
-    if zookeeper.exists() {
-        zookeeper.changed("ZooKeeper becomes the pool 'controllers'");
-    }
-    let parts = [("kafka", "broker", brokers), ("controllers", "controller", zookeeper)];
-    let pools = parts.into_iter().filter(|(.., spec)| spec.exists()).map(|(name, role, spec)| Pool {
+    vec![legacy_pool(kafka, LEGACY_BROKERS, "broker", brokers)]
+}
+
+/// The pool for `spec.kafka` or `spec.zookeeper`.
+fn legacy_pool<'a>(source: &'a Source, name: &'a str, role: &str, spec: Field<'a>) -> Pool<'a> {
+    Pool {
         name,
+        source,
         roles: json!([role]),
         count: count(&spec),
         ids: (0..count(&spec)).collect(),
         templates: [spec.get("template"), spec.get("template")],
         resources: spec.get("resources"),
         spec,
-    });
-    pools.collect()
+    }
 }
 
 /// A pool's storage. The field `deleteClaim` of each persistent volume is added to `delete_claims`.
@@ -195,9 +254,13 @@ fn storage<'a>(storage: &Field<'a>, delete_claims: &mut Vec<Field<'a>>) -> Value
     }
     let bytes = |size: &&Value| size.as_str()?.parse::<Quantity>().ok().map(|size| size.bytes());
     let differ = |values: &[Value]| values.windows(2).any(|pair| pair[0] != pair[1]);
-    if differ(&sizes) || differ(&classes) {
-        storage
-            .changed("a node's volumes are all alike: they get the largest size, and the class of the first");
+    if differ(&classes) {
+        storage.get("type").needs_edit(
+            "a node's volumes have one StorageClass, and the result has that of the first: check storage.class",
+        );
+    }
+    if differ(&sizes) {
+        storage.changed("a node's volumes have one size: they all get the largest");
     }
     object([
         ("size", sizes.iter().max_by_key(bytes).cloned().unwrap_or_default()),

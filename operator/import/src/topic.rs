@@ -2,9 +2,10 @@
 
 use serde_json::Value;
 
-use crate::config::{self, ConfigCheck, Scope};
-use crate::field::{Source, object};
-use crate::metadata;
+use crate::checks::{Checks, Scope};
+use crate::field::{Source, merged, object};
+use crate::inventory::Inventory;
+use crate::{config, metadata};
 
 /// The topics of Kafka and of Strimzi's bidirectional topic operator, for which that operator created resources.
 const INTERNAL: [&str; 5] = [
@@ -15,7 +16,7 @@ const INTERNAL: [&str; 5] = [
     "__transaction_state",
 ];
 
-pub(crate) fn convert(source: &Source, check: ConfigCheck<'_>) -> Option<Value> {
+pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>, checks: &dyn Checks) -> Option<Value> {
     let spec = source.root().get("spec");
     let name = spec.get("topicName").peek().as_str().unwrap_or(source.name());
     let is_managed = metadata::annotation(source, "strimzi.io/managed").flag() != Some(false);
@@ -25,13 +26,13 @@ pub(crate) fn convert(source: &Source, check: ConfigCheck<'_>) -> Option<Value> 
         return None;
     }
     let spec = object([
-        ("cluster", metadata::cluster(source)),
         ("topicName", spec.get("topicName").take()),
         ("partitions", spec.get("partitions").integer().into()),
         ("replicas", spec.get("replicas").integer().into()),
-        ("config", config::convert(&spec.get("config"), Scope::Topic, check)),
+        ("config", config::convert(&spec.get("config"), Scope::Topic, checks)),
         // Strimzi takes over a topic that exists.
         ("adopt", true.into()),
     ]);
+    let spec = merged([metadata::cluster(source, inventory, "topicOperator"), spec]);
     Some(metadata::resource(source, "KafkaTopic", source.name(), spec))
 }

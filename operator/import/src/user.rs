@@ -3,16 +3,16 @@
 use serde_json::Value;
 
 use crate::field::{Field, Source, merged, object};
+use crate::inventory::Inventory;
 use crate::metadata;
 
-pub(crate) fn convert(source: &Source) -> Value {
+pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
     let spec = source.root().get("spec");
     let authorization = spec.get("authorization");
     let acls = authorization.get("acls").items().iter().map(acl).collect();
     let quotas = ["producerByteRate", "consumerByteRate", "requestPercentage", "controllerMutationRate"];
     let secret = object([("metadata", metadata::of_template(&spec.get("template").get("secret")))]);
     let spec = object([
-        ("cluster", metadata::cluster(source)),
         ("authentication", authentication(&spec.get("authentication"))),
         ("authorization", object([("type", authorization.get("type").take()), ("acls", acls)])),
         ("quotas", spec.get("quotas").copy(&quotas)),
@@ -20,6 +20,7 @@ pub(crate) fn convert(source: &Source) -> Value {
         // Strimzi takes over a user that exists.
         ("adopt", true.into()),
     ]);
+    let spec = merged([metadata::cluster(source, inventory, "userOperator"), spec]);
     metadata::resource(source, "KafkaUser", source.name(), spec)
 }
 
@@ -39,6 +40,14 @@ fn acl(rule: &Field<'_>) -> Value {
     // `operation` is the older form.
     let single = Some(rule.get("operation")).filter(Field::exists);
     let operations = rule.get("operations").items().into_iter().chain(single).map(|it| it.take()).collect();
-    let resource = rule.get("resource").copy(&["type", "name", "patternType"]);
+    let resource = rule.get("resource");
+    let resource = if resource.get("type").peek() == "cluster" {
+        // Strimzi ignores these, and Ottla refuses them.
+        resource.get("name").omit();
+        resource.get("patternType").omit();
+        resource.copy(&["type"])
+    } else {
+        resource.copy(&["type", "name", "patternType"])
+    };
     merged([rule.copy(&["type", "host"]), object([("resource", resource), ("operations", operations)])])
 }

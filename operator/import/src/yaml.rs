@@ -27,7 +27,7 @@ pub(crate) fn document(resource: &Value) -> String {
 }
 
 /// Replaces whatever could end a line or a comment, or control a terminal, with an escape.
-pub(crate) fn one_line(text: &str) -> String {
+pub fn one_line(text: &str) -> String {
     let mut line = String::with_capacity(text.len());
     for character in text.chars() {
         match character {

@@ -1,17 +1,15 @@
 ---
-# strimzi.yaml:4: metadata.name: changed: the pods and PVCs get the same names as Strimzi's: while those exist, use another namespace or cluster name
-# strimzi.yaml:9: spec.kafka.version: dropped: Ottla has its own image and version; spec.image selects another one
-# strimzi.yaml:21: spec.kafka.listeners[1].configuration.maxConnections: dropped: Ottla has no equivalent
-# strimzi.yaml:29: spec.kafka.config.log.dirs: dropped: this key is set by Ottla: use spec.pools[].storage
-# strimzi.yaml:30: spec.kafka.config.unknown.key: dropped: no such key
+# strimzi.yaml:4: metadata.name: changed: clients connect to shop-bootstrap instead of shop-kafka-bootstrap, and must trust a new CA; pods and Secrets get the same names as Strimzi's, so while those exist, use another namespace or cluster name
+# strimzi.yaml:21: spec.kafka.listeners[1].configuration.maxConnections: dropped: a listener has no limit of its own: spec.config has the limits of each broker
+# strimzi.yaml:29: spec.kafka.config.log.dirs: dropped: Strimzi ignores this key too
+# strimzi.yaml:30: spec.kafka.config.unknown.key: dropped: Ottla has no such key
 # strimzi.yaml:31: spec.kafka.logging.loggers.logger.controller.level: dropped: Ottla has other loggers and levels: see docs/reference/logging.md
-# strimzi.yaml:34: spec.kafka.template.pod.tmpDirSizeLimit: dropped: Ottla has no equivalent
 # strimzi.yaml:43: spec.kafka.template.kafkaContainer.env[0]: dropped: KAFKA_OPTS has no effect without the JVM and Strimzi's scripts
-# strimzi.yaml:44: spec.entityOperator: dropped: the operator manages topics and users by itself
 # strimzi.yaml:49: spec: changed: node IDs must be consecutive: [0, 1, 7] become 100 and up
-# strimzi.yaml:53: spec.jvmOptions: dropped: Ottla has no JVM
-# strimzi.yaml:54: spec.storage: changed: a node's volumes are all alike: they get the largest size, and the class of the first
+# strimzi.yaml:54: spec.storage: changed: a node's volumes have one size: they all get the largest
 # strimzi.yaml:67: spec.storage: changed: Ottla has no ephemeral storage: each node gets a PVC of 10Gi
+# strimzi.yaml:1: not needed from Kafka shop: spec.entityOperator, spec.kafka.template.pod.tmpDirSizeLimit, spec.kafka.version
+# strimzi.yaml:46: not needed from KafkaNodePool brokers: spec.jvmOptions
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata:
@@ -36,13 +34,17 @@ spec:
     template:
       spec:
         affinity:
+          nodeAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+              nodeSelectorTerms:
+              - matchExpressions:
+                - key: topology.kubernetes.io/zone
+                  operator: Exists
           podAntiAffinity:
             requiredDuringSchedulingIgnoredDuringExecution:
             - labelSelector:
-                matchExpressions:
-                - key: ottla.dev/cluster
-                  operator: In
-                  values: [shop]
+                matchLabels:
+                  ottla.dev/cluster: shop
               topologyKey: kubernetes.io/hostname
         containers:
         - name: broker
@@ -89,12 +91,24 @@ spec:
     type: simple
     allowSuperUserResources: true
     superUsers: ["CN=admin"]
+  changes:
+    allowUnavailable: true
   config:
     auto.create.topics.enable: "false"
+    broker.heartbeat.interval.ms: 2000
+    broker.session.timeout.ms: 9000
+    controller.quorum.election.backoff.max.ms: 1000
+    controller.quorum.election.timeout.ms: 1000
+    controller.quorum.fetch.timeout.ms: 2000
+    default.replication.factor: 1
     min.insync.replicas: 2
   logLevel: WARN
+  networkPolicy:
+    metricsPeers: []
   rack:
     topologyKey: topology.kubernetes.io/zone
+  rebalance:
+    mode: "Off"
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic
@@ -138,8 +152,10 @@ spec:
   quotas:
     consumerByteRate: 1048576
 ---
-# strimzi.yaml:95: spec.target.groupId: dropped: mirror workers do not use Kafka Connect
+# strimzi.yaml:97: spec.mirrors[0]: changed: a link reads only Secrets with the label ottla.dev/mirror-credentials=true: add it to a-ca, mm2
 # strimzi.yaml:97: spec.mirrors[0]: changed: stop MirrorMaker 2 before you apply the link: see docs/migrate/from-mirrormaker2.md
+# strimzi.yaml:103: spec.mirrors[0].sourceConnector.config.replication.factor: changed: a new copy does not get 2 replicas, but as many as its source topic, and at least the target's default.replication.factor
+# strimzi.yaml:90: not needed from KafkaMirrorMaker2 backup: spec.target.groupId
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaMirrorLink
 metadata:
@@ -174,7 +190,9 @@ spec:
       offsetsTopic: mm2-offsets
     targetAlias: b
   mode: MirrorMaker2
+  onGap: Skip
   topics:
+    exclude: ["mm2.*\\.internal", ".*\\.replica", "__.*"]
     include: [orders, "payments\\..*"]
   workers:
     replicas: 2

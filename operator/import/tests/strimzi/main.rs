@@ -1,17 +1,30 @@
 //! Conversions of whole manifests. `UPDATE_GOLDEN=1` rewrites `converted.yaml`.
 
-use api::{FileError, ManifestFile, read_documents};
-use ottla_import::{Import, Outcome, Scope, strimzi};
+mod defaults;
+mod notes;
+mod selectors;
+
+use api::{AnyResource, FileError, ManifestFile, Violation, read_documents};
+use ottla_import::{Checks, Import, Outcome, Scope, Support, strimzi};
 use serde_json::{Value, json};
 
-const INPUT: &str = include_str!("strimzi.yaml");
+const INPUT: &str = include_str!("../strimzi.yaml");
 
-fn check(_: Scope, key: &str, _: &str) -> Option<String> {
-    key.starts_with("unknown").then(|| "no such key".to_owned())
+/// Refuses nothing. The tests of the command line run the real checks.
+struct Lenient;
+
+impl Checks for Lenient {
+    fn support(&self, _: Scope, key: &str, _: &str) -> Support {
+        if key.starts_with("unknown") { Support::Unknown } else { Support::Read }
+    }
+
+    fn refusals(&self, _: &[AnyResource]) -> Vec<(usize, Violation)> {
+        Vec::new()
+    }
 }
 
 fn try_import(bytes: &[u8]) -> Result<Import, Vec<FileError>> {
-    strimzi(&[ManifestFile { name: "strimzi.yaml".to_owned(), bytes: bytes.to_vec() }], &check)
+    strimzi(&[ManifestFile { name: "strimzi.yaml".to_owned(), bytes: bytes.to_vec() }], &Lenient)
 }
 
 fn import(text: &str) -> Import {
@@ -31,6 +44,32 @@ fn resources(import: &Import) -> Vec<Value> {
 fn fields(import: &Import, outcome: Outcome) -> Vec<&str> {
     let notes = import.notes.iter().filter(|note| note.outcome == outcome);
     notes.map(|note| note.at.field.as_deref().unwrap_or_default()).collect()
+}
+
+/// A resource of Strimzi as a YAML document. It belongs to the cluster `shop`.
+fn document(kind: &str, name: &str, spec: &str) -> String {
+    format!(
+        "---\n{{apiVersion: kafka.strimzi.io/v1, kind: {kind}, metadata: {{name: {name}, labels: {{strimzi.io/cluster: \
+         shop}}}}, spec: {{{spec}}}}}\n"
+    )
+}
+
+fn pool(name: &str, replicas: u32, roles: &str, more: &str) -> String {
+    let storage = "storage: {type: persistent-claim, size: 1Gi}";
+    document("KafkaNodePool", name, &format!("replicas: {replicas}, roles: [{roles}], {storage}, {more}"))
+}
+
+/// The `Kafka` named `shop`, with more fields of its listener, of `spec.kafka` and of `spec`.
+fn kafka(listener: &str, kafka: &str, spec: &str) -> String {
+    let listener = format!("{{name: a, port: 9092, type: internal, tls: true, {listener}}}");
+    document("Kafka", "shop", &format!("kafka: {{listeners: [{listener}], {kafka}}}, {spec}"))
+}
+
+/// The `KafkaMirrorMaker2` named `copy`, with more fields of its mirror and of `spec`.
+fn mirror_maker(mirror: &str, spec: &str) -> String {
+    let mirror = format!("{{source: {{alias: a, bootstrapServers: 'a:1'}}, {mirror}}}");
+    let target = "target: {alias: b, bootstrapServers: 'b:1'}";
+    document("KafkaMirrorMaker2", "copy", &format!("{target}, mirrors: [{mirror}], {spec}"))
 }
 
 #[test]
@@ -68,7 +107,9 @@ fn a_new_field_in_any_mapping_is_either_copied_or_listed() {
         list.pointer_mut(&pointer).unwrap()["novelty"] = json!("x");
         let result = import(&list.to_string());
         let path = pointer.splitn(4, '/').nth(3).unwrap_or("-").replace('/', ".");
-        let dropped = fields(&result, Outcome::Dropped);
+        let mut dropped = fields(&result, Outcome::Dropped);
+        let omissions = result.manifest.lines().filter(|line| line.contains(": not needed from "));
+        dropped.extend(omissions.flat_map(|line| line.rsplit(": ").next().unwrap().split(", ")));
         let is_parent_dropped =
             dropped.iter().any(|it| path.starts_with(&it.replace('[', ".").replace(']', "")));
         assert!(result.manifest.contains("novelty") || is_parent_dropped, "{pointer}");

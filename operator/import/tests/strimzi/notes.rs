@@ -1,0 +1,109 @@
+//! Which differences get a note, which need an edit, and the reasons.
+
+use super::*;
+
+fn nodes() -> String {
+    pool("nodes", 1, "broker, controller", "")
+}
+
+/// The outcome and the message of the only note on a field that ends like this.
+fn note_on(input: &str, field: &str) -> (Outcome, String) {
+    let all = import(input).notes;
+    let mut notes = all.iter().filter(|note| note.at.field.as_deref().is_some_and(|it| it.ends_with(field)));
+    let (Some(note), None) = (notes.next(), notes.next()) else { panic!("{field}: {all:?}") };
+    (note.outcome, note.at.message.clone())
+}
+
+#[test]
+fn what_changes_no_behaviour_is_only_listed_in_a_comment() {
+    let fields = "version: 4.3.1, metadataVersion: 4.3-IV0, jvmOptions: {-Xmx: 1g}, readinessProbe: {}, \
+                  config: {inter.broker.protocol.version: '3.9', allow.everyone.if.no.acl.found: true}";
+    let other = "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}}\n";
+    let result =
+        import(&[&kafka("", fields, "entityOperator: {topicOperator: {}}"), &nodes(), other].concat());
+    let [note] = &result.notes[..] else { panic!("{:?}", result.notes) };
+    assert!(note.at.message.contains("shop-bootstrap instead of shop-kafka-bootstrap"), "{note}");
+    for name in ["spec.kafka.version", "spec.entityOperator", "acl.found", "ConfigMap settings"] {
+        assert!(result.manifest.contains(name), "{name}");
+    }
+}
+
+#[test]
+fn lost_access_durability_or_scheduling_needs_an_edit() {
+    let oauth = |more: &str| {
+        let fields = format!("type: oauth, jwksEndpointUri: 'https://id', validIssuerUri: id, {more}");
+        kafka(&format!("authentication: {{{fields}}}"), "", "") + &nodes()
+    };
+    let cluster = |fields: &str| kafka("", fields, "") + &nodes();
+    let storage =
+        |more: &str| kafka("", "", "") + &nodes().replace("size: 1Gi", &format!("size: 1Gi, {more}"));
+    let connector = |config: &str| mirror_maker(&format!("sourceConnector: {{config: {{{config}}}}}"), "");
+    let volumes = "{type: jbod, volumes: [{type: persistent-claim, size: 1Gi, class: a}, {type: persistent-claim, size: 1Gi}]}";
+    for (input, field) in [
+        (
+            cluster("authorization: {type: simple}, config: {allow.everyone.if.no.acl.found: 'true'}"),
+            "acl.found",
+        ),
+        (cluster("config: {principal.builder.class: com.example.Builder}"), "builder.class"),
+        (cluster("config: {log.retention.ms: '${env:RETENTION}'}"), "retention.ms"),
+        (cluster("tieredStorage: {type: custom}"), "tieredStorage"),
+        (cluster("tolerations: [{key: a}]"), "tolerations"),
+        (
+            kafka("authentication: {type: tls}", "", "clientsCa: {generateCertificateAuthority: false}")
+                + &nodes(),
+            "clientsCa",
+        ),
+        (kafka("", "", "clusterCa: {generateCertificateAuthority: false}") + &nodes(), "clusterCa"),
+        (
+            kafka("", "", "") + &pool("nodes", 1, "broker, controller", "template: {perPodService: {}}"),
+            "perPodService",
+        ),
+        (
+            kafka("", "", "") + &nodes().replace("{type: persistent-claim, size: 1Gi}", volumes),
+            "storage.type",
+        ),
+        (oauth("enablePlain: true"), "enablePlain"),
+        (oauth("userNamePrefix: a"), "userNamePrefix"),
+        (oauth("tlsTrustedCertificates: [{secretName: a}, {secretName: b}]"), "tlsTrustedCertificates[1]"),
+        (storage("selector: {disk: fast}"), "selector"),
+        (storage("overrides: [{broker: 0, class: a}]"), "overrides"),
+        (document("KafkaTopic", "t", "config: {remote.storage.enable: true}"), "storage.enable"),
+        (connector("topic.filter.class: com.example.Filter"), "filter.class"),
+        (connector("producer.override.sasl.mechanism: PLAIN"), "sasl.mechanism"),
+        (connector("config.properties.exclude: retention.ms"), "properties.exclude"),
+    ] {
+        assert_eq!(note_on(&input, field).0, Outcome::NeedsEdit, "{field}");
+    }
+    for input in
+        [oauth("enablePlain: false"), connector("config.properties.exclude: 'a, min\\.insync\\.replicas'")]
+    {
+        assert_eq!(fields(&import(&input), Outcome::NeedsEdit), [""; 0], "{input}");
+    }
+}
+
+#[test]
+fn notes_give_the_true_reason() {
+    let overridden = kafka("", "template: {pod: {priorityClassName: low}}", "")
+        + &pool("nodes", 1, "broker, controller", "template: {pod: {priorityClassName: high}}");
+    let with_secret = mirror_maker("sourceConnector: {}", "")
+        .replace("'a:1'", "'a:1', tls: {trustedCertificates: [{secretName: a-ca, certificate: ca.crt}]}");
+    let config = |config: &str| kafka("", &format!("config: {{{config}}}"), "") + &nodes();
+    let monitor = "---\n{apiVersion: monitoring.coreos.com/v1, kind: PodMonitor, metadata: {name: m}, spec: {selector: \
+                   {matchLabels: {strimzi.io/kind: Kafka}}}}\n";
+    for (input, reason) in [
+        (overridden, "spec.kafka.template.pod: dropped: every node pool overrides it"),
+        (config("controller.quota.window.num: 5"), "window.num: dropped: Strimzi ignores this key too"),
+        (with_secret, "ottla.dev/mirror-credentials=true: add it to a-ca"),
+        (mirror_maker("sourceConnector: {config: {replication.factor: 3}}", ""), "does not get 3 replicas"),
+        (config("") + monitor, "selects by Strimzi's labels"),
+    ] {
+        let notes = import(&input).notes;
+        assert!(notes.iter().any(|note| note.to_string().contains(reason)), "{reason}: {notes:?}");
+    }
+    let tls = "ssl.enabled.protocols: TLSv1.2, ssl.cipher.suites: TLS_AES_256_GCM_SHA384";
+    let kept = resources(&import(&config(tls)))[0]["spec"]["config"].take();
+    assert_eq!(
+        [&kept["ssl.enabled.protocols"], &kept["ssl.cipher.suites"]],
+        ["TLSv1.2", "TLS_AES_256_GCM_SHA384"]
+    );
+}
