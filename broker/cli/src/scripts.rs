@@ -9,6 +9,7 @@ mod connection;
 mod delete_records;
 mod error;
 mod get_offsets;
+mod groups;
 pub mod install;
 mod java;
 mod topic_filter;
@@ -30,7 +31,8 @@ const KAFKA_VERSION: &str = "4.3.1";
 type Main = fn(&'static str, Vec<OsString>) -> u8;
 
 /// The scripts, without `.sh`.
-const SCRIPTS: [(&str, Main); 3] = [
+const SCRIPTS: [(&str, Main); 4] = [
+    ("kafka-consumer-groups", |name, args| main(name, args, Report::ConsumerGroups, groups::run)),
     ("kafka-delete-records", |name, args| main(name, args, Report::Stderr, delete_records::run)),
     ("kafka-get-offsets", |name, args| main(name, args, Report::Stderr, get_offsets::run)),
     ("kafka-topics", |name, args| main(name, args, Report::Topics, topics::run)),

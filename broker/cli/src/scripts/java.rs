@@ -135,9 +135,22 @@ pub fn decimal<T: Copy + Into<f64> + std::fmt::Debug + std::fmt::UpperExp>(numbe
     if text.contains('.') { text } else { text.replace('E', ".0E") }
 }
 
+/// The milliseconds of an ISO 8601 duration such as `P1DT2H`, in which a day has 24 hours.
+pub fn parse_duration(text: &str) -> Option<i64> {
+    let span = jiff::fmt::temporal::SpanParser::new().parse_span(text).ok()?;
+    let duration = span.to_duration(jiff::SpanRelativeTo::days_are_24_hours()).ok()?;
+    i64::try_from(duration.as_millis()).ok()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_duration_has_no_months() {
+        let parsed = ["PT1M", "P1DT0.5S", "P1M", "1h"].map(parse_duration);
+        assert_eq!(parsed, [Some(60_000), Some(86_400_500), None, None]);
+    }
 
     #[test]
     fn decimals_are_printed_as_in_java() {
