@@ -46,8 +46,8 @@ fn both_commands_report_the_same_errors() {
     for command in ["up", "plan"] {
         for (file, name) in [("f.yaml", "f.yaml"), ("-", "<stdin>")] {
             let expected = format!(
-                "ottla: {name}:10: spec.listeners[0].port: must be 1 to 65535, but is 0; try: ottla {command} --help\n\
-                 ottla: {name}:9: spec.pools[0].replicas: must be 1 to 1000, but is 0; try: ottla {command} --help\n"
+                "ottla: {name}:10: spec.listeners[0].port: must be 1 to 65535, but is 0\n\
+                 ottla: {name}:9: spec.pools[0].replicas: must be 1 to 1000, but is 0\n"
             );
             assert_eq!(ottla(dir.path(), command, file), (Some(1), String::new(), expected));
         }

@@ -80,6 +80,12 @@ const FIELDS: &[(&str, Hint)] = &[
     ),
     ("maxConnectionCreationRate", LIMITS),
     ("maxConnections", LIMITS),
+    (
+        "maxSecondsWithoutReauthentication",
+        Dropped(
+            "a session ends when its token expires; connections.max.reauth.ms in spec.config ends it sooner",
+        ),
+    ),
     ("metricsConfig", METRICS),
     (
         "strimzi.io/pause-reconciliation",
