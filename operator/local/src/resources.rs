@@ -208,7 +208,8 @@ impl Resources {
             && i64::from(replicas) > i64::from(broker_count)
         {
             let message = format!(
-                "the replication factor is {replicas}, but the cluster has only {broker_count} broker(s)"
+                "the replication factor is {replicas}, but the cluster has only {broker_count} {}",
+                if broker_count == 1 { "broker" } else { "brokers" }
             );
             return Err(place.error_at("spec.replicas", message));
         }

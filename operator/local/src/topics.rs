@@ -59,7 +59,33 @@ pub(crate) async fn reconcile(
         ));
     }
     wait_for_leaders(client, desired.keys().cloned().collect()).await?;
+    warnings(client, desired, grants.broker_count).await?.into_iter().for_each(note);
     Ok(desired.keys().cloned().chain(orphaned).collect())
+}
+
+/// A warning for each risky setting of the desired topics, which exist by now.
+async fn warnings(
+    client: &Client<Machine>,
+    desired: &BTreeMap<String, Topic>,
+    broker_count: usize,
+) -> Result<Vec<String>, UpError> {
+    let metadata = client.all_topics().await?;
+    let resources: Vec<ConfigResource> = desired.keys().map(ConfigResource::topic).collect();
+    let keys = topics::RISK_KEYS.map(str::to_owned);
+    let mut warnings = Vec::new();
+    for (ConfigResource { name, .. }, entries) in
+        client.describe_configs(&resources, Some(&keys), false).await
+    {
+        let Some(Topic { desired, .. }) = desired.get(&name) else { continue };
+        // The broker that responds may not know of the latest changes, so the manifest's values win.
+        let live = entries.into_iter().flatten().filter_map(|entry| Some((entry.name, entry.value?)));
+        let configs = live.chain(desired.configs.clone()).collect();
+        let live_replicas = || Some(metadata.topics.get(&name)?.partitions.first()?.replicas.len());
+        let replicas = desired.replication_factor.and_then(|count| usize::try_from(count).ok());
+        let risks = topics::risks(replicas.or_else(live_replicas).unwrap_or(0), broker_count, &configs);
+        warnings.extend(risks.iter().map(|risk| format!("warning: topic {name}: {risk}")));
+    }
+    Ok(warnings)
 }
 
 /// The number of partitions of each of these topics.
@@ -265,8 +291,8 @@ async fn resize(
     });
     let Moves { targets, .. } = balance::resize(&placed.collect(), &layout.brokers).map_err(|too_few| {
         UpError::Timeout(format!(
-            "only {} broker(s) are ready, but the replication factor is {}",
-            too_few.brokers, too_few.replication_factor
+            "a replication factor of {} needs as many ready brokers, and the cluster has {}",
+            too_few.replication_factor, too_few.brokers
         ))
     })?;
     let targets = targets.into_iter().map(|(at, replicas)| (at, Some(replicas))).collect();

@@ -454,6 +454,8 @@ reasons! {
         RecordsSkipped,
         /// The cluster does not allow the user any more, and its credentials, ACLs and quotas were deleted.
         Revoked,
+        /// A topic has [settings that can lose records or availability](../concepts/topics.md#risky-settings).
+        RiskySettings,
         /// The topic was deleted in Kafka, and is created again, empty.
         TopicLost,
         /// The topic was deleted and recreated directly in Kafka.

@@ -6,6 +6,7 @@
 
 mod copy;
 mod resource;
+mod risks;
 
 use std::collections::BTreeMap;
 
@@ -14,6 +15,7 @@ use model::ErrorCode;
 
 pub use copy::CopyOf;
 pub use resource::{FINALIZER, KafkaTopic, LiveTopic, TopicAction, drifted, ready};
+pub use risks::{RISK_KEYS, Risk, risks};
 
 /// The desired or actual state of a topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -64,7 +64,7 @@ fn inconsistent_resources_are_reported_with_file_line_and_field() {
         (
             file().replace("cluster: demo", "cluster: demo, replicas: 3"),
             "f.yaml:13: spec.replicas: ",
-            "only 1 broker(s)",
+            "only 1 broker",
         ),
         (topic, "f.yaml:2: kind: ", "no KafkaCluster"),
         (format!("{cluster}---\n{cluster}"), "f.yaml:11: kind: ", "second KafkaCluster"),

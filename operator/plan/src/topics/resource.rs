@@ -9,7 +9,7 @@
 
 use api::{Condition, DeletionPolicy, DriftMode, KafkaTopicSpec, KafkaTopicStatus, Violation};
 
-use super::{Change, CopyOf, Topic, changes};
+use super::{Change, CopyOf, Risk, Topic, changes};
 use crate::Health;
 use crate::Reason;
 use crate::cluster::Outage;
@@ -248,6 +248,21 @@ impl KafkaTopic {
                 "the topic matches its spec, and is a copy of mirror link '{}'",
                 copy.link
             )),
+        })
+    }
+
+    /// Adds `risks` to the message of `verdict`, whose health and reason stay. Returns a warning event unless the stored
+    /// status has reported them.
+    pub fn warn(&self, verdict: &mut Verdict, risks: &[Risk]) -> Option<ResourceEvent> {
+        let mut texts: Vec<String> = risks.iter().map(Risk::to_string).collect();
+        for text in &texts {
+            verdict.message += &format!("; warning: {text}");
+        }
+        texts.retain(|text| !self.status.conditions.iter().any(|one| one.message.contains(text)));
+        (!texts.is_empty()).then(|| ResourceEvent {
+            is_warning: true,
+            reason: Reason::RiskySettings,
+            note: format!("topic '{}': {}", self.topic_name(), texts.join("; ")),
         })
     }
 

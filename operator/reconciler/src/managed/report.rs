@@ -21,6 +21,8 @@ pub(crate) struct Report<K: Kind> {
     pub(crate) observed: Option<K::Observed>,
     /// An event to publish.
     pub(crate) event: Option<ResourceEvent>,
+    /// A warning about its spec, which is published too.
+    pub(crate) warning: Option<ResourceEvent>,
     /// Whether its finalizer is removed, after the status is written.
     pub(crate) is_released: bool,
     pub(crate) requeue: Requeue,
@@ -29,7 +31,15 @@ pub(crate) struct Report<K: Kind> {
 impl<K: Kind> Report<K> {
     /// Writes nothing.
     pub(crate) fn unchanged(resource: Arc<Resource<K>>, requeue: Requeue) -> Self {
-        Self { resource, verdict: None, observed: None, event: None, is_released: false, requeue }
+        Self {
+            resource,
+            verdict: None,
+            observed: None,
+            event: None,
+            warning: None,
+            is_released: false,
+            requeue,
+        }
     }
 
     /// Writes a verdict to the status.
@@ -61,7 +71,7 @@ impl<K: Kind> Report<K> {
 
     /// Writes what has changed, and publishes the events. Returns the newest version of the resource.
     pub(crate) async fn publish<E: Env>(self, context: &Context<E>) -> (Arc<Resource<K>>, Requeue) {
-        let Report { resource, verdict, observed, event, is_released, requeue } = self;
+        let Report { resource, verdict, observed, event, warning, is_released, requeue } = self;
         let warning_event =
             verdict.as_ref().and_then(|verdict| warning_event(verdict, &resource.object.status));
         let written = async {
@@ -76,7 +86,7 @@ impl<K: Kind> Report<K> {
             Ok(resource) => (resource, requeue),
             Err(failed) => (failed.resource, failed.requeue),
         };
-        for event in [warning_event, event].into_iter().flatten() {
+        for event in [warning_event, event, warning].into_iter().flatten() {
             publish_event(context, &resource, &event).await;
         }
         (resource, requeue)

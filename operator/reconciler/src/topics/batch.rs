@@ -110,7 +110,7 @@ pub(super) async fn reconcile<E: Env>(
                     (_, Some(drift)) => Some(topics::drifted(&drift)),
                     (on_copy, None) => on_copy,
                 };
-                reports.push(report_found(resource, found, verdict, None));
+                reports.push(report_found(batch, resource, found, verdict, None));
             }
             (TopicAction::Refuse(verdict), found) => {
                 let live = found.map(|found| found.live);
@@ -148,6 +148,7 @@ pub(super) async fn reconcile<E: Env>(
             BTreeMap::new()
         }
     };
+    kafka::describe_risk_configs(client, &wanted, &mut found).await;
     for task in tasks {
         let on_copy = task.changes.as_ref().and_then(|(live, _)| task.resource.object.verdict_on_copy(live));
         let (new_replication_factor, Task { resource, event, .. }) = (task.new_replication_factor(), task);
@@ -164,7 +165,7 @@ pub(super) async fn reconcile<E: Env>(
                 );
                 reports.push(Report { observed: Some(found.live), event, ..report });
             }
-            (Some(found), None) => reports.push(report_found(resource, found, on_copy, event)),
+            (Some(found), None) => reports.push(report_found(batch, resource, found, on_copy, event)),
             (None, _) => reports.push(Report { event, ..leaderless(resource, None) }),
         }
     }
@@ -281,7 +282,8 @@ impl Task {
 }
 
 /// The report of a topic that needs no more changes. Without a `verdict`, it matches its spec.
-fn report_found(
+fn report_found<E: Env>(
+    batch: &Batch<'_, E>,
     resource: Arc<Resource>,
     found: Found,
     verdict: Option<Verdict>,
@@ -291,10 +293,15 @@ fn report_found(
     if !found.has_leaders && !resource.object.is_ready() {
         return Report { event, ..leaderless(resource, Some(found.live)) };
     }
+    let mut verdict = verdict.unwrap_or_else(topics::ready);
+    let replicas = found.live.topic.replication_factor.and_then(|count| usize::try_from(count).ok());
+    let risks = topics::risks(replicas.unwrap_or(0), batch.cluster.grants.broker_count, &found.risk_configs);
+    let warning = resource.object.warn(&mut verdict, &risks);
     Report {
         observed: Some(found.live),
         event,
-        ..Report::with_verdict(resource, verdict.unwrap_or_else(topics::ready), Requeue::Settled)
+        warning,
+        ..Report::with_verdict(resource, verdict, Requeue::Settled)
     }
 }
 

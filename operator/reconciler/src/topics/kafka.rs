@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use api::Violation;
 use client::{
-    AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, CreateTopic, NewPartitions, RetryClass,
+    AlterConfig, AlterConfigOp, Client, ClientError, ConfigEntry, ConfigResource, CreateTopic, NewPartitions,
+    RetryClass,
 };
 use env::Env;
 use model::{ErrorCode, NodeId};
-use plan::topics::{Change, LiveTopic, Topic, refused_by_kafka};
+use plan::topics::{Change, LiveTopic, RISK_KEYS, Topic, refused_by_kafka};
 
 /// The maximum number of topics per DescribeConfigs request. The response has every config, about 10 kB per topic in
 /// memory.
@@ -26,6 +27,8 @@ pub(super) struct Found {
     pub(super) live: LiveTopic,
     /// Whether every partition has a leader.
     pub(super) has_leaders: bool,
+    /// The effective values of the [`RISK_KEYS`], as far as they were read.
+    pub(super) risk_configs: BTreeMap<String, String>,
 }
 
 /// Why a request for a topic failed.
@@ -51,8 +54,10 @@ pub(super) async fn describe<E: Env>(
         for (resource, outcome) in client.describe_configs(resources, None, false).await {
             match outcome {
                 Ok(entries) => {
+                    let risk_configs = risk_configs(&entries);
                     let own = entries.into_iter().filter(|entry| entry.source.is_own());
                     if let Some(found) = found.get_mut(&resource.name) {
+                        found.risk_configs = risk_configs;
                         found.live.topic.configs =
                             own.map(|entry| (entry.name, entry.value.unwrap_or_default())).collect();
                     }
@@ -63,6 +68,33 @@ pub(super) async fn describe<E: Env>(
         }
     }
     Ok(found)
+}
+
+/// Reads the [`Found::risk_configs`] of topics that were just created or changed. A broker may not know of the change
+/// yet, so the desired values win, and a failure is left to the next reconciliation.
+pub(super) async fn describe_risk_configs<E: Env>(
+    client: &Client<E>,
+    wanted: &[Wanted<'_>],
+    found: &mut BTreeMap<String, Found>,
+) {
+    let resources: Vec<ConfigResource> = found.keys().map(ConfigResource::topic).collect();
+    let keys = RISK_KEYS.map(str::to_owned);
+    for (resource, outcome) in client.describe_configs(&resources, Some(&keys), false).await {
+        if let (Some(found), Ok(entries)) = (found.get_mut(&resource.name), outcome) {
+            found.risk_configs = risk_configs(&entries);
+        }
+    }
+    for (name, topic) in wanted {
+        let desired = keys.iter().filter_map(|key| Some((key.clone(), topic.configs.get(key)?.clone())));
+        if let Some(found) = found.get_mut(*name) {
+            found.risk_configs.extend(desired);
+        }
+    }
+}
+
+fn risk_configs(entries: &[ConfigEntry]) -> BTreeMap<String, String> {
+    let entries = entries.iter().filter(|entry| RISK_KEYS.contains(&entry.name.as_str()));
+    entries.filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect()
 }
 
 /// Those of the named topics that exist, without their configs.
@@ -86,7 +118,7 @@ async fn partitions<E: Env>(
                     copy_of: None,
                 };
                 let has_leaders = topic.partitions.iter().all(|partition| partition.leader != NodeId::NONE);
-                found.insert(name, Found { live, has_leaders });
+                found.insert(name, Found { live, has_leaders, risk_configs: BTreeMap::new() });
             }
             Err(error) if is_not_found(&error) => {}
             Err(error) => return Err(error),

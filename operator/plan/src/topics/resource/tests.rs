@@ -365,3 +365,17 @@ fn a_topic_of_a_stopped_cluster_is_not_ready_and_keeps_its_finalizer() {
         assert_eq!((verdict.health, verdict.reason), (Health::Reconciling, Reason::ClusterStopped));
     }
 }
+
+#[test]
+fn a_risk_keeps_the_topic_ready_and_is_published_once() {
+    let (topic, risks) = (settled("a"), [Risk::UncleanElection]);
+    let mut verdict = ready();
+    assert_eq!((topic.warn(&mut verdict, &[]), &verdict), (None, &ready()));
+    let event = topic.warn(&mut verdict, &risks).unwrap();
+    assert_eq!((event.is_warning, event.reason), (true, Reason::RiskySettings));
+    assert_eq!((verdict.health, verdict.reason), (Health::Ready, Reason::Ready));
+    assert!(verdict.message.contains("warning: unclean.leader.election.enable is true"), "{verdict:?}");
+    let warned = KafkaTopic { status: topic.status(&verdict, None, NOW), ..topic };
+    let mut again = ready();
+    assert_eq!((warned.warn(&mut again, &risks), again), (None, verdict));
+}
