@@ -13,7 +13,7 @@ use serde_json::json;
 
 use crate::connect::Connect;
 use crate::failure::{Failure, Outcome, note};
-use crate::output::{self, OutputArgs, Row, View, counted};
+use crate::output::{self, OutputArgs, Row, View};
 
 /// Add, remove and list ACLs.
 #[derive(Debug, Subcommand)]
@@ -188,7 +188,8 @@ impl Change {
 }
 
 pub async fn run(env: Machine, command: Acls) -> Outcome {
-    let usage = |message: String| Failure::usage(message, "ottla acls add --help");
+    let verb = if matches!(command, Acls::Remove(_)) { "remove" } else { "add" };
+    let usage = |message: String| Failure::usage(message, format!("ottla acls {verb} --help"));
     match command {
         Acls::Add(change) => {
             let acls = change.acls().map_err(usage)?;
@@ -202,10 +203,11 @@ pub async fn run(env: Machine, command: Acls) -> Outcome {
             let removed = change.connect.client(env)?.delete_acls(&filters).await?;
             removed.iter().for_each(|acl| note(&format!("removed {acl}")));
             if removed.is_empty() {
-                return Err(Failure::new(
-                    format!("found none of the {} to remove", counted(filters.len(), "ACL")),
-                    "ottla acls list",
-                ));
+                let message = match filters.len() {
+                    1 => "the ACL to remove does not exist".to_owned(),
+                    count => format!("found none of the {count} ACLs to remove"),
+                };
+                return Err(Failure::new(message, "ottla acls list"));
             }
         }
         Acls::List(args) => list(env, args).await?,

@@ -1,5 +1,7 @@
 //! `ottla configs`: describe, set, delete.
 
+pub mod values;
+
 use std::collections::BTreeMap;
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -11,7 +13,7 @@ use serde_json::json;
 use crate::connect::Connect;
 use crate::failure::{Failure, Outcome};
 use crate::output::{self, OutputArgs, Row, View, join};
-use crate::topics::{key_value, report_outcomes};
+use crate::topics::{key_value, report_outcomes, risks};
 
 /// Describe, set and delete configs of topics, brokers and groups.
 #[derive(Debug, Subcommand)]
@@ -106,8 +108,8 @@ impl Target {
         let node = || match self.name.parse() {
             Ok(id) => Ok(NodeId(id)),
             Err(_) => Err(Failure::usage(
-                format!("'{}' is not a broker id", self.name),
-                "ottla configs describe broker default",
+                format!("'{}' is not a broker id, or 'default' for all brokers", self.name),
+                "ottla nodes list",
             )),
         };
         Ok(match self.kind {
@@ -138,8 +140,7 @@ async fn check_alive(client: &Client<Machine>, resource: &ConfigResource) -> Res
     }
     let message =
         format!("there is no broker {}; the live brokers are {}", resource.name, join(brokers.keys()));
-    let next = brokers.keys().next().map_or("default".to_owned(), ToString::to_string);
-    Err(Failure::new(message, format!("ottla configs describe broker {next}")))
+    Err(Failure::new(message, "ottla nodes list"))
 }
 
 pub async fn run(env: Machine, command: Configs) -> Outcome {
@@ -151,7 +152,8 @@ pub async fn run(env: Machine, command: Configs) -> Outcome {
                 op: AlterConfigOp::Set,
                 value: Some(value),
             };
-            let changes = args.configs.into_iter().map(set).collect();
+            let changes =
+                values::expand(args.target.resource()?.kind, &args.configs).into_iter().map(set).collect();
             alter(env, &args.connect, &args.target, changes, args.validate_only).await
         }
         Configs::Delete(args) => {
@@ -172,10 +174,28 @@ async fn alter(
     let resource = target.resource()?;
     let client = connect.client(env)?;
     check_alive(&client, &resource).await?;
-    let changes = BTreeMap::from([(resource, changes)]);
-    let outcomes = client.incremental_alter_configs(&changes, validate_only).await;
+    apply(&client, &resource, &changes, validate_only).await?;
+    let is_risky = changes.iter().any(|change| plan::topics::RISK_KEYS.contains(&change.name.as_str()));
+    if resource.kind == ConfigResourceType::Topic && is_risky {
+        risks::warn_of_altered(&client, &resource.name, &changes).await;
+    }
+    Ok(0)
+}
+
+/// Changes the configs of a resource, and warns about the keys that have no effect.
+pub async fn apply(
+    client: &Client<Machine>,
+    resource: &ConfigResource,
+    changes: &[AlterConfig],
+    validate_only: bool,
+) -> Outcome {
+    let request = BTreeMap::from([(resource.clone(), changes.to_vec())]);
+    let outcomes = client.incremental_alter_configs(&request, validate_only).await;
     let verb = if validate_only { "could be altered" } else { "altered" };
-    report_outcomes(outcomes, |resource| format!("configs of {resource} {verb}"), |_, _| None)
+    report_outcomes(outcomes, |resource| format!("configs of {resource} {verb}"), |_, _| None)?;
+    let set = changes.iter().filter(|change| change.op == AlterConfigOp::Set);
+    values::warn_of_ignored(resource.kind, set.map(|change| &change.name));
+    Ok(0)
 }
 
 async fn describe(env: Machine, args: Describe) -> Outcome {

@@ -1,5 +1,6 @@
 //! `ottla consume`: prints records as they arrive.
 
+mod start;
 mod watchdog;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +10,7 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 use client::{
     Assignor, Client, Consumer, ConsumerConfig, FetchedPartition, FetcherConfig, GroupConfig, IsolationLevel,
-    OffsetSpec, StartAt,
+    OffsetSpec,
 };
 use env::Env;
 use env::machine::Machine;
@@ -21,8 +22,8 @@ use serde_json::{Map, Value, json};
 use crate::base64;
 use crate::connect::Connect;
 use crate::failure::{self, Failure, Outcome, note};
-use crate::output;
-use crate::time::{format_time, parse_duration, parse_time};
+use crate::time::{self, format_time, parse_duration};
+use crate::{escapes, log_range, output, shell};
 
 /// The longest poll before timeouts are checked again.
 const POLL_LIMIT: Duration = Duration::from_millis(500);
@@ -53,7 +54,7 @@ pub struct Consume {
     /// Where to start: an offset, earliest, latest, or -N for N records before the end
     #[arg(long, value_name = "OFFSET", allow_hyphen_values = true, conflicts_with = "from_time")]
     offset: Option<Start>,
-    /// Start at the first record at or after this time, such as 2026-11-22T18:00:00Z or -1h
+    /// Start at the first record at or after this time, such as 2026-11-22T18:00:00Z, 1795370400 or -1h
     #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
     from_time: Option<String>,
     /// Only these partitions
@@ -83,8 +84,8 @@ pub struct Consume {
     /// Print timestamps before values
     #[arg(long)]
     timestamps: bool,
-    /// The separator between printed fields
-    #[arg(long, default_value = "\t", value_name = "TEXT")]
+    /// The separator between printed fields; may contain \t, \n, \r, \0, \xHH and \\
+    #[arg(long, default_value = r"\t", value_name = "TEXT", value_parser = escapes::unescape)]
     separator: String,
     /// Output format
     #[arg(short, long, value_enum, default_value_t)]
@@ -130,9 +131,12 @@ impl std::str::FromStr for Start {
 }
 
 pub async fn run(env: Machine, args: Consume) -> Outcome {
-    let from_time = args.from_time.as_ref().map(|text| parse_time(text, env.wall_clock())).transpose();
-    let from_time = from_time
-        .map_err(|reason| Failure::usage(format!("--from-time: {reason}"), "ottla consume --help"))?;
+    consume(env, &args).await.map_err(|failure| args.explain_denial(failure))
+}
+
+async fn consume(env: Machine, args: &Consume) -> Outcome {
+    let read_time = |text| time::read_option("ottla consume", "--from-time", text, env.wall_clock());
+    let from_time = args.from_time.as_deref().map(read_time).transpose()?;
     let client = args.connect.client(env.clone())?;
     let subject = format!(
         "the metadata and offsets of {} from {}",
@@ -141,15 +145,15 @@ pub async fn run(env: Machine, args: Consume) -> Outcome {
     );
     let (consumer, ends) = tokio::select! {
         biased;
-        opened = open(&client, &args, from_time) => opened?,
-        failure = watchdog::idle(&client, &args, env.now(), &subject) => return Err(failure),
+        opened = open(&client, args, from_time) => opened?,
+        failure = watchdog::idle(&client, args, env.now(), &subject) => return Err(failure),
     };
     let mut consume_loop = ConsumeLoop {
         remaining: args.max_messages,
         ends,
         finished: BTreeSet::new(),
         has_printed: false,
-        args: &args,
+        args,
     };
     consume_loop.run(&env, client, consumer).await
 }
@@ -173,7 +177,10 @@ async fn open(
         partitions.extend(indexes.map(|index| TopicPartition::new(topic, index)));
     }
     let ends = match args.exit_at_end {
-        true => Some(offsets(client, &partitions, OffsetSpec::Latest).await?),
+        true => {
+            let ends = log_range::look_up(client, &partitions, OffsetSpec::Latest).await?;
+            Some(ends.into_iter().map(|(partition, end)| (partition, end.unwrap_or_default())).collect())
+        }
         false => None,
     };
     Ok((consumer(client.clone(), args, from_time, &partitions).await?, ends))
@@ -200,42 +207,8 @@ async fn consumer(
         group.assignors = vec![Assignor::Range, Assignor::RoundRobin];
         return Ok(Consumer::of_group(client, config, group));
     }
-    let spec = from_time.map_or(start, OffsetSpec::At);
-    let at = match args.offset {
-        None => {
-            partitions.iter().map(|partition| (partition.clone(), StartAt::Spec(spec))).collect::<Vec<_>>()
-        }
-        Some(Start::Earliest) => all_at(partitions, StartAt::Spec(OffsetSpec::Earliest)),
-        Some(Start::Latest) => all_at(partitions, StartAt::Spec(OffsetSpec::Latest)),
-        Some(Start::At(offset)) => all_at(partitions, StartAt::Offset(Offset(offset))),
-        Some(Start::BeforeEnd(count)) => {
-            let earliest = offsets(&client, partitions, OffsetSpec::Earliest).await?;
-            let latest = offsets(&client, partitions, OffsetSpec::Latest).await?;
-            let back = |(partition, end): (TopicPartition, Offset)| {
-                let first = earliest.get(&partition).copied().unwrap_or_default();
-                (partition, StartAt::Offset(Offset(end.0.saturating_sub(count)).max(first)))
-            };
-            latest.into_iter().map(back).collect()
-        }
-    };
-    Ok(Consumer::of_partitions(client, config, at))
-}
-
-fn all_at(partitions: &[TopicPartition], start: StartAt) -> Vec<(TopicPartition, StartAt)> {
-    partitions.iter().map(|partition| (partition.clone(), start)).collect()
-}
-
-async fn offsets(
-    client: &Client<Machine>,
-    partitions: &[TopicPartition],
-    spec: OffsetSpec,
-) -> Result<BTreeMap<TopicPartition, Offset>, Failure> {
-    let wanted = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
-    let mut offsets = BTreeMap::new();
-    for (partition, outcome) in client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await {
-        offsets.insert(partition, outcome?.offset.unwrap_or_default());
-    }
-    Ok(offsets)
+    let positions = start::positions(&client, args, from_time, partitions).await?;
+    Ok(Consumer::of_partitions(client, config, positions))
 }
 
 /// The state of the consume loop.
@@ -258,8 +231,9 @@ impl ConsumeLoop<'_> {
         mut consumer: Consumer<Machine>,
     ) -> Outcome {
         let mut signals = Signals::catch()
-            .map_err(|error| Failure::new(format!("cannot install signal handlers: {error}"), "ulimit -a"))?;
+            .map_err(|error| Failure::new(format!("cannot install signal handlers: {error}"), ""))?;
         let mut last_record = env.now();
+        let mut resets = start::Resets::default();
         let outcome = loop {
             if self.remaining == Some(0)
                 || (self.has_read_assignment(&consumer) && self.is_all_read(&client).await?)
@@ -281,6 +255,7 @@ impl ConsumeLoop<'_> {
                 Err(error) => break Err(error.into()),
             };
             for partition in &fetched.partitions {
+                resets.check(&client, self.args.group.as_deref(), partition).await;
                 last_record = env.now();
                 if let Err(failure) = self.print(partition, &mut consumer) {
                     // Still commit the records that were printed.
@@ -369,6 +344,15 @@ async fn close(env: &Machine, consumer: Consumer<Machine>, signals: &mut Signals
 }
 
 impl Consume {
+    /// Names the rights that a consumer needs, if the cluster has denied one.
+    fn explain_denial(&self, failure: Failure) -> Failure {
+        let topics = self.topics.iter().flat_map(|topic| ["--topic", topic]);
+        let resources = shell::join(topics.chain(self.group.iter().flat_map(|group| ["--group", group])));
+        let right =
+            if self.group.is_some() { "READ on its topics and its group" } else { "READ on its topics" };
+        failure.with_needed_right(&format!("a consumer needs {right}"), &format!("--consumer {resources}"))
+    }
+
     /// Appends the printed form of a record to `out`.
     fn format(&self, partition: &TopicPartition, record: &Record, out: &mut Vec<u8>) {
         match self.output {
@@ -445,6 +429,18 @@ pub fn put_bytes(fields: &mut Map<String, Value>, name: &str, bytes: Option<&[u8
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_default_separator_can_be_typed_as_the_help_shows_it() {
+        #[derive(clap::Parser)]
+        struct Cli {
+            #[command(flatten)]
+            consume: Consume,
+        }
+        for arguments in [&["consume", "t"][..], &["consume", "t", "--separator", r"\t"]] {
+            assert_eq!(<Cli as clap::Parser>::parse_from(arguments).consume.separator, "\t");
+        }
+    }
 
     #[test]
     fn start_offsets_are_parsed() {

@@ -92,13 +92,16 @@ pub async fn run(env: Machine, args: DumpLog) -> Outcome {
     if problem_count == 0 {
         return Ok(0);
     }
-    note(&format!("{problem_count} problems found"));
+    note(&format!("{} found", crate::output::counted(problem_count as usize, "problem")));
     Ok(failure::DIFFERENT)
 }
 
 fn unreadable(path: &Path, error: &dyn std::fmt::Display) -> Failure {
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    Failure::new(format!("{}: {error}", path.display()), format!("ls -la {}", parent.display()))
+    Failure::new(
+        format!("{}: {error}", path.display()),
+        format!("ls -la {}", crate::shell::quote(&parent.to_string_lossy())),
+    )
 }
 
 /// The dump of one file.

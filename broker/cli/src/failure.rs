@@ -1,9 +1,10 @@
-//! Command results: an exit code, or a one-line error with a command to try next.
+//! Command results: an exit code, or a one-line error with a command to try next if one helps.
 
 use std::io::Write;
 
-use client::{BrokerError, ClientError};
-use model::ErrorCode;
+use client::ClientError;
+
+use crate::hints;
 
 /// The command failed.
 pub const ERROR: u8 = 1;
@@ -25,7 +26,7 @@ pub type Outcome = Result<u8, Failure>;
 pub struct Failure {
     /// The error message, on one line.
     pub message: String,
-    /// A command to try.
+    /// A command to try; empty if none would help.
     pub next: String,
     /// The exit code.
     pub exit: u8,
@@ -51,82 +52,33 @@ impl Failure {
     pub fn usage(message: impl Into<String>, next: impl Into<String>) -> Self {
         Self { exit: USAGE, ..Self::new(message, next) }
     }
+
+    /// If the cluster has denied a request, adds the `right` that the command needs, and the `options` of
+    /// `ottla acls add` that grant it.
+    pub fn with_needed_right(self, right: &str, options: &str) -> Self {
+        if !self.message.contains("_AUTHORIZATION_FAILED") {
+            return self;
+        }
+        let message =
+            format!("{}; {right}, which an administrator can grant", self.message.trim_end_matches('.'));
+        Self { message, next: format!("ottla acls add --allow USER {options}"), ..self }
+    }
 }
 
 impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Self {
         let exit = if error.is_timeout() { TIMEOUT } else { ERROR };
-        Self { message: error.to_string(), next: next_after(&error), exit }
+        Self { message: error.to_string(), next: hints::after(&error), exit }
     }
-}
-
-/// The most helpful command to try after a client error.
-fn next_after(error: &ClientError) -> String {
-    let next = match error {
-        ClientError::Deadline { last, .. } => return next_after(last),
-        ClientError::Broker(error) => return next_after_code(error),
-        ClientError::Connect { .. } | ClientError::Closed { .. } | ClientError::Malformed { .. } => {
-            "ottla topics list --bootstrap-server HOST:PORT"
-        }
-        ClientError::RequestTimeout { .. }
-        | ClientError::NotAvailable(_)
-        | ClientError::LimitReached(_)
-        | ClientError::ShutDown => "ottla nodes list",
-        ClientError::Authentication { .. } => WITH_PROPERTIES,
-        ClientError::DeliveryTimeout { .. } => "ottla topics describe --unhealthy",
-        ClientError::Unsupported { .. } => "ottla topics list --bootstrap-server BROKER:PORT",
-        ClientError::Invalid(_) => "ottla topics describe",
-        ClientError::Corrupt { partition, .. } => return format!("ottla dump-log LOG-DIR/{partition}"),
-    };
-    next.to_owned()
-}
-
-fn next_after_code(error: &BrokerError) -> String {
-    let next = match error.code {
-        ErrorCode::UnknownTopicOrPartition | ErrorCode::TopicAlreadyExists | ErrorCode::UnknownTopicId => {
-            "ottla topics list"
-        }
-        ErrorCode::PolicyViolation
-            if error.message.as_ref().is_some_and(|text| text.contains("mirror link")) =>
-        {
-            "ottla mirror --help"
-        }
-        ErrorCode::InvalidTopicException | ErrorCode::InvalidPartitions | ErrorCode::PolicyViolation => {
-            "ottla topics create --help"
-        }
-        ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => {
-            "ottla topics alter TOPIC --config max.message.bytes=BYTES"
-        }
-        ErrorCode::InvalidRecord => "ottla produce TOPIC --key-separator :",
-        ErrorCode::GroupIdNotFound | ErrorCode::NonEmptyGroup | ErrorCode::InvalidGroupId => {
-            "ottla groups list -o wide"
-        }
-        ErrorCode::TransactionalIdNotFound => "ottla transactions list",
-        ErrorCode::InvalidReplicationFactor => "ottla topics create --replication-factor 1 NAME",
-        ErrorCode::InvalidConfig | ErrorCode::InvalidRequest => "ottla configs describe --help",
-        ErrorCode::InvalidReplicaAssignment | ErrorCode::CoordinatorNotAvailable => "ottla nodes list",
-        ErrorCode::TopicAuthorizationFailed
-        | ErrorCode::GroupAuthorizationFailed
-        | ErrorCode::ClusterAuthorizationFailed
-        | ErrorCode::TransactionalIdAuthorizationFailed => {
-            "ottla acls list --principal NAME, as an administrator"
-        }
-        ErrorCode::SecurityDisabled => "ottla configs describe --help",
-        ErrorCode::NotController => "ottla quorum describe",
-        _ => match error.subject.split_once(' ') {
-            Some(("topic", name)) => return format!("ottla topics describe {name}"),
-            Some(("group", id)) => return format!("ottla groups describe {id}"),
-            _ => "ottla topics describe --unhealthy",
-        },
-    };
-    next.to_owned()
 }
 
 /// Converts clap's error text for `command` to a one-line usage error.
 pub fn from_usage(text: &str, command: &str) -> Failure {
     let details = text.lines().map(str::trim).take_while(|line| !line.starts_with("Usage:"));
     let details = details.filter(|line| !line.is_empty() && !line.starts_with("For more information"));
-    let message = details.collect::<Vec<_>>().join(" ");
+    // Following clap's tip to write `-- --flag` would create a topic of that name.
+    let details = details.filter(|line| !line.starts_with("tip: to pass "));
+    let message = details.collect::<Vec<_>>().join(" ").replace(" tip: ", "; ");
     Failure::usage(message.trim_start_matches("error: "), format!("{command} --help"))
 }
 
@@ -135,51 +87,27 @@ pub fn print(failure: &Failure) {
     if failure.exit == 0 {
         return;
     }
+    note(&line(failure));
+}
+
+fn line(failure: &Failure) -> String {
     let message = failure.message.replace('\n', " ");
-    let next = crate::invocation::with_own_name(&failure.next);
-    // There is nowhere to report a failure to write to standard error.
-    let _ = writeln!(std::io::stderr(), "ottla: {message}; try: {next}");
+    if failure.next.is_empty() {
+        return format!("ottla: {message}");
+    }
+    let next = crate::invocation::with_own_name(&hints::for_this_cluster(&failure.next));
+    format!("ottla: {}; try: {next}", message.trim_end_matches('.'))
 }
 
 /// Prints a hint or a progress line to standard error.
 pub fn note(text: &str) {
+    // There is nowhere to report a failure to write to standard error.
     let _ = writeln!(std::io::stderr(), "{text}");
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn errors_of_the_cluster_suggest_a_command_that_inspects_it() {
-        let limit = std::time::Duration::from_secs(2);
-        let timed_out = |subject: &str, code| {
-            let last = ClientError::Broker(BrokerError { subject: subject.to_owned(), code, message: None });
-            ClientError::Deadline { what: "Call".to_owned(), limit, last: Box::new(last) }
-        };
-        let undelivered =
-            ClientError::DeliveryTimeout { partition: "t-0".to_owned(), limit, reason: String::new() };
-        let corrupt = ClientError::Corrupt { partition: "t-0".to_owned(), reason: String::new() };
-        for (error, next, exit) in [
-            (
-                timed_out("coordinator of group g", ErrorCode::CoordinatorNotAvailable),
-                "ottla nodes list",
-                TIMEOUT,
-            ),
-            (
-                timed_out("partition t-0", ErrorCode::LeaderNotAvailable),
-                "ottla topics describe --unhealthy",
-                TIMEOUT,
-            ),
-            (timed_out("topic t", ErrorCode::RequestTimedOut), "ottla topics describe t", TIMEOUT),
-            (undelivered, "ottla topics describe --unhealthy", TIMEOUT),
-            (ClientError::NotAvailable("no controller".to_owned()), "ottla nodes list", ERROR),
-            (corrupt, "ottla dump-log LOG-DIR/t-0", ERROR),
-        ] {
-            let failure = Failure::from(error);
-            assert_eq!((failure.next.as_str(), failure.exit), (next, exit), "{}", failure.message);
-        }
-    }
 
     #[test]
     fn usage_errors_become_one_line_with_the_command_to_try() {
@@ -192,12 +120,29 @@ mod tests {
     }
 
     #[test]
-    fn a_read_only_mirror_topic_points_to_the_mirror_commands() {
-        let next = |message: &str| {
-            let (subject, code) = ("partition t-0".to_owned(), ErrorCode::PolicyViolation);
-            next_after_code(&BrokerError { subject, code, message: Some(message.to_owned()) })
+    fn no_tip_turns_a_flag_into_a_value() {
+        let text = "error: unexpected argument '--tpic' found\n\n  tip: a similar argument exists: '--topic'\n  \
+            tip: to pass '--tpic' as a value, use '-- --tpic'\n\nUsage: ottla acls add\n";
+        let message = from_usage(text, "ottla acls add").message;
+        assert_eq!(message, "unexpected argument '--tpic' found; a similar argument exists: '--topic'");
+    }
+
+    #[test]
+    fn a_failure_without_a_next_step_has_no_hint() {
+        assert_eq!(line(&Failure::new("a\nb", "")), "ottla: a b");
+        assert_eq!(line(&Failure::new("it failed.", "df -h")), "ottla: it failed; try: df -h");
+    }
+
+    #[test]
+    fn only_a_denial_names_the_needed_right() {
+        let explained = |code| {
+            let error = client::BrokerError { subject: "producer id".to_owned(), code, message: None };
+            Failure::from(ClientError::Broker(error))
+                .with_needed_right("it needs WRITE", "--producer --topic t")
         };
-        assert_eq!(next("the topic is read-only because of mirror link 'dr'"), "ottla mirror --help");
-        assert_eq!(next("too many partitions"), "ottla topics create --help");
+        let denied = explained(model::ErrorCode::ClusterAuthorizationFailed);
+        assert!(denied.message.contains("it needs WRITE"), "{denied:?}");
+        assert_eq!(denied.next, "ottla acls add --allow USER --producer --topic t");
+        assert!(!explained(model::ErrorCode::UnknownServerError).message.contains("WRITE"));
     }
 }

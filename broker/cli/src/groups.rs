@@ -14,6 +14,7 @@ use crate::failure::{Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::precheck;
 use crate::reset_offsets::{self, ResetOffsets};
+use crate::shell::quote;
 use crate::topics::report_outcomes;
 
 /// List, describe and delete groups, reset their offsets.
@@ -105,7 +106,7 @@ async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
             }
             Ok(group) if !group.members.is_empty() => Some(Failure::new(
                 format!("group {id} has members; stop them first"),
-                format!("ottla groups describe {id} --members"),
+                format!("ottla groups describe {} --members", quote(&id)),
             )),
             Ok(_) => None,
         };

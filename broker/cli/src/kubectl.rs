@@ -51,14 +51,26 @@ impl Kubectl {
             Failure::timeout(message, "kubectl cluster-info")
         })?;
         let output = output.map_err(|error| {
-            Failure::new(format!("cannot run kubectl: {error}"), "kubectl version, once it is installed")
+            Failure::new(format!("cannot run kubectl: {error}; install it, or add its directory to PATH"), "")
         })?;
         match output.status.success() {
             true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
             false => {
                 let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-                Err(Failure::new(format!("kubectl: {stderr}"), "kubectl get kafkaclusters"))
+                Err(Failure::new(format!("kubectl: {stderr}"), hint_after(&stderr)))
             }
         }
     }
+}
+
+/// The command to try after kubectl has printed `error`; empty if the error says what to change.
+fn hint_after(error: &str) -> &'static str {
+    let hints = [
+        ("(NotFound)", "kubectl get kafkaclusters --all-namespaces"),
+        ("(Forbidden)", "kubectl auth can-i --list"),
+        ("doesn't have a resource type", "kubectl get crd kafkaclusters.ottla.dev"),
+        ("connection", "kubectl config get-contexts"),
+        ("context", "kubectl config get-contexts"),
+    ];
+    hints.into_iter().find(|(text, _)| error.contains(text)).map_or("", |(_, hint)| hint)
 }

@@ -1,24 +1,29 @@
 //! `ottla`: the command line for a cluster and for a node's files.
 //!
-//! Data goes to standard output and everything else to standard error. An error is one line that ends with a command to
-//! try next. The exit codes are 0 success, 1 error, 2 usage, 3 different or unhealthy, 124 timeout.
+//! Data goes to standard output and everything else to standard error. An error is one line, with a command to try next
+//! if one helps. The exit codes are 0 success, 1 error, 2 usage, 3 different or unhealthy, 124 timeout.
 
 mod acls;
 mod base64;
 #[cfg(test)]
 mod commands_page;
 mod configs;
+mod confirm;
 mod connect;
 mod consume;
 mod dump_log;
 mod elect;
+mod escapes;
 mod example;
 mod export;
 mod failure;
+mod features;
 mod groups;
+mod hints;
 mod import;
 mod invocation;
 mod kubectl;
+mod log_range;
 mod mirror;
 mod nodes;
 mod output;
@@ -31,6 +36,8 @@ mod quotas;
 mod reassign;
 mod reset_offsets;
 mod restart;
+mod scripts;
+mod shell;
 mod size;
 mod status;
 mod storage_command;
@@ -43,7 +50,7 @@ mod users;
 use std::io::Write;
 use std::process::ExitCode;
 
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use env::machine::Machine;
 
 use failure::{Failure, Outcome};
@@ -96,6 +103,8 @@ enum Command {
     #[command(subcommand)]
     Quorum(quorum::Quorum),
     #[command(subcommand)]
+    Features(features::Features),
+    #[command(subcommand)]
     Mirror(mirror::Mirror),
     #[command(subcommand)]
     Storage(storage_command::Storage),
@@ -107,6 +116,7 @@ enum Command {
     Restart(restart::Restart),
     #[command(subcommand)]
     Import(import::Import),
+    InstallScripts(scripts::install::InstallScripts),
     Completion(Completion),
 }
 
@@ -128,10 +138,16 @@ fn main() -> ExitCode {
         report(info);
         std::process::abort();
     }));
-    let cli = match Cli::try_parse_from(invocation::arguments()) {
-        Ok(cli) => cli,
-        Err(error) => return usage(&error),
-    };
+    if let Some(code) = scripts::run_if_invoked() {
+        return code;
+    }
+    let matches = Cli::command().try_get_matches_from(invocation::arguments());
+    let cli =
+        match matches.inspect(hints::remember_connection).and_then(|matches| Cli::from_arg_matches(&matches))
+        {
+            Ok(cli) => cli,
+            Err(error) => return usage(&error),
+        };
     let result = env::machine::run(WORKER_THREADS, |env| run(env, cli.command));
     let outcome = result
         .unwrap_or_else(|error| Err(Failure::new(format!("cannot start the runtime: {error}"), "ulimit -u")));
@@ -159,6 +175,7 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Elect(command) => elect::run(env, command).await,
         Command::Reassign(command) => reassign::run(env, command).await,
         Command::Quorum(command) => quorum::run(env, command).await,
+        Command::Features(command) => features::run(env, command).await,
         Command::Mirror(command) => mirror::run(env, command).await,
         Command::Storage(command) => storage_command::run(env, command).await,
         Command::DumpLog(command) => dump_log::run(env, command).await,
@@ -168,6 +185,7 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Plan(command) => plan::run(command).await,
         Command::Restart(command) => restart::run(command).await,
         Command::Import(command) => import::run(&command),
+        Command::InstallScripts(command) => scripts::install::run(&command),
         Command::Completion(Completion { shell }) => {
             let mut script = Vec::new();
             clap_complete::generate(shell, &mut Cli::command(), "ottla", &mut script);

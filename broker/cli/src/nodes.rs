@@ -365,10 +365,9 @@ async fn unregister(client: &Client<Machine>, args: &Unregister) -> Outcome {
         let columns = &["TOPIC", "PARTITION", "REPLICAS", "ISR"];
         output::print(&View { kind: "Partition", columns, wide_columns: &[], rows }, args.output)?;
         let (message, next) = match (replica_count, lost.len()) {
-            (0, _) => (
-                format!("broker {id} is running and would register again; stop it first"),
-                "ottla nodes list".into(),
-            ),
+            (0, _) => {
+                (format!("broker {id} is running and would register again; stop it first"), String::new())
+            }
             (_, 0) => (
                 format!("broker {id} has {replicas}; reassign its partitions first"),
                 format!("ottla reassign plan --all-topics --without {id}"),

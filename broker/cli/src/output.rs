@@ -74,7 +74,10 @@ pub fn print(view: &View, args: OutputArgs) -> Result<(), Failure> {
         Format::Json => write(&format!("{:#}\n", list())),
         Format::Yaml => {
             let text = serde_yaml::to_string(&list());
-            write(&text.map_err(|error| Failure::new(error.to_string(), "ottla --help"))?)
+            write(
+                &text
+                    .map_err(|error| Failure::new(format!("cannot print YAML: {error}; use -o json"), ""))?,
+            )
         }
         Format::Name => {
             let kind = view.kind.to_ascii_lowercase();
@@ -115,7 +118,10 @@ pub fn write_bytes(bytes: &[u8]) -> Result<(), Failure> {
     let written = stdout.write_all(bytes).and_then(|()| stdout.flush());
     written.map_err(|error| match error.kind() {
         std::io::ErrorKind::BrokenPipe => Failure::broken_pipe(),
-        _ => Failure::new(format!("cannot write to standard output: {error}"), "df -h"),
+        kind => {
+            let next = if kind == std::io::ErrorKind::StorageFull { "df -h" } else { "" };
+            Failure::new(format!("cannot write to standard output: {error}"), next)
+        }
     })
 }
 

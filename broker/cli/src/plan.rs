@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::failure::{self, Failure, Outcome, note};
 use crate::kubectl::Kubectl;
 use crate::output::{self, counted};
-use crate::up::{SummaryFormat, file_failure};
+use crate::up::{SummaryFormat, manifest_failure};
 
 /// Preview what applying a manifest would change in clusters on Kubernetes: which pods restart and why, which partitions
 /// are reassigned, and how clients are affected.
@@ -35,10 +35,8 @@ pub struct Plan {
 }
 
 pub async fn run(args: Plan) -> Outcome {
-    let file = ManifestFile::read(&args.file)
-        .map_err(|error| Failure::new(error.to_string(), format!("ls -l {}", args.file.display())))?;
-    let Manifest { documents, skipped, .. } =
-        file.parse().map_err(|errors| file_failure(&errors, "ottla plan --help"))?;
+    let file = ManifestFile::read(&args.file).map_err(|error| Failure::new(error.to_string(), ""))?;
+    let Manifest { documents, skipped, .. } = file.parse().map_err(|errors| manifest_failure(&errors))?;
     skipped.iter().for_each(|skipped| note(&skipped.to_string()));
     dry_run(&args.kubectl, file).await?;
     let (mut exit, mut found) = (0, false);

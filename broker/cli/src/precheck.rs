@@ -26,7 +26,7 @@ pub fn fail_on<P: Into<Failure>>(
     let Some(last) = problems.pop() else { return Ok(()) };
     problems.iter().take(PRINTED_MAX - 1).for_each(failure::print);
     if problems.len() >= PRINTED_MAX {
-        failure::note(&format!("{} more not shown", counted(problems.len() + 1 - PRINTED_MAX, "problem")));
+        failure::note(&format!("{} not shown", counted(problems.len() + 1 - PRINTED_MAX, "more problem")));
     }
     Err(Failure { message: format!("{}; {consequence}", last.message.trim_end_matches('.')), ..last })
 }

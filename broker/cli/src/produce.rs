@@ -11,7 +11,7 @@ use std::io::BufReader;
 
 use bytes::Bytes;
 use clap::{Args, ValueEnum};
-use client::{Acks, ClientError, Producer, ProducerConfig, ProducerRecord};
+use client::{Acks, Producer, ProducerConfig, ProducerRecord};
 use credentials::text::UTF8_BOM;
 use env::machine::Machine;
 use model::{PartitionIndex, TimestampMs};
@@ -19,11 +19,12 @@ use records::{Compression, Header};
 use serde_json::Value;
 use tokio::sync::mpsc;
 
-use crate::base64;
 use crate::connect::{Connect, GRACE};
 use crate::failure::{self, Failure, Outcome, note};
 use crate::output::counted;
+use crate::shell::quote;
 use crate::topics::key_value;
+use crate::{base64, escapes};
 use lines::{LineError, Lines};
 use sent::Sent;
 
@@ -68,8 +69,8 @@ pub struct Produce {
     /// Input format
     #[arg(short, long, value_enum, default_value_t)]
     input: Input,
-    /// The separator between key and value; without it, records have no key
-    #[arg(short, long, value_name = "TEXT", conflicts_with = "key")]
+    /// The separator between key and value; without it, records have no key. May contain \t, \0, \xHH and \\
+    #[arg(short, long, value_name = "TEXT", conflicts_with = "key", value_parser = escapes::unescape)]
     key_separator: Option<String>,
     /// The key of every record
     #[arg(long)]
@@ -143,8 +144,20 @@ enum Report {
 }
 
 pub async fn run(env: Machine, args: Produce) -> Outcome {
+    // A user who may write to no topic is denied a producer id, with an error about the cluster.
+    produce(env, &args).await.map_err(|failure| {
+        let right = format!("a producer needs WRITE on topic {}", args.topic);
+        failure.with_needed_right(&right, &format!("--producer --topic {}", quote(&args.topic)))
+    })
+}
+
+async fn produce(env: Machine, args: &Produce) -> Outcome {
     let client = args.connect.client_with(env.clone(), |config| config.auto_create_topics = true)?;
-    client.topic(&args.topic).await?;
+    let topic = client.topic(&args.topic).await?;
+    if let Some(missing) = args.partition.filter(|index| topic.partition(PartitionIndex(*index)).is_none()) {
+        let message = format!("topic {} has no partition {missing}; no record was written", args.topic);
+        return Err(Failure::new(message, format!("ottla topics describe {}", quote(&args.topic))));
+    }
     let config = ProducerConfig {
         acks: match args.acks {
             AcksArg::All => Acks::All,
@@ -166,7 +179,7 @@ pub async fn run(env: Machine, args: Produce) -> Outcome {
     let producer = Producer::new(client, config);
     let mut sent = Sent::default();
     let mut read = InputProgress::default();
-    let stopped = send_all(&args, &producer, &mut sent, &mut read).await?;
+    let stopped = send_all(args, &producer, &mut sent, &mut read).await?;
     while !sent.deliveries.is_empty() && !sent.has_timed_out() {
         sent.complete_one(args.output).await?;
     }
@@ -178,15 +191,15 @@ pub async fn run(env: Machine, args: Produce) -> Outcome {
         Ok::<(), Failure>(())
     };
     env::timeout(&env, GRACE, rest).await.transpose()?;
-    let mut written = format!("{} records written to {}", sent.written_count, args.topic);
+    let mut written = format!("{} written to {}", counted(sent.written_count as usize, "record"), args.topic);
     if read.skipped_count > 0 {
         written += &format!(", {} skipped", counted(read.skipped_count, "blank line"));
     }
     let failed_count = sent.failed_count + sent.deliveries.len() as u64;
     let undelivered = sent.error.map(|error| {
         let failure = Failure::from(error);
-        let total = failed_count + sent.written_count;
-        let message = format!("{failed_count} of {total} records not written: {}", failure.message);
+        let total = counted((failed_count + sent.written_count) as usize, "record");
+        let message = format!("{failed_count} of {total} not written: {}", failure.message);
         Failure { message, ..failure }
     });
     let Some(stopped) = stopped else {
@@ -248,11 +261,12 @@ async fn send_all(
         }
         let record = match args.record(content) {
             Ok(record) => record,
-            Err(reason) => return Ok(Some(Failure::new(reason, HELP))),
+            // The help describes the fields of JSON input.
+            Err(reason) if matches!(args.input, Input::Json) => return Ok(Some(Failure::new(reason, HELP))),
+            Err(reason) => return Ok(Some(Failure::new(reason, ""))),
         };
         match producer.send(record).await {
             Ok(delivery) => sent.deliveries.push_back(delivery),
-            Err(ClientError::Invalid(reason)) => return Ok(Some(Failure::new(reason, HELP))),
             Err(error) => return Ok(Some(error.into())),
         }
     }
@@ -296,11 +310,11 @@ impl Produce {
         let message = match error {
             LineError::Io(error) => format!("cannot read standard input: {error}"),
             LineError::TooLong => format!(
-                "the line is too long for a record of at most {} bytes (--max-record-bytes)",
-                self.max_record_bytes
+                "the line is too long for a record of at most {}; raise --max-record-bytes",
+                counted(self.max_record_bytes as usize, "byte")
             ),
         };
-        Failure::new(message, HELP)
+        Failure::new(message, "")
     }
 
     /// Handles a byte order mark. Plain lines keep a UTF-8 BOM, as in Kafka's console producer.
@@ -357,8 +371,8 @@ impl Produce {
         let (key, value) = match &self.key_separator {
             None => (None, line),
             Some(separator) => {
-                let at =
-                    position(line, separator).ok_or_else(|| format!("no key separator '{separator}'"))?;
+                let at = position(line, separator)
+                    .ok_or_else(|| format!("no key separator '{}'", separator.escape_debug()))?;
                 (Some(Bytes::copy_from_slice(&line[..at])), &line[at + separator.len()..])
             }
         };
@@ -477,6 +491,7 @@ mod tests {
         assert_eq!((text(&keyed.key), text(&keyed.value)), (Some("k".to_owned()), Some("v::w".to_owned())));
         assert_eq!(keyed.headers, [Header { key: "h".into(), value: Some("1".into()) }]);
         assert_eq!(keyed.partition, Some(PartitionIndex(3)));
+        assert_eq!(text(&record(&["-k", r"\t"], "k\tv").unwrap().key), Some("k".to_owned()));
         let tombstone = record(&["-k", ":", "--null-marker", "NULL"], "k:NULL").unwrap();
         assert_eq!((text(&tombstone.key), tombstone.value), (Some("k".to_owned()), None));
         assert_eq!(record(&["-k", ":"], "none"), Err("no key separator ':'".to_owned()));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
-use client::{Client, IsolationLevel, OffsetCommit, OffsetSpec};
+use client::{Client, OffsetCommit, OffsetSpec};
 use env::Env;
 use env::machine::Machine;
 use model::{ErrorCode, Offset, TimestampMs, TopicPartition};
@@ -11,8 +11,10 @@ use serde_json::json;
 
 use crate::connect::Connect;
 use crate::failure::{Failure, Outcome, note};
-use crate::output::{self, OutputArgs, Row, View};
-use crate::time::parse_time;
+use crate::log_range::{self, LogRange, Position};
+use crate::output::{self, OutputArgs, Row, View, counted};
+use crate::shell::quote;
+use crate::time;
 use crate::topics::{named_partitions, report_outcomes};
 
 /// Reset a group's committed offsets. Without --execute, this is a dry run.
@@ -42,11 +44,11 @@ pub struct ResetOffsets {
     /// To the latest offset
     #[arg(long, group = "target")]
     to_latest: bool,
-    /// To an offset
+    /// To an offset, or to the nearest one that the partition has
     #[arg(long, group = "target", value_name = "OFFSET", allow_hyphen_values = true)]
     #[arg(value_parser = clap::value_parser!(i64).range(0..))]
     to_offset: Option<i64>,
-    /// To the first record at or after this time, such as 2026-11-22T18:00:00Z or -1h
+    /// To the first record at or after this time, such as 2026-11-22T18:00:00Z, 1795370400 or -1h
     #[arg(long, group = "target", value_name = "TIME", allow_hyphen_values = true)]
     to_datetime: Option<String>,
     /// Shift by this many records; a negative number shifts back
@@ -71,31 +73,29 @@ enum ResetTo {
 #[derive(Clone, Copy, Debug, Default)]
 struct Bounds {
     committed: Option<Offset>,
-    earliest: Offset,
-    latest: Offset,
+    range: LogRange,
     /// The first offset at or after the requested time, if there is one.
     at_time: Option<Offset>,
 }
 
 /// The new offset, clamped to the log. `None` if there is no committed offset to shift.
-fn new_offset(to: ResetTo, bounds: Bounds) -> Option<Offset> {
-    let wanted = match to {
-        ResetTo::Earliest => bounds.earliest,
-        ResetTo::Latest => bounds.latest,
-        ResetTo::Offset(offset) => Offset(offset),
-        ResetTo::Time(_) => bounds.at_time.unwrap_or(bounds.latest),
-        ResetTo::ShiftBy(by) => Offset(bounds.committed?.0.saturating_add(by)),
-    };
-    Some(wanted.clamp(bounds.earliest, bounds.latest))
+fn new_offset(to: ResetTo, Bounds { committed, range, at_time }: Bounds) -> Option<Position> {
+    Some(match to {
+        ResetTo::Earliest => range.start.into(),
+        ResetTo::Latest => range.end.into(),
+        ResetTo::Offset(offset) => range.nearest(Offset(offset)),
+        ResetTo::Time(_) => range.at_time(at_time),
+        ResetTo::ShiftBy(by) => range.nearest(Offset(committed?.0.saturating_add(by))),
+    })
 }
 
 pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
     let now = env.wall_clock();
     let client = args.connect.client(env)?;
     let to = match (&args.to_datetime, args.to_offset, args.shift_by) {
-        (Some(text), ..) => ResetTo::Time(parse_time(text, now).map_err(|reason| {
-            Failure::usage(format!("--to-datetime: {reason}"), "ottla groups reset-offsets --help")
-        })?),
+        (Some(text), ..) => {
+            ResetTo::Time(time::read_option("ottla groups reset-offsets", "--to-datetime", text, now)?)
+        }
         (_, Some(offset), _) => ResetTo::Offset(offset),
         (_, _, Some(by)) => ResetTo::ShiftBy(by),
         _ if args.to_earliest => ResetTo::Earliest,
@@ -104,14 +104,25 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
     let committed = client.fetch_offsets(&args.group_id, None).await?;
     let partitions = partitions(&client, &args, committed.keys()).await?;
     if partitions.is_empty() {
-        let message = format!("group {} has no committed offsets", args.group_id);
-        return Err(Failure::new(message, format!("ottla groups describe {}", args.group_id)));
+        let message = format!(
+            "group {} has no committed offsets; check its id, or name topics with --topic",
+            args.group_id
+        );
+        return Err(Failure::new(message, "ottla groups list"));
     }
     let bounds = bounds(&client, &partitions, &committed, to).await?;
-    let plan: BTreeMap<TopicPartition, OffsetCommit> = bounds
-        .iter()
-        .filter_map(|(partition, bounds)| Some((partition.clone(), new_offset(to, *bounds)?.into())))
-        .collect();
+    let positions =
+        bounds.iter().filter_map(|(partition, bounds)| Some((partition.clone(), new_offset(to, *bounds)?)));
+    let offsets = log_range::report(positions.collect());
+    let plan: BTreeMap<TopicPartition, OffsetCommit> =
+        offsets.into_iter().map(|(partition, offset)| (partition, offset.into())).collect();
+    if let count @ 1.. = bounds.len() - plan.len() {
+        note(&format!(
+            "warning: --shift-by leaves out {} in which group {} has no committed offset",
+            counted(count, "partition"),
+            args.group_id
+        ));
+    }
     let row = |(partition, commit): (&TopicPartition, &OffsetCommit)| {
         let before = bounds.get(partition).and_then(|bounds| bounds.committed);
         Row {
@@ -149,7 +160,7 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
             outcomes.truncate(1);
         }
         report_outcomes(outcomes, |_| String::new(), |_, _| None)
-            .map_err(|failure| explain_commit_failure(&failure, &args.group_id))?;
+            .map_err(|failure| explain_commit_failure(failure, &args.group_id))?;
     }
     output::print(&view, args.output)?;
     if !args.execute {
@@ -165,13 +176,13 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
 }
 
 /// Explains the error codes with which the coordinator rejects a commit for a group that has members.
-fn explain_commit_failure(failure: &Failure, group: &str) -> Failure {
+fn explain_commit_failure(failure: Failure, group: &str) -> Failure {
     let codes = ["UNKNOWN_MEMBER_ID", "ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"];
-    let message = match codes.iter().any(|code| failure.message.contains(code)) {
-        true => format!("group {group} has members; stop them first ({})", failure.message),
-        false => failure.message.clone(),
-    };
-    Failure { message, next: format!("ottla groups describe {group} --members"), exit: failure.exit }
+    if !codes.iter().any(|code| failure.message.contains(code)) {
+        return failure;
+    }
+    let message = format!("group {group} has members; stop them first ({})", failure.message);
+    Failure { message, next: format!("ottla groups describe {} --members", quote(group)), ..failure }
 }
 
 /// The partitions in scope.
@@ -192,27 +203,16 @@ async fn bounds(
     committed: &BTreeMap<TopicPartition, OffsetCommit>,
     to: ResetTo,
 ) -> Result<BTreeMap<TopicPartition, Bounds>, Failure> {
-    let mut all: BTreeMap<TopicPartition, Bounds> = BTreeMap::new();
-    let mut specs = vec![OffsetSpec::Earliest, OffsetSpec::Latest];
-    if let ResetTo::Time(time) = to {
-        specs.push(OffsetSpec::At(time));
-    }
-    for spec in specs {
-        let wanted = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
-        for (partition, outcome) in client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await {
-            let offset = outcome?.offset;
-            let bounds = all.entry(partition).or_default();
-            match spec {
-                OffsetSpec::Earliest => bounds.earliest = offset.unwrap_or_default(),
-                OffsetSpec::Latest => bounds.latest = offset.unwrap_or_default(),
-                _ => bounds.at_time = offset,
-            }
-        }
-    }
-    for (partition, bounds) in &mut all {
-        bounds.committed = committed.get(partition).map(|commit| commit.offset);
-    }
-    Ok(all)
+    let at_time = match to {
+        ResetTo::Time(time) => log_range::look_up(client, partitions, OffsetSpec::At(time)).await?,
+        _ => BTreeMap::new(),
+    };
+    let bounds = |(partition, range): (TopicPartition, LogRange)| {
+        let committed = committed.get(&partition).map(|commit| commit.offset);
+        let at_time = at_time.get(&partition).copied().flatten();
+        (partition, Bounds { committed, range, at_time })
+    };
+    Ok(log_range::ranges(client, partitions).await?.into_iter().map(bounds).collect())
 }
 
 #[cfg(test)]
@@ -223,8 +223,7 @@ mod tests {
     fn new_offsets_stay_within_the_log() {
         let bounds = Bounds {
             committed: Some(Offset(50)),
-            earliest: Offset(10),
-            latest: Offset(100),
+            range: LogRange { start: Offset(10), end: Offset(100) },
             at_time: Some(Offset(70)),
         };
         for (to, expected) in [
@@ -238,10 +237,10 @@ mod tests {
             (ResetTo::ShiftBy(-100), 10),
             (ResetTo::ShiftBy(i64::MAX), 100),
         ] {
-            assert_eq!(new_offset(to, bounds), Some(Offset(expected)), "{to:?}");
+            assert_eq!(new_offset(to, bounds).unwrap().offset, Offset(expected), "{to:?}");
         }
         let late = Bounds { at_time: None, committed: None, ..bounds };
-        assert_eq!(new_offset(ResetTo::Time(TimestampMs(0)), late), Some(Offset(100)));
+        assert_eq!(new_offset(ResetTo::Time(TimestampMs(0)), late).unwrap().offset, Offset(100));
         assert_eq!(new_offset(ResetTo::ShiftBy(1), late), None);
     }
 }

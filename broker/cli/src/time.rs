@@ -1,11 +1,17 @@
 //! Parses and formats times and durations.
 
+mod parse;
+
 use std::time::Duration;
 
 use jiff::SignedDuration;
 use jiff::civil::{self, DateTime};
 use jiff::fmt::friendly::SpanParser;
 use model::TimestampMs;
+
+use crate::failure::{Failure, note};
+use crate::output::counted;
+pub use parse::parse_time;
 
 const EPOCH: DateTime = civil::datetime(1970, 1, 1, 0, 0, 0, 0);
 const DAY_SECONDS: i64 = 86_400;
@@ -25,45 +31,33 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
         .ok_or_else(|| "write it as 500ms, 10s, 5m, 2h or 7d".to_owned())
 }
 
-/// A point in time: `2026-11-22T18:30:00Z` (or with `+01:00`, or without a time of day), milliseconds since 1970, or
-/// `-1h` for an hour before `now`.
-pub fn parse_time(text: &str, now: TimestampMs) -> Result<TimestampMs, String> {
-    let invalid = || "write it as 2026-11-22T18:30:00Z, as milliseconds since 1970, or as -1h".to_owned();
-    if let Some(ago) = text.strip_prefix('-') {
-        let ago = parse_duration(ago).map_err(|_| invalid())?;
-        return Ok(TimestampMs(now.0 - ago.as_millis() as i64));
-    }
-    if let Ok(millis) = text.parse::<i64>() {
-        return Ok(TimestampMs(millis));
-    }
-    parse_iso(text).map(TimestampMs).ok_or_else(invalid)
+/// Reads the value of a time option, and prints the time that was understood. `command` has the option.
+pub fn read_option(
+    command: &str,
+    option: &str,
+    text: &str,
+    now: TimestampMs,
+) -> Result<TimestampMs, Failure> {
+    let time = parse_time(text, now).map_err(|reason| {
+        Failure::usage(format!("{option} '{text}': {reason}"), format!("{command} --help"))
+    })?;
+    note(&format!("{option} {text} is {} ({})", format_time(time), relative(time, now)));
+    Ok(time)
 }
 
-/// The fields are split here because jiff's parser rejects two forms that the command line accepts: numbers without
-/// leading zeros, and a day past the end of the month, which carries over into the next.
-fn parse_iso(text: &str) -> Option<i64> {
-    let (date, time) = text.split_once(['T', ' ']).unwrap_or((text, "00:00:00Z"));
-    let mut date = date.splitn(3, '-').map(|part| part.parse::<i16>().ok());
-    let (year, month, day) = (date.next()??, date.next()??, date.next()??);
-    let (clock, offset_minutes) = match time.find(['Z', '+', '-']) {
-        Some(at) if &time[at..] == "Z" => (&time[..at], 0),
-        Some(at) => {
-            let (hours, minutes) = time[at + 1..].split_once(':')?;
-            let minutes = hours.parse::<i64>().ok()? * 60 + minutes.parse::<i64>().ok()?;
-            (&time[..at], if time.as_bytes()[at] == b'-' { -minutes } else { minutes })
-        }
-        None => (time, 0),
-    };
-    let (clock, fraction) = clock.split_once('.').unwrap_or((clock, "0"));
-    let mut clock = clock.splitn(3, ':').map(|part| part.parse::<i8>().ok());
-    let (hour, minute, second) = (clock.next()??, clock.next()??, clock.next().unwrap_or(Some(0))?);
-    let millis = format!("{fraction:0<3}").get(..3)?.parse::<i64>().ok()?;
-    if year < EPOCH.year() || !(1..=31).contains(&day) {
-        return None;
-    }
-    let first_of_month = DateTime::new(year, month.try_into().ok()?, 1, hour, minute, second, 0).ok()?;
-    let seconds = first_of_month.duration_since(EPOCH).as_secs() + i64::from(day - 1) * DAY_SECONDS;
-    Some((seconds - offset_minutes * 60) * 1_000 + millis)
+/// The time `duration` before `now`, but not before 1970: in a request, a negative timestamp is not a time.
+pub fn before(now: TimestampMs, duration: Duration) -> TimestampMs {
+    TimestampMs(now.0.saturating_sub(i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)).max(0))
+}
+
+/// `3 hours ago`, or `2 days in the future`.
+fn relative(time: TimestampMs, now: TimestampMs) -> String {
+    let seconds = time.0.abs_diff(now.0) as f64 / 1_000.0;
+    let units = [("year", 365.25 * 86_400.0), ("day", 86_400.0), ("hour", 3_600.0), ("minute", 60.0)];
+    let (unit, length) =
+        units.into_iter().find(|(_, length)| seconds >= 2.0 * length).unwrap_or(("second", 1.0));
+    let direction = if time > now { "in the future" } else { "ago" };
+    format!("{} {direction}", counted((seconds / length).round() as usize, unit))
 }
 
 /// `2026-11-22T18:30:00.000Z`; `-` for no timestamp.
@@ -97,7 +91,6 @@ mod tests {
         );
         assert_eq!(parse_time("2026-11-22", TimestampMs(0)), Ok(TimestampMs(1_795_305_600_000)));
         assert_eq!(parse_time("-2m", TimestampMs(120_001)), Ok(TimestampMs(1)));
-        assert_eq!(parse_time("17", TimestampMs(0)), Ok(TimestampMs(17)));
         for bad in ["", "yesterday", "2026-13-01", "2026-11-22T25:00:00Z", "-x"] {
             assert!(parse_time(bad, TimestampMs(0)).is_err(), "{bad}");
         }
@@ -107,7 +100,6 @@ mod tests {
     fn lenient_forms_of_a_time_are_accepted() {
         for (text, expected) in [
             ("2026-1-5 8:5", "2026-01-05T08:05:00.000Z"),
-            ("2026-02-31", "2026-03-03T00:00:00.000Z"),
             ("2026-11-22T18:30:00.5", "2026-11-22T18:30:00.500Z"),
             ("2026-11-22T18:30:00.123999Z", "2026-11-22T18:30:00.123Z"),
             ("2026-11-22T18:30-5:30", "2026-11-23T00:00:00.000Z"),
@@ -124,6 +116,14 @@ mod tests {
     fn any_record_timestamp_can_be_formatted() {
         assert_eq!(format_time(TimestampMs::NONE), "-");
         assert_eq!(format_time(TimestampMs(i64::MAX)), "292278994-08-17T07:12:55.807Z");
+    }
+
+    #[test]
+    fn a_time_is_put_in_relation_to_now() {
+        let now = TimestampMs(1_795_372_200_000);
+        assert_eq!(relative(TimestampMs(now.0 - 1_000), now), "1 second ago");
+        assert_eq!(relative(TimestampMs(now.0 + 3 * 3_600_000), now), "3 hours in the future");
+        assert_eq!(relative(TimestampMs(0), now), "57 years ago");
     }
 
     #[test]

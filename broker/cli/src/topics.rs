@@ -1,24 +1,30 @@
 //! `ottla topics`: create, list, describe, alter, delete; and [`export`](crate::export).
 
+mod delete_records;
+mod internal;
+mod offsets;
+pub mod risks;
+
 use std::collections::BTreeMap;
 
 use clap::{Args, Subcommand};
 use client::{
-    AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, CreateTopic, DescribedPartition,
-    DescribedTopic, NewPartitions,
+    AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, ConfigResourceType, CreateTopic,
+    DescribedPartition, DescribedTopic, NewPartitions,
 };
 use env::machine::Machine;
 use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
 use serde_json::{Value, json};
 
+use crate::configs::{self, values};
 use crate::connect::Connect;
 use crate::export::{self, Export};
 use crate::failure::{self, Failure, Outcome, note};
-use crate::output::{self, Format, OutputArgs, Row, View, join};
+use crate::output::{self, Format, OutputArgs, Row, View, counted, join};
 use crate::partition_health::HealthFilter;
-use crate::precheck;
+use crate::{precheck, shell};
 
-/// Create, list, describe, alter, delete and export topics.
+/// Create, list, describe, alter, delete and export topics; show their offsets, delete their records.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "Examples:
   ottla topics create orders --partitions 6
@@ -29,6 +35,8 @@ pub enum Topics {
     Describe(Describe),
     Alter(Alter),
     Delete(Delete),
+    Offsets(offsets::Offsets),
+    DeleteRecords(delete_records::DeleteRecords),
     Export(Export),
 }
 
@@ -136,6 +144,9 @@ pub struct Delete {
     /// Do nothing if the topic does not exist
     #[arg(long)]
     if_exists: bool,
+    /// Do not ask on a terminal before deleting an internal topic, such as __consumer_offsets
+    #[arg(long)]
+    yes: bool,
 }
 
 /// Splits `key=value`.
@@ -180,6 +191,8 @@ pub async fn run(env: Machine, command: Topics) -> Outcome {
         Topics::Describe(args) => describe(args.connect.client(env)?, args).await,
         Topics::Alter(args) => alter(args.connect.client(env)?, args).await,
         Topics::Delete(args) => delete(args.connect.client(env)?, args).await,
+        Topics::Offsets(args) => offsets::run(env, args).await,
+        Topics::DeleteRecords(args) => delete_records::run(env, args).await,
         Topics::Export(args) => export::run(args.connect.client(env)?, args).await,
     }
 }
@@ -196,6 +209,8 @@ async fn create(client: Client<Machine>, args: Create) -> Outcome {
                 "ottla topics create --help",
             )
         })?;
+    let configs: BTreeMap<_, _> =
+        values::expand(ConfigResourceType::Topic, &args.config).into_iter().collect();
     let topics: Vec<CreateTopic> = precheck::distinct(&args.names)
         .iter()
         .map(|name| CreateTopic {
@@ -203,7 +218,7 @@ async fn create(client: Client<Machine>, args: Create) -> Outcome {
             partition_count: args.partitions,
             replication_factor: args.replication_factor,
             assignments: assignments.clone(),
-            configs: args.config.iter().cloned().collect(),
+            configs: configs.clone(),
         })
         .collect();
     let is_tolerated =
@@ -214,11 +229,18 @@ async fn create(client: Client<Machine>, args: Create) -> Outcome {
     }
     let outcomes = client.create_topics(&topics, args.validate_only).await;
     let verb = if args.validate_only { "could be created" } else { "created" };
-    report_outcomes(
-        outcomes,
+    let reported = report_outcomes(
+        outcomes.clone(),
         |name| format!("topic {name} {verb}"),
         |name, error| is_tolerated(error).then(|| format!("topic {name} exists")),
-    )
+    );
+    if outcomes.iter().any(|(_, outcome)| outcome.is_ok()) {
+        values::warn_of_ignored(ConfigResourceType::Topic, configs.keys());
+    }
+    for (request, (_, outcome)) in topics.iter().zip(&outcomes) {
+        outcome.iter().for_each(|created| risks::warn_of_new(&client, request, created));
+    }
+    reported
 }
 
 /// Prints a note for each success, and for each error that `tolerate` accepts. The last remaining error becomes the
@@ -404,14 +426,15 @@ async fn alter(client: Client<Machine>, args: Alter) -> Outcome {
         value: Some(value.clone()),
     };
     let delete = |name: &String| AlterConfig { name: name.clone(), op: AlterConfigOp::Delete, value: None };
+    let configs = values::expand(ConfigResourceType::Topic, &args.config);
     let changes: Vec<AlterConfig> =
-        args.config.iter().map(set).chain(args.delete_config.iter().map(delete)).collect();
+        configs.iter().map(set).chain(args.delete_config.iter().map(delete)).collect();
     let verb = if args.validate_only { "could be altered" } else { "altered" };
     let has_configs = !changes.is_empty();
-    let changes = BTreeMap::from([(ConfigResource::topic(&args.name), changes)]);
+    let resource = ConfigResource::topic(&args.name);
     let partitions = |count| [NewPartitions { topic: args.name.clone(), count, assignments: None }];
     if let Some(count) = args.partitions.filter(|_| has_configs && !args.validate_only) {
-        let topics = partitions(count);
+        let (topics, changes) = (partitions(count), BTreeMap::from([(resource.clone(), changes.clone())]));
         let (configs, added) = tokio::join!(
             client.incremental_alter_configs(&changes, true),
             client.create_partitions(&topics, true)
@@ -422,13 +445,14 @@ async fn alter(client: Client<Machine>, args: Alter) -> Outcome {
         )?;
     }
     if has_configs {
-        let outcomes = client.incremental_alter_configs(&changes, args.validate_only).await;
-        report_outcomes(outcomes, |resource| format!("configs of {resource} {verb}"), |_, _| None)?;
+        configs::apply(&client, &resource, &changes, args.validate_only).await?;
     }
     if let Some(count) = args.partitions {
         let outcomes = client.create_partitions(&partitions(count), args.validate_only).await;
-        report_outcomes(outcomes, |name| format!("topic {name} {verb} to {count} partitions"), |_, _| None)?;
+        let count = counted(count.unsigned_abs() as usize, "partition");
+        report_outcomes(outcomes, |name| format!("topic {name} {verb} to {count}"), |_, _| None)?;
     }
+    risks::warn_of_altered(&client, &args.name, &changes).await;
     Ok(0)
 }
 
@@ -436,6 +460,22 @@ async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
     let names = precheck::distinct(&args.names);
     if names.len() > 1 && !args.if_exists {
         precheck::fail_on(precheck::errors(client.describe_topics(&names).await), "no topic was deleted")?;
+    }
+    let mut internal: Vec<String> =
+        names.iter().filter(|name| internal::holds_state(name)).cloned().collect();
+    if !internal.is_empty() {
+        for (name, outcome) in client.describe_topics(&internal).await {
+            if outcome.is_err_and(|error| error.code() == Some(ErrorCode::UnknownTopicOrPartition)) {
+                internal.retain(|other| *other != name);
+            }
+        }
+    }
+    let question = format!("Delete {}?", names.join(", "));
+    if internal::is_deletion_declined(internal.iter().map(String::as_str), (!args.yes).then_some(&question)) {
+        return Err(Failure::new(
+            "no topic was deleted",
+            format!("ottla topics delete {} --yes", shell::join(&names)),
+        ));
     }
     let outcomes = client.delete_topics(&names).await;
     report_outcomes(

@@ -12,9 +12,11 @@ use serde_json::{Value, json};
 
 use crate::connect::Connect;
 use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::hints;
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::precheck;
-use crate::time::{format_time, parse_duration};
+use crate::shell::quote;
+use crate::time::{self, format_time, parse_duration};
 use crate::topics::named_partitions;
 
 /// List and describe transactions and producers, find hanging transactions, abort them.
@@ -123,7 +125,7 @@ pub struct Abort {
     #[arg(value_name = "TOPIC:PARTITION", requires = "start_offset")]
     partition: Option<String>,
     /// The first offset of the hanging transaction, as find-hanging shows it
-    #[arg(long, value_name = "OFFSET", conflicts_with = "transactional_id")]
+    #[arg(long, value_name = "OFFSET", allow_negative_numbers = true, conflicts_with = "transactional_id")]
     start_offset: Option<i64>,
     /// Abort the transaction of this id through its coordinator, which also fences its producer
     #[arg(long, value_name = "ID")]
@@ -156,6 +158,10 @@ pub async fn run(env: Machine, command: Transactions) -> Outcome {
 }
 
 async fn list(client: Client<Machine>, args: List) -> Outcome {
+    if let Some(age) = args.older_than {
+        let time = format_time(time::before(client.env().wall_clock(), age));
+        note(&format!("--older-than selects the transactions that began before {time}"));
+    }
     let producer_ids = args.producer_id.into_iter().map(ProducerId).collect();
     let filter = TransactionFilter { states: args.state, producer_ids, older_than: args.older_than };
     let rows = client.list_transactions(&filter).await?.into_iter().map(|listed| Row {
@@ -278,6 +284,8 @@ async fn find_hanging(client: Client<Machine>, args: FindHanging) -> Outcome {
     let mut hanging = client.find_hanging_transactions(&selected(&client, &args.partitions).await?).await?;
     if let Some(idle_for) = args.idle_for {
         let now = client.env().wall_clock();
+        let time = format_time(time::before(now, idle_for));
+        note(&format!("--idle-for selects the transactions whose last record is from before {time}"));
         let idle_ms = i64::try_from(idle_for.as_millis()).unwrap_or(i64::MAX);
         hanging.retain(|found| now.0.saturating_sub(found.producer.last_timestamp.0) >= idle_ms);
     }
@@ -294,7 +302,9 @@ async fn find_hanging(client: Client<Machine>, args: FindHanging) -> Outcome {
         note("no transaction is hanging");
         return Ok(0);
     }
-    note("to abort one, run: ottla transactions abort TOPIC:PARTITION --start-offset OFFSET --yes");
+    let abort =
+        hints::for_this_cluster("ottla transactions abort TOPIC:PARTITION --start-offset OFFSET --yes");
+    note(&format!("to abort one, run: {abort}"));
     Ok(DIFFERENT)
 }
 
@@ -339,7 +349,7 @@ async fn abort_by_id(client: &Client<Machine>, id: &str, is_confirmed: bool) -> 
     if transaction.state != "Ongoing" {
         let message =
             format!("transactional id {id} has no ongoing transaction: its state is {}", transaction.state);
-        return Err(Failure::new(message, format!("ottla transactions describe {id}")));
+        return Err(Failure::new(message, format!("ottla transactions describe {}", quote(id))));
     }
     if !is_confirmed {
         let partitions = output::counted(transaction.partitions.len(), "partition");
@@ -348,7 +358,7 @@ async fn abort_by_id(client: &Client<Machine>, id: &str, is_confirmed: bool) -> 
         );
         return Err(Failure::usage(
             message,
-            format!("ottla transactions abort --transactional-id {id} --yes"),
+            format!("ottla transactions abort --transactional-id {} --yes", quote(id)),
         ));
     }
     client.fence_producer(id).await?;

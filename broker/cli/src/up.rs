@@ -1,6 +1,6 @@
 //! `ottla up`: runs the clusters of a manifest on this machine until Ctrl-C.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use api::FileError;
@@ -12,6 +12,7 @@ use serde_json::json;
 use crate::example::Manifest;
 use crate::failure::{self, Failure, Outcome, note};
 use crate::output;
+use crate::shell::quote;
 use crate::time::parse_duration;
 
 /// Thousands of topics can have the same error, so only this many are printed.
@@ -96,13 +97,15 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
             text += &format!("  worker {index}   status {}   log {}\n", worker.status, worker.log.display());
         }
     }
-    let topic = ready.topics.first().map_or("TOPIC", |topic| &topic.name);
     let of_user = ready.users.iter().find_map(|user| user.client_properties.as_ref());
     let connection = match of_user.or(ready.admin_properties.as_ref()) {
-        Some(properties) => format!("--command-config {}", properties.display()),
+        Some(properties) => format!("--command-config {}", quote(&properties.to_string_lossy())),
         None => format!("--bootstrap-server {}", ready.bootstrap),
     };
-    text += &format!("Try: ottla consume {topic} {connection}; Ctrl-C stops it\n");
+    text += &match ready.topics.first() {
+        Some(topic) => format!("Try: ottla consume {} {connection}; Ctrl-C stops it\n", topic.name),
+        None => format!("Try: ottla topics create TOPIC {connection}\n"),
+    };
     text
 }
 
@@ -115,7 +118,7 @@ fn cluster_text(ready: &Ready) -> String {
         text += &format!("  listener {}   {}{security}\n", listener.name, listener.bootstrap);
     }
     for topic in &ready.topics {
-        text += &format!("  topic {}   {} partitions\n", topic.name, topic.partitions);
+        text += &format!("  topic {}   {}\n", topic.name, plan::topics::partitions(topic.partitions));
     }
     for user in &ready.users {
         let properties = user.client_properties.as_ref().map(|path| format!("   {}", path.display()));
@@ -144,13 +147,39 @@ pub fn file_failure(errors: &[FileError], next: &str) -> Failure {
     Failure::new(last, next)
 }
 
+/// [`file_failure`] for a file that should have Ottla's resources. Each error says what to change, so only a file of
+/// Strimzi's has a hint.
+pub fn manifest_failure(errors: &[FileError]) -> Failure {
+    let lacks_resources = |error: &&FileError| {
+        ["there is no resource of", "there is no KafkaCluster"]
+            .iter()
+            .any(|start| error.message.starts_with(start))
+    };
+    let is_of_strimzi = |error: &&FileError| {
+        let has_group = |text: &str| text.contains("kafka.strimzi.io/");
+        // A pipe cannot be read again.
+        let is_regular = Path::new(&error.file).is_file();
+        has_group(&error.message)
+            || is_regular && std::fs::read_to_string(&error.file).is_ok_and(|text| has_group(&text))
+    };
+    let Some(error) = errors.iter().filter(lacks_resources).find(is_of_strimzi) else {
+        return file_failure(errors, "");
+    };
+    let file = if error.file == "<stdin>" { "-" } else { &error.file };
+    let message = format!(
+        "{}:{}: the file has Strimzi's resources, which must be converted first",
+        error.file, error.line
+    );
+    Failure::new(message, format!("ottla import strimzi -f {}", quote(file)))
+}
+
 fn failed(error: UpError) -> Failure {
     let message = error.to_string();
     match error {
-        UpError::File(errors) => file_failure(&errors, "ottla up --help"),
+        UpError::File(errors) => manifest_failure(&errors),
         UpError::BrokerExited { log, last_lines, .. } => {
             last_lines.iter().for_each(|line| note(line));
-            Failure::new(message, format!("less {}", log.display()))
+            Failure::new(message, format!("less {}", quote(&log.to_string_lossy())))
         }
         UpError::Timeout(_) => {
             Failure { exit: failure::TIMEOUT, ..Failure::new(message, "ottla up --verbose") }

@@ -2,7 +2,7 @@
 
 mod lockout;
 
-use std::io::{IsTerminal, Read, Write};
+use std::io::{IsTerminal, Read};
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
@@ -13,9 +13,11 @@ use security::Secret;
 use security::scram::{ITERATIONS, ScramMechanism};
 use serde_json::json;
 
+use crate::confirm::is_declined;
 use crate::connect::Connect;
 use crate::failure::{Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
+use crate::shell::quote;
 
 /// Set, delete and list the SCRAM passwords of users.
 #[derive(Debug, Subcommand)]
@@ -98,7 +100,7 @@ pub async fn run(env: Machine, command: Users) -> Outcome {
             warnings.iter().for_each(|warning| note(&format!("warning: {warning}")));
             if !warnings.is_empty() && !yes && is_declined(&format!("Delete the password of user {name}?")) {
                 let only = mechanism.map(|only| format!(" --mechanism {only}")).unwrap_or_default();
-                let next = format!("ottla users delete {name}{only} --yes");
+                let next = format!("ottla users delete {}{only} --yes", quote(&name));
                 return Err(Failure::new(format!("user {name} was not deleted"), next));
             }
             let mut is_found = false;
@@ -134,17 +136,6 @@ pub async fn run(env: Machine, command: Users) -> Outcome {
         }
     }
     Ok(0)
-}
-
-/// Asks on a terminal, where every answer but yes declines. A script is not asked, and its input is not read.
-fn is_declined(question: &str) -> bool {
-    if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
-        return false;
-    }
-    let mut answer = String::new();
-    let asked =
-        write!(std::io::stderr(), "{question} [y/N] ").and_then(|()| std::io::stdin().read_line(&mut answer));
-    asked.is_err() || !matches!(answer.trim().to_lowercase().as_str(), "y" | "yes")
 }
 
 async fn alter(client: &Client<Machine>, user: &str, change: ScramChange) -> Result<(), client::ClientError> {

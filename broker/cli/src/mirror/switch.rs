@@ -70,8 +70,7 @@ pub async fn fail_over(env: Machine, args: FailOver) -> Outcome {
     }
     let unknown: Vec<&String> = args.topic.iter().filter(|topic| !stored.contains_key(*topic)).collect();
     if !unknown.is_empty() {
-        let message =
-            format!("link '{id}' does not have the topics {}; nothing was changed", output::join(unknown));
+        let message = format!("link '{id}' has no topic {}; nothing was changed", output::join(unknown));
         return Err(Failure::new(message, format!("ottla mirror status {id}")));
     }
     let selects = |name: &str| args.topic.is_empty() || args.topic.iter().any(|topic| topic == name);

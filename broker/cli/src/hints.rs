@@ -1,0 +1,204 @@
+//! The command to try after an error of the cluster. Where the error itself says what to change, there is none.
+
+use std::sync::OnceLock;
+
+use clap::parser::ValueSource;
+use clap::{ArgMatches, CommandFactory};
+use client::{BrokerError, ClientError};
+use model::ErrorCode;
+
+use crate::failure::WITH_PROPERTIES;
+use crate::shell::quote;
+
+const NODES: &str = "ottla nodes list";
+const UNHEALTHY: &str = "ottla topics describe --unhealthy";
+
+/// The options by which the command line names its cluster, and their values.
+static CONNECTION: OnceLock<Vec<(&str, String)>> = OnceLock::new();
+
+/// Remembers the connection options of the command line for [`for_this_cluster`].
+pub fn remember_connection(mut matches: &ArgMatches) {
+    while let Some((_, inner)) = matches.subcommand() {
+        matches = inner;
+    }
+    let typed = |(id, option): (&str, &'static str)| {
+        let values: Vec<_> = matches.try_get_raw(id).ok()??.map(|value| value.to_string_lossy()).collect();
+        (matches.value_source(id) == Some(ValueSource::CommandLine)).then(|| (option, values.join(",")))
+    };
+    let options = [("bootstrap_server", "--bootstrap-server"), ("command_config", "--command-config")];
+    CONNECTION.get_or_init(|| options.into_iter().filter_map(typed).collect());
+}
+
+/// `hint` with the connection options that the user has typed, so that it does not run against another cluster.
+pub fn for_this_cluster(hint: &str) -> String {
+    with_options(hint, CONNECTION.get().map_or(&[], Vec::as_slice))
+}
+
+fn with_options(hint: &str, options: &[(&str, String)]) -> String {
+    let mut result = hint.to_owned();
+    let Some(words) =
+        hint.strip_prefix("ottla ").filter(|_| !options.is_empty() && !hint.ends_with("--help"))
+    else {
+        return result;
+    };
+    let root = crate::Cli::command();
+    let command =
+        words.split(' ').fold(&root, |command, word| command.find_subcommand(word).unwrap_or(command));
+    for (option, value) in options {
+        let is_taken =
+            command.get_arguments().any(|argument| argument.get_long() == option.strip_prefix("--"));
+        // The credentials that were denied cannot administer ACLs.
+        let needs_other_user = *option == "--command-config" && words.starts_with("acls ");
+        if is_taken && !hint.contains(option) {
+            let value = if needs_other_user { "ADMIN-FILE".to_owned() } else { quote(value) };
+            result += &format!(" {option} {value}");
+        }
+    }
+    result
+}
+
+/// The most helpful command after a client error; empty if there is none.
+pub fn after(error: &ClientError) -> String {
+    let next = match error {
+        ClientError::Deadline { last, .. } => return after(last),
+        ClientError::Broker(error) => return after_code(error).unwrap_or_default(),
+        ClientError::Connect { .. } | ClientError::Closed { .. } | ClientError::Malformed { .. } => {
+            "ottla topics list --bootstrap-server HOST:PORT"
+        }
+        ClientError::RequestTimeout { .. } | ClientError::NotAvailable(_) => NODES,
+        ClientError::Authentication { .. } => WITH_PROPERTIES,
+        ClientError::DeliveryTimeout { .. } => UNHEALTHY,
+        // A controller's listener supports few APIs.
+        ClientError::Unsupported { .. } => "ottla topics list --bootstrap-server BROKER:PORT",
+        ClientError::Invalid(_) | ClientError::LimitReached(_) | ClientError::ShutDown => "",
+        ClientError::Corrupt { partition, .. } => return format!("ottla dump-log LOG-DIR/{partition}"),
+    };
+    next.to_owned()
+}
+
+fn after_code(error: &BrokerError) -> Option<String> {
+    let says = |text: &str| error.message.as_ref().is_some_and(|message| message.contains(text));
+    let (kind, name) = error.subject.split_once(' ').unwrap_or_default();
+    let topic = match kind {
+        "topic" => Some(quote(name)),
+        "partition" => name.rsplit_once('-').map(|(topic, _)| quote(topic)),
+        _ => None,
+    };
+    let group =
+        error.subject.strip_prefix("offsets of ").unwrap_or(&error.subject).strip_prefix("group ").map(quote);
+    let acls_of = |option: &str, name: Option<String>| {
+        name.map_or("ottla acls list".to_owned(), |name| format!("ottla acls list {option} {name}"))
+    };
+    Some(match error.code {
+        ErrorCode::UnknownTopicOrPartition | ErrorCode::UnknownTopicId => "ottla topics list".to_owned(),
+        ErrorCode::TopicAlreadyExists => format!("ottla topics describe {}", topic?),
+        ErrorCode::PolicyViolation if says("mirror link") => "ottla mirror status".to_owned(),
+        ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => {
+            format!("ottla topics alter {} --config max.message.bytes=BYTES", topic?)
+        }
+        ErrorCode::InvalidRecord if says("key") => format!("ottla produce {} --key-separator :", topic?),
+        ErrorCode::OffsetOutOfRange => format!("ottla topics offsets {}", topic?),
+        ErrorCode::GroupIdNotFound => "ottla groups list".to_owned(),
+        ErrorCode::NonEmptyGroup | ErrorCode::InconsistentGroupProtocol => {
+            format!("ottla groups describe {} --members", group?)
+        }
+        ErrorCode::TransactionalIdNotFound => "ottla transactions list".to_owned(),
+        ErrorCode::InvalidReplicationFactor
+        | ErrorCode::InvalidReplicaAssignment
+        | ErrorCode::CoordinatorNotAvailable => NODES.to_owned(),
+        ErrorCode::InvalidUpdateVersion => "ottla features describe".to_owned(),
+        ErrorCode::TopicAuthorizationFailed => acls_of("--topic", topic),
+        ErrorCode::GroupAuthorizationFailed => acls_of("--group", group),
+        ErrorCode::ClusterAuthorizationFailed => "ottla acls list --cluster".to_owned(),
+        ErrorCode::TransactionalIdAuthorizationFailed => "ottla acls list".to_owned(),
+        ErrorCode::NotController => "ottla quorum describe".to_owned(),
+        code if !code.is_retriable() => return None,
+        _ if kind == "topic" => format!("ottla topics describe {}", topic?),
+        _ if kind == "partition" => UNHEALTHY.to_owned(),
+        _ => NODES.to_owned(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::failure::{ERROR, Failure, TIMEOUT};
+
+    #[test]
+    fn errors_of_the_cluster_suggest_a_command_that_inspects_it() {
+        let limit = std::time::Duration::from_secs(2);
+        let timed_out = |subject: &str, code| {
+            let last = ClientError::Broker(BrokerError { subject: subject.to_owned(), code, message: None });
+            ClientError::Deadline { what: "Call".to_owned(), limit, last: Box::new(last) }
+        };
+        let undelivered =
+            ClientError::DeliveryTimeout { partition: "t-0".to_owned(), limit, reason: String::new() };
+        let corrupt = ClientError::Corrupt { partition: "t-0".to_owned(), reason: String::new() };
+        for (error, next, exit) in [
+            (
+                timed_out("coordinator of group g", ErrorCode::CoordinatorNotAvailable),
+                "ottla nodes list",
+                TIMEOUT,
+            ),
+            (
+                timed_out("partition t-0", ErrorCode::LeaderNotAvailable),
+                "ottla topics describe --unhealthy",
+                TIMEOUT,
+            ),
+            (timed_out("topic t", ErrorCode::RequestTimedOut), "ottla topics describe t", TIMEOUT),
+            (undelivered, "ottla topics describe --unhealthy", TIMEOUT),
+            (ClientError::NotAvailable("no controller".to_owned()), "ottla nodes list", ERROR),
+            (corrupt, "ottla dump-log LOG-DIR/t-0", ERROR),
+        ] {
+            let failure = Failure::from(error);
+            assert_eq!((failure.next.as_str(), failure.exit), (next, exit), "{}", failure.message);
+        }
+    }
+
+    #[test]
+    fn a_hint_names_the_object_or_is_left_out() {
+        use ErrorCode::*;
+        for (subject, code, message, expected) in [
+            (
+                "partition t-0",
+                PolicyViolation,
+                "read-only because of mirror link 'dr'",
+                "ottla mirror status",
+            ),
+            ("topic t", PolicyViolation, "too many partitions", ""),
+            ("topic t", InvalidPartitions, "", ""),
+            ("topic t", InvalidConfig, "", ""),
+            ("ACLs", SecurityDisabled, "", ""),
+            ("topic t", InvalidReplicationFactor, "", NODES),
+            ("topic t", TopicAlreadyExists, "", "ottla topics describe t"),
+            (
+                "partition a-b-0",
+                MessageTooLarge,
+                "",
+                "ottla topics alter a-b --config max.message.bytes=BYTES",
+            ),
+            ("partition t-0", InvalidRecord, "a record has no key", "ottla produce t --key-separator :"),
+            ("partition t-0", InvalidRecord, "wrong count", ""),
+            ("partition t-0", TopicAuthorizationFailed, "", "ottla acls list --topic t"),
+            ("group a;b", NonEmptyGroup, "", "ottla groups describe 'a;b' --members"),
+        ] {
+            let error = BrokerError { subject: subject.to_owned(), code, message: Some(message.to_owned()) };
+            assert_eq!(after(&ClientError::Broker(error)), expected, "{code}");
+        }
+    }
+
+    #[test]
+    fn hints_go_to_the_cluster_that_the_user_named() {
+        let options = [("--bootstrap-server", "b:1".to_owned()), ("--command-config", "my file".to_owned())];
+        for (hint, added) in [
+            (NODES, " --bootstrap-server b:1 --command-config 'my file'"),
+            (WITH_PROPERTIES, " --bootstrap-server b:1"),
+            ("ottla acls list", " --bootstrap-server b:1 --command-config ADMIN-FILE"),
+            ("ottla topics list --help", ""),
+            ("ottla storage random-uuid", ""),
+            ("df -h", ""),
+        ] {
+            assert_eq!(with_options(hint, &options), format!("{hint}{added}"));
+        }
+    }
+}
