@@ -4,7 +4,9 @@
 //! Standard output and exit codes are an interface that runbooks depend on, so their wording is Kafka's. Standard error
 //! is in Ottla's own words.
 
+mod acls;
 mod arguments;
+mod configs;
 mod connection;
 mod delete_records;
 mod error;
@@ -12,6 +14,9 @@ mod get_offsets;
 mod groups;
 pub mod install;
 mod java;
+mod reassign;
+mod server_start;
+mod storage;
 mod topic_filter;
 mod topics;
 
@@ -31,10 +36,18 @@ const KAFKA_VERSION: &str = "4.3.1";
 type Main = fn(&'static str, Vec<OsString>) -> u8;
 
 /// The scripts, without `.sh`.
-const SCRIPTS: [(&str, Main); 4] = [
+const SCRIPTS: [(&str, Main); 9] = [
+    ("kafka-acls", |name, args| main(name, args, Report::Acls, acls::run)),
+    ("kafka-configs", |name, args| main(name, args, Report::Stderr, configs::run)),
     ("kafka-consumer-groups", |name, args| main(name, args, Report::ConsumerGroups, groups::run)),
     ("kafka-delete-records", |name, args| main(name, args, Report::Stderr, delete_records::run)),
     ("kafka-get-offsets", |name, args| main(name, args, Report::Stderr, get_offsets::run)),
+    ("kafka-reassign-partitions", |name, args| main(name, args, Report::Reassign, reassign::run)),
+    ("kafka-server-start", |name, args| {
+        let result = arguments::parse(name, args).and_then(|options| server_start::run(name, options));
+        result.map_or_else(|error| Report::Stderr.print(name, error), |()| 0)
+    }),
+    ("kafka-storage", |name, args| main(name, args, Report::Stderr, storage::run)),
     ("kafka-topics", |name, args| main(name, args, Report::Topics, topics::run)),
 ];
 

@@ -1,8 +1,8 @@
 //! `ottla storage`: formats and describes log directories, without a running broker.
 
-mod config;
-mod features;
-mod format;
+pub mod config;
+pub mod features;
+pub mod format;
 mod quorum;
 mod scram;
 

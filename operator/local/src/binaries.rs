@@ -25,6 +25,11 @@ pub(crate) fn find_mirror() -> Result<PathBuf, UpError> {
     find("ottla-mirror", &dirs())
 }
 
+/// The path of `ottla-broker`.
+pub fn find_broker() -> Result<PathBuf, UpError> {
+    find("ottla-broker", &dirs())
+}
+
 fn dirs() -> Vec<PathBuf> {
     let here = std::env::current_exe().ok();
     let here = here.as_deref().and_then(Path::parent);

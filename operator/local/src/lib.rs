@@ -23,6 +23,7 @@ mod topics;
 mod up;
 mod users;
 
+pub use binaries::find_broker;
 pub use error::UpError;
 pub use links::{ReadyLink, ReadyWorker};
 pub use resources::Input;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 
 use clap::error::ErrorKind;
-use clap::{Command, Parser};
+use clap::{ArgAction, Command, Parser};
 
 use super::{Error, KAFKA_VERSION, print_line};
 use crate::failure::note;
@@ -87,7 +87,7 @@ fn normalize(command: &Command, args: Vec<OsString>) -> Result<Vec<OsString>, Er
         let mut long = OsString::from(if text.starts_with("--") { "" } else { "-" });
         long.push(&arg);
         let values = known.get_num_args().unwrap_or_default();
-        if !values.takes_values() && !switches.insert(known.get_id().clone()) {
+        if matches!(known.get_action(), ArgAction::SetTrue) && !switches.insert(known.get_id().clone()) {
             continue;
         }
         let is_value = |next: &OsString| values.min_values() > 0 || !next.to_string_lossy().starts_with('-');

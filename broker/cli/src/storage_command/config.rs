@@ -12,13 +12,13 @@ use crate::failure::Failure;
 
 /// A node's configuration; empty when the command line names no file.
 #[derive(Default)]
-pub(super) struct Config {
+pub struct Config {
     path: Option<PathBuf>,
     properties: Properties,
 }
 
 impl Config {
-    pub(super) fn read(path: Option<&Path>) -> Result<Config, Failure> {
+    pub fn read(path: Option<&Path>) -> Result<Config, Failure> {
         let Some(path) = path else { return Ok(Config::default()) };
         match File::open(path).map_err(PropertiesError::from).and_then(properties::read) {
             Ok(properties) => Ok(Config { path: Some(path.to_owned()), properties }),
@@ -50,7 +50,7 @@ impl Config {
     }
 
     /// The node's directories; `instead` replaces `log.dirs` unless it is empty.
-    pub(super) fn directories(&self, instead: &[PathBuf]) -> Result<Directories, Failure> {
+    pub fn directories(&self, instead: &[PathBuf]) -> Result<Directories, Failure> {
         let directories = match instead {
             [] => Directories::read(&self.properties).map(|read| read.find_kafkas_spelling(Path::exists)),
             _ => Directories::new(&self.properties, "--log-dir", instead.to_vec()),

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-const METADATA_VERSION: &str = "metadata.version";
-const KRAFT_VERSION: &str = "kraft.version";
-const ELR: &str = "eligible.leader.replicas.version";
+pub const METADATA_VERSION: &str = "metadata.version";
+pub const KRAFT_VERSION: &str = "kraft.version";
+pub const ELR: &str = "eligible.leader.replicas.version";
 const GROUP_VERSION: &str = "group.version";
 const TRANSACTION_VERSION: &str = "transaction.version";
 /// A feature, its default level, and the lowest `metadata.version` with that default (4.0-IV0 and 4.0-IV2).
 const DEFAULTS: [(&str, i16, i16); 2] = [(GROUP_VERSION, 1, 22), (TRANSACTION_VERSION, 2, 24)];
 /// The lowest `metadata.version` that allows eligible leader replicas (4.0-IV1).
-const ELR_ALLOWED_FROM: i16 = 23;
+pub const ELR_ALLOWED_FROM: i16 = 23;
 /// The lowest `metadata.version` at which they are enabled by default (4.1-IV0).
 const ELR_DEFAULT_FROM: i16 = 26;
 
@@ -28,7 +28,7 @@ const FEATURES: [(&str, RangeInclusive<i16>); 7] = [
 const METADATA_VERSION_DEFAULT: i16 = 30;
 
 /// Parses the value of `--feature`.
-pub(super) fn feature(text: &str) -> Result<(String, i16), String> {
+pub fn feature(text: &str) -> Result<(String, i16), String> {
     let (name, level) = text.split_once('=').ok_or("write it as name=level")?;
     let (name, level) = (name.trim(), level.trim().parse().map_err(|_| "the level is not a number")?);
     let Some((_, levels)) = FEATURES.iter().find(|(known, _)| *known == name) else {
@@ -45,7 +45,7 @@ pub(super) fn feature(text: &str) -> Result<(String, i16), String> {
 }
 
 /// Parses the value of `--release-version` to a level of `metadata.version`.
-pub(super) fn release_version(text: &str) -> Result<i16, String> {
+pub fn release_version(text: &str) -> Result<i16, String> {
     model::metadata_version_of_release(text).ok_or_else(|| {
         let names: Vec<&str> = model::metadata_versions().map(|(_, name)| name).collect();
         format!("the supported versions are {}", names.join(", "))
@@ -53,7 +53,7 @@ pub(super) fn release_version(text: &str) -> Result<i16, String> {
 }
 
 /// The levels for `bootstrap.checkpoint`. `kraft.version` is not among them: it follows from the kind of quorum.
-pub(super) fn levels(
+pub fn levels(
     release: Option<i16>,
     features: &[(String, i16)],
     has_static_voters: bool,

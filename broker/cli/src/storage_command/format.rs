@@ -58,6 +58,18 @@ pub struct FormatArgs {
 }
 
 pub(super) async fn run(env: Machine, args: FormatArgs) -> Outcome {
+    let (Format { node_id, cluster_id, .. }, formatted) = apply(&env, args).await?;
+    for dir in &formatted {
+        note(&format!("formatted {} for node {node_id} of cluster {cluster_id}", dir.display()));
+    }
+    if formatted.is_empty() {
+        note("all log directories are already formatted");
+    }
+    Ok(0)
+}
+
+/// Formats the directories, and returns with what, and those that were not formatted before.
+pub async fn apply(env: &Machine, args: FormatArgs) -> Result<(Format, Vec<PathBuf>), Failure> {
     let usage = |message: String| Failure::usage(message, FORMAT_HELP);
     let credentials =
         args.add_scram.iter().map(|text| scram::parse(text, || env.random_u64()).map(Into::into));
@@ -68,9 +80,9 @@ pub(super) async fn run(env: Machine, args: FormatArgs) -> Outcome {
     let node_id = args.node_id.map_or_else(|| config.node_id(), |id| Ok(NodeId(id)))?;
     let roles = config.roles()?;
     let directories = config.directories(&args.log_dir)?;
-    let cluster_id = cluster_id(&env, args.cluster_id, &directories.all).await?;
+    let cluster_id = cluster_id(env, args.cluster_id, &directories.all).await?;
     let format = Format {
-        cluster_id: cluster_id.clone(),
+        cluster_id,
         node_id,
         log_dirs: directories.all.clone(),
         metadata_log_dir: directories.all[0].clone(),
@@ -79,7 +91,7 @@ pub(super) async fn run(env: Machine, args: FormatArgs) -> Outcome {
             .map_err(usage)?,
         ignore_formatted: args.ignore_formatted,
     };
-    let formatted = format.run_with_records(&env, &credentials).await.map_err(|error| {
+    let formatted = format.run_with_records(env, &credentials).await.map_err(|error| {
         let dir = match &error {
             FormatError::AlreadyFormatted(dir) => Some(dir),
             FormatError::OtherCluster { dir, .. } | FormatError::OtherNode { dir, .. } => Some(dir),
@@ -89,19 +101,13 @@ pub(super) async fn run(env: Machine, args: FormatArgs) -> Outcome {
             .map_or(FORMAT_HELP.to_owned(), |dir| format!("ottla storage info --log-dir {}", dir.display()));
         Failure::new(error.to_string(), next)
     })?;
-    for dir in &formatted {
-        note(&format!("formatted {} for node {node_id} of cluster {cluster_id}", dir.display()));
-    }
-    if formatted.is_empty() {
-        note("all log directories are already formatted");
-        if !credentials.is_empty() {
-            note("warning: --add-scram has no effect on a formatted node; use: ottla users set");
-        }
+    if formatted.is_empty() && !credentials.is_empty() {
+        note("warning: --add-scram has no effect on a formatted node; use: ottla users set");
     }
     if let Some(reason) = config.unsupported(&directories, roles) {
         note(&format!("warning: ottla-broker will not start: {reason}"));
     }
-    Ok(0)
+    Ok((format, formatted))
 }
 
 /// The ID to format with: the one typed, or else that of a formatted directory, or else a random one.
