@@ -191,7 +191,11 @@ pub async fn apply(
 ) -> Outcome {
     let request = BTreeMap::from([(resource.clone(), changes.to_vec())]);
     let outcomes = client.incremental_alter_configs(&request, validate_only).await;
-    let verb = if validate_only { "could be altered" } else { "altered" };
+    let is_ignored = |change: &AlterConfig| {
+        change.op == AlterConfigOp::Set && values::why_ignored(resource.kind, &change.name).is_some()
+    };
+    let done = if changes.iter().all(is_ignored) { "stored" } else { "altered" };
+    let verb = if validate_only { format!("could be {done}") } else { done.to_owned() };
     report_outcomes(outcomes, |resource| format!("configs of {resource} {verb}"), |_, _| None)?;
     let set = changes.iter().filter(|change| change.op == AlterConfigOp::Set);
     values::warn_of_ignored(resource.kind, set.map(|change| &change.name));

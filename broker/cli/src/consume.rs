@@ -254,8 +254,10 @@ impl ConsumeLoop<'_> {
                 Ok(fetched) => fetched,
                 Err(error) => break Err(error.into()),
             };
+            let positions =
+                consumer.assigned().filter_map(|one| Some((one.clone(), consumer.position(one)?))).collect();
+            resets.check(&client, self.args.group.as_deref(), &fetched.partitions, positions).await;
             for partition in &fetched.partitions {
-                resets.check(&client, self.args.group.as_deref(), partition).await;
                 last_record = env.now();
                 if let Err(failure) = self.print(partition, &mut consumer) {
                     // Still commit the records that were printed.

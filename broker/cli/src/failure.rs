@@ -78,7 +78,11 @@ pub fn from_usage(text: &str, command: &str) -> Failure {
     let details = details.filter(|line| !line.is_empty() && !line.starts_with("For more information"));
     // Following clap's tip to write `-- --flag` would create a topic of that name.
     let details = details.filter(|line| !line.starts_with("tip: to pass "));
-    let message = details.collect::<Vec<_>>().join(" ").replace(" tip: ", "; ");
+    let mut message = details.collect::<Vec<_>>().join(" ").replace(" tip: ", "; ");
+    let unexpected = message.strip_prefix("error: unexpected argument '-");
+    if unexpected.is_some_and(|rest| rest.starts_with(|first: char| first.is_ascii_digit())) {
+        message += "; a negative value is not accepted here";
+    }
     Failure::usage(message.trim_start_matches("error: "), format!("{command} --help"))
 }
 

@@ -18,6 +18,7 @@ mod example;
 mod export;
 mod failure;
 mod features;
+mod foreign;
 mod groups;
 mod hints;
 mod import;
@@ -210,18 +211,23 @@ fn usage(error: &clap::Error) -> ExitCode {
             ExitCode::from(failure::USAGE)
         }
         _ => {
-            failure::print(&failure::from_usage(&text, &invoked_command()));
+            let arguments: Vec<String> =
+                std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+            let failure = foreign::explain(&arguments);
+            failure::print(
+                &failure.unwrap_or_else(|| failure::from_usage(&text, &invoked_command(&arguments))),
+            );
             ExitCode::from(failure::USAGE)
         }
     }
 }
 
 /// The longest subcommand path in the arguments, such as `ottla topics create`.
-fn invoked_command() -> String {
+fn invoked_command(arguments: &[String]) -> String {
     let mut command = &Cli::command();
     let mut name = "ottla".to_owned();
-    for argument in std::env::args().skip(1) {
-        let Some(next) = command.find_subcommand(&argument) else { break };
+    for argument in arguments {
+        let Some(next) = command.find_subcommand(argument) else { break };
         name = format!("{name} {argument}");
         command = next;
     }

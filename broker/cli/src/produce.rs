@@ -3,7 +3,7 @@
 //! A dedicated thread reads a bounded number of lines ahead. The records of a partition keep the order of the lines. The
 //! command fails if any record was not acknowledged, and stops reading at the first timeout.
 
-mod lines;
+pub mod lines;
 mod sent;
 
 use std::collections::VecDeque;
@@ -274,7 +274,7 @@ async fn send_all(
 }
 
 /// Reads lines ahead on a thread that ends with the input.
-fn read_lines(line_bytes_max: usize) -> mpsc::Receiver<Result<Vec<Vec<u8>>, LineError>> {
+pub fn read_lines(line_bytes_max: usize) -> mpsc::Receiver<Result<Vec<Vec<u8>>, LineError>> {
     let (sender, receiver) = mpsc::channel(READS_AHEAD_MAX);
     std::thread::spawn(move || {
         let input = BufReader::with_capacity(READ_BYTES, std::io::stdin().lock());

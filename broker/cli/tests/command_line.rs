@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 52] = [
+const COMMANDS: [&str; 58] = [
     "",
     "topics",
     "topics create",
@@ -14,6 +14,8 @@ const COMMANDS: [&str; 52] = [
     "topics describe",
     "topics alter",
     "topics delete",
+    "topics offsets",
+    "topics delete-records",
     "produce",
     "consume",
     "groups",
@@ -46,6 +48,10 @@ const COMMANDS: [&str; 52] = [
     "quorum describe",
     "quorum add-controller",
     "quorum remove-controller",
+    "features",
+    "features describe",
+    "features upgrade",
+    "features downgrade",
     "mirror",
     "mirror status",
     "mirror fail-over",
@@ -61,7 +67,16 @@ const COMMANDS: [&str; 52] = [
     "completion",
 ];
 
-const INVALID_COMMANDS: [&str; 42] = [
+const INVALID_COMMANDS: [&str; 51] = [
+    "consume orders --partition -1",
+    "topics create --topic orders",
+    "topics create orders --nonsense",
+    "topic consume orders --brokers localhost:9092",
+    "topics delete-records orders",
+    "topics delete-records orders --before-offset -1",
+    "groups reset-offsets g --topic t --to-datetime 2026-02-31",
+    "consume orders --from-time -1",
+    "features upgrade group.version",
     "topics delet orders",
     "topics create",
     "topics create orders --partitions many",
@@ -144,7 +159,7 @@ fn every_command_has_help_with_examples() {
 }
 
 #[test]
-fn errors_are_one_line_with_a_command_to_try() {
+fn errors_are_one_line() {
     let dir = tempfile::tempdir().unwrap();
     let mut all = String::new();
     for command in INVALID_COMMANDS {
@@ -159,7 +174,7 @@ fn errors_are_one_line_with_a_command_to_try() {
         assert!(output.stdout.is_empty(), "{command}: {}", text(&output.stdout));
         let line = text(&output.stderr);
         assert_eq!(line.lines().count(), 1, "{command}: {line}");
-        assert!(line.contains("; try: "), "{command}: {line}");
+        assert!(!line.contains("'-- ") && !line.trim_end().ends_with("try:"), "{command}: {line}");
         let _ = write!(all, "$ ottla {command}\nexit {}\n{line}\n", output.status.code().unwrap_or(-1));
     }
     check_golden("errors.txt", &all);
@@ -176,6 +191,18 @@ fn every_example_file_is_listed_and_printed_without_a_checkout() {
     for name in listed {
         let file = std::fs::read_to_string(examples.join(format!("{name}.yaml"))).unwrap();
         assert_eq!(text(&ottla(dir.path(), &["example", name]).stdout), file);
+    }
+}
+
+#[test]
+fn a_manifest_of_strimzi_leads_to_the_import() {
+    let dir = tempfile::tempdir().unwrap();
+    let manifest = "apiVersion: kafka.strimzi.io/v1\nkind: Kafka\nmetadata: {name: shop}\nspec: {}\n";
+    std::fs::write(dir.path().join("my kafka.yaml"), manifest).unwrap();
+    for command in ["up", "plan"] {
+        let output = ottla(dir.path(), &[command, "-f", "my kafka.yaml"]);
+        let line = text(&output.stderr);
+        assert!(line.ends_with("; try: ottla import strimzi -f 'my kafka.yaml'\n"), "{command}: {line}");
     }
 }
 

@@ -287,12 +287,12 @@ fn refuse_directory(context: &Context) -> Result<()> {
     Ok(())
 }
 
-/// Expects exit code 1, and one line with `says` and a command to try.
+/// Expects exit code 1, and one line with `says`.
 fn expect(refused: &Output, says: &str) -> Result<()> {
     let (code, text) = (refused.status.code(), refused.stderr.trim_end());
     ensure!(code == Some(1), "the process exited with {}: {text}", refused.status);
     ensure!(text.lines().count() == 1, "expected one line, got: {text}");
-    ensure!(text.contains(says) && text.contains("; try: "), "the output lacks '{says}': {text}");
+    ensure!(text.contains(says), "the output lacks '{says}': {text}");
     Ok(())
 }
 

@@ -30,7 +30,7 @@ pub enum UpError {
     Other {
         /// What is wrong, one line.
         message: String,
-        /// A command to try.
+        /// A command to try; empty if none would help.
         next: String,
     },
 }

@@ -76,8 +76,7 @@ impl Declared {
             Input::File(file) => file,
             Input::Text { name, text } => return Self::parse(name, text).map_err(UpError::File),
         };
-        let file = ManifestFile::read(file)
-            .map_err(|error| UpError::other(error.to_string(), format!("ls -l {}", file.display())))?;
+        let file = ManifestFile::read(file).map_err(|error| UpError::other(error.to_string(), ""))?;
         Self::of_file(&file).map_err(UpError::File)
     }
 

@@ -141,8 +141,8 @@ pub async fn up(
     emit: &(dyn Fn(Event) + Send + Sync),
 ) -> Result<(), UpError> {
     let called = env.now();
-    let mut signals = Signals::catch()
-        .map_err(|error| UpError::other(format!("cannot catch signals: {error}"), "ulimit -a"))?;
+    let mut signals =
+        Signals::catch().map_err(|error| UpError::other(format!("cannot catch signals: {error}"), ""))?;
     let (clusters, mut data_dirs, links) = tokio::select! {
         biased;
         () = signals.next() => return Ok(()),

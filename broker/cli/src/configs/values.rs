@@ -58,7 +58,8 @@ pub fn warn_of_ignored<'a>(kind: ConfigResourceType, names: impl IntoIterator<It
     }
 }
 
-fn why_ignored(kind: ConfigResourceType, name: &str) -> Option<&'static str> {
+/// The end of a sentence that starts with the key, if setting it changes nothing.
+pub fn why_ignored(kind: ConfigResourceType, name: &str) -> Option<&'static str> {
     const NO_EFFECT: &str = "has no effect in this version of Ottla; it is only stored";
     const ONLY_STATIC: &str = "has no effect as a dynamic config in Ottla; set it in server.properties or spec.config, which needs a restart";
     let has_effect = match (kind, key(kind, name)) {

@@ -11,8 +11,8 @@ use super::{Consume, Start};
 use crate::failure::{Failure, note};
 use crate::log_range::{self, LogRange, Position};
 
-/// How long the committed offsets may delay the first records. They are only needed for a warning.
-const COMMITTED_LIMIT: Duration = Duration::from_secs(2);
+/// How long a lookup that is only needed for a warning may delay the records.
+const LOOKUP_LIMIT: Duration = Duration::from_secs(2);
 
 /// The start of each partition, for a consumer without a group.
 pub(super) async fn positions(
@@ -57,34 +57,56 @@ fn before_end(range: LogRange, count: i64) -> Position {
 pub(super) struct Resets {
     /// Where each partition should continue.
     expected: BTreeMap<TopicPartition, Offset>,
-    has_committed: bool,
+    has_read_commits: bool,
 }
 
 impl Resets {
-    /// Warns if `fetched` does not continue the previous records, or the group's committed offset.
+    /// Warns about each partition that does not continue its previous records, or the group's committed offset.
+    /// `positions` are those after the poll that returned `fetched`.
     pub(super) async fn check(
         &mut self,
         client: &Client<Machine>,
         group: Option<&str>,
-        fetched: &FetchedPartition,
+        fetched: &[FetchedPartition],
+        positions: Vec<(TopicPartition, Offset)>,
     ) {
-        let is_at_start = fetched.first_offset == fetched.log_start_offset;
-        if let Some(group) = group.filter(|_| is_at_start && !self.has_committed) {
-            self.has_committed = true;
-            let committed =
-                env::timeout(client.env(), COMMITTED_LIMIT, client.fetch_offsets(group, None)).await;
-            for (partition, commit) in committed.and_then(Result::ok).unwrap_or_default() {
-                self.expected.entry(partition).or_insert(commit.offset);
+        if let Some(group) = group.filter(|_| !positions.is_empty() && !self.has_read_commits) {
+            self.has_read_commits = true;
+            let committed = env::timeout(client.env(), LOOKUP_LIMIT, client.fetch_offsets(group, None)).await;
+            let committed = committed.and_then(Result::ok).unwrap_or_default();
+            self.expected.extend(committed.into_iter().map(|(partition, commit)| (partition, commit.offset)));
+        }
+        for one in fetched {
+            if let Some(expected) = self.expected.insert(one.partition.clone(), one.next_offset) {
+                let range = LogRange { start: one.log_start_offset, end: one.high_watermark };
+                warn_if_reset(&one.partition, expected, one.first_offset, range);
             }
         }
-        let expected = self.expected.insert(fetched.partition.clone(), fetched.next_offset);
-        let range = LogRange { start: fetched.log_start_offset, end: fetched.high_watermark };
-        if let Some(cause) = expected.filter(|_| is_at_start).and_then(|expected| cause(expected, range)) {
-            note(&format!(
-                "warning: partition {}: {cause}; continuing at its start offset {}",
-                fetched.partition, range.start
-            ));
+        // A partition whose position has changed without records may have been emptied.
+        let mut moved = BTreeMap::new();
+        for (partition, position) in positions {
+            let expected = self.expected.insert(partition.clone(), position);
+            moved.extend(
+                expected.filter(|expected| *expected != position).map(|at| (partition, (at, position))),
+            );
         }
+        if moved.is_empty() {
+            return;
+        }
+        let partitions: Vec<TopicPartition> = moved.keys().cloned().collect();
+        let ranges = env::timeout(client.env(), LOOKUP_LIMIT, log_range::ranges(client, &partitions)).await;
+        for (partition, range) in ranges.and_then(Result::ok).unwrap_or_default() {
+            if let Some((expected, position)) = moved.remove(&partition) {
+                warn_if_reset(&partition, expected, position, range);
+            }
+        }
+    }
+}
+
+/// After a rebalance, `expected` may only be out of date; the position is then not the start of the log.
+fn warn_if_reset(partition: &TopicPartition, expected: Offset, position: Offset, range: LogRange) {
+    if let Some(cause) = cause(expected, range).filter(|_| position == range.start) {
+        note(&format!("warning: partition {partition}: {cause}; continuing at its start offset {position}"));
     }
 }
 
