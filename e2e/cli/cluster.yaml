@@ -17,6 +17,26 @@
   args: "1"
   shows: [node 1 broker,controller active, LOG-DIR, orders 2 6 0]
 
+- name: "three brokers: the defaults have no warning"
+  tool: topics create
+  args: safe --validate-only
+  hides: [warning]
+
+- name: "three brokers: one replica has a warning"
+  tool: topics create
+  args: risky --replication-factor 1 --validate-only
+  shows: ["warning: topic risky: the replication factor is 1 in a cluster of 3 brokers"]
+
+- name: "three brokers: an inherited min.insync.replicas has a warning"
+  tool: topics create
+  args: risky --replication-factor 2 --validate-only
+  shows: [min.insync.replicas is 2 and the replication factor is 2]
+
+- name: "three brokers: altering a topic has a warning"
+  tool: topics alter
+  args: orders --config min.insync.replicas=3 --validate-only
+  shows: [min.insync.replicas is 3 and the replication factor is 3]
+
 - name: "three brokers: describe an unknown node"
   tool: nodes describe
   args: "9"

@@ -217,7 +217,8 @@
     a line of more than a hundred bytes, which is more than this producer was told to take: it is refused before it is sent
     c
   exit: 1
-  shows: ["line 3: the line is too long for a record of at most 100 bytes", "2 records written to copy; try: ottla produce --help"]
+  shows: ["line 3: the line is too long for a record of at most 100 bytes", "2 records written to copy"]
+  hides: ["try:"]
 
 - name: "produce: the lines before the invalid one were written"
   tool: consume
@@ -240,7 +241,7 @@
   tool: produce
   args: endings --partition 0 --input json
   input: "\uFEFF{\"value\":\"f\"}\r\n\r\n"
-  shows: [1 records written]
+  shows: [1 record written]
 
 - name: "produce: the records have no line endings"
   tool: consume
@@ -347,7 +348,7 @@
   tool: configs describe
   args: broker 77
   exit: 1
-  shows: ["there is no broker 77; the live brokers are 1; try: ottla configs describe broker 1"]
+  shows: ["there is no broker 77; the live brokers are 1; try: ottla nodes list"]
 
 - name: "configs: delete the default for all brokers"
   tool: configs delete
@@ -430,6 +431,123 @@
   args: idempotent:0 --start-offset 0 --yes
   exit: 1
   shows: [no open transaction starts at offset 0]
+
+- name: "positions: five records, with a tab typed as an escape"
+  tool: produce
+  args: places --partition 0 --key-separator \t
+  input: "k\t0\nk\t1\nk\t2\nk\t3\nk\t4\n"
+
+- name: "positions: a partition that does not exist"
+  tool: produce
+  args: places --partition 7
+  input: "x\n"
+  exit: 1
+  shows: [topic places has no partition 7]
+
+- name: "positions: a group near the start"
+  tool: groups reset-offsets
+  args: late --topic places --to-offset 1 --execute
+
+- name: "positions: seconds since 1970 in the future do not rewind"
+  tool: groups reset-offsets
+  args: late --topic places --to-datetime 4102444800 -o json
+  shows: ["is 2100-01-01T00:00:00.000Z", using the end offset 5]
+  stdout: {json: {/0/items/0/newOffset: 5}}
+
+- name: "positions: an offset beyond the end does not rewind"
+  tool: consume
+  args: places --offset 99 --exit-at-end
+  shows: [offset 99 is beyond the end]
+  stdout: {lines: 0}
+
+- name: "delete-records: a dry run"
+  tool: topics delete-records
+  args: places --all -o json
+  shows: [add --execute]
+  stdout: {json: {/0/items/0/newStartOffset: 5, /0/items/0/executed: false}}
+
+- name: "delete-records: an offset beyond the end is refused"
+  tool: topics delete-records
+  args: places --before-offset 6 --execute
+  exit: 1
+  shows: [no record was deleted]
+
+- name: "delete-records: a time before all records"
+  tool: topics delete-records
+  args: places --before-time -1h --execute
+  shows: [there is no record to delete]
+
+- name: "delete-records: before an offset"
+  tool: topics delete-records
+  args: places:0 --before-offset 3 --execute
+  shows: [deleted records in 1 partition]
+
+- name: "offsets: the start, the end and a time"
+  tool: topics offsets
+  args: places --time -1h -o json
+  stdout: {json: {/0/items/0/startOffset: 3, /0/items/0/endOffset: 5, /0/items/0/offsetAtTime: 3}}
+
+- name: "positions: a deleted offset is reported"
+  tool: consume
+  args: places --offset 1 --exit-at-end
+  shows: [the records before offset 3 were deleted]
+  stdout: {lines: 2}
+
+- name: "positions: a group's deleted offset is reported"
+  tool: consume
+  args: places --group late --max-messages 2 --timeout 60s
+  shows: [the records from offset 1 were deleted before they were read]
+
+- name: "positions: the group goes back"
+  tool: groups reset-offsets
+  args: late --topic places --shift-by -9 --execute
+  shows: [the records before offset 3 were deleted]
+
+- name: "delete-records: all"
+  tool: topics delete-records
+  args: places --all --execute
+
+- name: "positions: a group's offset in an emptied partition is reported"
+  tool: consume
+  args: places --group late --exit-at-end --timeout 60s
+  shows: [the records from offset 3 were deleted before they were read]
+
+- name: "configs: Kafka's brackets, a key without an effect, and a risk"
+  tool: configs set
+  args: topic places cleanup.policy=[compact],local.retention.ms=1000 unclean.leader.election.enable=true
+  shows: [local.retention.ms has no effect, unclean.leader.election.enable is true]
+  hides: [cleanup.policy has no effect]
+
+- name: "delete-records: a dry run refuses a compacted topic"
+  tool: topics delete-records
+  args: places --all
+  exit: 1
+  shows: [cleanup.policy=compact]
+
+- name: "features: only validate"
+  tool: features downgrade
+  args: transaction.version=1 --validate-only
+
+- name: "features: downgrade"
+  tool: features downgrade
+  args: group.version=0 -o json
+  stdout: {json: {/0/items/0/level: 1, /0/items/0/newLevel: 0}}
+
+- name: "features: describe"
+  tool: features describe
+  args: ""
+  shows: [transaction.version 2 0 2]
+
+- name: "features: an upgrade does not lower a level"
+  tool: features upgrade
+  args: transaction.version=1
+  exit: 1
+  shows: [ottla features downgrade transaction.version=1]
+
+- name: "topics: a script deletes an internal topic with a warning"
+  tool: topics delete
+  args: __consumer_offsets
+  shows: ["warning: topic __consumer_offsets is internal", topic __consumer_offsets deleted]
 
 - name: "usage: completion"
   tool: completion
