@@ -100,7 +100,9 @@ fn line(failure: &Failure) -> String {
         return format!("ottla: {message}");
     }
     let next = crate::invocation::with_own_name(&hints::for_this_cluster(&failure.next));
-    format!("ottla: {}; try: {next}", message.trim_end_matches('.'))
+    // A broker's message may end with a period, and clap's with an ellipsis.
+    let message = message.strip_suffix('.').filter(|rest| !rest.ends_with('.')).unwrap_or(&message);
+    format!("ottla: {message}; try: {next}")
 }
 
 /// Prints a hint or a progress line to standard error.
