@@ -44,8 +44,8 @@ pub struct Facts {
     pub configs: Option<BrokerConfigs>,
     /// The feature levels that a broker reports; `None` if no broker is reachable.
     pub features: Option<BTreeMap<String, FeatureStatus>>,
-    /// The groups of the consumer protocol, if [`super::may_strand_groups`].
-    pub consumer_groups: Vec<String>,
+    /// The groups of the consumer protocol, if [`super::may_strand_groups`], or why the brokers did not list them.
+    pub consumer_groups: Result<Vec<String>, String>,
     /// What follows from the newest probe of the nodes; `None` before the first.
     pub health: Option<Assessment>,
     /// The Kubernetes events about the [`super::event_subjects`], oldest first.
@@ -99,7 +99,7 @@ impl Facts {
             certificates: None,
             configs: None,
             features: None,
-            consumer_groups: Vec::new(),
+            consumer_groups: Ok(Vec::new()),
             health: None,
             events: Vec::new(),
             refused_configs: BTreeMap::new(),

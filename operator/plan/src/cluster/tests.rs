@@ -75,7 +75,7 @@ impl World {
             operator_image: "ottla:1".to_owned(),
             upgrades_clusters: true,
             features: None,
-            consumer_groups: Vec::new(),
+            consumer_groups: Ok(Vec::new()),
             image_pull_secrets: Vec::new(),
             node_labels: BTreeMap::new(),
             exposure: Exposure::default(),

@@ -112,17 +112,11 @@ pub(super) async fn observe<E: Env>(
         Some(client) => features::describe(client).await,
         None => None,
     };
-    let mut consumer_groups = Vec::new();
-    if let Some(client) =
-        client.as_ref().filter(|_| features.is_some() && plan::cluster::may_strand_groups(&base))
-    {
-        match features::consumer_groups(client).await {
-            Ok(groups) => consumer_groups = groups,
-            Err(error) => {
-                tracing::info!(cluster = key.name, %error, "failed to list the groups of the consumer protocol; the image does not wait for them")
-            }
-        }
-    }
+    let consumer_groups =
+        match client.as_ref().filter(|_| features.is_some() && plan::cluster::may_strand_groups(&base)) {
+            Some(client) => features::consumer_groups(client).await.map_err(|error| error.to_string()),
+            None => Ok(Vec::new()),
+        };
     let objects = base.objects.into_iter().chain(listener_objects).collect();
     let facts = Facts {
         objects,

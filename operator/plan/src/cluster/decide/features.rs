@@ -57,8 +57,17 @@ pub fn may_strand_groups(facts: &Facts) -> bool {
 /// Names the groups that such an image could neither serve nor delete.
 pub(in crate::cluster) fn stranded_groups(facts: &Facts) -> Option<Problem> {
     const NAMED_MAX: usize = 10;
-    let groups =
-        Some(&facts.consumer_groups).filter(|groups| !groups.is_empty() && may_strand_groups(facts))?;
+    let stalled = |message: String| Problem::stalled(Reason::FeatureRefused, message).of(Concern::Features);
+    let groups = match may_strand_groups(facts).then_some(&facts.consumer_groups)? {
+        Ok(groups) => Some(groups).filter(|groups| !groups.is_empty())?,
+        Err(error) => {
+            return Some(stalled(format!(
+                "image {} waits, because it may lack the consumer protocol, and the groups that use it cannot be \
+                 listed: {error}; to continue without this check, remove {GROUP_VERSION} from spec.features",
+                facts.image()
+            )));
+        }
+    };
     let named: Vec<String> =
         groups.iter().take(NAMED_MAX).map(|id| format!("'{}'", &id[..id.floor_char_boundary(100)])).collect();
     let more =
@@ -70,7 +79,7 @@ pub(in crate::cluster) fn stranded_groups(facts: &Facts) -> Option<Problem> {
         named.join(", "),
         more.unwrap_or_default()
     );
-    Some(Problem::stalled(Reason::FeatureRefused, message).of(Concern::Features))
+    Some(stalled(message))
 }
 
 /// Adds the changes that are due to a plan that already has its restarts. They are announced in the status first.

@@ -91,9 +91,12 @@ fn a_rollback_waits_for_the_groups_of_the_consumer_protocol() {
     let mut world = ready_cluster();
     world.facts.cluster.spec.image = Some("ottla:0".to_owned());
     world.facts.cluster.spec.features = [("group.version".to_owned(), 0)].into();
-    world.facts.consumer_groups = vec!["billing".to_owned()];
+    world.facts.consumer_groups = Err("broker 2 timed out".to_owned());
+    world.reconcile();
+    assert!(!world.reconcile().restarts.iter().any(|restart| may_restart(&world.facts, restart)));
+    assert!(world.message().contains("cannot be listed: broker 2 timed out"));
     let mut may_restart_any = |groups: &[&str]| {
-        world.facts.consumer_groups = groups.iter().map(ToString::to_string).collect();
+        world.facts.consumer_groups = Ok(groups.iter().map(ToString::to_string).collect());
         world.reconcile();
         let plan = world.reconcile();
         (
