@@ -29,6 +29,7 @@ pub mod process;
 pub mod programs;
 pub mod prometheus;
 pub mod require;
+pub mod scripts;
 pub mod simulator;
 pub mod steps;
 pub mod tally;

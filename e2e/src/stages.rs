@@ -54,6 +54,7 @@ mod released_data;
 mod restores;
 mod rolling_restart;
 mod scenarios;
+mod scripts;
 mod secure;
 mod security;
 mod sim;

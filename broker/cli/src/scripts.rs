@@ -8,12 +8,14 @@ mod acls;
 mod arguments;
 mod configs;
 mod connection;
+mod consumer;
 mod delete_records;
 mod error;
 mod get_offsets;
 mod groups;
 pub mod install;
 mod java;
+mod producer;
 mod reassign;
 mod server_start;
 mod storage;
@@ -36,9 +38,11 @@ const KAFKA_VERSION: &str = "4.3.1";
 type Main = fn(&'static str, Vec<OsString>) -> u8;
 
 /// The scripts, without `.sh`.
-const SCRIPTS: [(&str, Main); 9] = [
+const SCRIPTS: [(&str, Main); 11] = [
     ("kafka-acls", |name, args| main(name, args, Report::Acls, acls::run)),
     ("kafka-configs", |name, args| main(name, args, Report::Stderr, configs::run)),
+    ("kafka-console-consumer", |name, args| main(name, args, Report::Stderr, consumer::run)),
+    ("kafka-console-producer", |name, args| main(name, args, Report::Stderr, producer::run)),
     ("kafka-consumer-groups", |name, args| main(name, args, Report::ConsumerGroups, groups::run)),
     ("kafka-delete-records", |name, args| main(name, args, Report::Stderr, delete_records::run)),
     ("kafka-get-offsets", |name, args| main(name, args, Report::Stderr, get_offsets::run)),

@@ -1,7 +1,7 @@
 //! `ottla topics`: create, list, describe, alter, delete; and [`export`](crate::export).
 
 mod delete_records;
-mod internal;
+pub mod internal;
 mod offsets;
 pub mod risks;
 

@@ -93,7 +93,8 @@ fn check_name(context: &Context<'_>, name: &str, accepted: &[&str]) -> Result<()
         return invalid(error.to_string());
     }
     if context.image.topic(name).is_some() {
-        return Err(ApiError::new(ErrorCode::TopicAlreadyExists, format!("topic '{name}' already exists")));
+        // Scripts match Kafka's wording.
+        return Err(ApiError::new(ErrorCode::TopicAlreadyExists, format!("Topic '{name}' already exists.")));
     }
     if name.contains(['.', '_']) {
         let other = accepted.iter().find(|other| topic_names_collide(other, name)).map(|name| &**name);

@@ -3,6 +3,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.charset.StandardCharsets;
@@ -15,8 +16,9 @@ import org.apache.kafka.common.utils.Exit;
  * tools do.
  *
  * <p>A request is a line of tab-separated fields: limit in milliseconds, standard input, main class, arguments; within
- * a field \n, \t and \\ are escaped. The response is a line "exit-code length" and that many bytes of what the tool
- * printed on both streams. A tool that runs longer than its limit gets exit code 124, and this program exits.
+ * a field \n, \r, \t and \\ are escaped. The response is a line "exit-code length length", that many bytes of what the
+ * tool printed on both streams, and then of standard output alone. A tool that runs longer than its limit gets exit
+ * code 124, and this program exits.
  */
 public final class Tools {
     private static final int TIMED_OUT = 124;
@@ -37,14 +39,17 @@ public final class Tools {
                 fields[i] = unescape(fields[i]);
             }
             ByteArrayOutputStream printed = new ByteArrayOutputStream();
+            ByteArrayOutputStream stdout = new ByteArrayOutputStream();
             int code = run(Long.parseLong(fields[0]), fields[1], fields[2],
-                Arrays.copyOfRange(fields, 3, fields.length), printed);
+                Arrays.copyOfRange(fields, 3, fields.length), printed, stdout);
             byte[] bytes;
             synchronized (printed) {
                 bytes = printed.toByteArray();
             }
-            responses.println(code + " " + bytes.length);
+            byte[] stdoutBytes = stdout.toByteArray();
+            responses.println(code + " " + bytes.length + " " + stdoutBytes.length);
             responses.write(bytes);
+            responses.write(stdoutBytes);
             responses.flush();
             if (code == TIMED_OUT) {
                 Runtime.getRuntime().halt(0);
@@ -55,7 +60,7 @@ public final class Tools {
     }
 
     private static int run(long limitMs, String input, String mainClass, String[] arguments,
-                           ByteArrayOutputStream printed) throws InterruptedException {
+                           ByteArrayOutputStream printed, ByteArrayOutputStream stdout) throws InterruptedException {
         AtomicReference<Integer> code = new AtomicReference<>();
         InputStream systemIn = System.in;
         PrintStream out = System.out;
@@ -73,7 +78,16 @@ public final class Tools {
             throw new Exited();
         });
         System.setIn(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)));
-        System.setOut(both);
+        System.setOut(new PrintStream(new OutputStream() {
+            @Override
+            public void write(int oneByte) {
+                printed.write(oneByte);
+                // A tool that catches Exited prints what a real exit would have prevented.
+                if (code.get() == null) {
+                    stdout.write(oneByte);
+                }
+            }
+        }, true, StandardCharsets.UTF_8));
         System.setErr(both);
         Thread tool = new Thread(() -> {
             try {
@@ -110,6 +124,7 @@ public final class Tools {
                 i++;
                 plain.append(switch (field.charAt(i)) {
                     case 'n' -> '\n';
+                    case 'r' -> '\r';
                     case 't' -> '\t';
                     default -> field.charAt(i);
                 });

@@ -78,7 +78,7 @@
 
 - name: "console-producer: records"
   tool: console-producer
-  args: --topic orders --request-required-acks all
+  args: --topic orders --request-required-acks all --sync --timeout 0
   input: |
     one
     two
@@ -241,7 +241,7 @@
 
 - name: "console-producer: a record that both replicas have"
   tool: console-producer
-  args: --topic torn --request-required-acks all
+  args: --topic torn --request-required-acks all --sync --timeout 0
   input: |
     one
 
@@ -251,7 +251,7 @@
 
 - name: "console-producer: a record that only the first replica has"
   tool: console-producer
-  args: --topic torn --request-required-acks all
+  args: --topic torn --request-required-acks all --sync --timeout 0
   input: |
     two
 

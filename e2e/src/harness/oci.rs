@@ -111,7 +111,8 @@ impl Image<'_> {
             let bytes = fs::read(program).with_context(|| program.display().to_string())?;
             layer.add(&format!("usr/bin/{name}"), 0o755, &bytes)?;
             if name == "ottla" {
-                layer.link("usr/bin/kubectl-ottla", "ottla")?;
+                super::scripts::link_names()
+                    .try_for_each(|link| layer.link(&format!("usr/bin/{link}"), "ottla"))?;
             }
         }
         for library in self.libraries {

@@ -68,7 +68,8 @@ fn write_tarball(context: &Context, to: &Path) -> Result<()> {
     for program in image::stripped(context, &context.programs()?)? {
         archive.add(&format!("{dir}/{}", file_name(&program)?), 0o755, &read(&program)?)?;
     }
-    archive.link(&format!("{dir}/kubectl-ottla"), "ottla")?;
+    crate::harness::scripts::link_names()
+        .try_for_each(|link| archive.link(&format!("{dir}/{link}"), "ottla"))?;
     write_file(to, &gzip(&archive.finish())?)
 }
 

@@ -34,8 +34,10 @@ pub fn from_tarball(context: &Context) -> Result<()> {
     ensure!(verified.lines().count() == file_count - 1, "not every file has a checksum:\n{verified}");
     chart_names_its_own_image(context, &release)?;
     process::unpack(&release.tarball, &installed)?;
-    let plugin = installed.join(dist::tarball_directory()).join("kubectl-ottla");
-    process::run("kubectl-ottla", Command::new(plugin).arg("--version"), LIMIT)?.success("kubectl-ottla")?;
+    for name in crate::harness::scripts::link_names() {
+        let link = installed.join(dist::tarball_directory()).join(&name);
+        process::run(&name, Command::new(link).arg("--version"), LIMIT)?.success(&name)?;
+    }
     use_programs(context, &installed.join(dist::tarball_directory()))
 }
 

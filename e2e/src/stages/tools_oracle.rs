@@ -2,7 +2,8 @@
 //! Kafka nodes.
 //!
 //! `e2e/oracle/tools/steps.yaml` lists the calls in order. Both clusters have the same ids, addresses and topics, so the
-//! output must be equal, except where a step allows a difference.
+//! output must be equal, except where a step allows a difference. A third cluster gets the same calls from `ottla` as
+//! Kafka's scripts, whose standard output must equal that of the tools.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -15,9 +16,10 @@ use crate::harness::broker::Kind;
 use crate::harness::cluster::member::Member;
 use crate::harness::cluster::nodes::{Cluster, Plan, Voters};
 use crate::harness::cluster::{DISK_BYTES, SETTINGS};
-use crate::harness::compat::kafka_tools::Jvm;
+use crate::harness::compat::kafka_tools::{Jvm, Printed, with_bootstrap};
 use crate::harness::context::Context;
 use crate::harness::process;
+use crate::harness::scripts::{SCRIPTS, Scripts};
 use crate::harness::tally::{Checks, Tally};
 
 /// The deadline for a cluster to settle.
@@ -51,6 +53,8 @@ struct Step {
 struct Side {
     cluster: Cluster,
     jvm: Jvm,
+    /// Replace the tools that have such a script.
+    scripts: Option<Scripts>,
 }
 
 /// Every step is a check.
@@ -60,6 +64,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     let steps: Vec<Step> = serde_yaml::from_str(&text).with_context(|| path.display().to_string())?;
     let mut kafka = Side::start(context, Kind::Kafka)?;
     let mut other = Side::start(context, context.broker_kind())?;
+    let mut scripted =
+        Side { scripts: Some(Scripts::install(context)?), ..Side::start(context, context.broker_kind())? };
     let mut checks = Checks::new();
     for step in &steps {
         ensure!(
@@ -67,12 +73,21 @@ pub fn run(context: &Context) -> Result<Tally> {
             "'{}' ignores something without a reason, or has a reason and ignores nothing",
             step.name
         );
-        let (expected, found) = (kafka.run_step(context, step)?, other.run_step(context, step)?);
+        let ((expected, _), (found, of_tool)) =
+            (kafka.run_step(context, step)?, other.run_step(context, step)?);
         checks.that(
             &step.name,
             step.normalized(&expected) == step.normalized(&found),
             format_args!("Apache Kafka:\n{expected}\n{}:\n{found}", context.broker_kind()),
         );
+        let (_, of_script) = scripted.run_step(context, step)?;
+        if SCRIPTS.contains(&step.tool.as_str()) {
+            checks.that(
+                format_args!("{}, as a script", step.name),
+                step.normalized(&of_tool) == step.normalized(&of_script),
+                format_args!("Kafka's tool:\n{of_tool}\nthe script:\n{of_script}"),
+            );
+        }
     }
     Ok(checks.tally())
 }
@@ -90,13 +105,13 @@ impl Side {
             },
         )?;
         let jvm = Jvm::start(context, Some(&cluster.network))?;
-        Ok(Side { cluster, jvm })
+        Ok(Side { cluster, jvm, scripts: None })
     }
 
-    /// Runs a step, and returns its output followed by the exit code.
-    fn run_step(&mut self, context: &Context, step: &Step) -> Result<String> {
+    /// Runs a step, and returns all its output and its standard output, each followed by the exit code.
+    fn run_step(&mut self, context: &Context, step: &Step) -> Result<(String, String)> {
         if ["stop", "start", "swap", "settle"].contains(&step.tool.as_str()) {
-            return self.act(context, step).map(|()| String::new());
+            return self.act(context, step).map(|()| Default::default());
         }
         let file = context.scratch("tools-input")?.join("input");
         std::fs::write(&file, &step.input)?;
@@ -104,7 +119,30 @@ impl Side {
         let arguments =
             step.args.split_whitespace().map(|field| if field == "{input}" { &file } else { field });
         let arguments: Vec<&str> = arguments.collect();
-        let (code, mut printed) = self.jvm.run(&step.tool, &self.cluster.bootstrap(), &arguments, "")?;
+        let bootstrap = self.cluster.bootstrap();
+        let arguments = with_bootstrap(&step.tool, &bootstrap, &arguments);
+        let Printed { code, text, stdout } = match &self.scripts {
+            Some(scripts) if SCRIPTS.contains(&step.tool.as_str()) => {
+                let mut command = self.cluster.network.command(scripts.path(&step.tool));
+                let output = process::run_with_input(
+                    &step.tool,
+                    command.args(arguments),
+                    process::input(&step.input)?,
+                    LIMIT,
+                )?;
+                Printed {
+                    code: output.status.code().unwrap_or(-1),
+                    text: output.text(),
+                    stdout: output.stdout,
+                }
+            }
+            _ => self.jvm.run_exactly(&step.tool, &arguments, &step.input)?,
+        };
+        Ok((self.masked(text, &file, code), self.masked(stdout, &file, code)))
+    }
+
+    /// Output without the paths and the topic id of this side, followed by the exit code.
+    fn masked(&self, mut printed: String, file: &str, code: i32) -> String {
         for member in &self.cluster.members {
             printed = printed.replace(&member.host.disk().display().to_string(), "{disk}");
         }
@@ -112,7 +150,7 @@ impl Side {
             let id = after.split_whitespace().next().unwrap_or_default().to_owned();
             printed = format!("{before}TopicId: {}", after.replace(&id, "{id}"));
         }
-        Ok(format!("{}\nexit code {code}", printed.replace(&file, "{input}")))
+        format!("{}\nexit code {code}", printed.replace(file, "{input}"))
     }
 
     /// Performs an action, and waits until the metadata lists exactly the running nodes and no reassignment is in

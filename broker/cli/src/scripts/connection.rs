@@ -134,6 +134,15 @@ impl Settings {
         self.parsed(key, "true or false", |text| text.to_ascii_lowercase().parse().ok())
     }
 
+    /// A switch of a formatter or reader, for which anything but `true` is false.
+    pub fn is_true(&mut self, key: &str) -> Option<bool> {
+        let text = self.text(key)?.trim().to_ascii_lowercase();
+        if text != "true" && text != "false" {
+            crate::failure::note(&format!("warning: {key}={text} counts as false; write true or false"));
+        }
+        Some(text == "true")
+    }
+
     /// Fails if `key`, which would change what the script does, has a value.
     pub fn refuse(&mut self, key: &str, reason: &str) -> Result<(), Error> {
         match self.text(key).filter(|text| !text.trim().is_empty()) {

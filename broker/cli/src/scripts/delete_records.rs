@@ -9,7 +9,7 @@ use model::{Offset, PartitionIndex, TopicPartition};
 use serde_json::Value;
 
 use super::connection::Bootstrap;
-use super::java::{Exception, partition_order};
+use super::java::Exception;
 use super::{Error, print_line};
 use crate::reassign::{file, format};
 
@@ -35,7 +35,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     print_line("Executing records delete operation");
     let outcomes = client.delete_records(&before).await;
     print_line("Records delete operation completed:");
-    for (partition, outcome) in partition_order(outcomes) {
+    for (partition, outcome) in outcomes {
         print_line(&match outcome {
             Ok(start) => format!("partition: {partition}\tlow_watermark: {start}"),
             Err(error) => format!("partition: {partition}\terror: {}", Exception::from(&error)),

@@ -5,13 +5,16 @@ mod describe;
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::{ArgGroup, Parser};
-use client::{Client, CreateTopic, NewPartitions};
+use client::{Client, ConfigResourceType, CreateTopic, NewPartitions};
 use env::machine::Machine;
 use model::{ErrorCode, NodeId};
 
 use super::connection::Bootstrap;
 use super::topic_filter::TopicFilter;
 use super::{Error, joined, print_line, warn_of_no_effect};
+use crate::configs::values::warn_of_ignored;
+use crate::topics::internal::is_deletion_declined;
+use crate::topics::risks::warn_of_new;
 
 /// Create, list, describe, grow or delete topics.
 #[derive(Debug, Parser)]
@@ -91,6 +94,8 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     if options.alter {
         return add_partitions(&client, &options, &topics).await;
     }
+    // Like Kafka's script, it never asks.
+    is_deletion_declined(topics.iter().map(String::as_str), None);
     client.delete_topics(&topics).await.into_iter().try_for_each(|(_, outcome)| Ok(outcome?))
 }
 
@@ -213,9 +218,13 @@ async fn create(client: &Client<Machine>, options: &Options) -> Result<(), Error
     }
     let topic =
         CreateTopic { name, partition_count: options.partitions, replication_factor, assignments, configs };
-    for (name, outcome) in client.create_topics(&[topic], false).await {
+    for (name, outcome) in client.create_topics(std::slice::from_ref(&topic), false).await {
         match outcome {
-            Ok(_) => print_line(&format!("Created topic {name}.")),
+            Ok(created) => {
+                print_line(&format!("Created topic {name}."));
+                warn_of_ignored(ConfigResourceType::Topic, topic.configs.keys());
+                warn_of_new(client, &topic, &created);
+            }
             Err(error) if error.code() != Some(ErrorCode::TopicAlreadyExists) => return Err(error.into()),
             Err(_) if options.if_not_exists => {}
             Err(_) => return Err(Error::failed(format!("Topic '{name}' already exists."))),

@@ -35,7 +35,7 @@ pub(super) fn holds_state(topic: &str) -> bool {
 
 /// Warns about those of `topics` that hold state. If there are any, asks `question` on a terminal, and returns whether
 /// the user has declined.
-pub(super) fn is_deletion_declined<'a>(
+pub fn is_deletion_declined<'a>(
     topics: impl IntoIterator<Item = &'a str>,
     question: Option<&str>,
 ) -> bool {

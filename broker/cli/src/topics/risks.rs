@@ -10,7 +10,7 @@ use crate::failure::note;
 
 /// Warns about a topic that was created or validated. A user who may not describe its configs is not told the
 /// inherited ones.
-pub(super) fn warn_of_new(client: &Client<Machine>, request: &CreateTopic, created: &CreatedTopic) {
+pub fn warn_of_new(client: &Client<Machine>, request: &CreateTopic, created: &CreatedTopic) {
     let known = [Some(created.replication_factor), request.replication_factor];
     let replicas =
         known.into_iter().find_map(|count| usize::try_from(count?).ok().filter(|count| *count > 0));

@@ -94,6 +94,8 @@ impl<E: Env> Client<E> {
     pub(crate) async fn route(&self, route: Route<'_>) -> Result<Connection<E>, ClientError> {
         match route {
             Route::Any => self.any_broker().await,
+            // A controller listener has no Metadata to look the controller up with.
+            Route::Controller if self.config().is_pinned => self.any_broker().await,
             Route::Controller => self.controller().await,
             Route::Broker(id) => self.broker(id, Lane::Shared).await,
             Route::Coordinator(group, lane) => self.broker(self.coordinator(group).await?, lane).await,

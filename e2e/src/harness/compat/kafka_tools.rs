@@ -27,7 +27,7 @@ pub(super) const SUITE: Suite = Suite { name: "kafka-tools", is_replicated: fals
 const CLUSTER: &str = "cluster";
 
 /// The tools by the names that the steps use.
-const TOOLS: [(&str, &str); 15] = [
+const TOOLS: [(&str, &str); 17] = [
     ("acls", "org.apache.kafka.tools.AclCommand"),
     ("client-compatibility", "org.apache.kafka.tools.ClientCompatibilityTest"),
     (CLUSTER, "org.apache.kafka.tools.ClusterTool"),
@@ -35,6 +35,7 @@ const TOOLS: [(&str, &str); 15] = [
     ("console-consumer", "org.apache.kafka.tools.consumer.ConsoleConsumer"),
     ("console-producer", "org.apache.kafka.tools.ConsoleProducer"),
     ("consumer-groups", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"),
+    ("delete-records", "org.apache.kafka.tools.DeleteRecordsCommand"),
     ("features", "org.apache.kafka.tools.FeatureCommand"),
     ("get-offsets", "org.apache.kafka.tools.GetOffsetShell"),
     ("leader-election", "org.apache.kafka.tools.LeaderElectionCommand"),
@@ -42,6 +43,7 @@ const TOOLS: [(&str, &str); 15] = [
     ("metadata-quorum", "org.apache.kafka.tools.MetadataQuorumCommand"),
     ("producer-perf", "org.apache.kafka.tools.ProducerPerformance"),
     ("reassign-partitions", "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"),
+    ("storage", "kafka.tools.StorageTool"),
     ("topics", "org.apache.kafka.tools.TopicCommand"),
 ];
 
@@ -82,6 +84,14 @@ fn run_step(context: &Context, target: &Target<'_>, jvm: &mut Option<Jvm>, step:
 
 const TIMED_OUT: i32 = 124;
 
+/// The result of a tool.
+pub struct Printed {
+    pub code: i32,
+    /// Both streams.
+    pub text: String,
+    pub stdout: String,
+}
+
 /// The JVM that runs the tools.
 pub struct Jvm {
     requests: ChildStdin,
@@ -114,31 +124,50 @@ impl Jvm {
         arguments: &[&str],
         input: &str,
     ) -> Result<(i32, String)> {
-        let main_class = TOOLS.iter().find(|(name, _)| *name == tool);
-        let (_, main_class) = main_class.with_context(|| format!("no tool {tool}"))?;
-        let server = ["--bootstrap-server", bootstrap];
-        let arguments = match tool {
-            CLUSTER => [arguments, &server].concat(),
-            _ => [&server, arguments].concat(),
-        };
-        let fields = [&[input, main_class], &*arguments].concat();
-        let (code, printed) = self.call(&fields)?;
-        if code == TIMED_OUT {
-            bail!("{tool} did not exit within {LIMIT:?}:\n{}", crate::harness::process::tail(&printed, 30));
-        }
-        Ok((code, printed))
+        let printed = self.run_exactly(tool, &with_bootstrap(tool, bootstrap, arguments), input)?;
+        Ok((printed.code, printed.text))
     }
 
-    /// Runs a tool, given its standard input, main class and arguments. Returns its exit code and output.
-    fn call(&mut self, fields: &[&str]) -> Result<(i32, String)> {
-        let escape = |field: &&str| field.replace('\\', "\\\\").replace('\n', "\\n").replace('\t', "\\t");
+    /// Like [`Jvm::run`], but adds no argument.
+    pub fn run_exactly(&mut self, tool: &str, arguments: &[&str], input: &str) -> Result<Printed> {
+        let main_class = TOOLS.iter().find(|(name, _)| *name == tool);
+        let (_, main_class) = main_class.with_context(|| format!("no tool {tool}"))?;
+        let printed = self.call(&[&[input, main_class], arguments].concat())?;
+        if printed.code == TIMED_OUT {
+            bail!(
+                "{tool} did not exit within {LIMIT:?}:\n{}",
+                crate::harness::process::tail(&printed.text, 30)
+            );
+        }
+        Ok(printed)
+    }
+
+    /// Runs a tool, given its standard input, main class and arguments.
+    fn call(&mut self, fields: &[&str]) -> Result<Printed> {
+        let escape = |field: &&str| {
+            field.replace('\\', "\\\\").replace('\n', "\\n").replace('\r', "\\r").replace('\t', "\\t")
+        };
         let fields: Vec<String> = fields.iter().map(escape).collect();
         writeln!(self.requests, "{}\t{}", LIMIT.as_millis(), fields.join("\t"))?;
         let mut line = String::new();
         self.responses.read_line(&mut line)?;
-        let (code, length) = line.trim().split_once(' ').context("the JVM that runs Kafka's tools exited")?;
-        let mut printed = vec![0; length.parse()?];
-        self.responses.read_exact(&mut printed)?;
-        Ok((code.parse()?, String::from_utf8_lossy(&printed).into_owned()))
+        let [code, length, stdout_length] = line.split_whitespace().collect::<Vec<_>>()[..] else {
+            bail!("the JVM that runs Kafka's tools exited");
+        };
+        let mut read = |length: &str| -> Result<String> {
+            let mut bytes = vec![0; length.parse()?];
+            self.responses.read_exact(&mut bytes)?;
+            Ok(String::from_utf8_lossy(&bytes).into_owned())
+        };
+        Ok(Printed { code: code.parse()?, text: read(length)?, stdout: read(stdout_length)? })
+    }
+}
+
+/// The arguments of a tool with `--bootstrap-server`.
+pub fn with_bootstrap<'a>(tool: &str, bootstrap: &'a str, arguments: &[&'a str]) -> Vec<&'a str> {
+    let server = ["--bootstrap-server", bootstrap];
+    match tool {
+        CLUSTER => [arguments, &server].concat(),
+        _ => [&server, arguments].concat(),
     }
 }

@@ -28,12 +28,14 @@ pub async fn alter(
         op: AlterConfigOp::Set,
         value: Some(value.clone()),
     });
-    let changes = [(ConfigResource { kind, name: name.to_owned() }, deleted.chain(added).collect())].into();
+    let request = [(ConfigResource { kind, name: name.to_owned() }, deleted.chain(added).collect())].into();
     client
-        .incremental_alter_configs(&changes, false)
+        .incremental_alter_configs(&request, false)
         .await
         .into_iter()
-        .try_for_each(|(_, outcome)| Ok(outcome?))
+        .try_for_each(|(_, outcome)| outcome)?;
+    crate::configs::values::warn_of_ignored(kind, changes.added.keys());
+    Ok(())
 }
 
 pub async fn describe(

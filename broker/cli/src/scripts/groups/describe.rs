@@ -164,9 +164,6 @@ fn assignment(partitions: &[TopicPartition]) -> String {
 }
 
 fn members(group: &DescribedGroup, is_verbose: bool) -> String {
-    if group.members.is_empty() {
-        return String::new();
-    }
     let has = |is_upgraded| group.members.iter().any(|member| member.is_upgraded == Some(is_upgraded));
     let columns = [
         Growing("GROUP", NAME_WIDTH),

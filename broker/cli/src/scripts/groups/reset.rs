@@ -12,7 +12,7 @@ use model::{ErrorCode, NodeId, Offset, TimestampMs, TopicPartition};
 use super::plan_file::{self, Plan};
 use super::{NAME_WIDTH, Options, listed_partitions, print_error, width_of};
 use crate::failure::note;
-use crate::scripts::java::{name_order, parse_duration, partition_order};
+use crate::scripts::java::{Exception, name_order, parse_duration, partition_order};
 use crate::scripts::{Error, joined, print_line};
 use crate::time::format_time;
 
@@ -217,7 +217,8 @@ async fn new_offsets(
                     Some(listed) => listed,
                     None => client
                         .topic(value)
-                        .await?
+                        .await
+                        .map_err(|error| Error::Failed(Exception::from(&error).message))?
                         .partitions
                         .iter()
                         .map(|known| TopicPartition::new(value, known.index))

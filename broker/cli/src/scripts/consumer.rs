@@ -1,0 +1,175 @@
+//! `kafka-console-consumer`.
+
+mod commit;
+mod formatter;
+mod options;
+mod subscription;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use client::{Consumer, FetchedPartition};
+use env::Env;
+use env::machine::Machine;
+use local::Signals;
+use model::{Instant, Offset, TopicPartition};
+
+pub use options::Options;
+
+use super::Error;
+use crate::failure::note;
+use crate::output;
+use formatter::Formatter;
+use subscription::Subscription;
+
+const POLL_LIMIT: Duration = Duration::from_millis(500);
+/// How long committing and leaving the group may take.
+const CLOSE_LIMIT: Duration = Duration::from_secs(30);
+/// The exit code of a JVM after Ctrl-C.
+const INTERRUPTED: u8 = 130;
+
+pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
+    let formatter = options.formatter()?;
+    let subscription = options.subscription(env.clone())?;
+    let mut signals = Signals::catch()
+        .map_err(|error| Error::failed(format!("cannot install signal handlers: {error}")))?;
+    let mut reader = Reader {
+        options,
+        formatter,
+        subscription,
+        stored: BTreeMap::new(),
+        count: 0,
+        last_record: env.now(),
+    };
+    let result = loop {
+        if reader.is_done() {
+            break Ok(());
+        }
+        let idle = idle(&env, reader.options.timeout().map(|timeout| reader.last_record + timeout));
+        tokio::select! {
+            biased;
+            () = signals.next() => break Err(Error::Exit(INTERRUPTED)),
+            stepped = reader.step(&env) => if let Err(error) = stepped { break Err(error) },
+            () = idle => {
+                let cause = reader.subscription.last_error().map(|error| format!("; last error: {error}"));
+                note(&format!("no record within --timeout-ms{}", cause.unwrap_or_default()));
+                break Ok(());
+            }
+        }
+    };
+    let closed = tokio::select! {
+        biased;
+        closed = env::timeout(&env, CLOSE_LIMIT, reader.subscription.close()) => closed,
+        () = signals.next_distinct(&env) => None,
+    };
+    if !matches!(closed, Some(Ok(()))) {
+        let cause = closed.and_then(Result::err).map(|error| format!(": {error}")).unwrap_or_default();
+        note(&format!("warning: the last offsets may not be committed{cause}"));
+    }
+    // Kafka's script exits 0 after an error of the cluster.
+    let result = result.or_else(|error| match error {
+        Error::Client(error) => {
+            note(&format!("error: cannot consume: {error}"));
+            Ok(())
+        }
+        other => Err(other),
+    });
+    note(&format!("Processed a total of {} messages", reader.count));
+    result
+}
+
+async fn idle(env: &Machine, until: Option<Instant>) {
+    match until {
+        Some(until) => env.sleep(until.saturating_since(env.now())).await,
+        None => std::future::pending().await,
+    }
+}
+
+/// Prints records, and marks them as processed.
+struct Reader {
+    options: Options,
+    formatter: Formatter,
+    subscription: Subscription,
+    /// The offsets marked last.
+    stored: BTreeMap<TopicPartition, Offset>,
+    count: u64,
+    last_record: Instant,
+}
+
+impl Reader {
+    fn is_done(&self) -> bool {
+        self.options.max_messages().is_some_and(|max| self.count >= max)
+    }
+
+    /// Polls once, and prints the records. Cancel-safe: nothing waits between the two.
+    async fn step(&mut self, env: &Machine) -> Result<(), Error> {
+        let commits = self.subscription.commits;
+        let consumer = self.subscription.consumer().await?;
+        let fetched = consumer.poll(POLL_LIMIT).await?;
+        // As in Kafka, a group commits its position also in partitions from which it read nothing.
+        let mut next = positions(consumer);
+        let (before, mut result) = (self.count, Ok(()));
+        for partition in &fetched.partitions {
+            let offset =
+                next.entry(partition.partition.clone()).insert_entry(partition.first_offset).into_mut();
+            result = result.and_then(|()| self.print(partition, offset));
+        }
+        if self.count > before {
+            self.last_record = env.now();
+        }
+        for (partition, offset) in
+            next.iter().filter(|(partition, offset)| commits && self.stored.get(partition) != Some(offset))
+        {
+            self.subscription.store(partition, *offset);
+        }
+        self.stored = next;
+        result.and(fetched.errors.into_iter().next().map_or(Ok(()), |(_, error)| Err(error.into())))
+    }
+
+    /// Prints as many records as are wanted, and advances `next` past them.
+    fn print(&mut self, fetched: &FetchedPartition, next: &mut Offset) -> Result<(), Error> {
+        let (mut text, mut end, mut result) = (Vec::new(), fetched.next_offset, Ok(()));
+        let (mut records, mut unread) = (fetched.records(), fetched.first_offset);
+        while let Some(record) = records.next() {
+            let printed = record.map_err(Error::from).and_then(|record| {
+                if self.is_done() {
+                    return Ok(None);
+                }
+                let timestamp_type = records.batch_header().map(|header| header.attributes.timestamp_type());
+                match self.formatter.format(&fetched.partition, &record, timestamp_type.unwrap_or_default()) {
+                    Ok(bytes) => text.extend(bytes),
+                    Err(reason) => {
+                        let problem =
+                            format!("record {} of partition {}: {reason}", record.offset, fetched.partition);
+                        if !self.options.skip_message_on_error {
+                            return Err(Error::failed(format!(
+                                "{problem}; --skip-message-on-error skips such records"
+                            )));
+                        }
+                        note(&format!("warning: skipping {problem}"));
+                    }
+                }
+                self.count += 1;
+                Ok(Some(record.offset.plus(1)))
+            });
+            match printed {
+                Ok(Some(offset)) => unread = offset,
+                stopped => {
+                    (end, result) = (unread, stopped.map(drop));
+                    break;
+                }
+            }
+        }
+        output::write_bytes(&text)
+            .map_err(|failure| if failure.exit == 0 { Error::Exit(0) } else { failure.into() })?;
+        *next = end;
+        result
+    }
+}
+
+fn positions(consumer: &Consumer<Machine>) -> BTreeMap<TopicPartition, Offset> {
+    consumer
+        .assigned()
+        .filter_map(|partition| Some((partition.clone(), consumer.position(partition)?)))
+        .collect()
+}

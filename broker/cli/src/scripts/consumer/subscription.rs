@@ -1,0 +1,174 @@
+//! The partitions that `kafka-console-consumer` reads. Topics and partitions that appear later are added.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use client::{Client, ClientError, Consumer, ConsumerConfig, GroupConfig, OffsetSpec, StartAt};
+use env::Env;
+use env::machine::Machine;
+use model::{ErrorCode, Instant, Offset, PartitionIndex, TopicPartition};
+
+use super::positions;
+use crate::failure::note;
+use crate::scripts::Error;
+use crate::scripts::topic_filter::TopicFilter;
+
+/// How often the metadata is checked while there is nothing to read, and otherwise.
+const CHECK_WHILE_EMPTY: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
+
+/// What to read.
+pub enum Wanted {
+    Topic(String),
+    /// With whether it may match internal topics.
+    Pattern(TopicFilter, bool),
+    Partition(TopicPartition, StartAt),
+}
+
+/// A consumer that follows changes of its topics. Without a group it assigns the partitions to itself.
+pub struct Subscription {
+    client: Client<Machine>,
+    wanted: Wanted,
+    config: ConsumerConfig,
+    group: Option<GroupConfig>,
+    /// Whether processed offsets are committed.
+    pub commits: bool,
+    partitions: BTreeSet<TopicPartition>,
+    consumer: Option<Consumer<Machine>>,
+    next_check: Option<Instant>,
+}
+
+impl Subscription {
+    pub fn new(
+        client: Client<Machine>,
+        wanted: Wanted,
+        config: ConsumerConfig,
+        group: Option<GroupConfig>,
+        commits: bool,
+    ) -> Self {
+        Self {
+            client,
+            wanted,
+            config,
+            group,
+            commits,
+            partitions: BTreeSet::new(),
+            consumer: None,
+            next_check: None,
+        }
+    }
+
+    /// The consumer, once there is a partition to read.
+    pub async fn consumer(&mut self) -> Result<&mut Consumer<Machine>, Error> {
+        let env = self.client.env().clone();
+        while self.consumer.is_none() || self.next_check.is_some_and(|at| at <= env.now()) {
+            env.sleep(self.next_check.map_or(Duration::ZERO, |at| at.saturating_since(env.now()))).await;
+            match self.look_up().await {
+                Ok(partitions) if partitions.is_empty() && self.next_check.is_none() => {
+                    note("waiting for a matching topic or partition")
+                }
+                Ok(partitions) if partitions != self.partitions => self.restart(partitions).await?,
+                Ok(_) => {}
+                // Like Kafka's consumer, it waits for a cluster that is down.
+                Err(Error::Client(error)) if error.is_timeout() => {
+                    note(&format!("warning: {error}; retrying"));
+                    continue;
+                }
+                Err(error) => return Err(error),
+            }
+            let interval = if self.consumer.is_some() { CHECK_INTERVAL } else { CHECK_WHILE_EMPTY };
+            self.next_check = Some(env.now() + interval.min(self.client.config().metadata_age_max));
+        }
+        self.consumer.as_mut().ok_or_else(|| ClientError::ShutDown.into())
+    }
+
+    async fn look_up(&mut self) -> Result<BTreeSet<TopicPartition>, Error> {
+        let names = match &self.wanted {
+            Wanted::Topic(topic) | Wanted::Partition(TopicPartition { topic, .. }, _) => vec![topic.clone()],
+            Wanted::Pattern(filter, includes_internal) => {
+                let metadata = self.client.all_topics().await?;
+                filter.select(
+                    metadata
+                        .topics
+                        .values()
+                        .filter(|topic| *includes_internal || !topic.is_internal)
+                        .map(|topic| &topic.name),
+                )?
+            }
+        };
+        let mut partitions = BTreeSet::new();
+        for name in names {
+            match self.client.topic(&name).await {
+                Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => {}
+                topic => partitions.extend(
+                    (0..topic?.partitions.len() as i32)
+                        .map(|index| TopicPartition::new(&name, PartitionIndex(index))),
+                ),
+            }
+        }
+        if let Wanted::Partition(wanted, _) = &self.wanted {
+            partitions.retain(|partition| partition == wanted);
+        }
+        Ok(partitions)
+    }
+
+    /// Replaces the consumer by one of `partitions`, which continues where that was.
+    async fn restart(&mut self, partitions: BTreeSet<TopicPartition>) -> Result<(), Error> {
+        let positions = self.consumer.as_ref().map(positions).unwrap_or_default();
+        self.close().await?;
+        let (client, mut config) = (self.client.clone(), self.config.clone());
+        // All records of a partition that appeared later were written after the start.
+        let is_later = self.next_check.is_some() && config.start == OffsetSpec::Latest;
+        let start = |partition: &TopicPartition| match (positions.get(partition), &self.wanted) {
+            (Some(offset), _) => StartAt::Offset(*offset),
+            (None, Wanted::Partition(_, start)) => *start,
+            _ if is_later && !self.partitions.contains(partition) => StartAt::Spec(OffsetSpec::Earliest),
+            _ => StartAt::Spec(self.config.start),
+        };
+        self.consumer = match self.group.clone() {
+            _ if partitions.is_empty() => None,
+            Some(group) => {
+                if is_later && self.partitions.is_empty() {
+                    config.start = OffsetSpec::Earliest;
+                }
+                let topics: BTreeSet<String> =
+                    partitions.iter().map(|partition| partition.topic.clone()).collect();
+                Some(Consumer::of_group(
+                    client,
+                    config,
+                    GroupConfig { topics: topics.into_iter().collect(), ..group },
+                ))
+            }
+            None => Some(Consumer::of_partitions(
+                client,
+                config,
+                partitions.iter().map(|partition| (partition.clone(), start(partition))),
+            )),
+        };
+        self.partitions = partitions;
+        Ok(())
+    }
+
+    /// Marks the records before `next` as processed.
+    pub fn store(&mut self, partition: &TopicPartition, next: Offset) {
+        if let Some(consumer) = &mut self.consumer {
+            consumer.store(partition, next);
+        }
+    }
+
+    /// The last error that was retried.
+    pub fn last_error(&self) -> Option<ClientError> {
+        self.consumer
+            .as_ref()
+            .and_then(|consumer| consumer.retried_error().cloned())
+            .or(self.client.last_retried_error())
+    }
+
+    /// Commits the processed offsets and leaves the group.
+    pub async fn close(&mut self) -> Result<(), ClientError> {
+        match self.consumer.take() {
+            Some(consumer) => consumer.close().await,
+            None => Ok(()),
+        }
+    }
+}
