@@ -93,10 +93,7 @@ impl Connect {
 
     fn invalid_properties(&self, reason: &dyn std::fmt::Display) -> Failure {
         let path = self.command_config.as_deref().unwrap_or(Path::new("")).display();
-        Failure::usage(
-            format!("--command-config {path}: {reason}"),
-            format!("ottla topics list --command-config {path}"),
-        )
+        Failure::usage(format!("--command-config {path}: {reason}"), "")
     }
 
     /// An address such as `SSL://host:port` is never contacted in plaintext.

@@ -7,7 +7,6 @@ pub mod lines;
 mod sent;
 
 use std::collections::VecDeque;
-use std::io::BufReader;
 
 use bytes::Bytes;
 use clap::{Args, ValueEnum};
@@ -17,7 +16,6 @@ use env::machine::Machine;
 use model::{PartitionIndex, TimestampMs};
 use records::{Compression, Header};
 use serde_json::Value;
-use tokio::sync::mpsc;
 
 use crate::connect::{Connect, GRACE};
 use crate::failure::{self, Failure, Outcome, note};
@@ -25,14 +23,10 @@ use crate::output::counted;
 use crate::shell::quote;
 use crate::topics::key_value;
 use crate::{base64, escapes};
-use lines::{LineError, Lines};
+use lines::{LineError, read_lines};
 use sent::Sent;
 
 const HELP: &str = "ottla produce --help";
-/// How much of the input is read at once.
-const READ_BYTES: usize = 64 << 10;
-/// The most reads whose lines are queued for sending.
-const READS_AHEAD_MAX: usize = 4;
 /// The most that one byte takes in a JSON string, as `\u0000`.
 const JSON_ESCAPE_BYTES: usize = 6;
 /// The most bytes of a JSON line other than its key, value and headers.
@@ -271,29 +265,6 @@ async fn send_all(
         }
     }
     Ok(None)
-}
-
-/// Reads lines ahead on a thread that ends with the input.
-pub fn read_lines(line_bytes_max: usize) -> mpsc::Receiver<Result<Vec<Vec<u8>>, LineError>> {
-    let (sender, receiver) = mpsc::channel(READS_AHEAD_MAX);
-    std::thread::spawn(move || {
-        let input = BufReader::with_capacity(READ_BYTES, std::io::stdin().lock());
-        let mut input = Lines::new(input, line_bytes_max);
-        loop {
-            let mut lines = Vec::new();
-            let read = input.read(&mut lines);
-            if !lines.is_empty() && sender.blocking_send(Ok(lines)).is_err() {
-                return;
-            }
-            match read {
-                Ok(true) => {}
-                Ok(false) => return,
-                // The command may have exited already.
-                Err(error) => return drop(sender.blocking_send(Err(error))),
-            }
-        }
-    });
-    receiver
 }
 
 impl Produce {

@@ -21,6 +21,7 @@ use crate::connect::Connect;
 use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, counted, join};
 use crate::precheck;
+use crate::shell;
 use crate::size::{format_bytes, parse_bytes};
 use crate::time::parse_duration;
 use crate::topics::report_outcomes;
@@ -271,9 +272,12 @@ async fn generate(
     });
     let moves = balance(&placed.collect(), &nodes);
     let moves = moves.map_err(|TooFewBrokers { partition: tp, replication_factor, brokers }| {
-        let message =
-            format!("{tp} needs {replication_factor} replicas, but only {brokers} brokers are available");
-        Failure::new(message, "ottla reassign plan --all-topics --replication-factor 1")
+        let message = format!(
+            "{tp} needs {}, but can use only {}",
+            counted(replication_factor, "replica"),
+            counted(brokers, "broker")
+        );
+        Failure::new(message, "ottla nodes list")
     })?;
     scope.extend(moves.targets);
     Ok(scope)
@@ -327,7 +331,7 @@ async fn plan(client: &Client<Machine>, args: &Plan) -> Outcome {
         format_bytes(Some(copied_bytes))
     ));
     if let Some(path) = &args.save {
-        note(&format!("to execute it: ottla reassign execute {}", path.display()));
+        note(&format!("to execute it: ottla reassign execute {}", shell::path(path)));
     }
     Ok(0)
 }

@@ -25,6 +25,11 @@ pub fn join<T: AsRef<str>>(words: impl IntoIterator<Item = T>) -> String {
     words.into_iter().map(|word| quote(word.as_ref())).collect::<Vec<_>>().join(" ")
 }
 
+/// A path as one word.
+pub fn path(path: &std::path::Path) -> String {
+    quote(&path.to_string_lossy())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

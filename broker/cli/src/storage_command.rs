@@ -19,6 +19,7 @@ use wire::MetadataRecord;
 
 use crate::failure::{self, Failure, Outcome};
 use crate::output::{self, OutputArgs, Row, View, join};
+use crate::shell;
 use config::Config;
 use format::FormatArgs;
 
@@ -76,7 +77,7 @@ async fn info(env: Machine, args: Info) -> Outcome {
     let mut is_healthy = true;
     for dir in dirs {
         let unreadable = |error: &dyn std::fmt::Display| {
-            Failure::new(error.to_string(), format!("ls -la {}", dir.display()))
+            Failure::new(error.to_string(), format!("ls -la {}", shell::path(&dir)))
         };
         let path = dir.display().to_string();
         let Some(meta) = MetaProperties::read(&env, &dir).await.map_err(|error| unreadable(&error))? else {

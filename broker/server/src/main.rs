@@ -55,7 +55,8 @@ fn main() -> ExitCode {
                 eprintln!("ottla-broker: {failure}");
             }
             // Kafka's script has one exit code for all errors.
-            let is_kafkas_script = std::env::args_os().next().is_some_and(|name| name == "kafka-server-start");
+            let is_kafkas_script =
+                std::env::args_os().next().is_some_and(|name| name == "kafka-server-start");
             ExitCode::from(if is_kafkas_script { 1 } else { failure.code as u8 })
         }
     }

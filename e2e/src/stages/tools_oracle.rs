@@ -84,7 +84,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         if SCRIPTS.contains(&step.tool.as_str()) {
             checks.that(
                 format_args!("{}, as a script", step.name),
-                step.normalized(&of_tool) == step.normalized(&of_script),
+                step.of_script(&of_tool) == step.of_script(&of_script),
                 format_args!("Kafka's tool:\n{of_tool}\nthe script:\n{of_script}"),
             );
         }
@@ -187,6 +187,18 @@ impl Side {
 }
 
 impl Step {
+    /// The parts of a script's output that must be equal. Its errors have no stack trace.
+    fn of_script(&self, printed: &str) -> Vec<String> {
+        match self.is_error {
+            true => [printed.split(':').next(), printed.lines().last()]
+                .into_iter()
+                .flatten()
+                .map(str::to_owned)
+                .collect(),
+            false => self.normalized(printed),
+        }
+    }
+
     /// The parts of the output that must be equal.
     fn normalized(&self, printed: &str) -> Vec<String> {
         let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");

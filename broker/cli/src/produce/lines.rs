@@ -2,7 +2,14 @@
 //!
 //! A line is returned as soon as its first terminator byte arrives, and memory is bounded by the line limit.
 
-use std::io::{self, BufRead};
+use std::io::{self, BufRead, BufReader};
+
+use tokio::sync::mpsc;
+
+/// How much of the input is read at once.
+const READ_BYTES: usize = 64 << 10;
+/// The most reads whose lines are queued for sending.
+const READS_AHEAD_MAX: usize = 4;
 
 /// Why the input cannot be read any further.
 #[derive(Debug)]
@@ -61,9 +68,32 @@ impl<R: BufRead> Lines<R> {
     }
 }
 
+/// Reads lines ahead on a thread that ends with the input.
+pub fn read_lines(line_bytes_max: usize) -> mpsc::Receiver<Result<Vec<Vec<u8>>, LineError>> {
+    let (sender, receiver) = mpsc::channel(READS_AHEAD_MAX);
+    std::thread::spawn(move || {
+        let input = BufReader::with_capacity(READ_BYTES, std::io::stdin().lock());
+        let mut input = Lines::new(input, line_bytes_max);
+        loop {
+            let mut lines = Vec::new();
+            let read = input.read(&mut lines);
+            if !lines.is_empty() && sender.blocking_send(Ok(lines)).is_err() {
+                return;
+            }
+            match read {
+                Ok(true) => {}
+                Ok(false) => return,
+                // The command may have exited already.
+                Err(error) => return drop(sender.blocking_send(Err(error))),
+            }
+        }
+    });
+    receiver
+}
+
 #[cfg(test)]
 mod tests {
-    use std::io::{BufReader, Read};
+    use std::io::Read;
 
     use super::*;
 

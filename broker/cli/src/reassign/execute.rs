@@ -18,6 +18,7 @@ use crate::connect::{GRACE, waiting_for};
 use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::counted;
 use crate::precheck;
+use crate::shell;
 
 /// How often --wait polls.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -96,7 +97,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
     note(&format!("moving {}", counted(affected.replicas.len(), "partition")));
     if !args.wait.wait {
         note(&match args.plan.as_ref().filter(|_| !relocated.is_empty()) {
-            Some(path) => format!("to see the progress: ottla reassign verify {}", path.display()),
+            Some(path) => format!("to see the progress: ottla reassign verify {}", shell::path(path)),
             None => "to see the progress: ottla reassign status".to_owned(),
         });
         return Ok(0);
@@ -118,7 +119,7 @@ async fn target(client: &Client<Machine>, args: &Execute) -> Result<(Target, Vec
         let message = format!("--save-current would overwrite the plan {}", path.display());
         return Err(Failure::usage(
             message,
-            format!("ottla reassign execute {} --save-current back.json", path.display()),
+            format!("ottla reassign execute {} --save-current back.json", shell::path(path)),
         ));
     }
     Ok((file::plan(path, content)?, problems))
@@ -166,8 +167,11 @@ async fn start(
     let targets = reassigned.iter().map(|(tp, replicas)| (tp.clone(), Some(replicas.clone()))).collect();
     let errors: Vec<_> =
         precheck::errors(client.alter_partition_reassignments(&targets, true).await).collect();
-    let accepted =
-        format!("{} of {} reassignments were accepted", reassigned.len() - errors.len(), reassigned.len());
+    let accepted = format!(
+        "{} of {} accepted",
+        reassigned.len() - errors.len(),
+        counted(reassigned.len(), "reassignment")
+    );
     precheck::fail_on(errors, &accepted)
 }
 

@@ -8,6 +8,7 @@ use credentials::text;
 use super::format::{self, Content, Parsed, Target};
 use crate::failure::{Failure, note};
 use crate::precheck;
+use crate::shell;
 
 /// The largest file.
 const FILE_BYTES_MAX: u64 = 32 << 20;
@@ -61,7 +62,7 @@ pub fn plan(path: &Path, content: Content) -> Result<Target, Failure> {
         Content::Plan(target) => Ok(target),
         Content::Topics(_) => Err(Failure::new(
             format!("{} is a list of topics to move, not a plan", path.display()),
-            format!("ottla reassign plan --topics-file {} --save plan.json", path.display()),
+            format!("ottla reassign plan --topics-file {} --save plan.json", shell::path(path)),
         )),
     }
 }
@@ -72,7 +73,7 @@ pub fn topics(path: &Path) -> Result<Vec<String>, Failure> {
         Content::Topics(topics) => Ok(topics),
         Content::Plan(_) => Err(Failure::new(
             format!("{} is a plan, not a list of topics to move", path.display()),
-            format!("ottla reassign execute {}", path.display()),
+            format!("ottla reassign execute {}", shell::path(path)),
         )),
     }
 }
@@ -82,7 +83,7 @@ pub fn write(path: &Path, target: &Target) -> Result<(), Failure> {
         let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
         Failure::new(
             format!("cannot write {}: {error}; {UNCHANGED}", path.display()),
-            format!("ls -ld {}", parent.display()),
+            format!("ls -ld {}", shell::path(parent)),
         )
     })
 }

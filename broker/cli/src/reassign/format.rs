@@ -214,7 +214,7 @@ fn log_dirs(entry: &Value, replica_count: usize) -> Result<Vec<&str>, String> {
     match paths {
         Some(paths) if paths.len() == replica_count => Ok(paths),
         _ => Err(format!(
-            "must have one path or \"{ANY_LOG_DIR}\" in \"log_dirs\" for each of its {replica_count} replicas, not {}",
+            "must have one path or \"{ANY_LOG_DIR}\" in \"log_dirs\" for each replica ({replica_count}), not {}",
             excerpt(&entry["log_dirs"])
         )),
     }

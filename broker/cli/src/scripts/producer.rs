@@ -17,8 +17,7 @@ pub use options::Options;
 use super::{Error, print};
 use crate::failure::note;
 use crate::output::counted;
-use crate::produce::lines::LineError;
-use crate::produce::read_lines;
+use crate::produce::lines::{LineError, read_lines};
 use line_format::LineFormat;
 use options::Partitioner;
 

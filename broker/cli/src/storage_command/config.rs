@@ -22,10 +22,7 @@ impl Config {
         let Some(path) = path else { return Ok(Config::default()) };
         match File::open(path).map_err(PropertiesError::from).and_then(properties::read) {
             Ok(properties) => Ok(Config { path: Some(path.to_owned()), properties }),
-            Err(error) => {
-                let path = path.display();
-                Err(Failure::new(format!("{path}: {error}"), format!("ls -l {path}")))
-            }
+            Err(error) => Err(Failure::new(format!("{}: {error}", path.display()), "")),
         }
     }
 

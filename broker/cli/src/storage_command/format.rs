@@ -12,6 +12,7 @@ use super::config::Config;
 use super::quorum::QuorumArgs;
 use super::{FORMAT_HELP, features, scram};
 use crate::failure::{Failure, Outcome, note};
+use crate::shell;
 
 /// Format the log directories of a node before its first start.
 #[derive(Debug, Args)]
@@ -97,8 +98,9 @@ pub async fn apply(env: &Machine, args: FormatArgs) -> Result<(Format, Vec<PathB
             FormatError::OtherCluster { dir, .. } | FormatError::OtherNode { dir, .. } => Some(dir),
             FormatError::NoMetadataVersion | FormatError::File(_) => None,
         };
-        let next = dir
-            .map_or(FORMAT_HELP.to_owned(), |dir| format!("ottla storage info --log-dir {}", dir.display()));
+        let next = dir.map_or(FORMAT_HELP.to_owned(), |dir| {
+            format!("ottla storage info --log-dir {}", shell::path(dir))
+        });
         Failure::new(error.to_string(), next)
     })?;
     if formatted.is_empty() && !credentials.is_empty() {

@@ -35,10 +35,7 @@ pub(super) fn holds_state(topic: &str) -> bool {
 
 /// Warns about those of `topics` that hold state. If there are any, asks `question` on a terminal, and returns whether
 /// the user has declined.
-pub fn is_deletion_declined<'a>(
-    topics: impl IntoIterator<Item = &'a str>,
-    question: Option<&str>,
-) -> bool {
+pub fn is_deletion_declined<'a>(topics: impl IntoIterator<Item = &'a str>, question: Option<&str>) -> bool {
     let internal: Vec<_> = topics.into_iter().filter_map(|topic| Some((topic, contents(topic)?))).collect();
     for (topic, contents) in &internal {
         note(&format!(

@@ -86,7 +86,7 @@ fn every_invalid_entry_is_reported() {
         [
             "a-1 has no replicas",
             "a-2 lists broker 1 more than once",
-            r#"a-2 must have one path or "any" in "log_dirs" for each of its 2 replicas, not ["any"]"#,
+            r#"a-2 must have one path or "any" in "log_dirs" for each replica (2), not ["any"]"#,
             "a-2 is listed more than once",
         ]
     );
