@@ -2,10 +2,12 @@
 //! the error shows the same command in Ottla's form.
 //!
 //! [`routes`] finds the command, [`entities`] reorders the arguments of `kafka-configs`, and [`flags`] converts each flag.
+//! [`links`] names the script for what Ottla's own commands cannot do.
 
 mod entities;
 mod flags;
 mod line;
+mod links;
 mod properties;
 mod routes;
 #[cfg(test)]
@@ -30,6 +32,9 @@ pub fn explain(arguments: &[String]) -> Option<Failure> {
     let mut root = crate::Cli::command();
     root.build();
     let mut words = with_connection_last(arguments);
+    if let Some(failure) = links::for_action(&words) {
+        return Some(failure);
+    }
     let is_rpk = routes::is_rpk(&words);
     let is_routed = routes::rewrite(&mut words, &root) | entities::rewrite(&mut words);
     let (mut path, mut command) = (Vec::new(), &root);
@@ -49,6 +54,11 @@ pub fn explain(arguments: &[String]) -> Option<Failure> {
     }
     let mut line = Line::new(&path, command, is_rpk);
     let is_converted = flags::convert(words, &mut line) || is_routed;
+    if let Some(failure) = links::for_pattern(&line, is_converted) {
+        return Some(failure);
+    }
+    let script = links::script_for_unsupported(&line);
+    let is_converted = is_converted || script.is_some() && !line.unsupported.is_empty();
     let words = line.words();
     let refusal = root.clone().try_get_matches_from(&words).err();
     let refusal = refusal.filter(|error| error.kind() != ErrorKind::DisplayHelp && !line.has_placeholder);
@@ -57,19 +67,25 @@ pub fn explain(arguments: &[String]) -> Option<Failure> {
     }
     let (form, remarks) =
         (shell::join(&words), line.remarks.iter().flat_map(|remark| ["; ", remark]).collect::<String>());
+    let refused = |message: String, script: Option<&str>| match script {
+        Some(script) => links::with_link(&format!("{message}; {script} takes Kafka's flags"), script),
+        None => Failure::usage(message, &help),
+    };
     // A command that would do something else than the one that was typed is not offered for pasting.
     Some(match (&line.unsupported[..], refusal) {
         ([], None) => Failure::usage(format!("Ottla writes this command differently{remarks}"), form),
         ([], Some(error)) => {
             let reason = failure::from_usage(&error.render().to_string(), &name).message;
-            Failure::usage(format!("Ottla's form is `{form}`, but: {reason}{remarks}"), help)
+            let message = format!("Ottla's form is `{form}`, but: {reason}{remarks}");
+            // Such as a second group or topic, where Ottla's command takes one.
+            refused(message, script.filter(|_| error.kind() == ErrorKind::UnknownArgument))
         }
         (unsupported, _) => {
             let message = format!(
                 "'{name}' has no equivalent of {}{remarks}; the rest is `{form}`",
                 unsupported.join(", ")
             );
-            Failure::usage(message, help)
+            refused(message, script)
         }
     })
 }

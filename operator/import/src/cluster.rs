@@ -8,7 +8,7 @@ use crate::checks::{Checks, Scope};
 use crate::field::{Field, Source, object};
 use crate::inventory::Inventory;
 use crate::selector::Context;
-use crate::{config, defaults, listeners, metadata, pools};
+use crate::{client_certificates, config, defaults, listeners, metadata, pools};
 
 /// The `KafkaCluster` for a `Kafka` and its node pools.
 pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, checks: &dyn Checks) -> Value {
@@ -23,6 +23,7 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, chec
     let pools = pools::convert(source, inventory.pools_of(source), context, rack["topologyKey"].as_str());
     let listeners = listeners::convert(&kafka, &pools.node_ids, context);
     note_identity(source, &listeners);
+    client_certificates::note_cluster(source, inventory);
     note_disruption_budget(&kafka.get("template").get("podDisruptionBudget"));
     let is_before_kafka_4 = match kafka.get("version").peek().as_str() {
         Some(version) => version.starts_with("2.") || version.starts_with("3."),

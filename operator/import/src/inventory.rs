@@ -41,6 +41,8 @@ pub(crate) struct Inventory<'a> {
     pub(crate) remaining: Vec<Labels>,
     /// The `Kafka` resources.
     pub(crate) clusters: Vec<&'a Source>,
+    /// The `KafkaUser` resources.
+    pub(crate) users: Vec<&'a Source>,
     /// The node pools, by their namespace and cluster.
     pub(crate) node_pools: BTreeMap<(&'a str, Option<&'a str>), Vec<&'a Source>>,
 }
@@ -99,6 +101,7 @@ impl<'a> Inventory<'a> {
         for source in sources {
             match source.strimzi_kind() {
                 Some("Kafka") => inventory.add_cluster(source),
+                Some("KafkaUser") => inventory.users.push(source),
                 Some("KafkaMirrorMaker2") => inventory.add_links(source),
                 Some("KafkaConnect") => {
                     inventory.remaining.push(strimzi_labels(source, "connect", "kafka-connect"))

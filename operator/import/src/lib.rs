@@ -4,6 +4,7 @@
 //! client that the original refuses for lack of credentials or rights.
 
 mod checks;
+mod client_certificates;
 mod cluster;
 mod config;
 mod defaults;

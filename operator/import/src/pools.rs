@@ -239,31 +239,41 @@ fn legacy_pool<'a>(source: &'a Source, name: &'a str, role: &str, spec: Field<'a
 fn storage<'a>(storage: &Field<'a>, delete_claims: &mut Vec<Field<'a>>) -> Value {
     let is_jbod = storage.get("type").text() == Some("jbod");
     let volumes = if is_jbod { storage.get("volumes").items() } else { vec![storage.clone()] };
-    let (mut sizes, mut classes) = (Vec::new(), Vec::new());
+    let (mut sizes, mut classes, mut ephemeral) = (Vec::new(), Vec::new(), Vec::new());
     for volume in volumes.iter().filter(|volume| volume.exists()) {
         volume.get("id").mark();
         if volume.get("type").text() == Some("ephemeral") {
-            let size = volume.get("sizeLimit").text().unwrap_or(DEFAULT_SIZE);
-            volume.changed(format!("Ottla has no ephemeral storage: each node gets a PVC of {size}"));
-            sizes.push(size.into());
+            sizes.push(volume.get("sizeLimit").text().unwrap_or(DEFAULT_SIZE).into());
+            ephemeral.push(volume);
         } else {
             sizes.push(volume.get("size").take());
             classes.push(volume.get("class").take());
             delete_claims.push(volume.get("deleteClaim"));
         }
     }
-    let bytes = |size: &&Value| size.as_str()?.parse::<Quantity>().ok().map(|size| size.bytes());
+    let text = |size: &Value| size.as_str().map_or_else(|| size.to_string(), str::to_owned);
+    let bytes = |size: &Value| text(size).parse::<Quantity>().ok().map(|size| size.bytes());
+    let largest = sizes.iter().max_by_key(|size| bytes(size)).cloned().unwrap_or_default();
+    for volume in ephemeral {
+        let size = text(&largest);
+        volume.changed(match volumes.len() {
+            1 => format!("Ottla has no ephemeral storage: each node gets a PVC of {size}"),
+            count => format!(
+                "Ottla has no ephemeral storage: each node gets {count} PVCs of {size}, one for this volume"
+            ),
+        });
+    }
     let differ = |values: &[Value]| values.windows(2).any(|pair| pair[0] != pair[1]);
     if differ(&classes) {
         storage.get("type").needs_edit(
             "a node's volumes have one StorageClass, and the result has that of the first: check storage.class",
         );
     }
-    if differ(&sizes) {
+    if sizes.iter().any(|size| bytes(size) != bytes(&largest)) {
         storage.changed("a node's volumes have one size: they all get the largest");
     }
     object([
-        ("size", sizes.iter().max_by_key(bytes).cloned().unwrap_or_default()),
+        ("size", largest),
         ("class", classes.first().cloned().unwrap_or_default()),
         ("volumes", Some(volumes.len()).filter(|count| *count > 1).into()),
     ])

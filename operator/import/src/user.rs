@@ -4,10 +4,11 @@ use serde_json::Value;
 
 use crate::field::{Field, Source, merged, object};
 use crate::inventory::Inventory;
-use crate::metadata;
+use crate::{client_certificates, metadata};
 
 pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
     let spec = source.root().get("spec");
+    client_certificates::note_user(source, inventory);
     let authorization = spec.get("authorization");
     let acls = authorization.get("acls").items().iter().map(acl).collect();
     let quotas = ["producerByteRate", "consumerByteRate", "requestPercentage", "controllerMutationRate"];
@@ -27,7 +28,10 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
 fn authentication(field: &Field<'_>) -> Value {
     let reference = field.get("password").get("valueFrom").get("secretKeyRef").copy(&["name", "key"]);
     match field.get("type").peek().as_str() {
-        Some("tls") => field.changed("the user gets a new certificate, from the new cluster's clients CA"),
+        Some("tls") => field.changed(
+            "the user gets a new certificate, from the new cluster's clients CA, and the old one stops working: give \
+             its clients the new Secret",
+        ),
         Some("scram-sha-512") if reference.is_null() => field
             .changed("the user gets a new password: to keep the old one, see docs/operations/adopt-users.md"),
         _ => {}

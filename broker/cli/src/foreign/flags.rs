@@ -61,6 +61,7 @@ const RULES: &[(&str, &str, To)] = &[
     ("produce", "-k", With(values::rpk_key)),
     ("produce", "-H --header", With(values::rpk_header)),
     ("produce", "-t", Name),
+    ("produce,consume", "-f --format", With(values::record_format)),
     ("consume", "-t", With(values::kcat_topic)),
     ("consume", "-o --offset", With(values::start_offset)),
     ("consume", "--num -c", Value("--max-messages")),
@@ -86,6 +87,10 @@ const RULES: &[(&str, &str, To)] = &[
     ("acls", "--force", Nothing),
     ("users set", "-p --password --new-password", With(values::password)),
     ("users", "--new-username", Name),
+    ("quotas set", "--add", Names),
+    ("quotas set,quotas remove", "--name", With(values::quota_entity)),
+    ("quotas set,quotas remove", "--default", With(values::default_quota_entity)),
+    ("reassign execute", "-p --partition", With(values::moved_partition)),
     ("nodes unregister", "--id -i", Name),
     ("reassign", "--reassignment-json-file", Name),
     ("elect", "--all-topic-partitions", Switch("--all-topics")),
@@ -182,12 +187,19 @@ fn add_defaults(line: &mut Line) {
         line.remark(DRY_RUN);
     }
     match line.path.as_str() {
-        "consume" if line.is_rpk && !line.has_any("--offset --from-time -B") => {
-            line.switch("--from-beginning")
+        "consume" if line.is_rpk => add_rpk_consume_defaults(line),
+        "topics offsets" if line.is_rpk => {
+            line.remark("'ottla topics describe' shows the leaders and replicas")
+        }
+        "reassign execute" if line.is_rpk => {
+            line.names = vec!["FILE".to_owned()];
+            line.remark(
+                "it takes the partitions and their replicas in a file, which 'ottla reassign plan' writes",
+            );
         }
         "groups reset-offsets" if line.is_rpk && !line.has_any("--topic -t") => line.switch("--all-topics"),
         "users set" if !line.has_any("--password-file") => {
-            line.remark("it reads the password from standard input")
+            line.remark("it reads the password from standard input, or from --password-file")
         }
         "configs set" if line.is_rpk && line.names.len() == 4 && !line.names[2].contains('=') => {
             let pair = line.names.split_off(2).join("=");
@@ -195,5 +207,18 @@ fn add_defaults(line: &mut Line) {
         }
         "configs describe" if line.is_rpk => line.names.truncate(2),
         _ => {}
+    }
+}
+
+fn add_rpk_consume_defaults(line: &mut Line) {
+    if !line.has_start && !line.has_any("--offset --from-time -B") {
+        line.switch("--from-beginning");
+    }
+    // A group takes no --offset, and starts at the end by default.
+    if line.has_any("--group -g") {
+        line.remove("--offset", "latest");
+    }
+    if !line.has_format && !line.has_any("--output -o") {
+        line.remark("it prints only the values unless you add -o jsonl");
     }
 }

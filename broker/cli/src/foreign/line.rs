@@ -15,6 +15,10 @@ pub(super) struct Line<'a> {
     options: Vec<String>,
     /// Whether `parse.key` is true, and the value of `key.separator`, which needs that.
     pub key_parsing: (bool, Option<String>),
+    /// Whether the user has said where to start consuming, even in a way that has no equivalent.
+    pub has_start: bool,
+    /// Whether the user has chosen a format of the records.
+    pub has_format: bool,
     pub remarks: Vec<String>,
     /// The flags and properties without an equivalent. Their values may be secrets, and are not kept.
     pub unsupported: Vec<String>,
@@ -32,6 +36,8 @@ impl<'a> Line<'a> {
             partitions: Vec::new(),
             options: Vec::new(),
             key_parsing: (false, None),
+            has_start: false,
+            has_format: false,
             remarks: Vec::new(),
             unsupported: Vec::new(),
             has_placeholder: false,
@@ -58,6 +64,13 @@ impl<'a> Line<'a> {
     pub fn switch(&mut self, flag: &str) {
         if !self.has_any(flag) {
             self.push([flag]);
+        }
+    }
+
+    /// Removes `flag` if it has `value`.
+    pub fn remove(&mut self, flag: &str, value: &str) {
+        if let Some(at) = self.options.windows(2).position(|pair| pair == [flag, value]) {
+            self.options.drain(at..at + 2);
         }
     }
 

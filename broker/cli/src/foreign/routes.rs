@@ -7,7 +7,7 @@ use clap::Command;
 use super::is_among;
 
 const TOPICS: &str = "topics topic";
-const GROUPS: &str = "groups group consumer-groups consumer-group";
+pub(super) const GROUPS: &str = "groups group consumer-groups consumer-group";
 const ACLS: &str = "acls acl";
 const REASSIGN: &str = "reassign reassign-partitions";
 
@@ -16,6 +16,8 @@ const REASSIGN: &str = "reassign reassign-partitions";
 const ROUTES: &[(&str, &str, &str)] = &[
     (TOPICS, "produce", "produce"),
     (TOPICS, "consume", "consume"),
+    (TOPICS, "describe -p", "topics offsets"),
+    (TOPICS, "describe --print-partitions", "topics offsets"),
     (TOPICS, "ls", "topics list"),
     (TOPICS, "add-partitions", "topics alter"),
     (TOPICS, "alter-config", "topics alter"),
@@ -66,7 +68,16 @@ const ROUTES: &[(&str, &str, &str)] = &[
     ("cluster", "config get", "configs describe broker default --all"),
     ("cluster", "config set", "configs set broker default"),
     ("cluster", "config", "configs"),
+    ("cluster", "quotas alter --add", "quotas set"),
+    ("cluster", "quotas alter --delete", "quotas remove"),
+    ("cluster", "quotas alter", "quotas set"),
+    ("cluster", "quotas describe", "quotas list"),
     ("cluster", "quotas", "quotas"),
+    ("cluster", "partitions list", "topics describe"),
+    ("cluster", "partitions move", "reassign execute"),
+    ("cluster", "partitions move-status", "reassign status"),
+    ("cluster", "partitions", "reassign"),
+    ("container", "start", "up"),
     ("cluster", "txn describe-producers", "transactions producers"),
     ("cluster", "txn", "transactions"),
     ("cluster node broker brokers", "", "nodes"),
@@ -88,14 +99,14 @@ const ROUTES: &[(&str, &str, &str)] = &[
 
 /// Whether the command is rpk's, where some short flags have another meaning.
 pub(super) fn is_rpk(words: &VecDeque<String>) -> bool {
-    words.front().is_some_and(|first| is_among("topic group acl security cluster", first))
+    words.front().is_some_and(|first| is_among("topic group acl security cluster container", first))
 }
 
 /// Replaces the command at the start of `words` with Ottla's. Returns whether that has changed it.
 pub(super) fn rewrite(words: &mut VecDeque<String>, root: &Command) -> bool {
     let typed = words.clone();
     let Some(first) = words.pop_front() else { return false };
-    let first = first.trim_start_matches("kafka-").trim_end_matches(".sh");
+    let first = without_affixes(&first);
     let second = words.front().map_or("", String::as_str);
     let is_native =
         root.find_subcommand(first).is_some_and(|command| command.find_subcommand(second).is_some());
@@ -106,11 +117,16 @@ pub(super) fn rewrite(words: &mut VecDeque<String>, root: &Command) -> bool {
     *words != typed
 }
 
+/// `topics` for `kafka-topics.sh`.
+pub(super) fn without_affixes(script: &str) -> &str {
+    script.trim_start_matches("kafka-").trim_end_matches(".sh")
+}
+
 /// `words` without `selector`, if they have it.
 fn without(words: &VecDeque<String>, selector: &str) -> Option<VecDeque<String>> {
     let mut rest = words.clone();
     for part in selector.split_whitespace() {
-        let at = rest.iter().position(|word| word == part).filter(|at| *at == 0 || part.starts_with("--"))?;
+        let at = rest.iter().position(|word| word == part).filter(|at| *at == 0 || part.starts_with('-'))?;
         rest.remove(at);
     }
     Some(rest)

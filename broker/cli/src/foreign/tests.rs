@@ -43,6 +43,24 @@ topic create t -p3 -r 1 --brokers b:1 => topics create t -p3 -r 1 --bootstrap-se
 topic list -X brokers=b:1 => topics list --bootstrap-server b:1
 topic consume t -n 1 => consume t -n 1 --from-beginning
 topic consume t -o -5:end => consume t --offset -5 --exit-at-end
+topic consume t -o 2: => consume t --offset 2
+topic consume t -o :end => consume t --from-beginning --exit-at-end
+topic consume t -o -5 => consume t --offset -5
+topic consume t -o start => consume t --from-beginning
+topic consume t -o end => consume t --offset latest
+topic consume t -o end -g g => consume t -g g
+topic consume t -o @1795370400000 => consume t --from-time 1795370400000
+topic consume t -o @-1h: => consume t --from-time -1h
+topic consume t -o @:end => consume t --from-beginning --exit-at-end
+topic consume t -o @2026-11-22T18:00:00Z:end => consume t --from-time 2026-11-22T18:00:00Z --exit-at-end
+topic consume t -f %k=%v\n => consume t --keys --separator = --from-beginning
+topic describe t -p => topics offsets t
+topic describe --print-partitions t => topics offsets t
+topic produce t -f %k:%v\n => produce t --key-separator :
+topic produce t --format %v\n => produce t
+cluster quotas alter --add producer_byte_rate=1 --name client-id=c => quotas set producer_byte_rate=1 --client-id c
+cluster quotas alter --delete producer_byte_rate --default user => quotas remove producer_byte_rate --default-user
+cluster partitions move t -p 0:1,2 => reassign execute FILE
 topic produce t -k a -H b:c => produce t --key a --header b=c
 topic alter-config t --set a=1 --delete b => topics alter t --config a=1 --delete-config b
 topic add-partitions t --num 2 => topics alter t --partitions TOTAL
@@ -75,10 +93,69 @@ fn a_command_that_would_do_something_else_is_not_offered() {
         ("acls --remove --topic t --resource-pattern-type match", "no equivalent of --resource-pattern-type"),
         ("produce t --producer-property linger.ms=5", "no equivalent of the property linger.ms"),
         ("topics --create --partitions 3", "`ottla topics create --partitions 3`, but"),
-        ("groups --delete-offsets --group g", "needs one of these commands"),
+        ("groups --group g", "needs one of these commands"),
+        ("topic consume t -o 2:4", "the rest is `ottla consume t --offset 2`"),
+        ("topic consume t -o :4", "no equivalent of the end of the range :4"),
+        ("topic consume t -o +2", "the rest is `ottla consume t`"),
+        ("topic consume t -o @1h", "no equivalent of the position @1h"),
+        ("topic consume t -o @-2h:1h", "the rest is `ottla consume t --from-time -2h`"),
+        (
+            "topic consume t -o @2026-11-22T18:00:00Z:2026-11-23T18:00:00Z",
+            "--from-time 2026-11-22T18:00:00Z`",
+        ),
+        (r"topic produce t -f %p:%k:%v\n", "no equivalent of -f"),
     ] {
         let Failure { message, next, .. } = explained(typed).unwrap();
         assert!(message.contains(named) && next.ends_with(" --help"), "{typed}: {message}; {next}");
+    }
+}
+
+#[test]
+fn what_only_a_script_does_points_to_its_link() {
+    let delete_offsets = "offsets for a topic: use `kafka-consumer-groups --delete-offsets";
+    for (typed, named, script) in [
+        ("topics --delete --topic ord.*", "take no patterns", "kafka-topics"),
+        ("topics --list --topic a|b", "take no patterns", "kafka-topics"),
+        ("topic delete -r ord.*", "take no patterns", "kafka-topics"),
+        ("get-offsets --topic ord.*", "take no patterns", "kafka-get-offsets"),
+        ("consume --whitelist ord.*", "take no patterns", "kafka-console-consumer"),
+        ("groups --delete-offsets --group g --topic t", delete_offsets, "kafka-consumer-groups"),
+        ("group offset-delete g -t t:0", delete_offsets, "kafka-consumer-groups"),
+        ("groups delete g --topic=t", delete_offsets, "kafka-consumer-groups"),
+        ("groups --validate-regex a", "--validate-regex", "kafka-consumer-groups"),
+        ("groups reset-offsets g --all-topics --to-current", "--to-current", "kafka-consumer-groups"),
+        ("topics --describe --topics-with-overrides", "--topics-with-overrides", "kafka-topics"),
+        ("topics --list --topic t", "unexpected argument", "kafka-topics"),
+        ("configs --alter --topic t --add-config-file f", "--add-config-file", "kafka-configs"),
+        ("kafka-server-start.sh f", "starting a node", "kafka-server-start"),
+    ] {
+        let Failure { message, next, .. } = explained(typed).unwrap();
+        assert!(message.contains(named) && message.contains("ottla install-scripts"), "{typed}: {message}");
+        assert!(!message.contains("groups delete"), "{typed}: {message}");
+        assert_eq!(next, format!("{script} --help"), "{typed}");
+    }
+}
+
+#[test]
+fn each_row_of_the_docs_shows_its_command_and_flags() {
+    let page = include_str!("../../../../docs/migrate/commands.md");
+    let rows: Vec<&str> = page.lines().skip_while(|row| !row.starts_with("| List brokers")).collect();
+    assert!(rows.len() > 25);
+    for row in rows.into_iter().take_while(|row| row.starts_with('|')) {
+        let cells: Vec<&str> = row.split('|').collect();
+        for typed in [cells[2], cells[4]].into_iter().filter_map(|cell| cell.split('`').nth(1)) {
+            let failure = explained(&typed.replace('\'', "")).unwrap_or_else(|| panic!("{typed}"));
+            let text = format!("{} {}", failure.message, failure.next);
+            let is_shown = |form: &str| {
+                let is_name = |word: &&str| word.starts_with(|first: char| first.is_ascii_lowercase());
+                let command: Vec<&str> = form.split(' ').take_while(is_name).collect();
+                let has = |flag: &str| text.contains(flag) || text.contains(&format!(" {} ", &flag[1..3]));
+                text.contains(&format!("ottla {}", command.join(" ")))
+                    && form.split(' ').filter(|word| word.starts_with("--")).all(has)
+            };
+            assert!(cells[5].split('`').skip(1).step_by(2).any(is_shown), "{typed}: {text}");
+            assert!(!text.contains("no equivalent"), "{typed}: {text}");
+        }
     }
 }
 

@@ -82,22 +82,94 @@ pub(super) fn kcat_topic(line: &mut Line, topic: &str) -> bool {
     is_topic
 }
 
-/// The offsets of rpk and kcat. Ottla's `-o` is the output format.
+/// The offsets of rpk and kcat: `START`, `START:END`, and both as times after `@`. Ottla's `-o` is the output format.
 pub(super) fn start_offset(line: &mut Line, range: &str) -> bool {
-    let (start, stops_at_end) = range.strip_suffix(":end").map_or((range, false), |start| (start, true));
-    match start.strip_prefix("s@").or(start.strip_prefix('@')) {
-        Some(time) => line.push(["--from-time", time]),
-        None if is_among("start oldest beginning", start) || start.is_empty() && stops_at_end => {
-            line.switch("--from-beginning")
-        }
-        None if is_among("end newest", start) => line.push(["--offset", "latest"]),
-        None if start.parse::<i64>().is_ok() && !start.starts_with('+') => line.push(["--offset", start]),
-        None => return false,
+    let times = range.strip_prefix("s@").or(range.strip_prefix('@'));
+    let (start, end) = times.map_or_else(|| range.split_once(':').unwrap_or((range, "")), split_times);
+    let is_offset = |text: &str| text.parse::<i64>().is_ok() && !text.starts_with('+');
+    let mut is_known = true;
+    match start {
+        "" if !end.is_empty() => line.switch("--from-beginning"),
+        _ if times.is_some() && is_time(start) => line.push(["--from-time", start]),
+        "start" | "oldest" | "beginning" | "+0" => line.switch("--from-beginning"),
+        "end" | "newest" => line.push(["--offset", "latest"]),
+        _ if times.is_none() && is_offset(start) => line.push(["--offset", start]),
+        // Ottla's own values, and its users' mistakes.
+        _ if range.is_empty() || is_among("text json jsonl earliest latest", range) => return false,
+        _ if !line.is_rpk && !range.contains(['@', '+']) => return false,
+        _ => is_known = false,
     }
-    if stops_at_end {
+    line.has_start = true;
+    let range = crate::shell::quote(range);
+    if !is_known {
+        line.unsupported.push(format!("the position {range}"));
+        line.remark("it starts at --offset N, at --offset -N before the end, or at --from-time");
+    } else if end == "end" {
         line.switch("--exit-at-end");
+    } else if !end.is_empty() {
+        line.unsupported.push(format!("the end of the range {range}"));
+        line.remark("it stops with --max-messages or --exit-at-end");
     }
     true
+}
+
+/// Splits `START:END`, where a time of day has colons of its own and ends in `Z`.
+fn split_times(times: &str) -> (&str, &str) {
+    match times.split_once(':') {
+        Some((start, end)) if !start.contains('T') => (start, end),
+        _ => match times.find("Z:") {
+            Some(at) => (&times[..=at], &times[at + 2..]),
+            None => times.strip_suffix(":end").map_or((times, ""), |start| (start, "end")),
+        },
+    }
+}
+
+/// Whether `text` has the form of a Unix time, a date, or a duration before now.
+fn is_time(text: &str) -> bool {
+    match text.strip_prefix('-') {
+        Some(ago) => ago.parse::<u64>().is_err() && crate::time::parse_duration(ago).is_ok(),
+        None => text.split('-').next().is_some_and(|number| number.parse::<u64>().is_ok()),
+    }
+}
+
+/// rpk's formats with one record a line: a value, or a key and a value with text between them.
+pub(super) fn record_format(line: &mut Line, format: &str) -> bool {
+    line.has_format = true;
+    let is_consume = line.path == "consume";
+    if is_consume && format == "json" {
+        line.push(["-o", "jsonl"]);
+        return true;
+    }
+    let Some(before_value) = format.strip_suffix(r"%v\n").or(format.strip_suffix("%v\n")) else {
+        return false;
+    };
+    let is_text =
+        |text: &&str| !text.is_empty() && !text.contains(['%', '{', '}', '\n']) && !text.contains(r"\n");
+    match before_value.strip_prefix("%k").filter(is_text) {
+        Some(separator) if is_consume => line.push(["--keys", "--separator", separator]),
+        Some(separator) => line.push(["--key-separator", separator]),
+        None => return before_value.is_empty(),
+    }
+    true
+}
+
+/// `client-id=shop`.
+pub(super) fn quota_entity(line: &mut Line, entity: &str) -> bool {
+    let entity = entity.split_once('=').filter(|(kind, _)| is_among("user client-id", kind));
+    entity.inspect(|(kind, name)| line.push([&format!("--{kind}"), name])).is_some()
+}
+
+pub(super) fn default_quota_entity(line: &mut Line, kind: &str) -> bool {
+    let is_known = is_among("user client-id", kind);
+    if is_known {
+        line.switch(&format!("--default-{kind}"));
+    }
+    is_known
+}
+
+/// rpk's assignment is left out, because Ottla reads it from a file.
+pub(super) fn moved_partition(line: &mut Line, _: &str) -> bool {
+    line.is_rpk
 }
 
 pub(super) fn isolation_level(line: &mut Line, level: &str) -> bool {

@@ -45,3 +45,21 @@ fn warn(client: &Client<Machine>, name: &str, replicas: usize, configs: &BTreeMa
         note(&format!("warning: topic {name}: {risk}"));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn more_replicas_are_advised_only_if_there_are_brokers_for_them() {
+        for (replicas, brokers, min_isr, advice) in [
+            (3, 3, "3", "restart: set min.insync.replicas to 2"),
+            (2, 3, "3", "restart: set min.insync.replicas to 1"),
+            (3, 4, "3", "restart: use 4 replicas, or set min.insync.replicas to 2"),
+        ] {
+            let configs = [("min.insync.replicas".to_owned(), min_isr.to_owned())].into();
+            let warning = risks(replicas, brokers, &configs)[0].to_string();
+            assert!(warning.ends_with(advice), "{warning}");
+        }
+    }
+}

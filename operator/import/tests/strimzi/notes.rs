@@ -107,3 +107,38 @@ fn notes_give_the_true_reason() {
         ["TLSv1.2", "TLS_AES_256_GCM_SHA384"]
     );
 }
+
+#[test]
+fn a_client_certificate_that_nothing_reissues_needs_an_edit() {
+    let cluster = |spec: &str| kafka("authentication: {type: tls}", "", spec) + &nodes();
+    let managed = cluster("entityOperator: {userOperator: {}}");
+    let user = |kind: &str| document("KafkaUser", "u", &format!("authentication: {{type: {kind}}}"));
+    let (of_listener, of_user) = ("listeners[0].authentication.type", "spec.authentication.type");
+    for (input, field, expected) in [
+        (managed.clone() + &user("tls-external"), of_user, Outcome::NeedsEdit),
+        (user("tls-external"), of_user, Outcome::NeedsEdit),
+        (cluster(""), of_listener, Outcome::NeedsEdit),
+        (cluster("") + &user("tls"), of_listener, Outcome::Changed),
+        (managed.clone(), of_listener, Outcome::Changed),
+    ] {
+        let (outcome, message) = note_on(&input, field);
+        assert_eq!(outcome, expected, "{input}");
+        assert!(message.contains("new clients CA") && message.contains("shop-clients-ca-cert"), "{message}");
+    }
+    for input in [managed + &user("tls"), kafka("", "", "") + &nodes() + &user("tls-external")] {
+        assert_eq!(fields(&import(&input), Outcome::NeedsEdit), [""; 0], "{input}");
+    }
+}
+
+#[test]
+fn the_note_on_an_ephemeral_volume_has_the_size_of_the_result() {
+    for (claim, limit, size) in
+        [("100Gi", "", "100Gi"), ("1Gi", "", "10Gi"), ("1Gi", "sizeLimit: 2Gi", "2Gi")]
+    {
+        let volumes = format!("[{{type: persistent-claim, size: {claim}}}, {{type: ephemeral, {limit}}}]");
+        let jbod = format!("type: jbod, volumes: {volumes}");
+        let input = kafka("", "", "") + &nodes().replace("type: persistent-claim, size: 1Gi", &jbod);
+        assert!(note_on(&input, "volumes[1]").1.contains(&format!("2 PVCs of {size}")), "{input}");
+        assert_eq!(resources(&import(&input))[0]["spec"]["pools"][0]["storage"]["size"], size);
+    }
+}

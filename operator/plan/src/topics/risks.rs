@@ -24,6 +24,8 @@ pub enum Risk {
         min_isr: usize,
         /// The replication factor.
         replicas: usize,
+        /// The number of brokers.
+        broker_count: usize,
     },
     /// `min.insync.replicas` promises several copies on a single broker. It is capped at the replication factor.
     MinIsrCapped {
@@ -42,7 +44,7 @@ pub fn risks(replicas: usize, broker_count: usize, configs: &BTreeMap<String, St
     let replication = match replicas {
         1 if broker_count > 1 => Some(Risk::SingleReplica { broker_count }),
         1 if min_isr > 1 => Some(Risk::MinIsrCapped { min_isr }),
-        2.. if min_isr >= replicas => Some(Risk::NoSpareReplica { min_isr, replicas }),
+        2.. if min_isr >= replicas => Some(Risk::NoSpareReplica { min_isr, replicas, broker_count }),
         _ => None,
     };
     let is_unclean = value(UNCLEAN_ELECTION).is_some_and(|value| value.eq_ignore_ascii_case("true"));
@@ -58,13 +60,17 @@ impl fmt::Display for Risk {
                  while its broker restarts, and its records are lost with its disk: use {} replicas",
                 broker_count.min(3)
             ),
-            Risk::NoSpareReplica { min_isr, replicas } => write!(
-                f,
-                "{MIN_ISR} is {min_isr} and the replication factor is {replicas}, so writes with acks=all fail while \
-                 any replica is down, also in a rolling restart: use {} replicas, or set {MIN_ISR} to {}",
-                min_isr + 1,
-                replicas - 1
-            ),
+            Risk::NoSpareReplica { min_isr, replicas, broker_count } => {
+                write!(
+                    f,
+                    "{MIN_ISR} is {min_isr} and the replication factor is {replicas}, so writes with acks=all fail \
+                     while any replica is down, also in a rolling restart: "
+                )?;
+                if min_isr < broker_count {
+                    write!(f, "use {} replicas, or ", min_isr + 1)?;
+                }
+                write!(f, "set {MIN_ISR} to {}", replicas - 1)
+            }
             Risk::MinIsrCapped { min_isr } => write!(
                 f,
                 "{MIN_ISR} is {min_isr} but the replication factor is 1, so a write is acknowledged with only one \
@@ -93,8 +99,14 @@ mod tests {
             (1, 2, "1", "false", vec![SingleReplica { broker_count: 2 }]),
             (1, 3, "2", "false", vec![SingleReplica { broker_count: 3 }]),
             (1, 1, "2", "false", vec![MinIsrCapped { min_isr: 2 }]),
-            (2, 3, " 2", "false", vec![NoSpareReplica { min_isr: 2, replicas: 2 }]),
-            (3, 3, "4", "TRUE", vec![NoSpareReplica { min_isr: 4, replicas: 3 }, UncleanElection]),
+            (2, 3, " 2", "false", vec![NoSpareReplica { min_isr: 2, replicas: 2, broker_count: 3 }]),
+            (
+                3,
+                3,
+                "4",
+                "TRUE",
+                vec![NoSpareReplica { min_isr: 4, replicas: 3, broker_count: 3 }, UncleanElection],
+            ),
             (3, 3, "2", "true", vec![UncleanElection]),
         ] {
             let configs = [(MIN_ISR, min_isr), (UNCLEAN_ELECTION, unclean)];
