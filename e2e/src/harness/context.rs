@@ -145,6 +145,11 @@ impl Context {
         self.program("ottla-mirror")
     }
 
+    /// `ottla-registry`, built at the first call.
+    pub fn registry(&self) -> Result<PathBuf> {
+        self.program("ottla-registry")
+    }
+
     /// `ottla-operator`, built at the first call.
     pub fn operator(&self) -> Result<PathBuf> {
         self.program("ottla-operator")

@@ -11,12 +11,13 @@ use super::{process, require};
 
 pub const BUILD_LIMIT: Duration = Duration::from_secs(3000);
 /// The released programs, each with its package.
-pub const PROGRAMS: [(&str, &str); 5] = [
+pub const PROGRAMS: [(&str, &str); 6] = [
     ("ottla", "ottla-cli"),
     ("ottla-agent", "ottla-agent"),
     ("ottla-broker", "ottla-server"),
     ("ottla-mirror", "ottla-mirror"),
     ("ottla-operator", "ottla-reconciler"),
+    ("ottla-registry", "ottla-registry"),
 ];
 
 /// How programs are built. The profiles are defined in the workspace's `Cargo.toml`.
