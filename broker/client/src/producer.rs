@@ -19,7 +19,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::Env;
-use futures::future::join_all;
 use model::{Offset, PartitionIndex, TimestampMs, TopicPartition};
 use parking_lot::Mutex;
 use records::{Compression, Header};
@@ -128,14 +127,10 @@ impl Delivery {
     }
 
     /// Waits until the record is acknowledged or has failed.
-    pub async fn wait(mut self) -> Result<Delivered, ClientError> {
-        let result = match self.result.wait_for(Option::is_some).await {
-            Ok(result) => result.clone(),
-            Err(_) => None,
-        };
-        let acked = result.unwrap_or(Err(ClientError::ShutDown))?;
+    pub async fn wait(self) -> Result<Delivered, ClientError> {
+        let (acked, index) = accumulator::result_of(self.result, self.index).await?;
         Ok(Delivered {
-            offset: acked.base_offset.map(|base| base.plus(i64::from(self.index))),
+            offset: acked.base_offset.map(|base| base.plus(i64::from(index))),
             timestamp: acked.append_time.unwrap_or(self.timestamp),
             partition: self.partition,
         })
@@ -264,11 +259,7 @@ impl<E: Env> Producer<E> {
             state.accumulator.incomplete()
         };
         shared.wake.notify_one();
-        let completed = incomplete.into_iter().map(|mut result| async move {
-            // An error means that the producer was dropped, so the batch will never complete.
-            let _ = result.wait_for(Option::is_some).await;
-        });
-        join_all(completed).await;
+        accumulator::all_done(incomplete).await;
     }
 }
 

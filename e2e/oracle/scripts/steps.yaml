@@ -58,6 +58,9 @@
 - {run: console-producer --topic words --command-property max.request.size=10, input: "too large\n", stderr: 1 of 1 record not written}
 - {run: console-producer --topic words --command-property acks=7, stderr: acks=7}
 - {run: console-producer --topic words --command-property colour=red --socket-buffer-size 1, stderr: colour has no effect}
+- run: topics --create --topic small --config max.message.bytes=100
+- {run: console-producer --topic small --timeout 100, input: "1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n11\n12\n"}
+- run: console-consumer --topic small --partition 0 --offset 0 --max-messages 12 --timeout-ms 30000
 - {run: console-producer --topic made-by-producer --sync --timeout 0, input: "x\n"}
 - run: console-consumer --topic words --from-beginning --group fields --max-messages 7 --formatter-property print.timestamp=true --formatter-property print.partition=true --formatter-property print.offset=true --formatter-property print.epoch=true --formatter-property print.headers=true --formatter-property print.key=true
 - run: console-consumer --topic words --partition 0 --offset 4 --max-messages 2 --formatter-config {input}

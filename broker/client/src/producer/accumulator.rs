@@ -12,8 +12,11 @@
 //!   new producer epoch (for this partition only) and restart at sequence 0. Batches before the gap complete first, under
 //!   the old epoch. Batches after it that may have been written fail too, so that they are not written twice: a broker
 //!   that has lost the producer's state accepts them despite the gap.
+//! - A batch that is too large for its topic is split, and the halves take its place after such a gap.
 //!
 //! Without idempotence, one batch per partition is in flight, so retries keep the order but may write duplicates.
+
+mod split;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -23,11 +26,15 @@ use model::{ErrorCode, Instant, Offset, ProducerEpoch, ProducerId, TimestampMs, 
 use records::{BatchBuilder, Compression, increment_sequence};
 use tokio::sync::watch;
 
+pub(super) use split::{Completion, all_done, result_of};
+
 use crate::retry::backoff;
 use crate::{BrokerError, ClientError, ProducerRecord};
 
 /// The most batches of one partition in flight: brokers recognise a retry among the last five.
 pub(super) const IN_FLIGHT_MAX: usize = 5;
+/// The distance between the ids of new batches. The ids between them are for their halves, one for each record.
+const ID_STEP: u64 = 1 << 26;
 
 /// The part of the producer's configuration that the accumulator needs.
 #[derive(Clone, Debug)]
@@ -60,7 +67,7 @@ pub(super) enum Outcome {
     Unknown(ClientError),
 }
 
-pub(super) type BatchResult = Option<Result<Acked, ClientError>>;
+pub(super) type BatchResult = Option<Completion>;
 
 /// A batch to be sent.
 #[derive(Debug)]
@@ -162,7 +169,7 @@ impl Accumulator {
         }
         let batch = queue.collecting.get_or_insert_with(|| {
             wake = true;
-            self.next_id += 1;
+            self.next_id += ID_STEP;
             Batch::new(self.next_id, now)
         });
         if let Payload::Collecting(builder) = &mut batch.payload {
@@ -298,6 +305,10 @@ impl Accumulator {
                 // The broker has lost this producer's state and cannot detect duplicates, but this batch was never
                 // written.
                 ErrorCode::UnknownProducerId if is_first && !batch.maybe_written => Action::NewEpoch,
+                ErrorCode::MessageTooLarge if !batch.maybe_written => match batch.split() {
+                    Some(halves) => Action::Split(Box::new(halves)),
+                    None => Action::Failed(ClientError::Broker(error)),
+                },
                 code if code.is_retriable() => Action::Retry(ClientError::Broker(error)),
                 _ => Action::Failed(ClientError::Broker(error)),
             },
@@ -321,6 +332,15 @@ impl Accumulator {
                 queue.is_recovering = true;
                 queue.widen_gap(batch.id);
                 queue.reenqueue(batch);
+            }
+            Action::Split(halves) => {
+                let size_bytes = halves[0].payload.size_bytes().max(halves[1].payload.size_bytes());
+                self.config.batch_bytes_max = self.config.batch_bytes_max.min(size_bytes);
+                if batch.sequence.is_some() {
+                    queue.is_recovering = true;
+                    queue.widen_gap(batch.id);
+                }
+                halves.into_iter().for_each(|half| queue.reenqueue(half));
             }
             Action::Failed(error) => {
                 if batch.sequence.is_some() {
@@ -403,6 +423,8 @@ enum Action {
     Retry(ClientError),
     /// Retry under a new epoch.
     NewEpoch,
+    /// Send these halves instead.
+    Split(Box<[Batch; 2]>),
     Failed(ClientError),
 }
 
@@ -514,7 +536,7 @@ impl Batch {
 
     /// Publishes the batch's result, and returns the bytes that it had reserved.
     fn finish(self, result: Result<Acked, ClientError>) -> usize {
-        self.result.send_replace(Some(result));
+        self.result.send_replace(Some(Completion::Done(result)));
         self.reserved_bytes
     }
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::FutureExt;
 use model::{
     ErrorCode, Instant, Offset, PartitionIndex, ProducerEpoch, ProducerId, TimestampMs, TopicPartition,
 };
@@ -12,7 +13,7 @@ use proptest::prelude::*;
 use records::{BatchHeader, Compression, RecordIter, increment_sequence};
 use tokio::sync::watch;
 
-use super::accumulator::{Accumulator, AccumulatorConfig, Acked, BatchResult, Outcome, Outgoing};
+use super::accumulator::{Accumulator, AccumulatorConfig, Acked, BatchResult, Outcome, Outgoing, result_of};
 use crate::{BrokerError, ClientError, ProducerRecord};
 
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -76,7 +77,7 @@ enum Fault {
     ResponseLost,
     /// The broker does not lead the partition (any more).
     NotLeader,
-    /// The broker rejects this batch with a non-retriable error.
+    /// The broker rejects this batch as too large.
     Rejected,
     /// The broker has lost its producer state.
     ProducerStateLost,
@@ -119,6 +120,10 @@ struct World {
     deliveries: Vec<(TopicPartition, u64, u32, watch::Receiver<BatchResult>)>,
     /// A broker lost its producer state, so it may accept a duplicate through no fault of the producer.
     has_lost_producer_state: bool,
+}
+
+fn outcome(result: &watch::Receiver<BatchResult>, index: u32) -> Result<(Acked, u32), ClientError> {
+    result_of(result.clone(), index).now_or_never().expect("all batches are complete")
 }
 
 fn partition(index: u8) -> TopicPartition {
@@ -227,11 +232,11 @@ impl World {
         for (at, value, index, result) in &self.deliveries {
             let log = self.logs.get(at).map_or(&[][..], |log| &log.values);
             let count = log.iter().filter(|other| *other == value).count();
-            match result.borrow().as_ref().expect("all batches are complete") {
-                Ok(written) => {
+            match outcome(result, *index) {
+                Ok((written, index)) => {
                     assert!(count >= 1, "record {value} of {at} is acknowledged, but not in the log");
                     let base = written.base_offset.expect("these brokers always return the offset");
-                    acked.entry(at).or_default().push((base.0 + i64::from(*index), *value));
+                    acked.entry(at).or_default().push((base.0 + i64::from(index), *value));
                 }
                 Err(ClientError::Broker(_)) if !self.has_lost_producer_state => {
                     // Rejected, unless an earlier attempt succeeded and its response was lost.
@@ -298,8 +303,30 @@ fn a_rejected_batch_does_not_block_later_ones() {
     world.check();
     assert_eq!(world.logs[&partition(0)].values, [0, 2], "the last batch is sent under a new epoch");
     let results: Vec<bool> =
-        world.deliveries.iter().map(|(.., result)| result.borrow().as_ref().unwrap().is_ok()).collect();
+        world.deliveries.iter().map(|(.., index, result)| outcome(result, *index).is_ok()).collect();
     assert_eq!(results, [true, false, true]);
+}
+
+#[test]
+fn a_batch_that_is_too_large_is_written_in_halves() {
+    let mut world = World::new();
+    world.step(&Step::Append(0));
+    world.run_to_completion();
+    for step in [
+        Step::Append(0),
+        Step::Append(0),
+        Step::Wait(50),
+        Step::Drain,
+        Step::Append(0),
+        Step::Wait(50),
+        Step::Drain,
+    ] {
+        world.step(&step);
+    }
+    world.step(&Step::Respond(0, Fault::Rejected));
+    world.run_to_completion();
+    world.check();
+    assert_eq!(world.logs[&partition(0)].values, [0, 1, 2, 3]);
 }
 
 #[test]
@@ -329,9 +356,8 @@ fn records_that_wait_too_long_fail_with_what_they_waited_for() {
         prepare(&mut world.accumulator);
         world.now = world.now + DELIVERY_TIMEOUT;
         world.accumulator.expire(world.now);
-        let result = world.deliveries[0].3.borrow().clone();
-        match result {
-            Some(Err(ClientError::DeliveryTimeout { limit: DELIVERY_TIMEOUT, reason, .. })) => reason,
+        match outcome(&world.deliveries[0].3, 0) {
+            Err(ClientError::DeliveryTimeout { limit: DELIVERY_TIMEOUT, reason, .. }) => reason,
             other => panic!("{other:?}"),
         }
     };
