@@ -81,6 +81,12 @@ pub fn run(context: &Context) -> Result<Tally> {
         "kafka-server-start runs a broker that kafka-storage formatted",
         starts_a_broker(context, &scripts),
     );
+    if context.full() {
+        checks.check(
+            "kafka-console-consumer outlasts a restart of the only broker",
+            outlasts_a_restart(context, &scripts),
+        );
+    }
     Ok(checks.tally())
 }
 
@@ -153,6 +159,37 @@ impl Side {
         lines.push(format!("exit code {code}"));
         Ok(lines)
     }
+}
+
+fn outlasts_a_restart(context: &Context, scripts: &Scripts) -> Result<()> {
+    let broker = Broker::start(context, Kind::Ottla, &[])?;
+    let flags = ["--topic", "t", "--bootstrap-server", &broker.bootstrap()];
+    let produce = |line: &str| {
+        let mut command = Command::new(scripts.path("console-producer"));
+        process::run_with_input("producer", command.args(flags).arg("--sync"), process::input(line)?, LIMIT)?
+            .success("producer")
+    };
+    let mut consumers = Vec::new();
+    for more in [&["--from-beginning"][..], &["--from-beginning", "--group", "g"]] {
+        let mut command = Command::new(scripts.path("console-consumer"));
+        consumers.push(Process::spawn(
+            "consumer",
+            command.args(flags).args(more),
+            &context.scratch("consumer")?.join("log"),
+        )?);
+    }
+    let all_print = |text: &str| {
+        let has_printed =
+            |consumer: &Process| std::fs::read_to_string(consumer.log()).is_ok_and(|log| log.contains(text));
+        process::wait_for(text, LIMIT, || Ok(consumers.iter().all(has_printed).then_some(())))
+    };
+    produce("first record\n")?;
+    all_print("first record")?;
+    let volume = broker.kill()?;
+    all_print("retrying")?;
+    let _restarted = volume.start(context, Kind::Ottla)?;
+    produce("second record\n")?;
+    all_print("second record")
 }
 
 fn starts_a_broker(context: &Context, scripts: &Scripts) -> Result<()> {

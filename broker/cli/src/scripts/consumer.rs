@@ -8,7 +8,7 @@ mod subscription;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::{Consumer, FetchedPartition};
+use client::{Consumer, FetchedPartition, RetryClass};
 use env::Env;
 use env::machine::Machine;
 use local::Signals;
@@ -23,6 +23,7 @@ use formatter::Formatter;
 use subscription::Subscription;
 
 const POLL_LIMIT: Duration = Duration::from_millis(500);
+const WARNING_INTERVAL: Duration = Duration::from_secs(30);
 /// How long committing and leaving the group may take.
 const CLOSE_LIMIT: Duration = Duration::from_secs(30);
 /// The exit code of a JVM after Ctrl-C.
@@ -40,6 +41,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         stored: BTreeMap::new(),
         count: 0,
         last_record: env.now(),
+        last_warning: None,
     };
     let result = loop {
         if reader.is_done() {
@@ -49,7 +51,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         tokio::select! {
             biased;
             () = signals.next() => break Err(Error::Exit(INTERRUPTED)),
-            stepped = reader.step(&env) => if let Err(error) = stepped { break Err(error) },
+            stepped = reader.step_or_wait(&env) => if let Err(error) = stepped { break Err(error) },
             () = idle => {
                 let cause = reader.subscription.last_error().map(|error| format!("; last error: {error}"));
                 note(&format!("no record within --timeout-ms{}", cause.unwrap_or_default()));
@@ -94,11 +96,27 @@ struct Reader {
     stored: BTreeMap<TopicPartition, Offset>,
     count: u64,
     last_record: Instant,
+    last_warning: Option<Instant>,
 }
 
 impl Reader {
     fn is_done(&self) -> bool {
         self.options.max_messages().is_some_and(|max| self.count >= max)
+    }
+
+    /// Like Kafka's consumer, it outlasts a cluster that is down.
+    async fn step_or_wait(&mut self, env: &Machine) -> Result<(), Error> {
+        match self.step(env).await {
+            Err(Error::Client(error)) if error.is_timeout() || error.retry_class() != RetryClass::Never => {
+                if self.last_warning.is_none_or(|at| env.now().saturating_since(at) >= WARNING_INTERVAL) {
+                    note(&format!("warning: {error}; retrying"));
+                    self.last_warning = Some(env.now());
+                }
+                env.sleep(POLL_LIMIT).await;
+                Ok(())
+            }
+            result => result,
+        }
     }
 
     /// Polls once, and prints the records. Cancel-safe: nothing waits between the two.

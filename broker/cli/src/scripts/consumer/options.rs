@@ -149,7 +149,11 @@ impl Options {
                 config.connection.client_id = "console-consumer".to_owned();
             }
         })?;
-        settings.warn_of_unused("this consumer does not have it, or only with --group");
+        settings.warn_of_unused(if group.is_some() {
+            "this consumer does not have it"
+        } else {
+            "this consumer does not have it, or only with --group"
+        });
         Ok(Subscription::new(client, wanted, config, group, commits))
     }
 

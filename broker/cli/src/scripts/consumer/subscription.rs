@@ -63,18 +63,11 @@ impl Subscription {
         let env = self.client.env().clone();
         while self.consumer.is_none() || self.next_check.is_some_and(|at| at <= env.now()) {
             env.sleep(self.next_check.map_or(Duration::ZERO, |at| at.saturating_since(env.now()))).await;
-            match self.look_up().await {
-                Ok(partitions) if partitions.is_empty() && self.next_check.is_none() => {
-                    note("waiting for a matching topic or partition")
-                }
-                Ok(partitions) if partitions != self.partitions => self.restart(partitions).await?,
-                Ok(_) => {}
-                // Like Kafka's consumer, it waits for a cluster that is down.
-                Err(Error::Client(error)) if error.is_timeout() => {
-                    note(&format!("warning: {error}; retrying"));
-                    continue;
-                }
-                Err(error) => return Err(error),
+            let partitions = self.look_up().await?;
+            if partitions.is_empty() && self.next_check.is_none() {
+                note("waiting for a matching topic or partition");
+            } else if partitions != self.partitions {
+                self.restart(partitions).await;
             }
             let interval = if self.consumer.is_some() { CHECK_INTERVAL } else { CHECK_WHILE_EMPTY };
             self.next_check = Some(env.now() + interval.min(self.client.config().metadata_age_max));
@@ -113,9 +106,11 @@ impl Subscription {
     }
 
     /// Replaces the consumer by one of `partitions`, which continues where that was.
-    async fn restart(&mut self, partitions: BTreeSet<TopicPartition>) -> Result<(), Error> {
+    async fn restart(&mut self, partitions: BTreeSet<TopicPartition>) {
         let positions = self.consumer.as_ref().map(positions).unwrap_or_default();
-        self.close().await?;
+        if let Err(error) = self.close().await {
+            note(&format!("warning: the last offsets may not be committed: {error}"));
+        }
         let (client, mut config) = (self.client.clone(), self.config.clone());
         // All records of a partition that appeared later were written after the start.
         let is_later = self.next_check.is_some() && config.start == OffsetSpec::Latest;
@@ -146,7 +141,6 @@ impl Subscription {
             )),
         };
         self.partitions = partitions;
-        Ok(())
     }
 
     /// Marks the records before `next` as processed.
