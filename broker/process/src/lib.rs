@@ -1,5 +1,5 @@
 //! Process plumbing shared by the long-running programs (`ottla-broker`, `ottla-operator`, `ottla-agent`,
-//! `ottla-mirror`): logging, the HTTP endpoint, metrics encoding, the memory limit and fatal errors.
+//! `ottla-mirror`, `ottla-registry`): signals, logging, the HTTP endpoint, metrics encoding, the memory limit and fatal errors.
 //!
 //! Invariant: knows neither Kafka nor Kubernetes.
 
@@ -9,8 +9,10 @@ pub mod http;
 mod log;
 pub mod metrics;
 mod panic;
+mod signals;
 
 pub use cgroup::memory_limit_bytes;
 pub use failure::Failure;
 pub use log::{LogFilter, LogOptions};
 pub use panic::abort_on_panic;
+pub use signals::Signals;

@@ -5,7 +5,6 @@ mod files;
 mod link;
 mod metrics;
 mod reload;
-mod signals;
 mod status;
 
 use std::io::Write;
@@ -20,8 +19,8 @@ use tokio::sync::oneshot;
 pub use endpoint::HttpAddress;
 use files::Files;
 use link::Link;
+use process::Signals;
 use reload::Reloader;
-use signals::Signals;
 use status::Status;
 
 /// The exit codes of a failure.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::Notify;
 
+/// The requests to stop.
 pub struct Signals {
     terminate: Signal,
     interrupt: Signal,
@@ -13,6 +14,10 @@ pub struct Signals {
 }
 
 impl Signals {
+    /// Installs the handlers.
+    ///
+    /// # Errors
+    /// A handler or a thread cannot be created.
     pub fn new(stop_on_stdin_eof: bool) -> std::io::Result<Self> {
         let stdin_ended = stop_on_stdin_eof.then(|| Arc::new(Notify::new()));
         if let Some(ended) = stdin_ended.clone() {
