@@ -133,13 +133,7 @@ impl Tls {
 
     /// The server's end of a connection. The first read performs the handshake.
     pub(super) fn accept(&self, stream: TcpStream) -> io::Result<(TlsReader, TlsWriter)> {
-        let config = self
-            .configs
-            .load()
-            .server
-            .clone()
-            .ok_or_else(|| io::Error::other("a TLS listener needs a private key"))?;
-        let accept = TlsAcceptor::from(config).accept(Socket::new(stream)).into_fallible();
+        let accept = TlsAcceptor::from(self.server_config()?).accept(Socket::new(stream)).into_fallible();
         let (sender, receiver) = oneshot::channel();
         let deadline = Instant::now() + HANDSHAKE_LIMIT;
         let handshake = Handshake { accept: Box::new(accept), deadline, writer: sender };
@@ -162,6 +156,26 @@ impl Tls {
         stream: TcpStream,
     ) -> io::Result<impl AsyncRead + AsyncWrite + Send + Unpin + use<>> {
         self.handshake(host, stream).await
+    }
+
+    /// The server's end of a connection as a stream, for protocols other than Kafka's.
+    ///
+    /// # Errors
+    /// When the handshake fails, or takes too long.
+    pub async fn wrap_accepted(
+        &self,
+        stream: TcpStream,
+    ) -> io::Result<impl AsyncRead + AsyncWrite + Send + Unpin + use<>> {
+        let accept = TlsAcceptor::from(self.server_config()?).accept(stream);
+        timeout_at(Instant::now() + HANDSHAKE_LIMIT, accept).await?
+    }
+
+    fn server_config(&self) -> io::Result<Arc<ServerConfig>> {
+        self.configs
+            .load()
+            .server
+            .clone()
+            .ok_or_else(|| io::Error::other("a TLS listener needs a private key"))
     }
 
     async fn handshake(&self, host: &str, stream: TcpStream) -> io::Result<TlsStream<Socket>> {

@@ -1,0 +1,167 @@
+//! The registry's properties file. Keys that Confluent's registry has too are spelled as there.
+
+use std::path::Path;
+
+use credentials::{ClientProperties, TlsSettings};
+use env::machine::ClientAuth;
+use model::node_properties::{self, HostAndPort};
+use model::properties::{self, ConfigError, Properties, PropertiesError};
+use security::sasl::Mechanism;
+
+use crate::rules::compatibility;
+
+const KAFKA: &str = "kafkastore.";
+const LOGIN: &str = "authentication.";
+const OWN_KEYS: [&str; 6] = [
+    "listeners",
+    "schema.compatibility.level",
+    "kafkastore.bootstrap.servers",
+    "kafkastore.topic",
+    "kafkastore.topic.replication.factor",
+    "authentication.bootstrap.servers",
+];
+/// What may follow the prefix of a client, and for TLS stand alone.
+const TLS_KEYS: [&str; 2] = ["ssl.", "ottla.ssl."];
+const CLIENT_KEYS: [&str; 3] = ["security.protocol", "sasl.", "client.id"];
+
+/// The settings of a replica.
+#[derive(Debug)]
+pub struct Config {
+    /// Where the API listens; an empty host is all addresses.
+    pub address: HostAndPort,
+    /// With an `https` listener, its key store.
+    pub tls: Option<TlsSettings>,
+    /// How to reach the cluster.
+    pub kafka: ClientProperties,
+    /// The topic.
+    pub topic: String,
+    /// Of the topic, if the registry creates it; by default the number of brokers, up to three.
+    pub replication_factor: Option<i16>,
+    /// The compatibility level where none is set.
+    pub default_level: &'static str,
+    /// How callers are authenticated; without it, anyone may do anything.
+    pub login: Option<Login>,
+}
+
+/// The Kafka listener at which callers' passwords and rights are checked.
+#[derive(Debug)]
+pub struct Login {
+    /// Its address and TLS settings.
+    pub listener: ClientProperties,
+    /// Its mechanisms.
+    pub mechanisms: Vec<Mechanism>,
+}
+
+impl Config {
+    /// Reads a file. The error names it, and the line.
+    pub fn read(path: &Path) -> Result<Config, String> {
+        let properties = std::fs::File::open(path).map_err(PropertiesError::from).and_then(properties::read);
+        let properties = properties.map_err(|error| format!("{}: {error}", path.display()))?;
+        Self::from_properties(&properties).map_err(|error| format!("{}: {error}", path.display()))
+    }
+
+    fn from_properties(properties: &Properties) -> Result<Config, ConfigError> {
+        let invalid = |key: &str, reason: &str| ConfigError::at(properties, key, format!("{key}: {reason}"));
+        if let Some(key) = properties.keys().find(|key| !is_known(key)) {
+            return Err(invalid(key, "the registry has no such key; remove it"));
+        }
+        let value = |key: &str| properties.get(key).map(|property| property.value.clone());
+        let listeners = value("listeners").unwrap_or_else(|| "http://127.0.0.1:8081".to_owned());
+        let listener = listeners
+            .split_once("://")
+            .filter(|(scheme, rest)| matches!(*scheme, "http" | "https") && !rest.contains(','));
+        let (scheme, address) = listener
+            .and_then(|(scheme, rest)| Some((scheme, HostAndPort::parse(rest.trim_end_matches('/'))?)))
+            .ok_or_else(|| {
+                invalid("listeners", "must be one address such as http://127.0.0.1:8081 or https://:8081")
+            })?;
+        let tls = (scheme == "https").then(|| TlsSettings::read(&value, ClientAuth::None)).transpose();
+        let tls = tls.map_err(|error| invalid(error.key, &error.reason))?;
+        if tls.as_ref().is_some_and(|tls| !tls.has_keystore()) {
+            return Err(invalid("listeners", "https needs ssl.keystore.location"));
+        }
+        if properties.contains_key("ssl.client.auth") {
+            return Err(invalid(
+                "ssl.client.auth",
+                "callers log in with a password or a token, not with a certificate; remove it",
+            ));
+        }
+        let topic = value("kafkastore.topic").unwrap_or_else(|| "_schemas".to_owned());
+        model::validate_topic_name(&topic)
+            .map_err(|error| invalid("kafkastore.topic", &error.to_string()))?;
+        let key = "kafkastore.topic.replication.factor";
+        let replication_factor = value(key).map(|text| {
+            text.parse()
+                .ok()
+                .filter(|count| *count > 0)
+                .ok_or_else(|| invalid(key, "must be a positive number"))
+        });
+        let key = "schema.compatibility.level";
+        let level = compatibility::level(value(key).as_deref().unwrap_or("BACKWARD"))
+            .map_err(|error| invalid(key, &error.message))?;
+        Ok(Config {
+            address,
+            tls,
+            kafka: client(KAFKA, prefixed(properties, KAFKA))?,
+            topic,
+            replication_factor: replication_factor.transpose()?,
+            default_level: level,
+            login: properties
+                .keys()
+                .any(|key| key.starts_with(LOGIN))
+                .then(|| login(prefixed(properties, LOGIN)))
+                .transpose()?,
+        })
+    }
+}
+
+fn is_known(key: &str) -> bool {
+    let starts_with_any = |key: &str, starts: &[&str]| starts.iter().any(|start| key.starts_with(start));
+    let of_client = key.strip_prefix(KAFKA).or(key.strip_prefix(LOGIN));
+    OWN_KEYS.contains(&key)
+        || starts_with_any(of_client.unwrap_or(key), &TLS_KEYS)
+        || of_client.is_some_and(|key| starts_with_any(key, &CLIENT_KEYS))
+}
+
+fn prefixed(properties: &Properties, prefix: &str) -> Properties {
+    properties
+        .iter()
+        .filter_map(|(key, property)| Some((key.strip_prefix(prefix)?.to_owned(), property.clone())))
+        .collect()
+}
+
+fn client(prefix: &str, properties: Properties) -> Result<ClientProperties, ConfigError> {
+    let client = ClientProperties::read(&properties)
+        .map_err(|error| ConfigError { message: format!("{prefix}{}", error.message), ..error })?;
+    match client.bootstrap_servers {
+        Some(_) => Ok(client),
+        None => Err(ConfigError {
+            place: None,
+            message: format!("{prefix}bootstrap.servers is missing; set it to HOST:PORT of the brokers"),
+        }),
+    }
+}
+
+fn login(mut properties: Properties) -> Result<Login, ConfigError> {
+    let invalid =
+        |key: &str, reason: &str| ConfigError::at(&properties, key, format!("{LOGIN}{key}: {reason}"));
+    let mechanisms = node_properties::list(&properties, "sasl.mechanism").into_iter().map(str::parse);
+    let mechanisms: Vec<Mechanism> =
+        mechanisms.collect::<Result<_, String>>().map_err(|reason| invalid("sasl.mechanism", &reason))?;
+    if mechanisms.is_empty() {
+        return Err(invalid(
+            "sasl.mechanism",
+            "is missing; list the mechanisms of the listener, such as SCRAM-SHA-512",
+        ));
+    }
+    let transport =
+        match properties.get("security.protocol").map(|protocol| protocol.value.to_uppercase()).as_deref() {
+            Some("SASL_SSL") => "SSL",
+            Some("SASL_PLAINTEXT") => "PLAINTEXT",
+            _ => return Err(invalid("security.protocol", "must be SASL_SSL or SASL_PLAINTEXT")),
+        };
+    // The credentials are each caller's.
+    properties.retain(|key, _| !key.starts_with("sasl."));
+    properties::insert(&mut properties, "security.protocol", transport, properties::Place::CommandLine);
+    Ok(Login { listener: client(LOGIN, properties)?, mechanisms })
+}

@@ -1,0 +1,90 @@
+//! Schemas in responses. Strict clients fail on a field that they do not know, so each has only the fields that it
+//! must have, unless the client accepts more.
+
+use std::sync::Arc;
+
+use ::schemas::SchemaType;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::call::Call;
+use crate::error::Result;
+use crate::log::View;
+use crate::rules;
+use crate::store::{Content, Reference, Version};
+
+/// A schema, with as much about its version as the route has.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct SchemaReply<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub subject: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<i32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id: Option<i32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    guid: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    schema_type: Option<&'static str>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    references: &'a [Reference],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    metadata: Option<&'a Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rule_set: Option<&'a Value>,
+    pub schema: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_id: Option<i32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    deleted: Option<bool>,
+}
+
+impl Call {
+    pub fn content_reply<'a>(&self, content: &'a Content) -> SchemaReply<'a> {
+        SchemaReply {
+            subject: None,
+            version: None,
+            id: None,
+            guid: self.accepts_unknown.then(|| content.guid_text()),
+            schema_type: (self.accepts_unknown || content.kind != SchemaType::Avro)
+                .then(|| content.kind.name()),
+            references: &content.references,
+            metadata: content.metadata.as_deref(),
+            rule_set: content.rule_set.as_deref(),
+            schema: &content.text,
+            max_id: None,
+            deleted: None,
+        }
+    }
+
+    pub fn version_reply<'a>(&self, subject: &'a str, version: &'a Version) -> SchemaReply<'a> {
+        SchemaReply {
+            subject: Some(subject),
+            version: Some(version.number),
+            id: Some(version.id),
+            deleted: self.accepts_unknown.then_some(version.is_deleted),
+            ..self.content_reply(&version.content)
+        }
+    }
+
+    /// The text of a schema of `subject` in the form that the query's `format` names, if that is another.
+    pub async fn formatted(
+        &self,
+        view: &Arc<View>,
+        subject: &str,
+        content: &Arc<Content>,
+    ) -> Result<Option<String>> {
+        let Some(format) =
+            self.query("format").filter(|format| !format.is_empty() && content.kind != SchemaType::Json)
+        else {
+            return Ok(None);
+        };
+        let (format, subject, content) = (format.to_owned(), subject.to_owned(), Arc::clone(content));
+        let work = move |state: &_| {
+            Ok(rules::parse(state, &subject, content.kind, &content.text, &content.references)?
+                .formatted(&format))
+        };
+        self.app.log.compute(view, work).await
+    }
+}

@@ -1,0 +1,67 @@
+//! `/config` and `/mode`.
+
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+
+use super::access::Right;
+use super::call::{Call, Reply, reply};
+use crate::error::Result;
+use crate::rules::Decision;
+use crate::rules::settings::{self, Settings};
+use crate::store::{Config, Mode, Scope, State};
+
+/// The subject or context in the path, if the caller has `right` on it.
+async fn scope(call: &Call, right: Right) -> Result<Scope> {
+    let scope =
+        Some(call.qualified(call.path("subject").unwrap_or_default())).filter(|scope| !scope.is_empty());
+    call.require(right, scope.as_deref()).await?;
+    Ok(scope)
+}
+
+async fn read<T>(call: &Call, get: fn(&State, &Settings, &Scope, bool) -> Result<T>) -> Result<T> {
+    let (scope, view) = (scope(call, Right::ReadSettings).await?, call.app.log.read().await?);
+    get(&view.state, &call.app.settings(&view.state, scope.as_deref()), &scope, call.flag("defaultToGlobal"))
+}
+
+async fn write<T: Send + 'static>(
+    call: &Call,
+    decide: impl Fn(&State, &Settings, &Scope) -> Decision<T> + Send + Sync + 'static,
+) -> Result<T> {
+    let (scope, app) = (scope(call, Right::Configure).await?, Arc::clone(&call.app));
+    call.app.log.write(move |state| decide(state, &app.settings(state, scope.as_deref()), &scope)).await
+}
+
+pub async fn config(call: Call) -> Reply {
+    reply(&read(&call, settings::config).await?)
+}
+
+pub async fn set_config(call: Call) -> Reply {
+    let request: Config = call.body()?;
+    reply(
+        &write(&call, move |state, current, scope| settings::set_config(state, current, scope, &request))
+            .await?,
+    )
+}
+
+pub async fn delete_config(call: Call) -> Reply {
+    reply(&write(&call, settings::delete_config).await?)
+}
+
+pub async fn mode(call: Call) -> Reply {
+    let stored = read(&call, settings::mode).await?;
+    reply(&json!({"mode": if call.app.log.is_mirrored().await? { Mode::ReadOnly } else { stored }}))
+}
+
+pub async fn set_mode(call: Call) -> Reply {
+    let (request, is_forced): (Value, _) = (call.body()?, call.flag("force"));
+    let mode = write(&call, move |state, current, scope| {
+        settings::set_mode(state, current, scope, &request, is_forced)
+    })
+    .await?;
+    reply(&json!({"mode": mode}))
+}
+
+pub async fn delete_mode(call: Call) -> Reply {
+    reply(&json!({"mode": write(&call, settings::delete_mode).await?}))
+}

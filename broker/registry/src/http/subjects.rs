@@ -1,0 +1,199 @@
+//! `/subjects` and `/compatibility`.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::response::IntoResponse;
+use serde_json::json;
+
+use super::access::Right;
+use super::call::{Call, Reply, reply};
+use crate::error::Result;
+use crate::log::View;
+use crate::rules::{self, SchemaRequest, VersionId, compatibility, delete, lookup};
+use crate::store::Version;
+use crate::subject;
+
+/// The query's `subjectPrefix`.
+pub fn prefix(call: &Call) -> String {
+    match (call.query("subjectPrefix"), &call.context) {
+        (None, None) => ":*:".to_owned(),
+        (Some(prefix), None) => prefix.to_owned(),
+        (prefix, Some(_)) => call.qualified(prefix.unwrap_or_default().trim_start_matches(":*:")),
+    }
+}
+
+pub async fn list(call: Call) -> Reply {
+    let view = call.app.log.read().await?;
+    let (prefix, with_deleted, only_deleted) =
+        (prefix(&call), call.flag("deleted"), call.flag("deletedOnly"));
+    let subjects = view.state.subjects().filter(|(subject, versions)| {
+        let is_deleted = versions.iter().all(|version| version.is_deleted);
+        subject::has_prefix(subject, &prefix)
+            && if only_deleted { is_deleted } else { with_deleted || !is_deleted }
+    });
+    let subjects = subjects.map(|(subject, _)| subject).collect();
+    reply(&call.page(call.readable(subjects, |subject| subject).await?))
+}
+
+pub async fn versions(call: Call) -> Reply {
+    let (view, subject) = call.subject(Right::Read).await?;
+    let only_deleted = call.flag("deletedOnly");
+    let versions = rules::versions(&view.state, &subject, only_deleted || call.flag("deleted"))?;
+    let sign = |version: &Version| if version.is_deleted && call.flag("deletedAsNegative") { -1 } else { 1 };
+    reply(
+        &call.page(
+            versions
+                .into_iter()
+                .filter(|version| version.is_deleted || !only_deleted)
+                .map(|version| version.number * sign(version)),
+        ),
+    )
+}
+
+async fn version_reply(call: &Call, view: &Arc<View>, subject: &str, version: &Version) -> Reply {
+    let formatted = call.formatted(view, subject, &version.content).await?;
+    let mut body = call.version_reply(subject, version);
+    body.schema = formatted.as_deref().unwrap_or(body.schema);
+    reply(&body)
+}
+
+pub async fn version(call: Call) -> Reply {
+    let (view, subject) = call.subject(Right::Read).await?;
+    version_reply(
+        &call,
+        &view,
+        &subject,
+        rules::version(&view.state, &subject, call.version()?, call.flag("deleted"))?,
+    )
+    .await
+}
+
+pub async fn text(call: Call) -> Reply {
+    let (view, subject) = call.subject(Right::Read).await?;
+    let content = &rules::version(&view.state, &subject, call.version()?, call.flag("deleted"))?.content;
+    Ok(call
+        .formatted(&view, &subject, content)
+        .await?
+        .unwrap_or_else(|| content.text.to_string())
+        .into_response())
+}
+
+pub async fn referenced_by(call: Call) -> Reply {
+    let (view, subject) = call.subject(Right::Read).await?;
+    let id = call.version()?;
+    let number = rules::version(&view.state, &subject, id, id != VersionId::Latest)?.number;
+    let ids: BTreeSet<i32> = view
+        .state
+        .referrers(&subject, number)
+        .filter(|(_, version)| !version.is_deleted)
+        .map(|(_, version)| version.id)
+        .collect();
+    reply(&call.page(ids))
+}
+
+pub async fn by_metadata(call: Call) -> Reply {
+    let (view, subject) = call.subject(Right::Read).await?;
+    let properties: Vec<(&str, &str)> = call.queries("key").zip(call.queries("value")).collect();
+    version_reply(
+        &call,
+        &view,
+        &subject,
+        lookup::by_metadata(&view.state, &subject, &properties, call.flag("deleted"))?,
+    )
+    .await
+}
+
+/// The body. Its references must be readable, since errors and `format=resolved` would reveal them.
+async fn schema_request(call: &Call, subject: &str) -> Result<SchemaRequest> {
+    let request: SchemaRequest = call.body()?;
+    let references = request.references.iter().flatten();
+    let referenced: BTreeSet<Arc<str>> =
+        references.map(|reference| reference.key(subject::split(subject).0).0).collect();
+    let readable = call.readable(referenced.iter().collect(), |subject| subject).await?;
+    if let Some(denied) = referenced.iter().find(|subject| readable.binary_search(subject).is_err()) {
+        call.require(Right::Read, Some(denied)).await?;
+    }
+    Ok(request)
+}
+
+pub async fn look_up(call: Call) -> Reply {
+    let (view, subject) = call.subject(Right::Read).await?;
+    let request = schema_request(&call, &subject).await?;
+    let (settings, name) = (call.app.settings(&view.state, Some(&subject)), subject.clone());
+    let (normalize, with_deleted) = (call.flag("normalize"), call.flag("deleted"));
+    let found = call
+        .app
+        .log
+        .compute(&view, move |state| {
+            lookup::by_schema(state, &settings, &name, &request, normalize, with_deleted)
+        })
+        .await?;
+    version_reply(&call, &view, &subject, &found).await
+}
+
+pub async fn register(call: Call) -> Reply {
+    let (view, subject) = call.subject(Right::Register).await?;
+    let request = schema_request(&call, &subject).await?;
+    // Ids belong to the whole registry.
+    if request.id.is_some_and(|id| id >= 0) {
+        call.require(Right::Register, None).await?;
+    }
+    let (app, name, normalize) = (Arc::clone(&call.app), subject.clone(), call.flag("normalize"));
+    let decide = move |state: &_| {
+        rules::register::register(state, &app.settings(state, Some(&name)), &name, &request, normalize)
+    };
+    let version = call.app.log.write(decide).await?;
+    // A client must learn of metadata and rules, to which the registry may have added.
+    if !call.accepts_unknown && version.content.metadata.is_none() && version.content.rule_set.is_none() {
+        return reply(&json!({"id": version.id}));
+    }
+    let formatted =
+        call.formatted(&call.app.log.last_view().unwrap_or(view), &subject, &version.content).await?;
+    let mut body = call.content_reply(&version.content);
+    (body.id, body.version, body.schema) =
+        (Some(version.id), Some(version.number), formatted.as_deref().unwrap_or(body.schema));
+    reply(&body)
+}
+
+pub async fn compatibility(call: Call) -> Reply {
+    let (view, subject) = call.subject(Right::Read).await?;
+    let against = call.path("version").map(VersionId::parse).transpose()?;
+    let request = schema_request(&call, &subject).await?;
+    let (settings, normalize) = (call.app.settings(&view.state, Some(&subject)), call.flag("normalize"));
+    let check =
+        move |state: &_| compatibility::check(state, &settings, &subject, against, &request, normalize);
+    let problems = call.app.log.compute(&view, check).await?;
+    match call.flag("verbose") {
+        true => reply(&json!({"is_compatible": problems.is_empty(), "messages": problems})),
+        false => reply(&json!({"is_compatible": problems.is_empty()})),
+    }
+}
+
+pub async fn delete(call: Call) -> Reply {
+    let (_, subject) = call.subject(Right::Delete).await?;
+    let (app, is_permanent) = (Arc::clone(&call.app), call.flag("permanent"));
+    reply(
+        &call
+            .app
+            .log
+            .write(move |state| {
+                delete::subject(state, &app.settings(state, Some(&subject)), &subject, is_permanent)
+            })
+            .await?,
+    )
+}
+
+pub async fn delete_version(call: Call) -> Reply {
+    let (_, subject) = call.subject(Right::Delete).await?;
+    let (app, id, is_permanent) = (Arc::clone(&call.app), call.version()?, call.flag("permanent"));
+    reply(
+        &call
+            .app
+            .log
+            .write(move |state| {
+                delete::one_version(state, &app.settings(state, Some(&subject)), &subject, id, is_permanent)
+            })
+            .await?,
+    )
+}

@@ -1,0 +1,92 @@
+//! What each request returns and changes, as pure functions of the state.
+
+pub mod compatibility;
+mod contract;
+pub mod delete;
+pub mod lookup;
+pub mod register;
+mod resolve;
+pub mod settings;
+
+use serde::Deserialize;
+use serde_json::Value;
+
+pub use resolve::{REFERENCE_DEPTH_MAX, parse};
+
+use crate::error::{ApiError, Result, code};
+use crate::store::{Change, Reference, State, Version};
+
+/// The records to write, and the result once they are written.
+pub type Decision<T> = Result<(Vec<Change>, T)>;
+
+/// The body of a request with a schema. Fields that it does not have are ignored, because newer clients send more.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+#[allow(missing_docs)] // the names are the API's
+pub struct SchemaRequest {
+    pub schema: Option<String>,
+    pub schema_type: Option<String>,
+    pub references: Option<Vec<Reference>>,
+    pub metadata: Option<Value>,
+    pub rule_set: Option<Value>,
+    pub id: Option<i32>,
+    pub version: Option<i32>,
+    pub schema_tags_to_add: Option<Vec<Value>>,
+    pub schema_tags_to_remove: Option<Vec<Value>>,
+    pub propagate_schema_tags: Option<bool>,
+}
+
+/// A version in a path.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum VersionId {
+    /// `latest` or -1.
+    Latest,
+    /// A version's number.
+    Number(i32),
+}
+
+impl VersionId {
+    /// Parses a path segment.
+    pub fn parse(text: &str) -> Result<Self> {
+        match text.trim().parse() {
+            Ok(-1) => Ok(Self::Latest),
+            Ok(number @ 1..) => Ok(Self::Number(number)),
+            _ if text.trim().eq_ignore_ascii_case("latest") => Ok(Self::Latest),
+            _ => Err(ApiError::new(
+                code::INVALID_VERSION,
+                format!(
+                    "The specified version '{text}' is not a valid version id. Allowed values are between [1, 2^31-1] and the string \"latest\""
+                ),
+            )),
+        }
+    }
+}
+
+/// The versions of a subject in ascending order; fails if it has none.
+pub fn versions<'a>(state: &'a State, subject: &str, with_deleted: bool) -> Result<Vec<&'a Version>> {
+    let versions: Vec<&Version> =
+        state.versions(subject).iter().filter(|version| with_deleted || !version.is_deleted).collect();
+    if versions.is_empty() { Err(ApiError::subject_not_found(subject)) } else { Ok(versions) }
+}
+
+/// One version of a subject.
+pub fn version<'a>(
+    state: &'a State,
+    subject: &str,
+    id: VersionId,
+    with_deleted: bool,
+) -> Result<&'a Version> {
+    let is_visible = |version: &&Version| with_deleted || !version.is_deleted;
+    let latest = state
+        .versions(subject)
+        .iter()
+        .rfind(is_visible)
+        .ok_or_else(|| ApiError::subject_not_found(subject))?;
+    match id {
+        VersionId::Latest => Ok(latest),
+        VersionId::Number(number) => state
+            .version(subject, number)
+            .filter(is_visible)
+            .ok_or_else(|| ApiError::version_not_found(number)),
+    }
+}

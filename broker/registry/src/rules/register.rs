@@ -1,0 +1,194 @@
+//! `POST /subjects/{subject}/versions`.
+
+use std::sync::Arc;
+
+use super::lookup::Candidate;
+use super::settings::Settings;
+use super::{Decision, SchemaRequest, compatibility};
+use crate::error::{ApiError, Result, code};
+use crate::store::{Change, Content, Key, Mode, State, Version};
+use crate::subject::{self, DEFAULT_CONTEXT};
+
+/// The version that has the schema, which is new unless there are no changes.
+pub fn register(
+    state: &State,
+    settings: &Settings,
+    subject: &str,
+    request: &SchemaRequest,
+    normalize: bool,
+) -> Decision<Version> {
+    subject::validate(subject, false)?;
+    let edits_tags = [&request.schema_tags_to_add, &request.schema_tags_to_remove]
+        .into_iter()
+        .flatten()
+        .any(|tags| !tags.is_empty());
+    if edits_tags || request.propagate_schema_tags == Some(true) {
+        return Err(ApiError::not_permitted(
+            "The registry does not edit the tags of a schema; write them into its text",
+        ));
+    }
+    let (given_id, given_number) =
+        (request.id.filter(|id| *id >= 0), request.version.filter(|number| *number > 0));
+    let is_import = settings.mode == Mode::Import;
+    let live: Vec<&Version> = state.versions(subject).iter().filter(|version| !version.is_deleted).collect();
+    let previous = live.last().map(|version| &*version.content);
+    let candidate = Candidate::new(
+        state,
+        subject,
+        request,
+        normalize || (settings.normalizes() && !is_import),
+        previous,
+    )?;
+    let last = state
+        .versions(subject)
+        .last()
+        .map(|version| version.number)
+        .into_iter()
+        .chain(state.unreadable_versions(subject))
+        .max();
+    let next = last.unwrap_or(0).checked_add(1);
+    let number = given_number.or(next).ok_or_else(|| {
+        ApiError::not_permitted(format!("Subject '{subject}' has used up its version numbers"))
+    })?;
+    let contract = match is_import {
+        true => candidate.contract.clone(),
+        false => candidate.contract.completed(
+            &settings.config,
+            previous,
+            number,
+            request.version.is_some_and(|number| number != 0),
+        ),
+    };
+
+    // With the version -1, an older version does not count: the schema is to be the latest.
+    let mut searched =
+        live[if request.version == Some(-1) { live.len().saturating_sub(1) } else { 0 }..].to_vec();
+    searched.retain(|version| {
+        given_id.is_none_or(|id| id == version.id)
+            && given_number.is_none_or(|number| number == version.number)
+    });
+    if let Some(existing) = candidate.find(state, subject, &searched, &[&candidate.contract, &contract]) {
+        return Ok((Vec::new(), existing.clone()));
+    }
+
+    settings.require_writable(subject)?;
+    match (is_import, given_id) {
+        (true, None) => {
+            return Err(ApiError::not_permitted(format!(
+                "Subject {subject} is in import mode, so a schema needs its id; set the mode READWRITE to have one assigned"
+            )));
+        }
+        (false, Some(_)) => {
+            return Err(ApiError::not_permitted(format!(
+                "Subject {subject} is not in import mode, so a schema cannot have a given id"
+            )));
+        }
+        (true, _) => require_free_version(state, subject, number)?,
+        (false, _) if Some(number) != next => {
+            return Err(ApiError::invalid_schema("Version is not one more than previous version"));
+        }
+        (false, _) => check_new(state, settings, subject, &candidate, &contract, &live)?,
+    }
+    let context = subject::split(subject).0;
+    let deleted: Vec<&Version> =
+        state.versions(subject).iter().filter(|version| version.is_deleted).collect();
+    let revived = candidate.find(state, subject, &deleted, &[&contract]).filter(|version| {
+        !is_import && version.content.has_contract(contract.metadata.as_ref(), contract.rule_set.as_ref())
+    });
+    let content = match revived {
+        Some(version) => Arc::clone(&version.content),
+        None => Arc::new(Content::new(
+            candidate.schema.kind(),
+            candidate.text.into(),
+            candidate.references,
+            contract.metadata,
+            contract.rule_set,
+        )),
+    };
+    let id = choose_id(state, context, &content, given_id)?;
+    let version = Version { number, id, is_deleted: false, content };
+
+    let mut changes = Vec::new();
+    if context != DEFAULT_CONTEXT && state.max_ids().all(|(known, _)| known != context) {
+        changes.push(Change::Context(context.to_owned()));
+    }
+    changes.push(Change::Version(subject.to_owned(), version.clone()));
+    // A subject has a schema in only one version.
+    let replaced = deleted.iter().filter(|old| {
+        old.id == id && old.number < number && state.referrers(subject, old.number).next().is_none()
+    });
+    changes.extend(replaced.map(|old| Change::Remove(Key::Schema(subject.to_owned(), old.number))));
+    Ok((changes, version))
+}
+
+fn require_free_version(state: &State, subject: &str, number: i32) -> Result<()> {
+    let is_taken = state
+        .version(subject, number)
+        .is_some_and(|version| !version.is_deleted || state.referrers(subject, number).next().is_some());
+    match is_taken || state.unreadable_versions(subject).any(|unreadable| unreadable == number) {
+        true => Err(ApiError::not_permitted(format!(
+            "Version {number} of subject '{subject}' has another schema or id; delete it first"
+        ))),
+        false => Ok(()),
+    }
+}
+
+fn check_new(
+    state: &State,
+    settings: &Settings,
+    subject: &str,
+    candidate: &Candidate,
+    contract: &super::contract::Contract,
+    live: &[&Version],
+) -> Result<()> {
+    for reference in &candidate.references {
+        let (referenced, number) = reference.key(subject::split(subject).0);
+        if state.version(&referenced, number).is_some_and(|version| version.is_deleted) {
+            return Err(ApiError::invalid_schema(format!(
+                "the reference '{}' is to version {number} of subject '{referenced}', which is deleted",
+                reference.name
+            )));
+        }
+    }
+    if settings.config.get("validateNewSchemas") != Some(&false.into()) {
+        candidate.schema.validate().map_err(ApiError::invalid_schema)?;
+    }
+    let problems = compatibility::problems(state, settings, subject, candidate, contract, live);
+    if problems.is_empty() {
+        return Ok(());
+    }
+    let message = format!(
+        "Schema being registered is incompatible with an earlier schema for subject \"{subject}\", details: [{}]",
+        problems.join(", ")
+    );
+    Err(ApiError::new(code::INCOMPATIBLE, message))
+}
+
+/// The given id, or that of the same schema in any subject of the context, or a new one.
+fn choose_id(state: &State, context: &str, content: &Content, given: Option<i32>) -> Result<i32> {
+    if let Some(id) = given {
+        let is_same =
+            |known: &Content| known.is_same(content) || has_same_form(state, context, known, content);
+        return match state.schema(context, id) {
+            Some(known) if !is_same(known) => {
+                Err(ApiError::not_permitted(format!("Overwrite new schema with id {id} is not permitted.")))
+            }
+            _ => Ok(id),
+        };
+    }
+    let is_same = |(found, id): &(&str, i32)| {
+        *found == context && state.schema(context, *id).is_some_and(|known| known.is_same(content))
+    };
+    let known = state.with_digest(content.digest).find(is_same).map(|(_, id)| id);
+    known
+        .or(state.max_id(context).checked_add(1))
+        .ok_or_else(|| ApiError::not_permitted("The registry has used up its ids; use another context"))
+}
+
+/// Whether `known`, which another registry may have formatted, is the canonical `content`.
+fn has_same_form(state: &State, context: &str, known: &Content, content: &Content) -> bool {
+    let schema = super::parse(state, &subject::join(context, ""), known.kind, &known.text, &known.references);
+    known.references == content.references
+        && known.has_contract(content.metadata.as_deref(), content.rule_set.as_deref())
+        && schema.is_ok_and(|schema| schema.kind() == content.kind && schema.canonical() == *content.text)
+}
