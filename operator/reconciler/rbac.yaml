@@ -51,7 +51,7 @@ watched:
   resources: [statefulsets/status]                # currentRevision, which Kubernetes does not advance under OnDelete
   verbs: [patch]
 - apiGroups: [apps]
-  resources: [deployments]                        # the workers of links
+  resources: [deployments]                        # schema registries, and the workers of links
   verbs: [get, create, patch, delete]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]               # delete: the controllers' PDB, when the main one covers all pods

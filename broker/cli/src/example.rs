@@ -28,6 +28,8 @@ pub enum Manifest {
     SeparateControllers,
     /// TLS, ACLs, a SCRAM user and a certificate user
     Secure,
+    /// One broker with a schema registry
+    SchemaRegistry,
     /// Two clusters and a mirror link that keeps offsets
     Mirror,
     /// Two secured clusters and a link for disaster recovery
@@ -48,6 +50,7 @@ impl Manifest {
             Manifest::ThreeBrokers => include_str!("../../../examples/three-brokers.yaml"),
             Manifest::SeparateControllers => include_str!("../../../examples/separate-controllers.yaml"),
             Manifest::Secure => include_str!("../../../examples/secure.yaml"),
+            Manifest::SchemaRegistry => include_str!("../../../examples/schema-registry.yaml"),
             Manifest::Mirror => include_str!("../../../examples/mirror.yaml"),
             Manifest::Standby => include_str!("../../../examples/standby.yaml"),
             Manifest::DedicatedNodes => include_str!("../../../examples/dedicated-nodes.yaml"),

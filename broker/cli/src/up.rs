@@ -117,6 +117,11 @@ fn cluster_text(ready: &Ready) -> String {
         let security: String = security.into_iter().flatten().flat_map(|part| ["   ", part]).collect();
         text += &format!("  listener {}   {}{security}\n", listener.name, listener.bootstrap);
     }
+    if let Some(registry) = &ready.schema_registry {
+        let ca =
+            registry.ca_file.as_ref().map(|path| format!("   CA {}", path.display())).unwrap_or_default();
+        text += &format!("  schema registry   {}{ca}   log {}\n", registry.url, registry.log.display());
+    }
     for topic in &ready.topics {
         text += &format!("  topic {}   {}\n", topic.name, plan::topics::partitions(topic.partitions));
     }

@@ -1111,8 +1111,8 @@ spec:
                     type: boolean
                   metricsPeers:
                     description: |-
-                      The clients that the NetworkPolicy admits to the metrics ports (9404 and 9405), in addition to the
-                      cluster's own pods and the operator. An empty list admits no others. If not set, it admits all.
+                      The clients that the NetworkPolicy admits to the metrics ports (9404, 9405 and 9407), in addition to
+                      the cluster's own pods and the operator. An empty list admits no others. If not set, it admits all.
                     items:
                       description: Clients that may connect, as in a NetworkPolicy.
                       properties:
@@ -1593,6 +1593,168 @@ spec:
                   message: 'the replication throttle must be at least 1Mi per second: is the unit missing, as in 50Mi?'
                   reason: FieldValueForbidden
                   rule: '!isQuantity(string(self.bytesPerSecond)) || quantity(string(self.bytesPerSecond)).compareTo(quantity(''1Mi'')) >= 0'
+              schemaRegistry:
+                description: |-
+                  Runs a schema registry with Confluent's REST API. In a secured cluster it serves HTTPS, and with
+                  authentication or authorization it requires the login of a Kafka user.
+                properties:
+                  affinity:
+                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.affinity.'
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    x-kubernetes-validations:
+                    - message: 'this field belongs in the pod template: move it to template.spec.affinity'
+                      reason: FieldValueForbidden
+                      rule: 'false'
+                  enabled:
+                    description: |-
+                      Whether the registry runs. If false, its pods and its Service are deleted; the topic `_schemas` is
+                      kept.
+                    type: boolean
+                  nodeSelector:
+                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector.'
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    x-kubernetes-validations:
+                    - message: 'this field belongs in the pod template: move it to template.spec.nodeSelector'
+                      reason: FieldValueForbidden
+                      rule: 'false'
+                  priorityClassName:
+                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName.'
+                    maxLength: 253
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'this field belongs in the pod template: move it to template.spec.priorityClassName'
+                      reason: FieldValueForbidden
+                      rule: 'false'
+                  replicas:
+                    default: 1
+                    description: Number of pods. Each of them serves reads and writes.
+                    maximum: 64
+                    minimum: 1
+                    type: integer
+                  resources:
+                    description: CPU and memory requests and limits of each pod's `registry` container.
+                    properties:
+                      limits:
+                        additionalProperties:
+                          anyOf:
+                          - enum:
+                            - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                          - maxItems: 0
+                            maxProperties: 0
+                            multipleOf: 1
+                            not:
+                              enum:
+                              - true
+                              - false
+                          maxLength: 4096
+                          x-kubernetes-int-or-string: true
+                        description: Resource limits for `cpu` and `memory`.
+                        maxProperties: 2
+                        type: object
+                        x-kubernetes-validations:
+                        - message: only cpu and memory can be set
+                          reason: FieldValueForbidden
+                          rule: self.all(name, name in ['cpu', 'memory'])
+                        - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
+                          reason: FieldValueForbidden
+                          rule: self.all(name, string(self[name]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
+                        - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
+                          reason: FieldValueForbidden
+                          rule: '!(''memory'' in self) || !isQuantity(string(self[''memory''])) || quantity(string(self[''memory''])).compareTo(quantity(''32Mi'')) >= 0'
+                      requests:
+                        additionalProperties:
+                          anyOf:
+                          - enum:
+                            - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                          - maxItems: 0
+                            maxProperties: 0
+                            multipleOf: 1
+                            not:
+                              enum:
+                              - true
+                              - false
+                          maxLength: 4096
+                          x-kubernetes-int-or-string: true
+                        description: |-
+                          Resource requests for `cpu` and `memory`. A request that is not set defaults to its limit, or without
+                          a limit to `cpu: 100m` and `memory: 128Mi`.
+                        maxProperties: 2
+                        type: object
+                        x-kubernetes-validations:
+                        - message: only cpu and memory can be set
+                          reason: FieldValueForbidden
+                          rule: self.all(name, name in ['cpu', 'memory'])
+                        - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
+                          reason: FieldValueForbidden
+                          rule: self.all(name, string(self[name]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
+                        - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
+                          reason: FieldValueForbidden
+                          rule: '!(''memory'' in self) || !isQuantity(string(self[''memory''])) || quantity(string(self[''memory''])).compareTo(quantity(''32Mi'')) >= 0'
+                    type: object
+                    x-kubernetes-validations:
+                    - fieldPath: .requests
+                      message: 'a request is larger than its limit: raise the limit'
+                      reason: FieldValueForbidden
+                      rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string(self.requests[name])) || !isQuantity(string(self.limits[name])) || quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)'
+                  template:
+                    description: Additions to the registry's pods, such as tolerations or a node selector.
+                    properties:
+                      metadata:
+                        description: Labels and annotations of the pods.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Additional annotations.
+                            maxProperties: 64
+                            type: object
+                          labels:
+                            additionalProperties:
+                              type: string
+                            description: Additional labels.
+                            maxProperties: 64
+                            type: object
+                        type: object
+                      pod:
+                        description: 'Always refused, because a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec.'
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        x-kubernetes-validations:
+                        - message: 'a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec'
+                          reason: FieldValueForbidden
+                          rule: 'false'
+                      spec:
+                        description: Fields of a Kubernetes pod spec, which are merged into the operator's as a strategic merge patch.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                    type: object
+                  tolerations:
+                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.tolerations.'
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-validations:
+                    - message: 'this field belongs in the pod template: move it to template.spec.tolerations'
+                      reason: FieldValueForbidden
+                      rule: 'false'
+                  topologySpreadConstraints:
+                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.topologySpreadConstraints.'
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-validations:
+                    - message: 'this field belongs in the pod template: move it to template.spec.topologySpreadConstraints'
+                      reason: FieldValueForbidden
+                      rule: 'false'
+                required:
+                - enabled
+                type: object
               serviceAccount:
                 description: Labels and annotations of the pods' ServiceAccount.
                 properties:
@@ -1738,6 +1900,10 @@ spec:
               message: 'ssl.* and sasl.* keys would override the secured listeners: remove them, and use tls, certificate and authentication in spec.listeners'
               reason: FieldValueForbidden
               rule: '!has(self.config) || !self.listeners.exists(listener, listener.tls || has(listener.authentication)) || self.config.all(key, !(key.startsWith(''ssl.'') || key.startsWith(''sasl.'') || key.startsWith(''ottla.ssl.'') || key.startsWith(''ottla.sasl.'')) || key in [''ssl.cipher.suites'', ''ssl.enabled.protocols'', ''sasl.server.max.receive.size'', ''sasl.oauthbearer.clock.skew.seconds'', ''sasl.oauthbearer.jwks.endpoint.refresh.ms'', ''sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'', ''sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms''])'
+            - fieldPath: .schemaRegistry
+              message: 'the cluster has authentication or authorization, so the schema registry requires logins, but no internal listener checks passwords or tokens: add one to spec.listeners, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}'
+              reason: FieldValueForbidden
+              rule: '!has(self.schemaRegistry) || !self.schemaRegistry.enabled || !(has(self.authorization) || self.listeners.exists(listener, has(listener.authentication))) || self.listeners.exists(listener, listener.type == ''internal'' && has(listener.authentication) && listener.authentication.type != ''tls'')'
             - fieldPath: .config['process.roles']
               message: 'this key is set by Ottla: use spec.pools[].roles'
               reason: FieldValueForbidden
@@ -2261,6 +2427,31 @@ spec:
                     x-kubernetes-list-type: atomic
                 required:
                 - of
+                type: object
+              schemaRegistry:
+                description: The schema registry, once it is deployed.
+                properties:
+                  certificates:
+                    description: The CA certificates that clients must trust, in PEM format. Empty without TLS.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  readyReplicas:
+                    description: Number of ready pods.
+                    minimum: 0
+                    type: integer
+                  replicas:
+                    description: Number of pods that should run.
+                    minimum: 0
+                    type: integer
+                  url:
+                    description: Value for the clients' `schema.registry.url`.
+                    type: string
+                required:
+                - url
+                - replicas
+                - readyReplicas
                 type: object
               upgradingTo:
                 description: |-

@@ -12,12 +12,14 @@ mod listener;
 mod listener_rules;
 mod log_level;
 mod rules;
+mod schema_registry;
 mod security;
 mod security_rules;
 mod storage;
 
 pub use listener::*;
 pub use log_level::LogLevel;
+pub use schema_registry::SchemaRegistry;
 pub use storage::*;
 
 pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, is_label_key, violations};
@@ -48,6 +50,10 @@ pub struct KafkaClusterSpec {
     /// Settings of the CAs that the operator creates for listeners and client certificates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certificate_authorities: Option<CertificateAuthorities>,
+    /// Runs a schema registry with Confluent's REST API. In a secured cluster it serves HTTPS, and with
+    /// authentication or authorization it requires the login of a Kafka user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub schema_registry: Option<SchemaRegistry>,
     /// Enables rack awareness: sets each broker's `broker.rack` from a label of its Kubernetes node, and
     /// spreads the pods across those failure domains.
     #[serde(default, skip_serializing_if = "Option::is_none")]

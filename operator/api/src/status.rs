@@ -49,6 +49,9 @@ pub struct KafkaClusterStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub certificate_authorities: Vec<CaStatus>,
+    /// The schema registry, once it is deployed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub schema_registry: Option<SchemaRegistryStatus>,
     /// Node counts and storage of each pool.
     #[serde(default)]
     #[schemars(length(max = 128))]
@@ -82,6 +85,22 @@ pub struct KafkaClusterStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pvc"]))]
     pub failed_volumes: Vec<FailedVolume>,
+}
+
+/// What clients need to connect to the schema registry, and the number of its pods.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SchemaRegistryStatus {
+    /// Value for the clients' `schema.registry.url`.
+    pub url: String,
+    /// Number of pods that should run.
+    pub replicas: u32,
+    /// Number of ready pods.
+    pub ready_replicas: u32,
+    /// The CA certificates that clients must trust, in PEM format. Empty without TLS.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub certificates: Vec<String>,
 }
 
 /// A volume whose I/O error has stopped a node.

@@ -25,6 +25,11 @@ pub(crate) fn find_mirror() -> Result<PathBuf, UpError> {
     find("ottla-mirror", &dirs())
 }
 
+/// Finds the schema registry, which only a cluster that enables it needs.
+pub(crate) fn find_registry() -> Result<PathBuf, UpError> {
+    find("ottla-registry", &dirs())
+}
+
 /// The path of `ottla-broker`.
 pub fn find_broker() -> Result<PathBuf, UpError> {
     find("ottla-broker", &dirs())

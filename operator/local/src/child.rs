@@ -1,4 +1,4 @@
-//! A broker, or a link's worker, as a child process.
+//! A broker, a schema registry or a link's worker as a child process.
 //!
 //! The child stops when its standard input is closed, and only this process holds the other end of that pipe. So the
 //! child stops however `up` exits, even by SIGKILL. It has its own process group, so that Ctrl-C in a terminal reaches

@@ -10,9 +10,10 @@ use std::time::Duration;
 use client::{Client, ClientConfig};
 use env::{Env, machine::Machine};
 use model::{Instant, NodeId};
-use plan::users::ClusterFacts;
+use plan::users::{ClusterFacts, UserRegistry};
 use render::{
-    Address, CONTROLLER_LISTENER, ListenerFacts, LocalFacts, NodeRole, NodeSpec, REPLICATION_LISTENER,
+    Address, CONTROLLER_LISTENER, ListenerFacts, ListenerFile, LocalFacts, NodeRole, NodeSpec,
+    REGISTRY_LISTENER, REPLICATION_LISTENER, RegistryFacts,
 };
 use tokio::process::Command;
 
@@ -24,7 +25,7 @@ use crate::ports::{HOST, Ports};
 use crate::resources::Resources;
 use crate::security::{self, Security};
 use crate::up::{Event, Ready, ReadyListener, ReadyNode, ReadyTopic, UpOptions, millis};
-use crate::{UpError, features, topics, users};
+use crate::{UpError, features, registry, topics, users};
 
 /// The bounds of the interval at which a starting broker is polled.
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(2);
@@ -45,6 +46,8 @@ pub(crate) struct LocalCluster {
     spec: NodeSpec,
     binaries: Binaries,
     security: Security,
+    /// The port of its schema registry, if that is enabled.
+    registry_port: Option<u16>,
     /// Its data directory.
     pub(crate) path: PathBuf,
     pub(crate) nodes: Vec<Node>,
@@ -96,6 +99,7 @@ impl LocalCluster {
             dir.wait_until_unused(env).await?;
         }
         let ports = Ports::take(&resources, options.free_ports, held)?;
+        let registry_port = registry::take_port(&resources, options.free_ports, held)?;
         let render_error = |error: String| UpError::other(error, format!("ls -la {}", path.display()));
         let is = |spec: &NodeSpec, role| spec.roles.contains(&role);
         let controllers = ids.iter().zip(&specs).zip(&ports).zip(&directory_ids);
@@ -124,7 +128,8 @@ impl LocalCluster {
         }
         let [spec, ..] = &specs[..] else { unreachable!("a valid cluster has at least one node") };
         let spec = spec.clone();
-        Ok((Self { resources, spec, binaries, security, path: data_dir.path().to_owned(), nodes }, data_dir))
+        let path = data_dir.path().to_owned();
+        Ok((Self { resources, spec, binaries, security, registry_port, path, nodes }, data_dir))
     }
 
     /// The cluster's name.
@@ -187,7 +192,48 @@ impl LocalCluster {
             ..Default::default()
         };
         let statuses: Vec<_> = cluster.spec.listeners.iter().map(status).collect();
-        ClusterFacts::new(&cluster.metadata.name, &cluster.spec, &statuses, self.security.clients_ca.clone())
+        let registry = self.registry_url().map(|url| UserRegistry {
+            url,
+            certificates: self.security.server_cas.get(REGISTRY_LISTENER).cloned().unwrap_or_default(),
+            authentication: cluster
+                .spec
+                .registry_login_listener()
+                .and_then(api::Listener::authentication_type),
+        });
+        let clients_ca = self.security.clients_ca.clone();
+        ClusterFacts {
+            registry,
+            ..ClusterFacts::new(&cluster.metadata.name, &cluster.spec, &statuses, clients_ca)
+        }
+    }
+
+    /// The file with the CAs that verify a listener, if clients need one.
+    pub(crate) fn ca_file(&self, listener: &str) -> Option<PathBuf> {
+        self.security.ca_file(listener)
+    }
+
+    /// The URL of its schema registry, if that is enabled.
+    pub(crate) fn registry_url(&self) -> Option<String> {
+        let scheme = if self.resources.cluster.spec.registry_has_tls() { "https" } else { "http" };
+        Some(format!("{scheme}://{HOST}:{}", self.registry_port?))
+    }
+
+    /// The facts from which the file of its schema registry is rendered, if that is enabled.
+    pub(crate) fn registry_facts(&self) -> Option<RegistryFacts> {
+        let certificates = self.security.nodes.as_ref().map(|(files, _)| files.clone());
+        let own =
+            if certificates.is_some() { REPLICATION_LISTENER } else { &self.spec.inter_broker_listener };
+        let login = self.resources.cluster.spec.registry_login_listener().map(|listener| &listener.name);
+        Some(RegistryFacts {
+            bind: Address::new(HOST, self.registry_port?),
+            keystore: self.security.paths.file(REGISTRY_LISTENER, ListenerFile::Keystore),
+            bootstrap: self.bootstrap(own),
+            certificates,
+            login_bootstrap: login.map(|name| self.bootstrap(name)).unwrap_or_default(),
+            login_truststore: login
+                .and_then(|name| self.ca_file(name))
+                .map(|path| path.display().to_string()),
+        })
     }
 
     /// Waits until the brokers are ready, then reconciles the topics and users.
@@ -249,6 +295,7 @@ impl LocalCluster {
             cluster_id: data_dir.state.cluster_id.clone(),
             bootstrap,
             listeners: self.resources.cluster.spec.listeners.iter().map(listener).collect(),
+            schema_registry: None,
             nodes,
             topics: counts.into_iter().map(|(name, partitions)| ReadyTopic { name, partitions }).collect(),
             users,

@@ -1,8 +1,8 @@
 //! Runs Ottla's resources on one machine without Kubernetes, with brokers as child processes.
 //!
 //! [`up`] reads a manifest, formats a data directory once, starts the brokers, waits until they are ready, reconciles the
-//! topics and users, starts the workers of mirror links, and runs until a signal. Validation, the rendered configuration
-//! and the handling of topics are the same as on Kubernetes; processes take the place of pods.
+//! topics and users, starts schema registries and the workers of mirror links, and runs until a signal. Validation, the
+//! rendered configuration and the handling of topics are the same as on Kubernetes; processes take the place of pods.
 //!
 //! Guarantees: data is never formatted twice or opened for another cluster; topics are never deleted; no broker outlives
 //! its `up`, because a broker stops when `up` closes its standard input. It schedules nothing and uses no other machine.
@@ -16,16 +16,19 @@ mod features;
 mod layout;
 mod links;
 mod ports;
+mod registry;
 mod resources;
 mod security;
 mod signals;
 mod topics;
 mod up;
 mod users;
+mod worker;
 
 pub use binaries::find_broker;
 pub use error::UpError;
 pub use links::{ReadyLink, ReadyWorker};
+pub use registry::ReadyRegistry;
 pub use resources::Input;
 pub use signals::Signals;
 pub use up::{Event, Ready, ReadyListener, ReadyNode, ReadyTopic, UpOptions, up};

@@ -5,7 +5,6 @@
 
 mod copies;
 mod declared;
-mod worker;
 
 use std::fs::{self, DirBuilder};
 use std::net::SocketAddr;
@@ -20,10 +19,10 @@ use serde::Serialize;
 
 use crate::cluster::LocalCluster;
 use crate::security::{failed, write_private};
-use crate::{UpError, users};
+use crate::worker::Worker;
+use crate::{UpError, binaries, users};
 pub(crate) use copies::wait_for_copies;
 pub(crate) use declared::{Link, declared};
-pub(crate) use worker::Worker;
 
 const LINKS: &str = "links";
 
@@ -65,6 +64,18 @@ pub struct ReadyWorker {
     http: SocketAddr,
 }
 
+impl ReadyWorker {
+    fn of(worker: &Worker) -> Self {
+        Self {
+            pid: worker.process.pid(),
+            log: worker.log.clone(),
+            status: format!("http://{}/status", worker.http),
+            metrics: format!("http://{}/metrics", worker.http),
+            http: worker.http,
+        }
+    }
+}
+
 /// Performs the requested failovers, and starts the workers. The clusters must be ready and have the links' users.
 pub(crate) async fn start(
     env: &Machine,
@@ -96,12 +107,13 @@ pub(crate) async fn start(
         if link.has_workers() {
             let config = link.write_files(clusters)?;
             for log in link.logs(clusters) {
-                workers.push(Worker::start(env, log, config.clone(), deadline).await?);
+                workers
+                    .push(Worker::start(env, binaries::find_mirror()?, log, config.clone(), deadline).await?);
             }
         }
         let [source, target] = [&spec.source, &spec.target]
             .map(|side| side.cluster.clone().or_else(|| side.bootstrap_servers.clone()).unwrap_or_default());
-        let ready_workers = workers.iter().map(Worker::ready).collect();
+        let ready_workers = workers.iter().map(ReadyWorker::of).collect();
         ready.push(ReadyLink {
             name: name.clone(),
             id: link.resource.id(),

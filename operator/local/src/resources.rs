@@ -269,7 +269,11 @@ impl Resources {
             fields.push("spec.deletionPolicy".to_owned());
         }
         let spec = &self.cluster.spec;
+        let registry = spec.enabled_registry();
         let of_cluster = [
+            ("schemaRegistry.replicas", registry.is_some_and(|registry| registry.replicas > 1)),
+            ("schemaRegistry.resources", registry.is_some_and(|registry| registry.resources.is_some())),
+            ("schemaRegistry.template", registry.is_some_and(|registry| registry.template.is_some())),
             ("image", spec.image.is_some()),
             ("networkPolicy", spec.network_policy.is_some()),
             ("fencedBroker", spec.fenced_broker.is_some()),

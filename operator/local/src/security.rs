@@ -17,7 +17,7 @@ use plan::ca::{Ca, CaRole};
 use plan::pki::{self, CertifiedKey, PkiError, Usage};
 use plan::security_names::CA_CERTIFICATE;
 use plan::users::Secret;
-use render::{CertificateFiles, ListenerFile, ListenerPaths};
+use render::{CertificateFiles, ListenerFile, ListenerPaths, REGISTRY_LISTENER};
 
 use crate::UpError;
 use crate::ports::HOST;
@@ -121,7 +121,8 @@ impl Security {
         let brings_certificate =
             |listener: &Listener| given.get(&listener.name).is_some_and(|it| it.certificate.is_some());
         // The listener CA also stands in for cert-manager.
-        let issues = listeners.iter().any(|listener| listener.tls && !brings_certificate(listener));
+        let issues = listeners.iter().any(|listener| listener.tls && !brings_certificate(listener))
+            || cluster.spec.registry_has_tls();
         let listener_ca = issues.then(|| ca(&dir, CaRole::Listener, cluster, now)).transpose()?;
         let clients_ca = CaRole::Clients
             .is_needed(cluster)
@@ -133,7 +134,9 @@ impl Security {
                 |file, text: &str| write_private(security.paths.file(&listener.name, file).as_ref(), text);
             let certificate = match (given.and_then(|it| it.certificate.clone()), &listener_ca) {
                 (None, Some(ca)) if listener.tls => {
-                    Some((issue(ca, cluster, listener, now)?, Some(ca.bundle())))
+                    let alternative =
+                        listener.certificate.as_ref().map_or(&[][..], |it| &it.alternative_names);
+                    Some((issue(ca, cluster, &listener.name, alternative, now)?, Some(ca.bundle())))
                 }
                 (certificate, _) => certificate,
             };
@@ -155,6 +158,13 @@ impl Security {
                 (_, _, Some(cas)) => write(ListenerFile::JwksCas, cas)?,
                 _ => {}
             }
+        }
+        if let Some(ca) = listener_ca.filter(|_| cluster.spec.registry_has_tls()) {
+            let CertifiedKey { certificate, key } = issue(&ca, cluster, REGISTRY_LISTENER, &[], now)?;
+            let path = |file| security.paths.file(REGISTRY_LISTENER, file);
+            write_private(path(ListenerFile::Keystore).as_ref(), key + &certificate)?;
+            write_private(path(ListenerFile::ServerCas).as_ref(), ca.bundle())?;
+            security.server_cas.insert(REGISTRY_LISTENER.to_owned(), ca.bundle());
         }
         security.clients_ca = clients_ca.map(|ca| ca.signer().clone());
         Ok(security)
@@ -236,12 +246,12 @@ fn ca(dir: &Path, role: CaRole, cluster: &KafkaCluster, now: Timestamp) -> Resul
 fn issue(
     ca: &Ca,
     cluster: &KafkaCluster,
-    listener: &Listener,
+    listener: &str,
+    alternative_names: &[String],
     now: Timestamp,
 ) -> Result<CertifiedKey, UpError> {
-    let alternative = listener.certificate.iter().flat_map(|it| it.alternative_names.iter().cloned());
-    let names: Vec<String> = [HOST, "localhost"].map(str::to_owned).into_iter().chain(alternative).collect();
-    let common_name = format!("{}-{}", cluster.metadata.name, listener.name);
+    let names = [&[HOST, "localhost"].map(str::to_owned), alternative_names].concat();
+    let common_name = format!("{}-{listener}", cluster.metadata.name);
     ca.signer().issue(&common_name, Usage::Server(&names), now, VALID_DAYS).map_err(not_issued)
 }
 

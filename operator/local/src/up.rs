@@ -11,11 +11,13 @@ use serde::Serialize;
 use crate::child::{self, ChildProcess};
 use crate::cluster::{LocalCluster, Node, Times};
 use crate::data_dir::DataDir;
-use crate::links::{self, Link, ReadyLink, Worker};
+use crate::links::{self, Link, ReadyLink};
 use crate::ports::Ports;
+use crate::registry::{self, ReadyRegistry};
 use crate::resources::{Declared, Input};
 use crate::signals::Signals;
 use crate::users::ReadyUser;
+use crate::worker::Worker;
 use crate::{UpError, layout};
 
 /// The delay before a process that exited by itself is restarted.
@@ -61,6 +63,9 @@ pub struct Ready {
     pub bootstrap: String,
     /// All listeners of the file.
     pub listeners: Vec<ReadyListener>,
+    /// The schema registry, if it is enabled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub schema_registry: Option<ReadyRegistry>,
     /// The brokers.
     pub nodes: Vec<ReadyNode>,
     /// The topics of the file.
@@ -130,8 +135,8 @@ pub struct ReadyTopic {
 /// Starts the clusters and links of a manifest, runs them until SIGINT, SIGTERM or SIGHUP, then stops them and returns.
 /// Another signal, at least a second later, kills the processes that have not stopped yet. `emit` receives the progress.
 ///
-/// Once everything is ready, a worker that exits is restarted, as on Kubernetes. So is a broker, unless it is the only
-/// one.
+/// Once everything is ready, a worker or schema registry that exits is restarted, as on Kubernetes. So is a broker,
+/// unless it is the only one.
 ///
 /// # Errors
 /// [`UpError`]. No child process is left running.
@@ -227,6 +232,7 @@ pub async fn up(
         }
     };
     let logs = nodes.iter().map(|(cluster, node)| (label(cluster, node), node.dir.log()));
+    let logs = logs.chain(clusters.iter().filter_map(registry::log));
     let logs: Vec<_> = logs.chain(links.iter().flat_map(|link| link.logs(&clusters))).collect();
     tokio::select! {
         biased;
@@ -249,11 +255,15 @@ async fn prepare(
     if links.iter().any(Link::has_workers) {
         crate::binaries::find_mirror()?;
     }
+    if declared.iter().any(|resources| resources.cluster.spec.enabled_registry().is_some()) {
+        crate::binaries::find_registry()?;
+    }
     // Checked first, so that a port conflict leaves no directory behind. Clusters with existing data are skipped, because
     // a broker of an earlier run may still hold their ports.
     let mut held = Vec::new();
     for (resources, _) in declared.iter().zip(&paths).filter(|(_, path)| !DataDir::is_known(path)) {
         Ports::take(resources, options.free_ports, &mut held)?;
+        registry::take_port(resources, options.free_ports, &mut held)?;
     }
     held.clear();
     let (mut clusters, mut data_dirs) = (Vec::new(), Vec::new());
@@ -267,7 +277,8 @@ async fn prepare(
     Ok((clusters, data_dirs, links))
 }
 
-/// Reconciles each cluster with the manifest, then starts the links. `nodes` are those of all clusters in order.
+/// Reconciles each cluster with the manifest and starts its registry, then starts the links. `nodes` are those of all
+/// clusters in order.
 async fn reconcile(
     env: &Machine,
     clusters: &[LocalCluster],
@@ -277,7 +288,7 @@ async fn reconcile(
     mut nodes: Vec<ReadyNode>,
     emit: &(dyn Fn(Event) + Send + Sync),
 ) -> Result<(Ready, Vec<Worker>), UpError> {
-    let mut all = Vec::new();
+    let (mut all, mut workers, deadline) = (Vec::new(), Vec::new(), times.started + times.limit);
     for (cluster, data_dir) in clusters.iter().zip(data_dirs) {
         let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
         let nodes = nodes.drain(..cluster.nodes.len()).collect();
@@ -285,10 +296,15 @@ async fn reconcile(
         // The credentials of a link are not for clients.
         let of_links = || links.iter().flat_map(|link| &link.users);
         ready.users.retain(|user| !of_links().any(|of_link| of_link.metadata.name == user.name));
+        if let Some((registry, worker)) = registry::start(env, cluster, deadline).await? {
+            ready.schema_registry = Some(registry);
+            workers.push(worker);
+        }
         all.push(ready);
     }
     let note = |text| emit(Event::Note(text));
-    let (links, workers) = links::start(env, links, clusters, times.started + times.limit, note).await?;
+    let (links, of_links) = links::start(env, links, clusters, deadline, note).await?;
+    workers.extend(of_links);
     let ready = Ready { links, ..all[0].clone() };
     Ok((if all.len() > 1 { Ready { clusters: all, ..ready } } else { ready }, workers))
 }

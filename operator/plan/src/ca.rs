@@ -75,9 +75,10 @@ impl CaRole {
         }
     }
 
-    /// Whether a listener of the cluster needs this CA.
+    /// Whether a listener or the schema registry of the cluster needs this CA.
     pub fn is_needed(self, cluster: &KafkaCluster) -> bool {
         cluster.spec.listeners.iter().any(|listener| self.is_used_by(listener))
+            || self == CaRole::Listener && cluster.spec.registry_has_tls()
     }
 
     /// Whether this listener needs the CA.

@@ -11,6 +11,7 @@ mod facts;
 mod names;
 mod pods;
 mod problem;
+mod registry;
 mod scale;
 mod status;
 mod validate;
@@ -46,6 +47,7 @@ pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};
 pub use pods::{Broker, are_all_ready, are_all_serving, brokers, internal_addresses, ready_brokers};
 pub(crate) use pods::{PodState, state as pod_state};
 pub use problem::{Concern, Problem};
+pub use registry::{REGISTRY, registry_ids};
 pub use scale::batches::{PartitionState, batch_bytes, no_disk_space, reassignment_batch, relocation_batch};
 pub use scale::reassignment::{Backlog, Reassignment, may_start_reassignments};
 pub use scale::{

@@ -1,5 +1,6 @@
-//! The parts of a pod spec that Kafka nodes and mirror workers share.
+//! The parts of a pod spec that Kafka nodes, schema registries and mirror workers share.
 
+pub(crate) mod deployment;
 pub(crate) mod policy;
 mod reserved;
 mod shape;

@@ -137,6 +137,8 @@ reasons! {
         QuorumChanges,
         /// Partitions are being reassigned.
         Rebalancing,
+        /// A pod of the schema registry has not read the topic `_schemas` yet. If that lasts, its log has the cause.
+        RegistryStarting,
         /// Certificates are being rotated. The message names the node that has not loaded them yet.
         RenewingCertificates,
         /// A PVC is being expanded.
@@ -154,6 +156,9 @@ reasons! {
     "Clusters that wait" {
         /// The namespace is being deleted.
         NamespaceTerminating,
+        /// The schema registry waits for its certificates, for the cluster's held changes, or for brokers with stricter
+        /// security settings to restart.
+        RegistryPending,
         /// The plan needs an [approval](../operations/approve-changes.md). The message has the command.
         WaitingForApproval,
         /// Reassignment starts when the named broker is ready.
@@ -238,6 +243,9 @@ reasons! {
         /// The API server rejected a request, or a quota would reject a restarted pod. The message has the
         /// error.
         Refused,
+        /// A pod of the schema registry cannot be created, scheduled or started. The message has Kubernetes' reason and
+        /// the error.
+        RegistryFailing,
         /// A PVC [is not expanded](../runbooks/volume-problems.md#a-volume-is-not-expanded).
         ResizeFailed,
         /// A pod did not become ready after its restart. The remaining pods keep running unchanged.

@@ -16,7 +16,7 @@ mod seal;
 pub(crate) mod secret;
 
 pub use account::{Account, Changes, ITERATIONS};
-pub use cluster::{ClusterFacts, UserListener};
+pub use cluster::{ClusterFacts, UserListener, UserRegistry};
 pub use plan::{Facts, Plan};
 pub use resource::{FINALIZER, KafkaUser, RENEW_CREDENTIALS};
 pub use seal::SealKey;

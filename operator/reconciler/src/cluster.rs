@@ -35,7 +35,7 @@ use kube::api::PartialObjectMeta;
 use kube::runtime::watcher::{self, Event};
 use parking_lot::Mutex;
 use plan::Kind;
-use plan::cluster::Concern;
+use plan::cluster::{CLUSTER, Concern, REGISTRY};
 use plan::throttle::Throttle;
 
 use crate::apply::Applied;
@@ -250,11 +250,12 @@ fn triggers<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static
         Kind::StatefulSet,
         Kind::Pod,
     ];
-    let of_objects = kinds.into_iter().map(|kind| {
-        let config = watcher::Config::default().labels(plan::cluster::CLUSTER);
-        watch(of_kind(kind), config, |_, update| match update {
+    let labelled = kinds.map(|kind| (kind, CLUSTER)).into_iter().chain([(Kind::Pod, REGISTRY)]);
+    let of_objects = labelled.map(|(kind, label)| {
+        watch(of_kind(kind), watcher::Config::default().labels(label), |_, update| match update {
             Update::Event(Event::Apply(object) | Event::Delete(object)) => {
-                let name = object.metadata.labels?.remove(plan::cluster::CLUSTER)?;
+                let mut labels = object.metadata.labels?;
+                let name = labels.remove(CLUSTER).or_else(|| labels.remove(REGISTRY))?;
                 Some(Trigger::Changed(Key { namespace: object.metadata.namespace?, name }))
             }
             Update::Event(Event::InitDone) => Some(Trigger::Listed { clusters_of: None }),

@@ -10,6 +10,7 @@ mod initial_controllers;
 mod local_facts;
 mod node_spec;
 mod placement;
+mod registry;
 mod security;
 mod server_properties;
 mod volume_report;
@@ -20,6 +21,7 @@ pub use node_spec::{
     CONTROLLER_LISTENER, NODE_SPEC_VERSION, NodeRole, NodeSpec, NodeSpecError, REPLICATION_LISTENER,
 };
 pub use placement::{ListenerPlacement, PLACEMENT_VERSION, Placement, PlacementError, Pod, volume_name};
+pub use registry::{REGISTRY_LISTENER, RegistryFacts, registry_properties};
 pub use security::{
     Authorization, ListenerFile, ListenerPaths, ListenerSecurity, NodeSecurity, OAuth,
     admin_client_properties,

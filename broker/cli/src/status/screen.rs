@@ -173,6 +173,11 @@ fn nodes_and_listeners(screen: &mut Screen, cluster: &Value) {
         parts.join("  ")
     };
     screen.list("Listeners", items(&cluster["listeners"]).iter().map(listener), 2);
+    let registry = &cluster["schemaRegistry"];
+    if !registry.is_null() {
+        let (url, ready) = (text(&registry["url"]), &registry["readyReplicas"]);
+        screen.entry("Registry", &format!("{url}  {ready}/{} ready", registry["replicas"]), 2);
+    }
 }
 
 fn brokers(screen: &mut Screen, cluster: &Value) {

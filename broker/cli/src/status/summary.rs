@@ -55,6 +55,9 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
     if objects.lacks_other_namespaces {
         not_shown.push("resources in other namespaces: they cannot be listed".to_owned());
     }
+    let registry = status.get("schemaRegistry").map(|registry| {
+        json!({"url": registry["url"], "replicas": registry["replicas"], "readyReplicas": registry["readyReplicas"]})
+    });
     json!({
         "namespace": namespace,
         "name": name,
@@ -67,6 +70,7 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
         "pools": items(&status["pools"]),
         "nodes": nodes,
         "listeners": items(&status["listeners"]).iter().map(listener).collect::<Vec<_>>(),
+        "schemaRegistry": registry,
         "conditions": conditions,
         "plan": status["plan"],
         "topics": topics,

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::{
     KafkaClusterSpec, ListenerType, Pool, Rack, Rebalance, Resources, Role, Window, listener_rules,
-    security_rules, storage,
+    schema_registry, security_rules, storage,
 };
 use crate::quantity::thousandths;
 use crate::rule::{Rule, Transition, check, unsupported, validation, validations};
@@ -327,6 +327,7 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     }
     listener_rules::check_listeners(cluster, violations);
     security_rules::check_spec(spec, violations);
+    schema_registry::check_spec(spec, violations);
     found
 }
 
@@ -361,6 +362,7 @@ pub(super) fn spec_validations() -> Vec<Value> {
     };
     let mut all = validations(SPEC, SPEC_CHANGES);
     all.extend(validations(security_rules::SPEC, &[]));
+    all.extend(validations(schema_registry::SPEC, &[]));
     all.extend(OWNED_KEYS.iter().map(|key| owned_key("", key)));
     all.extend(AUTHORIZER_KEYS.iter().map(|key| owned_key(" || !has(self.authorization)", key)));
     let is_empty = format!(" || (!has(self.authorization) && self.config['{}'] == '')", AUTHORIZER_CLASS.0);

@@ -9,7 +9,7 @@ use crate::rule::validation;
 /// The CEL rule of a field that is refused whenever it is present.
 const NEVER: &str = "false";
 
-/// Adds the scheduling fields of a pod to the schema of a pool or of a link's workers.
+/// Adds the scheduling fields of a pod to the schema of a pool, a schema registry or a link's workers.
 pub(crate) fn pod_fields(schema: &mut Schema) {
     let list = json!({"type": "array", "maxItems": 64, "items": object()});
     for (name, shape) in [

@@ -24,7 +24,7 @@ use super::build::{
 };
 use super::decide::{Allowed, Pods, approval, features};
 use super::validate::{Valid, security};
-use super::{Facts, Owner, Plan, Restart, expansions, owned, owner, scale};
+use super::{Facts, Owner, Plan, Restart, expansions, owned, owner, registry, scale};
 use crate::object::{Object, TypedObject};
 use crate::{Kind, ObjectId};
 
@@ -61,13 +61,15 @@ pub(super) fn compare(facts: &Facts, valid: Valid, desired: Desired, allowed: &A
     });
     pod_settings::keep_irreplaceable_pods(facts, &objects, &mut plan);
 
-    let ids: BTreeSet<ObjectId> = objects.iter().map(Object::id).collect();
+    let ids: BTreeSet<ObjectId> =
+        objects.iter().map(Object::id).chain(registry::ids(&facts.cluster)).collect();
     objects.into_iter().for_each(|object| add_object(facts, object, allowed, &mut plan));
     if allowed.updates {
         plan.deletions = ownership::obsolete_objects(facts, &ids);
         plan.deletions.extend(scale::empty_sets(facts));
     }
     plan.problems.extend(exposure::problems(facts));
+    registry::plan(facts, allowed, &mut plan);
     // This does not wait for approval: the pods that both PDBs select cannot be evicted.
     plan.deletions.extend(budgets::obsolete(facts));
     corrections::replace(facts, &mut plan, !allowed.updates);
@@ -75,7 +77,7 @@ pub(super) fn compare(facts: &Facts, valid: Valid, desired: Desired, allowed: &A
 }
 
 /// Adds as much of a desired object as is allowed, or the problem of its name.
-fn add_object(facts: &Facts, object: Object, allowed: &Allowed, plan: &mut Plan) {
+pub(super) fn add_object(facts: &Facts, object: Object, allowed: &Allowed, plan: &mut Plan) {
     let id = object.id();
     let live = facts.objects.get(&id);
     let written = match (live.map(|live| (owner(facts, live), live)), id.kind) {
@@ -111,6 +113,7 @@ pub(super) fn maintain(facts: &Facts, plan: &mut Plan) {
         }
     }
     plan.changes.extend(security::refreshes(facts));
+    plan.changes.extend(registry::refreshes(facts));
     exposure::follow(facts, plan);
     plan.changes.extend(image::changes(facts));
     plan.changes.extend(expansions(facts, &plan.changes));

@@ -139,6 +139,11 @@ impl Names<'_> {
         format!("{}-bootstrap", self.cluster())
     }
 
+    /// The Service, Deployment, PDB and NetworkPolicy of the schema registry.
+    pub(crate) fn registry(&self) -> String {
+        format!("{}-schema-registry", self.cluster())
+    }
+
     /// The bootstrap Service for external clients.
     pub(crate) fn external_bootstrap(&self, listener: &Listener) -> String {
         format!("{}-{}-bootstrap", self.cluster(), listener.name)

@@ -11,7 +11,7 @@ use api::{ClusterState, KafkaClusterStatus, PoolStatus};
 use super::compare::{configuration, corrections};
 use super::names::{Names, node_ids};
 use super::pods::{PodFailure, PodState, find, state, stuck_terminating};
-use super::{Concern, Facts, Plan, Problem, Progress};
+use super::{Concern, Facts, Plan, Problem, Progress, registry};
 use crate::{Health, Reason, condition, conditions};
 
 /// The status after a plan has been applied as far as possible.
@@ -65,12 +65,14 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
             &facts.now,
         ));
     }
+    conditions.extend(registry::status::condition(facts));
     KafkaClusterStatus {
         observed_generation: facts.generation,
         conditions,
         cluster_id: plan.cluster_id.clone().or_else(|| facts.status.cluster_id.clone()),
         listeners: served::statuses(facts),
         certificate_authorities: super::build::listeners::ca_statuses(facts),
+        schema_registry: registry::status::status(facts),
         failed_volumes: failed_volumes::statuses(facts),
         nodes: Some(format!("{ready}/{all}")),
         pools,
@@ -183,6 +185,10 @@ fn verdict(
         };
     }
     if ready == all {
+        if let Some(problem) = registry::status::problem(facts) {
+            let health = if problem.is_stalled { Health::Stalled } else { Health::Reconciling };
+            return (health, Cause::Own(problem.reason), problem.message);
+        }
         let desired = facts.desired_cluster();
         let controllers: u32 = desired.node_count() - desired.broker_count();
         let nodes = match (all - controllers, controllers) {

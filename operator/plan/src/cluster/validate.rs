@@ -9,7 +9,7 @@ use api::AnyResource;
 use super::build::{identity, pod_settings};
 use super::compare::{configuration, corrections, log_level};
 use super::decide::windows;
-use super::{Concern, Facts, Identity, Problem, scale};
+use super::{Concern, Facts, Identity, Problem, registry, scale};
 use crate::Reason;
 use conflicts::Conflicts;
 
@@ -40,6 +40,7 @@ pub(super) enum Config {
 pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
     let mut violations = AnyResource::KafkaCluster(facts.desired_cluster()).violations();
     violations.extend(pod_settings::violations(facts));
+    violations.extend(registry::violations(facts));
     if !violations.is_empty() {
         let message = violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
         return Err(Problem::stalled(Reason::InvalidSpec, message));

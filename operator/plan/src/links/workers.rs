@@ -13,7 +13,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta, 
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use serde_json::json;
 
-use super::worker_pod::{CONTAINER, pod_template};
+use super::worker_pod::CONTAINER;
 use super::{Connection, Files, KafkaMirrorLink};
 use crate::cluster::{PodState, pod_state};
 use crate::managed::Verdict;
@@ -22,6 +22,7 @@ use crate::object::{
     Object, ObjectExt, PodExt, StringMap, TypedObject, controller_reference, match_labels, metadata,
     secret_bytes, secret_data, string_map, strings,
 };
+use crate::pod_spec::deployment::{image, is_active_pod_of, pod_template, refusal, was_oom_killed};
 use crate::pod_spec::{
     container, container_port, http_probe, mount, pod_security, policy_port, pull_secrets, resources,
     secret_source, spread, volume,
@@ -92,12 +93,7 @@ impl WorkerObjects {
         let deployment = self.own_deployment(uid);
         self.pods.iter().filter(move |pod| {
             let Some(deployment) = deployment else { return false };
-            let replica_set =
-                format!("{}-{}", deployment.name(), pod.label("pod-template-hash").unwrap_or_default());
-            pod.owners().iter().any(|owner| owner.kind == "ReplicaSet" && owner.name == replica_set)
-                && pod.annotation(REVISION) == Some(revision(deployment))
-                && !pod.is_terminating()
-                && !matches!(pod.phase(), Some("Failed" | "Succeeded"))
+            is_active_pod_of(deployment, pod) && pod.annotation(REVISION) == Some(revision(deployment))
         })
     }
 
@@ -115,7 +111,7 @@ impl WorkerObjects {
     pub fn problem(&self, uid: &str) -> Option<Verdict> {
         let failing = self.current_pods(uid).find_map(|pod| match pod_state(pod) {
             PodState::Failing { reason, details } => {
-                let details = if was_oom_killed(pod) {
+                let details = if was_oom_killed(pod, CONTAINER) {
                     "OOMKilled: raise the memory in spec.workers.resources"
                 } else {
                     &details
@@ -124,15 +120,8 @@ impl WorkerObjects {
             }
             _ => None,
         });
-        let refused = || {
-            let conditions = self.own_deployment(uid)?.status.as_ref()?.conditions.as_ref()?;
-            let failure =
-                conditions.iter().find(|one| one.type_ == "ReplicaFailure" && one.status == "True")?;
-            Some(format!(
-                "a worker's pod cannot be created: {}",
-                failure.message.as_deref().unwrap_or_default()
-            ))
-        };
+        let refused =
+            || Some(format!("a worker's pod cannot be created: {}", refusal(self.own_deployment(uid)?)?));
         failing.or_else(refused).map(|message| Verdict::stalled(Reason::WorkersFailing, message))
     }
 
@@ -143,17 +132,6 @@ impl WorkerObjects {
         });
         kept.map_or(runtime.image, |deployment| image(deployment).unwrap_or_default())
     }
-}
-
-/// Whether the previous run of a worker's container exceeded its memory limit.
-fn was_oom_killed(pod: &Pod) -> bool {
-    let worker = pod.container_statuses().iter().find(|status| status.name == CONTAINER);
-    let last = worker.and_then(|status| status.last_state.as_ref()?.terminated.as_ref());
-    last.is_some_and(|terminated| terminated.reason.as_deref() == Some("OOMKilled"))
-}
-
-fn image(deployment: &Deployment) -> Option<&str> {
-    deployment.spec.as_ref()?.template.spec.as_ref()?.containers.first()?.image.as_deref()
 }
 
 /// The revision that the workers of a Deployment report.

@@ -21,6 +21,37 @@ pub struct ClusterFacts {
     pub clients_ca: Option<CertifiedKey>,
     /// The Secrets that the cluster uses or may come to use.
     pub secret_names: Vec<String>,
+    /// The schema registry, if one is deployed.
+    pub registry: Option<UserRegistry>,
+}
+
+/// A schema registry, as its clients see it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UserRegistry {
+    /// Its `schema.registry.url`.
+    pub url: String,
+    /// The CA certificates that verify it, in PEM format; empty without TLS.
+    pub certificates: String,
+    /// How it checks its callers; `None` if it requires no login.
+    pub authentication: Option<ListenerAuthenticationType>,
+}
+
+impl UserRegistry {
+    /// Whether the user can log in with its name and password. HTTP Basic ends the name at the first colon.
+    pub(super) fn accepts_password_of(&self, user: &KafkaUser) -> bool {
+        accepts(self.authentication, user) && !user.principal_name().contains(':')
+    }
+}
+
+/// Whether a listener with this authentication accepts the credentials that the operator makes for a user.
+fn accepts(listener: Option<ListenerAuthenticationType>, user: &KafkaUser) -> bool {
+    use {ListenerAuthenticationType as Listener, UserAuthenticationType as User};
+    matches!(
+        (user.spec.authentication_type(), listener),
+        (Some(User::ScramSha512), Some(Listener::ScramSha512 | Listener::Plain))
+            | (Some(User::ScramSha256), Some(Listener::ScramSha256 | Listener::Plain))
+            | (Some(User::Tls), Some(Listener::Tls))
+    )
 }
 
 /// A listener, as its clients see it.
@@ -91,6 +122,7 @@ impl ClusterFacts {
             listeners: spec.listeners.iter().map(|listener| UserListener::new(listener, statuses)).collect(),
             clients_ca,
             secret_names,
+            registry: None,
         }
     }
 
@@ -103,16 +135,8 @@ impl ClusterFacts {
 
     /// The listener for a user's Secret; `None` if none accepts the user.
     pub(super) fn listener_of(&self, user: &KafkaUser) -> Result<Option<&UserListener>, Verdict> {
-        use {ListenerAuthenticationType as Listener, UserAuthenticationType as User};
-        let accepts = |listener: &&UserListener| {
-            matches!(
-                (user.spec.authentication_type(), listener.spec.authentication_type()),
-                (Some(User::ScramSha512), Some(Listener::ScramSha512 | Listener::Plain))
-                    | (Some(User::ScramSha256), Some(Listener::ScramSha256 | Listener::Plain))
-                    | (Some(User::Tls), Some(Listener::Tls))
-            )
-        };
-        let mut accepting = self.listeners.iter().filter(accepts);
+        use ListenerAuthenticationType as Listener;
+        let mut accepting = self.listeners.iter().filter(|it| accepts(it.spec.authentication_type(), user));
         let cluster = &user.spec.cluster;
         let found = match &user.spec.listener {
             None => accepting.min_by_key(|UserListener { spec, is_pending, .. }| {

@@ -82,6 +82,11 @@ impl KafkaUser {
 
         let (jaas_config, key);
         let mut bundle = listener_cas.to_owned();
+        let registry = facts.cluster.registry.as_ref();
+        let registry_cas = registry.map_or("", |registry| &registry.certificates);
+        if !bundle.contains(registry_cas) {
+            bundle += registry_cas;
+        }
         let event = if let Some(scram) = account::mechanism(&self.spec) {
             let password = self.password(facts, live)?;
             let mechanism =
@@ -123,6 +128,21 @@ impl KafkaUser {
             let keys = [secret::CA_CERTIFICATE, secret::CA_STORE, secret::CA_STORE_PASSWORD];
             set_store(&mut wanted, live, keys, |password| pki::pkcs12_truststore(&bundle, password))
                 .map_err(failed)?;
+        }
+        shared.extend(registry.map(|registry| (secret::REGISTRY_URL, registry.url.as_str())));
+        let password = wanted.password().filter(|_| registry.is_some_and(|it| it.accepts_password_of(self)));
+        let user_info = password.map(|password| format!("{name}:{password}"));
+        if let Some(user_info) = &user_info {
+            stores.extend([
+                ("basic.auth.credentials.source", "USER_INFO"),
+                ("basic.auth.user.info", user_info),
+            ]);
+        }
+        if !registry_cas.is_empty() {
+            stores.extend([
+                ("schema.registry.ssl.truststore.type", "PEM"),
+                ("schema.registry.ssl.truststore.certificates", registry_cas),
+            ]);
         }
         for (key, value) in &shared {
             wanted.set(key, *value);

@@ -18,6 +18,7 @@ pub(super) const JAAS_CONFIG: &str = "sasl.jaas.config";
 pub(super) const SASL_MECHANISM: &str = "sasl.mechanism";
 pub(super) const SECURITY_PROTOCOL: &str = "security.protocol";
 pub(super) const BOOTSTRAP_SERVERS: &str = "bootstrap.servers";
+pub(super) const REGISTRY_URL: &str = "schema.registry.url";
 pub(crate) const USER_CERTIFICATE: &str = "user.crt";
 pub(crate) const USER_KEY: &str = "user.key";
 pub(super) const USER_STORE: &str = "user.p12";
@@ -72,13 +73,14 @@ impl From<v1::Secret> for Secret {
 
 impl Secret {
     /// The keys that the operator writes. It leaves other keys alone.
-    pub const KEYS: [&str; 14] = [
+    pub const KEYS: [&str; 15] = [
         USERNAME,
         PASSWORD,
         JAAS_CONFIG,
         SASL_MECHANISM,
         SECURITY_PROTOCOL,
         BOOTSTRAP_SERVERS,
+        REGISTRY_URL,
         USER_CERTIFICATE,
         USER_KEY,
         USER_STORE,
@@ -131,7 +133,12 @@ impl Secret {
     /// What the Secret of `user` starts from: the user's metadata, and of `live` what other clients have added.
     pub(super) fn blank(user: &KafkaUser, live: Option<&Secret>) -> Self {
         let mut secret = live.cloned().unwrap_or_default();
-        secret.data.retain(|key, _| !Self::KEYS.contains(&key.as_str()));
+        // Another client may have added the URL of a registry that the operator does not run.
+        let mut lines = secret.text(CLIENT_PROPERTIES).unwrap_or_default().lines();
+        let has_own_url = lines.any(|line| line.starts_with(REGISTRY_URL));
+        secret
+            .data
+            .retain(|key, _| !Self::KEYS.contains(&key.as_str()) || key == REGISTRY_URL && !has_own_url);
         let mut listed = |name: &str| secret.annotations.remove(name).unwrap_or_default();
         let (labels, annotations) = (listed(TEMPLATE_LABELS), listed(TEMPLATE_ANNOTATIONS));
         secret.labels.retain(|key, _| labels.split(',').all(|old| old != key));

@@ -180,13 +180,30 @@ async fn kubernetes_facts<E: Env>(
         replication_factors: context.clusters.replication_factors(key),
         now: context.now(),
     };
-    let facts = Facts::new(inputs, objects);
-    if facts.leaving.is_empty() {
-        return Ok(facts);
+    let mut facts = Facts::new(inputs, objects);
+    if !facts.leaving.is_empty() {
+        // The spec does not name the pods of nodes that are being removed.
+        facts.objects = live_objects(context, key, plan::cluster::object_ids(&facts.cluster)).await?;
     }
-    // The spec does not name the pods of nodes that are being removed.
-    let objects = live_objects(context, key, plan::cluster::object_ids(&facts.cluster)).await?;
-    Ok(Facts { objects, ..facts })
+    let of_registry = registry_objects(context, key, &facts).await?;
+    facts.objects.extend(of_registry);
+    Ok(facts)
+}
+
+/// The objects and pods of the schema registry. A cluster without one costs no request.
+async fn registry_objects<E: Env>(context: &Context<E>, key: &Key, facts: &Facts) -> kube::Result<Objects> {
+    let mut ids = plan::cluster::registry_ids(facts);
+    if ids.is_empty() {
+        return Ok(Objects::new());
+    }
+    ids.retain(|id| !facts.objects.contains_key(id));
+    let mut live = named_objects(context, key, ids).await?;
+    let labelled = ListParams::default().labels(&format!("{}={}", plan::cluster::REGISTRY, key.name));
+    for pod in objects(context, &key.namespace, &of_kind(Kind::Pod)).list(&labelled).await? {
+        let pod = to_object(Kind::Pod, &pod)?;
+        live.insert(pod.id(), pod);
+    }
+    Ok(live)
 }
 
 /// The Secrets and cert-manager Certificates of secured listeners, and any failure to read the latter.

@@ -47,7 +47,10 @@ pub(super) async fn remove<E: Env>(
     let has_nodes = match live {
         Some(Object::StatefulSet(set)) => set.spec.as_ref().and_then(|spec| spec.replicas) != Some(0),
         _ if plan::cluster::is_disposable(id.kind) => false,
-        _ => !matches!(id.kind, Kind::EndpointSlice | Kind::PodDisruptionBudget | Kind::Certificate),
+        _ => !matches!(
+            id.kind,
+            Kind::EndpointSlice | Kind::PodDisruptionBudget | Kind::Certificate | Kind::Deployment
+        ),
     };
     let correction = plan::cluster::correction(facts, id);
     if has_nodes && !plan::cluster::is_stale(facts, id) && correction.is_none() {

@@ -16,8 +16,8 @@ pub struct NetworkPolicySettings {
     /// Defaults to true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enabled: Option<bool>,
-    /// The clients that the NetworkPolicy admits to the metrics ports (9404 and 9405), in addition to the
-    /// cluster's own pods and the operator. An empty list admits no others. If not set, it admits all.
+    /// The clients that the NetworkPolicy admits to the metrics ports (9404, 9405 and 9407), in addition to
+    /// the cluster's own pods and the operator. An empty list admits no others. If not set, it admits all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 32), extend("x-kubernetes-list-type" = "atomic"))]
     pub metrics_peers: Option<Vec<NetworkPolicyPeer>>,

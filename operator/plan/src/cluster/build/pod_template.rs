@@ -246,7 +246,7 @@ fn certificates_mount() -> VolumeMount {
     mount("certificates", "/etc/ottla-certificates")
 }
 
-fn field(path: &str) -> ObjectFieldSelector {
+pub(in crate::cluster) fn field(path: &str) -> ObjectFieldSelector {
     ObjectFieldSelector { field_path: path.into(), api_version: None }
 }
 

@@ -79,7 +79,7 @@ pub(in crate::cluster) fn port(listener: &Listener) -> ServicePort {
     named_port(&listener.name, listener.port)
 }
 
-fn named_port(name: &str, port: u16) -> ServicePort {
+pub(in crate::cluster) fn named_port(name: &str, port: u16) -> ServicePort {
     ServicePort {
         name: Some(name.into()),
         port: port.into(),

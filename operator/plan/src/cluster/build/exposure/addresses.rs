@@ -10,8 +10,8 @@ use serde_json::json;
 use super::{brokers, first_of, placement, service_ids, spelling};
 use crate::cluster::compare::ownership::other_cluster;
 use crate::cluster::names::Names;
-use crate::cluster::{Facts, Owner, Problem, owner, pods};
-use crate::object::PodExt;
+use crate::cluster::{Facts, Owner, Problem, REGISTRY, owner, pods};
+use crate::object::{ObjectExt, PodExt};
 use crate::{Kind, ObjectId, Reason};
 
 /// How many nodes the bootstrap address of a `nodeport` listener names: enough for a client to find a reachable one.
@@ -133,7 +133,9 @@ pub(in crate::cluster) fn of_bootstrap(facts: &Facts, listener: &Listener) -> Ve
         }
         (None, ListenerType::LoadBalancer) => balancer_host(facts, service).into_iter().collect(),
         (None, ListenerType::NodePort) if source(listener).is_none() => {
-            let pods = facts.objects_of::<Pod>().filter(|(_, pod)| other_cluster(facts, *pod).is_none());
+            let pods = facts
+                .objects_of::<Pod>()
+                .filter(|(_, pod)| other_cluster(facts, *pod).is_none() && pod.label(REGISTRY).is_none());
             pods.filter_map(|(_, pod)| pod.host_ip().map(str::to_owned)).collect()
         }
         (None, ListenerType::NodePort) => broker_hosts(facts, listener).into_iter().collect(),

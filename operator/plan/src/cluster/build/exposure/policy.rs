@@ -9,6 +9,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelecto
 use crate::cluster::names::{
     AGENT_PORT, CONTROLLER_PORT, HTTP_PORT, Names, REPLICATION_PORT, cluster_selector, labels,
 };
+use crate::cluster::registry;
 use crate::links::link_preference;
 use crate::object::{match_labels, metadata, string_map, strings};
 use crate::pod_spec::policy_port;
@@ -16,8 +17,8 @@ use crate::pod_spec::policy_port;
 /// The ports of the broker's and the agent's metrics. The kubelet's probes use them too, but no policy applies to those.
 const METRICS_PORTS: [u16; 2] = [HTTP_PORT, AGENT_PORT];
 
-/// Opens the internal ports to the nodes and operators, listeners with `networkPolicyPeers` and the metrics ports with
-/// `metricsPeers` to those, and all other ports to all. `None` if the policy is switched off.
+/// Opens the internal ports to the nodes, the operators and the schema registry, listeners with `networkPolicyPeers` and
+/// the metrics ports with `metricsPeers` to those, and all other ports to all. `None` if the policy is switched off.
 pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<NetworkPolicy> {
     let spec = &cluster.spec;
     if spec.network_policy.as_ref().is_some_and(|settings| settings.enabled == Some(false)) {
@@ -43,6 +44,14 @@ pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<Netwo
         from: Some(internal.to_vec()),
         ports: Some([CONTROLLER_PORT, REPLICATION_PORT].map(policy_port).into()),
     });
+    let registry = NetworkPolicyPeer {
+        pod_selector: Some(match_labels(registry::selector(cluster))),
+        ..Default::default()
+    };
+    ingress.extend(spec.enabled_registry().map(|_| NetworkPolicyIngressRule {
+        from: Some(vec![registry.clone()]),
+        ports: Some(vec![policy_port(REPLICATION_PORT)]),
+    }));
     ingress.extend(metrics_peers.map(|peers| NetworkPolicyIngressRule {
         from: Some(peers.iter().map(peer).chain(internal).collect()),
         ports: Some(METRICS_PORTS.map(policy_port).into()),
@@ -60,6 +69,9 @@ pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<Netwo
         from.push(nodes.clone());
         if of_links.is_some_and(|of_links| of_links.name == listener.name) {
             from.push(mirror_workers(cluster));
+        }
+        if spec.registry_login_listener() == Some(listener) {
+            from.push(registry.clone());
         }
         ingress.push(NetworkPolicyIngressRule {
             from: Some(from),
@@ -98,7 +110,7 @@ fn named(name: &str) -> LabelSelector {
     match_labels(string_map([("app.kubernetes.io/name", name)]))
 }
 
-fn peer(peer: &api::NetworkPolicyPeer) -> NetworkPolicyPeer {
+pub(in crate::cluster) fn peer(peer: &api::NetworkPolicyPeer) -> NetworkPolicyPeer {
     let block =
         |block: &api::IpBlock| IPBlock { cidr: block.cidr.clone(), except: listed(block.except.clone()) };
     NetworkPolicyPeer {

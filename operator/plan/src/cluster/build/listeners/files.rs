@@ -1,11 +1,12 @@
-//! The Secret that broker pods mount: the key, certificate and trusted CAs of each listener.
+//! The Secret that broker pods mount: the key, certificate and trusted CAs of each listener, and of the
+//! schema registry.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{CaSource, Listener};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Secret;
-use render::{ListenerFile, NodeSecurity, NodeSpec};
+use render::{ListenerFile, NodeSecurity, NodeSpec, REGISTRY_LISTENER};
 use serde_json::json;
 
 use super::secrets::{entries, secret, secret_id};
@@ -14,8 +15,8 @@ use crate::ObjectId;
 use crate::Reason;
 use crate::ca::CaRole;
 use crate::cluster::decide::approval;
-use crate::cluster::names::{NODE_SPEC, RENEW_CERTIFICATES};
-use crate::cluster::{Facts, Problem, pods};
+use crate::cluster::names::{NODE_SPEC, Names, RENEW_CERTIFICATES};
+use crate::cluster::{Facts, Problem, pods, registry};
 use crate::object::{ObjectExt, StatefulSetExt, TypedObject, string_map};
 use crate::pki::{self, CertificateInfo, CertifiedKey, Usage};
 use crate::security_names::{CA_CERTIFICATE, cert_manager_certificate, listener_files};
@@ -76,8 +77,11 @@ impl Files {
             CaRole::Listener => ListenerFile::ServerCas,
             CaRole::Clients => ListenerFile::ClientCas,
         };
-        let mut users = facts.cluster.spec.listeners.iter().filter(|listener| role.is_used_by(listener));
-        users.all(|listener| self.get(&listener.name, file).is_some_and(|text| text.starts_with(bundle)))
+        let spec = &facts.cluster.spec;
+        let listeners = spec.listeners.iter().filter(|listener| role.is_used_by(listener));
+        let registry = (role == CaRole::Listener && spec.registry_has_tls()).then_some(REGISTRY_LISTENER);
+        let mut users = listeners.map(|listener| listener.name.as_str()).chain(registry);
+        users.all(|name| self.get(name, file).is_some_and(|text| text.starts_with(bundle)))
     }
 
     /// Whether the file exists and the spec names another source for it.
@@ -117,11 +121,33 @@ impl Files {
                 Err(problem) => problems.push(problem),
             }
         }
+        match self.of_registry(facts, now) {
+            Ok(written) => files
+                .texts
+                .extend(written.into_iter().map(|(file, text)| (file.name(REGISTRY_LISTENER), text))),
+            Err(error) => {
+                let message =
+                    format!("failed to issue the certificate of the schema registry: {error}; retrying");
+                problems.push(Problem::transient(Reason::IssuingFailed, message));
+            }
+        }
         if !files.texts.is_empty() {
             files.renewal =
                 facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES).cloned().or(files.renewal);
         }
         files
+    }
+
+    /// The key store of the schema registry and its CAs; none if it has no TLS, or while the listener CA is not stored.
+    fn of_registry(&self, facts: &Facts, now: Timestamp) -> Result<Written, pki::PkiError> {
+        let ca = stored_ca(facts, CaRole::Listener).filter(|_| facts.cluster.spec.registry_has_tls());
+        let Some(ca) = ca else { return Ok(Vec::new()) };
+        let names = Names(&facts.cluster);
+        let stored = self.get(REGISTRY_LISTENER, ListenerFile::Keystore);
+        let hosts = |_: &[String]| hosts::of_service(names, names.registry());
+        let CertifiedKey { certificate, key } =
+            self.issued(facts, (REGISTRY_LISTENER, stored), hosts, ca.signer(), now)?;
+        Ok(vec![(ListenerFile::Keystore, key + &certificate), (ListenerFile::ServerCas, ca.bundle())])
     }
 
     /// The key store of a listener with its companions; `None` while the listener CA is not stored.
@@ -144,11 +170,15 @@ impl Files {
             given(facts, listener, &name, now)?
         } else {
             let Some(ca) = stored_ca(facts, CaRole::Listener) else { return Ok(None) };
-            let issued = self.issued(facts, listener, ca.signer(), now).map_err(|error| {
-                let message =
-                    format!("failed to issue the certificate of listener {}: {error}", listener.name);
-                Problem::transient(Reason::IssuingFailed, message)
-            })?;
+            let stored = self.get(&listener.name, ListenerFile::Keystore);
+            let stored = stored.filter(|_| !self.has_other_source(listener, ListenerFile::Keystore));
+            let hosts = |former: &[String]| hosts::wanted(facts, listener, former);
+            let issued =
+                self.issued(facts, (&listener.name, stored), hosts, ca.signer(), now).map_err(|error| {
+                    let message =
+                        format!("failed to issue the certificate of listener {}: {error}", listener.name);
+                    Problem::transient(Reason::IssuingFailed, message)
+                })?;
             (issued, Some(ca.bundle()))
         };
         let mut written =
@@ -170,19 +200,19 @@ impl Files {
         Ok(Some(written))
     }
 
-    /// The stored certificate if it is still right, or else a new one from the listener CA.
+    /// The stored certificate if it is still right, or else a new one from the listener CA. `hosts` is given the names of
+    /// the stored one.
     fn issued(
         &self,
         facts: &Facts,
-        listener: &Listener,
+        (listener, stored): (&str, Option<&str>),
+        hosts: impl FnOnce(&[String]) -> Vec<String>,
         ca: &CertifiedKey,
         now: Timestamp,
     ) -> Result<CertifiedKey, pki::PkiError> {
-        let stored = self.get(&listener.name, ListenerFile::Keystore);
-        let stored = stored.filter(|_| !self.has_other_source(listener, ListenerFile::Keystore));
         let stored = stored.and_then(|text| CertifiedKey::parse(text, text).ok());
         let info = stored.as_ref().map(|stored| CertificateInfo::parse(&stored.certificate)).transpose()?;
-        let names = hosts::wanted(facts, listener, info.as_ref().map_or(&[], |info| &info.names));
+        let names = hosts(info.as_ref().map_or(&[], |info| &info.names));
         if let (Some(stored), Some(info)) = (stored, info) {
             let ca = CertificateInfo::parse(&ca.certificate)?;
             // A new certificate would not last longer than the CA either.
@@ -198,7 +228,7 @@ impl Files {
                 return Ok(stored);
             }
         }
-        let common_name = format!("{}-{}", facts.cluster.metadata.name, listener.name);
+        let common_name = format!("{}-{listener}", facts.cluster.metadata.name);
         ca.issue(&common_name, Usage::Server(&names), now, VALID_DAYS)
     }
 }
@@ -228,12 +258,17 @@ fn companions(file: ListenerFile) -> &'static [ListenerFile] {
     if file == ListenerFile::Keystore { &[ListenerFile::ServerCas, ListenerFile::Addresses] } else { &[] }
 }
 
-/// The names of the files that the spec, a StatefulSet or a pod uses.
+/// The names of the files that the spec, a StatefulSet, the schema registry or a pod uses.
 fn used_files(facts: &Facts) -> BTreeSet<String> {
     let templates = facts.own_stateful_sets().filter_map(|set| Some(set.template()?.meta()));
     let running = templates.chain(pods::all(facts).map(|(_, pod)| pod.meta()));
     let running = running.filter_map(|pod| NodeSpec::from_json(pod.annotation(NODE_SPEC)?).ok());
     let mut names = BTreeSet::new();
+    if registry::uses_certificate(facts) {
+        names.extend(
+            [ListenerFile::Keystore, ListenerFile::ServerCas].map(|file| file.name(REGISTRY_LISTENER)),
+        );
+    }
     for security in running.map(|spec| spec.security).chain([NodeSecurity::of(&facts.cluster.spec, true)]) {
         for (listener, file) in security.files() {
             names.extend(companions(file).iter().chain([&file]).map(|file| file.name(listener)));

@@ -46,10 +46,6 @@ pub(super) fn assigned(facts: &Facts, listener: &Listener) -> BTreeSet<String> {
 /// among the `former` names stay, because clients keep them in `bootstrap.servers` and pods return to them.
 pub(super) fn wanted(facts: &Facts, listener: &Listener, former: &[String]) -> Vec<String> {
     let names = Names(&facts.cluster);
-    let qualified = |service: String| {
-        ["", ".svc", ".svc.cluster.local"].map(|suffix| format!("{service}.{}{suffix}", names.namespace()))
-    };
-    let of_service = |service: String| qualified(service.clone()).into_iter().chain([service]);
     let mut hosts = assigned(facts, listener);
     let alternative = listener.certificate.iter().flat_map(|certificate| &certificate.alternative_names);
     hosts.extend(alternative.map(|name| name.parse::<IpAddr>().map_or(name.clone(), |ip| ip.to_string())));
@@ -65,15 +61,24 @@ pub(super) fn wanted(facts: &Facts, listener: &Listener, former: &[String]) -> V
         hosts.extend(kept);
     }
     if had_pod_names || listener.kind == ListenerType::Internal {
-        hosts.extend(of_service(names.bootstrap()));
-        hosts.extend(qualified(names.pods()));
-        hosts.extend(qualified(format!("*.{}", names.pods())));
+        hosts.extend(of_service(names, names.bootstrap()));
+        hosts.extend(qualified(names, &names.pods()));
+        hosts.extend(qualified(names, &format!("*.{}", names.pods())));
     }
     // A public issuer refuses names inside the Kubernetes cluster, so the other types have them only for want of any name.
     if matches!(listener.kind, ListenerType::NodePort | ListenerType::ClusterIp) || hosts.is_empty() {
-        hosts.extend(of_service(names.external_bootstrap(listener)));
+        hosts.extend(of_service(names, names.external_bootstrap(listener)));
     }
     hosts.into_iter().collect()
+}
+
+/// The names of a Service in the cluster's namespace.
+pub(super) fn of_service(names: Names<'_>, service: String) -> Vec<String> {
+    qualified(names, &service).into_iter().chain([service]).collect()
+}
+
+fn qualified(names: Names<'_>, host: &str) -> [String; 3] {
+    ["", ".svc", ".svc.cluster.local"].map(|suffix| format!("{host}.{}{suffix}", names.namespace()))
 }
 
 pub(super) fn is_address(host: &str) -> bool {

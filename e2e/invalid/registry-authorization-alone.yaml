@@ -1,0 +1,11 @@
+# refused: spec.schemaRegistry: no internal listener checks passwords or tokens
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: demo}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  authorization: {type: simple}
+  schemaRegistry: {enabled: true}
