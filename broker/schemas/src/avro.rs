@@ -1,6 +1,9 @@
 //! Avro schemas, with the behaviour of Avro's Java library.
 
 mod compatibility;
+mod decimal;
+mod decode;
+mod encode;
 mod parse;
 mod print;
 mod validate;

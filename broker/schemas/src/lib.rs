@@ -4,8 +4,17 @@
 //! network, disk or clock, and bounds the size, the nesting and the work of every input.
 
 mod avro;
+mod codec;
 mod comparison;
+pub mod fuzzing;
 mod json;
+mod json_schema;
+mod nesting;
+mod protobuf;
+
+pub use codec::{
+    Decoder, Encoder, Framed, KEY_SCHEMA_HEADER, RECORD_BYTES_MAX, SchemaId, VALUE_SCHEMA_HEADER,
+};
 
 /// The maximum size of a schema's text.
 pub const TEXT_BYTES_MAX: usize = 1 << 20;
@@ -94,6 +103,8 @@ pub struct Schema(Language);
 #[derive(Debug)]
 enum Language {
     Avro(avro::Avro),
+    Json(json_schema::JsonSchema),
+    Protobuf(protobuf::Protobuf),
 }
 
 impl Schema {
@@ -104,21 +115,29 @@ impl Schema {
         check_sizes(text, dependencies)?;
         Ok(Self(match kind {
             SchemaType::Avro => Language::Avro(avro::Avro::parse(text, dependencies)?),
-            _ => return Err(Invalid::new("only Avro schemas are supported")),
+            SchemaType::Json => Language::Json(json_schema::JsonSchema::parse(text, dependencies)?),
+            SchemaType::Protobuf => Language::Protobuf(protobuf::Protobuf::parse(text, dependencies)?),
         }))
     }
 
     /// Applies the further checks that a new schema must pass.
     pub fn validate(&self) -> Result<(), Invalid> {
         match &self.0 {
-            Language::Avro(schema) => schema.validate(),
+            Language::Avro(schema) => schema.validate()?,
+            Language::Json(schema) => schema.validate()?,
+            Language::Protobuf(schema) => schema.validate()?,
         }
+        // The stored text can be longer than the request's, and must be readable again.
+        check_sizes(&self.canonical(), &[])?;
+        check_sizes(&self.normalized(), &[])
     }
 
     /// The language of the schema.
     pub fn kind(&self) -> SchemaType {
         match &self.0 {
             Language::Avro(_) => SchemaType::Avro,
+            Language::Json(_) => SchemaType::Json,
+            Language::Protobuf(_) => SchemaType::Protobuf,
         }
     }
 
@@ -126,6 +145,8 @@ impl Schema {
     pub fn canonical(&self) -> String {
         match &self.0 {
             Language::Avro(schema) => schema.print(avro::Form::Canonical),
+            Language::Json(schema) => schema.print(false),
+            Language::Protobuf(schema) => schema.print(false),
         }
     }
 
@@ -133,6 +154,8 @@ impl Schema {
     pub fn normalized(&self) -> String {
         match &self.0 {
             Language::Avro(schema) => schema.print(avro::Form::Normalized),
+            Language::Json(schema) => schema.print(true),
+            Language::Protobuf(schema) => schema.print(true),
         }
     }
 
@@ -141,6 +164,7 @@ impl Schema {
     pub fn formatted(&self, format: &str) -> Option<String> {
         match (&self.0, format.to_ascii_lowercase().as_str()) {
             (Language::Avro(schema), "resolved") => Some(schema.print(avro::Form::Resolved)),
+            (Language::Protobuf(schema), "serialized") => Some(schema.serialized()),
             _ => None,
         }
     }
@@ -151,6 +175,16 @@ impl Schema {
         let ages = comparison::Ages::new(is_reader_new);
         match (&self.0, &writer.0) {
             (Language::Avro(reader), Language::Avro(writer)) => reader.incompatibilities(writer, ages),
+            (Language::Json(reader), Language::Json(writer)) => reader.incompatibilities(writer, ages),
+            (Language::Protobuf(reader), Language::Protobuf(writer)) => {
+                reader.incompatibilities(writer, ages)
+            }
+            _ => {
+                let (reader, writer) = (self.kind().name(), writer.kind().name());
+                let description =
+                    format!("The type of {{reader}} is {reader}, and that of {{writer}} is {writer}");
+                vec![ages.message("SCHEMA_TYPE_CHANGED", &description, None)]
+            }
         }
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{Avro, Enum, Field, NAME_BYTES_MAX, Name, Naming, Primitive, Record, Shape, Type, TypeId};
 use crate::json::{self, Json, Object};
-use crate::{Dependency, Invalid, NESTING_MAX};
+use crate::{Dependency, Invalid, nesting};
 
 const TYPE_ATTRIBUTES: [&str; 10] =
     ["type", "name", "namespace", "doc", "aliases", "fields", "items", "values", "size", "symbols"];
@@ -19,22 +19,8 @@ impl Avro {
         }
         let root = parser.document(text)?;
         let schema = Self { types: parser.types, root, first_own: parser.first_own };
-        schema.check_depth(root, 1, &mut vec![false; schema.types.len()])?;
+        nesting::check(schema.types.len(), root, &|id| schema.types[id].children())?;
         Ok(schema)
-    }
-
-    /// Follows names in the order in which printing does.
-    fn check_depth(&self, id: TypeId, depth: usize, is_visited: &mut [bool]) -> Result<(), Invalid> {
-        if std::mem::replace(&mut is_visited[id], true) {
-            return Ok(());
-        }
-        if depth > NESTING_MAX {
-            return Err(Invalid::too_deep("the types of the schema are"));
-        }
-        self.types[id]
-            .children()
-            .into_iter()
-            .try_for_each(|child| self.check_depth(child, depth + 1, is_visited))
     }
 }
 

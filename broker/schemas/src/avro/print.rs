@@ -1,5 +1,7 @@
 //! Writes a schema as Java's `Schema.toString()` does.
 
+use std::collections::HashSet;
+
 use super::{Avro, Field, Name, Naming, Primitive, Shape, Type, TypeId};
 use crate::json::{Json, Numbers, Object, Style, write_string};
 
@@ -38,7 +40,7 @@ impl Avro {
             schema: self,
             style: Style { numbers: Numbers::Double, sorts_keys: form == Form::Normalized },
             known,
-            defined: std::collections::HashSet::new(),
+            defined: HashSet::new(),
             out: String::new(),
         };
         printer.any(self.root, "");
@@ -51,7 +53,7 @@ struct Printer<'a> {
     style: Style,
     /// The types before this one appear by name.
     known: TypeId,
-    defined: std::collections::HashSet<&'a Name>,
+    defined: HashSet<&'a Name>,
     out: String,
 }
 
@@ -109,7 +111,7 @@ impl<'a> Printer<'a> {
         self.type_properties(&current.properties);
         let mut aliases: Vec<_> = naming.aliases.iter().collect();
         if self.style.sorts_keys {
-            aliases.sort_by_cached_key(|alias| alias.to_string());
+            aliases.sort();
         }
         // A leading dot keeps an alias in the null namespace.
         let alias = |alias: &Name| match alias.namespace.is_empty() && !namespace.is_empty() {

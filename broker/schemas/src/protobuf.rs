@@ -1,0 +1,134 @@
+//! Protobuf schemas, given as `.proto` text or as a base64 `FileDescriptorProto`.
+//!
+//! A file is held as the descriptor that the parser produces, with type names as they are written
+//! and options uninterpreted. A registry accepts files that `protoc` refuses, such as one with an
+//! undefined option, so only records and the serialized form need a linked descriptor pool.
+
+mod built_in;
+mod compatibility;
+mod descriptor;
+mod link;
+mod options;
+mod print;
+mod records;
+mod source;
+mod symbols;
+
+use std::borrow::Cow;
+
+use prost_types::field_descriptor_proto::Type;
+use prost_types::{DescriptorProto, FieldDescriptorProto, FileDescriptorProto};
+
+pub(crate) use self::records::{Messages, decode, encode};
+use self::symbols::{Definition, SymbolId, Symbols};
+use crate::{Dependency, Invalid};
+
+/// The maximum nesting of messages, and of the values of options.
+const DEPTH_MAX: usize = 32;
+
+/// The file name of the schema itself, as in Confluent's serialized form.
+const ROOT_NAME: &str = "default";
+
+/// A file, its references and the built-in files.
+#[derive(Debug)]
+pub(crate) struct Protobuf {
+    /// The schema itself is last.
+    files: Vec<Cow<'static, FileDescriptorProto>>,
+    symbols: Symbols,
+}
+
+impl Protobuf {
+    pub(crate) fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<Self, Invalid> {
+        let is_replaced =
+            |file: &FileDescriptorProto| dependencies.iter().any(|other| other.name == file.name());
+        let mut files: Vec<_> =
+            built_in::files().iter().filter(|file| !is_replaced(file)).map(Cow::Borrowed).collect();
+        for dependency in dependencies {
+            let file = match descriptor::from_base64(dependency.text) {
+                Some(bytes) => descriptor::decode(&bytes, None),
+                None => source::parse(dependency.text),
+            };
+            let mut file = file.map_err(|error| error.in_reference(dependency.name))?;
+            file.name = Some(dependency.name.to_owned());
+            options::keep_essential(&mut file);
+            files.push(Cow::Owned(file));
+        }
+        let Some(bytes) = descriptor::from_base64(text) else {
+            return Self::new(files, source::parse(text)?);
+        };
+        let mut schema = Self::new(files, descriptor::decode(&bytes, None)?)?;
+        // Custom options can only be read once the files that define them are linked.
+        if !schema.root().dependency.is_empty()
+            && let Ok(pool) = schema.link_for_options()
+        {
+            schema = schema.with_root(descriptor::decode(&bytes, Some(&pool))?)?;
+        }
+        // Passing through text gives both forms the same checks and the same canonical form.
+        let text = schema.print(false);
+        crate::check_sizes(&text, &[])?;
+        let file = source::parse(&text).map_err(|error| {
+            Invalid::new(format!("the FileDescriptorProto is not a valid .proto file: {error}"))
+        })?;
+        schema.with_root(file)
+    }
+
+    fn new(
+        mut files: Vec<Cow<'static, FileDescriptorProto>>,
+        mut root: FileDescriptorProto,
+    ) -> Result<Self, Invalid> {
+        root.name = Some(ROOT_NAME.to_owned());
+        files.push(Cow::Owned(root));
+        Ok(Self { symbols: Symbols::new(&files)?, files })
+    }
+
+    fn with_root(mut self, root: FileDescriptorProto) -> Result<Self, Invalid> {
+        self.files.pop();
+        Self::new(self.files, root)
+    }
+
+    fn root_index(&self) -> usize {
+        self.files.len() - 1
+    }
+
+    fn root(&self) -> &FileDescriptorProto {
+        &self.files[self.root_index()]
+    }
+
+    /// The message that a symbol names, and the index of its file.
+    fn message(&self, id: SymbolId) -> Option<(&DescriptorProto, usize)> {
+        let Definition::Message { file, position } = self.symbols.definition(id) else { return None };
+        let (first, nested) = position.split_first()?;
+        let top = &self.files[*file].message_type[*first];
+        Some((nested.iter().fold(top, |message, &index| &message.nested_type[index]), *file))
+    }
+
+    /// Checks that every type that the file uses is defined.
+    pub(crate) fn validate(&self) -> Result<(), Invalid> {
+        let mut undefined = None;
+        link::visit_type_names(&mut self.root().clone(), &self.symbols, &mut |scope, name, _| {
+            if undefined.is_none() && self.symbols.resolve_type(scope, name).is_none() {
+                let scope = self.symbols.full_name(scope);
+                undefined = Some(Invalid::new(format!(
+                    "the type \"{name}\" is not defined, but {} uses it; correct the name, define the type, or \
+                     import its file and add a reference to that",
+                    if scope.is_empty() { "the file" } else { &scope }
+                )));
+            }
+        });
+        undefined.map_or(Ok(()), Err)
+    }
+}
+
+fn is_map_entry(message: &DescriptorProto) -> bool {
+    message.options.as_ref().is_some_and(|options| options.map_entry())
+}
+
+fn is_group(field: &FieldDescriptorProto) -> bool {
+    field.r#type() == Type::Group
+}
+
+/// The index of the field's oneof, unless that only represents `optional`.
+fn oneof_index(message: &DescriptorProto, field: &FieldDescriptorProto) -> Option<usize> {
+    let index = usize::try_from(field.oneof_index?).ok()?;
+    (!field.proto3_optional() && index < message.oneof_decl.len()).then_some(index)
+}

@@ -1,0 +1,228 @@
+//! Writes a file as `.proto` text, in the layout of Confluent's registry.
+
+mod message;
+
+use std::collections::HashSet;
+use std::fmt::Display;
+
+use prost_types::{EnumDescriptorProto, ServiceDescriptorProto, UninterpretedOption};
+
+use super::Protobuf;
+use super::options::{self, Value, quote, written};
+use super::symbols::SymbolId;
+
+/// The largest field number.
+const NUMBER_MAX: i32 = (1 << 29) - 1;
+
+impl Protobuf {
+    pub(crate) fn print(&self, normalizes: bool) -> String {
+        let package = self.symbols.package(self.root());
+        let mut printer = Printer { schema: self, normalizes, package, depth: 0, out: String::new() };
+        printer.file();
+        printer.out
+    }
+}
+
+struct Printer<'a> {
+    schema: &'a Protobuf,
+    normalizes: bool,
+    package: SymbolId,
+    depth: usize,
+    out: String,
+}
+
+impl Printer<'_> {
+    fn file(&mut self) {
+        let file = self.schema.root();
+        // A descriptor does not say whether its text declared the default syntax. The canonical form
+        // always does, and the normalized form never.
+        match file.syntax() {
+            "proto3" => self.line("syntax = \"proto3\";"),
+            _ if self.normalizes => {}
+            _ => self.line("syntax = \"proto2\";"),
+        }
+        if !file.package().is_empty() {
+            self.line(format_args!("package {};", file.package()));
+        }
+        self.imports();
+        self.section(!written!(file).is_empty());
+        self.option_lines(written!(file), self.package);
+        let groups = message::groups(&file.message_type, file.extension.iter());
+        let messages: Vec<_> =
+            file.message_type.iter().filter(|message| !groups.contains_key(message.name())).collect();
+        self.types(&messages, &file.enum_type, self.package);
+        self.extensions(&file.extension, &groups, self.package);
+        self.section(!file.service.is_empty());
+        for service in &file.service {
+            self.service(service);
+        }
+    }
+
+    fn imports(&mut self) {
+        let file = self.schema.root();
+        let public: HashSet<_> =
+            file.public_dependency.iter().filter_map(|&index| usize::try_from(index).ok()).collect();
+        let mut imports: Vec<_> =
+            file.dependency.iter().enumerate().map(|(index, path)| (public.contains(&index), path)).collect();
+        imports.sort_by_key(|&(is_public, path)| (is_public, self.normalizes.then_some(path)));
+        if self.normalizes {
+            imports.dedup();
+        }
+        self.section(!imports.is_empty());
+        for (is_public, path) in imports {
+            self.line(format_args!(
+                "import {}{};",
+                if is_public { "public " } else { "" },
+                quote(path.as_bytes())
+            ));
+        }
+    }
+
+    fn enumeration(&mut self, enumeration: &EnumDescriptorProto, scope: SymbolId) {
+        self.open(format_args!("enum {}", enumeration.name()));
+        let ranges = enumeration.reserved_range.iter().map(|range| (range.start(), range.end()));
+        self.reserved(ranges.collect(), &enumeration.reserved_name, i32::MAX);
+        self.option_lines(written!(enumeration), scope);
+        let mut values: Vec<_> = enumeration.value.iter().collect();
+        if self.normalizes {
+            values.sort_by_key(|value| (value.number(), value.name()));
+        }
+        for value in values {
+            let options = self.options(written!(value), scope);
+            self.member(format_args!("{} = {}", value.name(), value.number()), &options);
+        }
+        self.close();
+    }
+
+    fn service(&mut self, service: &ServiceDescriptorProto) {
+        self.open(format_args!("service {}", service.name()));
+        self.option_lines(written!(service), self.package);
+        self.section(!service.method.is_empty());
+        for method in &service.method {
+            let argument = |is_stream: bool, name: &str| {
+                format!("({}{})", if is_stream { "stream " } else { "" }, self.type_name(self.package, name))
+            };
+            let input = argument(method.client_streaming(), method.input_type());
+            let output = argument(method.server_streaming(), method.output_type());
+            let head = format!("rpc {} {input} returns {output}", method.name());
+            if written!(method).is_empty() {
+                self.line(format_args!("{head};"));
+            } else {
+                self.open(head);
+                self.option_lines(written!(method), self.package);
+                self.depth -= 1;
+                self.line("};");
+            }
+        }
+        self.close();
+    }
+
+    /// The ends of the ranges are inclusive.
+    fn reserved(&mut self, mut ranges: Vec<(i32, i32)>, names: &[String], max: i32) {
+        let mut names: Vec<_> = names.iter().collect();
+        if self.normalizes {
+            ranges.sort_unstable();
+            names.sort();
+        }
+        for (start, end) in ranges {
+            self.line(format_args!("reserved {};", range(start, end, max)));
+        }
+        for name in names {
+            self.line(format_args!("reserved {};", quote(name.as_bytes())));
+        }
+    }
+
+    /// The same name for every way of writing it. A name that is not defined stays as it is.
+    fn type_name(&self, scope: SymbolId, name: &str) -> String {
+        let symbols = &self.schema.symbols;
+        match symbols.resolve_type(scope, name) {
+            Some(id) if self.normalizes => format!(".{}", symbols.full_name(id)),
+            Some(id) => symbols.usual_name(scope, self.package, id),
+            None => name.to_owned(),
+        }
+    }
+
+    fn options(&self, options: &[UninterpretedOption], scope: SymbolId) -> Vec<(String, Value)> {
+        if self.normalizes {
+            options::normalize(options, &self.schema.symbols, scope)
+        } else {
+            options::as_written(options)
+        }
+    }
+
+    fn option_lines(&mut self, options: &[UninterpretedOption], scope: SymbolId) {
+        for (name, value) in self.options(options, scope) {
+            self.start(format_args!("option {name} = "));
+            value.write(self.depth, &mut self.out);
+            self.out.push_str(";\n");
+        }
+    }
+
+    /// A statement with options in brackets.
+    fn member(&mut self, head: impl Display, options: &[(String, Value)]) {
+        self.start(head);
+        self.bracketed(options);
+        self.out.push_str(";\n");
+    }
+
+    fn bracketed(&mut self, options: &[(String, Value)]) {
+        match options {
+            [] => return,
+            [(name, value)] => {
+                self.out.push_str(&format!(" [{name} = "));
+                value.write(self.depth, &mut self.out);
+            }
+            _ => {
+                for (index, (name, value)) in options.iter().enumerate() {
+                    self.out.push_str(if index == 0 { " [\n" } else { ",\n" });
+                    self.start(format_args!("  {name} = "));
+                    value.write(self.depth + 1, &mut self.out);
+                }
+                self.out.push('\n');
+                self.start("");
+            }
+        }
+        self.out.push(']');
+    }
+
+    fn start(&mut self, text: impl Display) {
+        self.out.push_str(&format!("{}{text}", "  ".repeat(self.depth)));
+    }
+
+    fn line(&mut self, text: impl Display) {
+        self.start(text);
+        self.out.push('\n');
+    }
+
+    /// An empty line before a section that has content, unless it is the first of its block.
+    fn section(&mut self, has_content: bool) {
+        if has_content && !self.out.ends_with("{\n") {
+            // Confluent indents empty lines, too, with the block around them.
+            self.out.push_str(&"  ".repeat(self.depth.saturating_sub(1)));
+            self.out.push('\n');
+        }
+    }
+
+    fn open(&mut self, head: impl Display) {
+        self.line(format_args!("{head} {{"));
+        self.depth += 1;
+    }
+
+    fn close(&mut self) {
+        self.depth -= 1;
+        if self.out.ends_with("{\n") {
+            self.out.pop();
+            self.out.push_str("}\n");
+        } else {
+            self.line("}");
+        }
+    }
+}
+
+fn range(start: i32, end: i32, max: i32) -> String {
+    match end {
+        _ if end == start => start.to_string(),
+        _ if end >= max => format!("{start} to max"),
+        _ => format!("{start} to {end}"),
+    }
+}
