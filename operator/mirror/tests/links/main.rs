@@ -19,6 +19,7 @@ mod origins;
 mod problems;
 mod promotions;
 mod rights;
+mod schemas;
 mod selection;
 mod source_transactions;
 mod switching;
