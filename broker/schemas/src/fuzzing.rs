@@ -2,6 +2,44 @@
 
 use crate::{Decoder, Dependency, Encoder, Framed, Schema, SchemaType};
 
+/// Inputs for [`exercise`] that use most features of each language.
+pub const SEEDS: [&str; 4] = [
+    concat!(
+        r#"{"type":"record","name":"A","namespace":"n","aliases":["m.Z"],"fields":[
+            {"name":"e","type":{"type":"enum","name":"E","symbols":["X","Y"],"default":"X"},"default":"Y"},
+            {"name":"d","type":{"type":"fixed","name":"F","size":2,"logicalType":"decimal","precision":4,"scale":1}},
+            {"name":"u","type":["null","A",{"type":"map","values":"double"}],"default":null}]}"#,
+        "\0",
+        r#"{"type":"record","name":"A","fields":[{"name":"u","type":["null","n.A"]},
+            {"name":"l","aliases":["e"],"type":{"type":"array","items":"long"},"default":[1]}]}"#,
+        "\0",
+        r#"{"d":1.5,"u":{"k":2e3}}"#,
+    ),
+    concat!(
+        r##"{"$id":"a","type":["object","null"],"required":["p"],"patternProperties":{"^q":{"enum":[1.0]}},
+            "properties":{"p":{"$ref":"#/definitions/d"},"r":{"not":{"const":2}}},"additionalProperties":false,
+            "definitions":{"d":{"oneOf":[{"items":[{"$ref":"#"}]},{"type":"integer","multipleOf":2}]}}}"##,
+        "\0",
+        r##"{"$schema":"https://json-schema.org/draft/2020-12/schema","type":["object","null"],
+            "properties":{"q":{"maximum":1e3},"p":{"$ref":"first#/definitions/d"}},"unevaluatedProperties":{}}"##,
+        "\0",
+        r#"{"p":[null],"q":1}"#,
+    ),
+    concat!(
+        r#"syntax = "proto3"; package p.q; import "confluent/meta.proto"; option java_package = "j";
+            message A { reserved 7 to 9; map<string, B> m = 1; optional E e = 2 [json_name = "x"];
+              oneof o { A a = 3; bytes b = 4 [(confluent.field_meta) = { doc: "d" tags: ["t"] }]; } message B {} }
+            enum E { X = 0; } service S { rpc R (A) returns (stream A.B); }"#,
+        "\0",
+        r#"syntax = "proto2"; package p.q; import "first"; message A { required E e = 2 [default = X];
+            repeated group G = 3 { optional sint32 n = 1; } extensions 10 to max; } extend A { optional A a = 10; }"#,
+        "\0",
+        r#"{"m":{"k":{}},"a":{"x":"X"}}"#,
+    ),
+    // `message A { optional int32 a = 1; }` as a descriptor.
+    "IgwKAUESBwoBYRgBKAU=\0message A {}\0{\"a\":1}",
+];
+
 /// Runs everything on up to four inputs that are separated by zero bytes: a schema, a second one
 /// that is compared with it and also refers to it, a JSON value, and the data of a record.
 ///

@@ -23,8 +23,8 @@ pub(crate) use self::records::{Messages, decode, encode};
 use self::symbols::{Definition, SymbolId, Symbols};
 use crate::{Dependency, Invalid};
 
-/// The maximum nesting of messages, and of the values of options.
-const DEPTH_MAX: usize = 32;
+/// The maximum nesting of messages, as in `protoc`, and of the values of options.
+const DEPTH_MAX: usize = 31;
 
 /// The file name of the schema itself, as in Confluent's serialized form.
 const ROOT_NAME: &str = "default";
