@@ -141,9 +141,18 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
 /// Whether the reason of a cluster's health keeps its plan from proceeding, and is not just the current step.
 fn is_blocking(cluster: &Value) -> bool {
     use plan::Reason::{
-        FeaturesChange, QuorumChanges, Rebalancing, RenewingCertificates, Restarting, Starting,
+        FeaturesChange, QuorumChanges, Rebalancing, RegistryStarting, RenewingCertificates, Restarting,
+        Starting,
     };
-    let steps = [Starting, Restarting, Rebalancing, QuorumChanges, RenewingCertificates, FeaturesChange];
+    let steps = [
+        Starting,
+        Restarting,
+        Rebalancing,
+        QuorumChanges,
+        RenewingCertificates,
+        FeaturesChange,
+        RegistryStarting,
+    ];
     ["Reconciling", "Stalled"].contains(&text(&cluster["health"]))
         && !steps.iter().any(|step| cluster["reason"] == step.as_str())
 }

@@ -157,3 +157,13 @@ fn resources_cannot_control_the_terminal() {
         assert!(text.matches("\nHealth").count() <= 1, "{text}");
     }
 }
+
+#[test]
+fn a_schema_registry_is_shown_with_its_ready_pods() {
+    let mut objects = objects(&[ready()]);
+    assert!(!screen::one(&summarise(&objects)).contains("Registry"));
+    objects.clusters[0]["status"]["schemaRegistry"] =
+        json!({"url": "http://r:8081", "replicas": 2, "readyReplicas": 1});
+    let text = screen::one(&summarise(&objects));
+    assert!(text.contains("Registry    http://r:8081  1/2 ready"), "{text}");
+}

@@ -10,6 +10,7 @@ mod interleavings;
 mod json;
 mod listeners;
 mod pod_templates;
+mod registry;
 mod restores;
 mod retention;
 mod rolls;

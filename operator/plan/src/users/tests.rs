@@ -3,6 +3,7 @@
 mod certificates;
 mod ownership;
 mod passwords;
+mod registry;
 mod restores;
 mod rights;
 
