@@ -16,8 +16,8 @@ use crate::harness::{process, require};
 /// The namespace of Docker's official images: no third party can publish under this name, and `docker load` shows it as
 /// `ottla`.
 const REPOSITORY: &str = "docker.io/library/ottla";
-/// The limit on what a node must pull: 10 MiB for each of the five programs.
-const COMPRESSED_BYTES_MAX: usize = 50 << 20;
+/// The limit on what a node must pull: 10 MiB for each of the six programs.
+const COMPRESSED_BYTES_MAX: usize = 60 << 20;
 
 /// The image that the checkout's chart installs by default.
 pub fn reference() -> String {

@@ -6,12 +6,14 @@ use std::process::Command;
 use anyhow::{Context as _, Result};
 
 use crate::harness::context::Context;
-use crate::harness::programs::{BUILD_LIMIT, PROGRAMS};
+use crate::harness::programs::BUILD_LIMIT;
 use crate::harness::{cache, process};
 
 /// The commit of the previous release.
 const COMMIT: &str = "abb5bac0397471ee799304979f42bc123c13cc22";
 const HISTORY_NEEDED: &str = "the whole history is needed: git fetch --unshallow";
+/// Its programs.
+const PROGRAMS: [&str; 5] = ["ottla", "ottla-agent", "ottla-broker", "ottla-mirror", "ottla-operator"];
 /// The image tag that its chart installs.
 pub const TAG: &str = "0.1.0";
 
@@ -44,17 +46,17 @@ pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
             "--config",
             "profile.dev.debug=false",
         ]);
-        cargo.args(PROGRAMS.iter().flat_map(|(name, _)| ["--bin", name]));
+        cargo.args(PROGRAMS.iter().flat_map(|name| ["--bin", name]));
         run(
             "cargo build",
             cargo
                 .env("RUSTFLAGS", "-Ctarget-feature=+crt-static -Cstrip=symbols")
                 .env("CARGO_INCREMENTAL", "0"),
         )?;
-        for (name, _) in PROGRAMS {
+        for name in PROGRAMS {
             std::fs::copy(source.join("target").join(&target).join("debug").join(name), dir.join(name))?;
         }
         Ok(())
     })?;
-    Ok(PROGRAMS.iter().map(|(name, _)| dir.join(name)).collect())
+    Ok(PROGRAMS.iter().map(|name| dir.join(name)).collect())
 }

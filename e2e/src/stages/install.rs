@@ -61,7 +61,7 @@ fn from_git(context: &Context) -> Result<()> {
     let installed = context.scratch("installed")?;
     let url = format!("file://{}", context.root().display());
     let mut cargo = context.cargo(&["install", "--locked", "--git", &url]);
-    cargo.args(["ottla-cli", "ottla-server", "ottla-mirror"]);
+    cargo.args(["ottla-cli", "ottla-server", "ottla-mirror", "ottla-registry"]);
     cargo.current_dir(&installed).arg("--root").arg(&installed);
     // Keeps the compiled dependencies for the next run.
     cargo.arg("--target-dir").arg(context.target_directory()?.join("install"));
@@ -69,7 +69,7 @@ fn from_git(context: &Context) -> Result<()> {
     use_programs(context, &installed.join("bin"))
 }
 
-/// Runs the built-in quickstart, and then a printed example, in an empty directory and with only `bin` on the PATH.
+/// Runs the built-in quickstart, and then printed examples, in an empty directory and with only `bin` on the PATH.
 fn use_programs(context: &Context, bin: &Path) -> Result<()> {
     let home = context.scratch("home")?;
     let ottla = |arguments: &[&str]| {
@@ -77,11 +77,15 @@ fn use_programs(context: &Context, bin: &Path) -> Result<()> {
         command.args(arguments).current_dir(&home).env_clear().env("PATH", bin);
         command
     };
-    let example = process::run("ottla example", &mut ottla(&["example", "three-brokers"]), LIMIT)?;
-    std::fs::write(home.join("cluster.yaml"), example.success("ottla example")?.stdout)?;
-    for (arguments, cluster, topic) in
-        [(&["up"][..], "quickstart", "greetings"), (&["up", "-f", "cluster.yaml"], "three", "orders")]
-    {
+    for (name, file) in [("three-brokers", "cluster.yaml"), ("schema-registry", "registry.yaml")] {
+        let example = process::run("ottla example", &mut ottla(&["example", name]), LIMIT)?;
+        std::fs::write(home.join(file), example.success("ottla example")?.stdout)?;
+    }
+    for (arguments, cluster, topic) in [
+        (&["up"][..], "quickstart", "greetings"),
+        (&["up", "-f", "cluster.yaml"], "three", "orders"),
+        (&["up", "-f", "registry.yaml"], "schemas", "orders"),
+    ] {
         let up = Up::spawn(context, ottla(arguments).arg("--free-ports"))?;
         up.ottla(context, &["produce", topic], "hello\n")?;
         let read = up.ottla(context, &["consume", topic, "--from-beginning", "--exit-at-end"], "")?.stdout;
