@@ -33,11 +33,13 @@ fn move_map_entries_last(message: &mut DescriptorProto) {
     message.nested_type.iter_mut().for_each(move_map_entries_last);
 }
 
-/// Replaces comments with spaces, and limits nesting and the length of words.
+/// Replaces comments with spaces, and limits nesting and the length of words. It also splits a
+/// `reserved` statement that has both numbers and names, which Confluent accepts.
 fn without_comments(text: &str) -> Result<String, Invalid> {
     let mut out = String::with_capacity(text.len());
     let mut rest = text.trim_start_matches('\u{feff}');
     let mut depth = 0_usize;
+    let mut is_in_reserved = false;
     while let Some(first) = rest.chars().next() {
         let comment = if rest.starts_with("//") {
             Some(rest.find('\n').unwrap_or(rest.len()))
@@ -75,13 +77,30 @@ fn without_comments(text: &str) -> Result<String, Invalid> {
             },
         };
         let (token, after) = rest.split_at(length);
+        let is_next = |starts: fn(char) -> bool| after.trim_start().starts_with(starts);
+        match token {
+            "reserved" => is_in_reserved = is_next(|next| next.is_ascii_digit() || is_quote(next)),
+            ";" => is_in_reserved = false,
+            _ => {}
+        }
         match comment {
+            None if is_in_reserved
+                && token == ","
+                && out.trim_end().ends_with(is_quote) != is_next(is_quote)
+                && !is_next(|next| next == '/') =>
+            {
+                out.push_str(";reserved ");
+            }
             Some(_) => out.extend(token.chars().map(|character| if character == '\n' { '\n' } else { ' ' })),
             None => out.push_str(token),
         }
         rest = after;
     }
     Ok(out)
+}
+
+fn is_quote(character: char) -> bool {
+    matches!(character, '"' | '\'')
 }
 
 /// The length of the string literal at the start of `text`. An unclosed one ends with its line.

@@ -115,6 +115,16 @@ fn layout_comments_and_qualification_do_not_matter() {
 }
 
 #[test]
+fn numbers_and_names_may_be_reserved_together() {
+    let canonical = valid(Protobuf, "message M { reserved 1, 'a', 'b', 3 to 4; }", &[]).canonical();
+    assert!(
+        canonical
+            .ends_with("{\n  reserved 1;\n  reserved 3 to 4;\n  reserved \"a\";\n  reserved \"b\";\n}\n"),
+        "{canonical}"
+    );
+}
+
+#[test]
 fn a_name_stays_qualified_where_a_shorter_one_means_something_else() {
     let body = "package p; message A { message B {} .p.B outer = 1; .p.string s = 2; } message B {} message string {}";
     let canonical = valid(Protobuf, &proto3(body), &[]).canonical();
