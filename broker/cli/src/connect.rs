@@ -8,6 +8,7 @@ use client::{Client, ClientConfig};
 use credentials::ClientProperties;
 use env::Env;
 use env::machine::Machine;
+use model::properties::Properties;
 
 use crate::failure::{Failure, WITH_PROPERTIES, note};
 use crate::time::parse_duration;
@@ -85,10 +86,19 @@ impl Connect {
     }
 
     fn properties(&self) -> Result<ClientProperties, Failure> {
-        let Some(path) = &self.command_config else { return Ok(ClientProperties::default()) };
+        ClientProperties::read(&self.file()?).map_err(|error| self.invalid_properties(&error))
+    }
+
+    /// The entries of `--command-config`; none without it.
+    pub fn file(&self) -> Result<Properties, Failure> {
+        let Some(path) = &self.command_config else { return Ok(Properties::default()) };
         let file = std::fs::File::open(path).map_err(|error| self.invalid_properties(&error))?;
-        let properties = model::properties::read(file).map_err(|error| self.invalid_properties(&error))?;
-        ClientProperties::read(&properties).map_err(|error| self.invalid_properties(&error))
+        model::properties::read(file).map_err(|error| self.invalid_properties(&error))
+    }
+
+    /// The timeout of each call.
+    pub fn request_timeout(&self) -> Duration {
+        self.request_timeout
     }
 
     fn invalid_properties(&self, reason: &dyn std::fmt::Display) -> Failure {

@@ -1,5 +1,6 @@
 //! `ottla consume`: prints records as they arrive.
 
+mod decoding;
 mod start;
 mod watchdog;
 
@@ -22,13 +23,17 @@ use serde_json::{Map, Value, json};
 use crate::base64;
 use crate::connect::Connect;
 use crate::failure::{self, Failure, Outcome, note};
+use crate::registry::RegistryUrl;
 use crate::time::{self, format_time, parse_duration};
 use crate::{escapes, log_range, output, shell};
+use decoding::{Decoded, Decoding};
 
 /// The longest poll before timeouts are checked again.
 const POLL_LIMIT: Duration = Duration::from_millis(500);
 /// How long committing and leaving the group may take after an error.
 const CLOSE_LIMIT: Duration = Duration::from_secs(1);
+/// Output is written once it has this size. Decoded records can be much larger than their batch.
+const OUTPUT_BUFFER_BYTES: usize = 1 << 20;
 
 /// Print the records of topics.
 #[derive(Debug, Args)]
@@ -38,6 +43,7 @@ const CLOSE_LIMIT: Duration = Duration::from_secs(1);
   ottla consume orders --partition 0,2 --offset 1000 --exit-at-end -o jsonl
   ottla consume orders --offset -5 --exit-at-end        # the last five of each partition
   ottla consume orders --from-time -1h -o json | head
+  ottla consume orders --decode --keys                  # Avro, Protobuf and JSON Schema as JSON
   ottla consume orders invoices --group billing --from-beginning")]
 pub struct Consume {
     #[command(flatten)]
@@ -90,6 +96,11 @@ pub struct Consume {
     /// Output format
     #[arg(short, long, value_enum, default_value_t)]
     output: RecordFormat,
+    /// Print keys and values that name a schema as JSON, with the schemas from the registry
+    #[arg(short, long)]
+    decode: bool,
+    #[command(flatten)]
+    registry: RegistryUrl,
 }
 
 /// How records are printed.
@@ -137,6 +148,9 @@ pub async fn run(env: Machine, args: Consume) -> Outcome {
 async fn consume(env: Machine, args: &Consume) -> Outcome {
     let read_time = |text| time::read_option("ottla consume", "--from-time", text, env.wall_clock());
     let from_time = args.from_time.as_deref().map(read_time).transpose()?;
+    let registry = args.decode.then(|| args.registry.client(&args.connect)).transpose()?;
+    let decoding =
+        registry.map(|registry| Decoding::new(registry, args.keys || args.output != RecordFormat::Text));
     let client = args.connect.client(env.clone())?;
     let subject = format!(
         "the metadata and offsets of {} from {}",
@@ -153,6 +167,7 @@ async fn consume(env: Machine, args: &Consume) -> Outcome {
         ends,
         finished: BTreeSet::new(),
         has_printed: false,
+        decoding,
         args,
     };
     consume_loop.run(&env, client, consumer).await
@@ -220,6 +235,8 @@ struct ConsumeLoop<'a> {
     /// Partitions that have been read to their end offset.
     finished: BTreeSet<TopicPartition>,
     has_printed: bool,
+    /// Set with `--decode`.
+    decoding: Option<Decoding>,
     args: &'a Consume,
 }
 
@@ -259,7 +276,7 @@ impl ConsumeLoop<'_> {
             resets.check(&client, self.args.group.as_deref(), &fetched.partitions, positions).await;
             for partition in &fetched.partitions {
                 last_record = env.now();
-                if let Err(failure) = self.print(partition, &mut consumer) {
+                if let Err(failure) = self.print(partition, &mut consumer, &mut signals).await {
                     // Still commit the records that were printed.
                     close(env, consumer, &mut signals).await?;
                     return Err(failure);
@@ -314,23 +331,53 @@ impl ConsumeLoop<'_> {
         Ok(ends.iter().all(is_read))
     }
 
-    fn print(&mut self, fetched: &FetchedPartition, consumer: &mut Consumer<Machine>) -> Result<(), Failure> {
+    async fn print(
+        &mut self,
+        fetched: &FetchedPartition,
+        consumer: &mut Consumer<Machine>,
+        signals: &mut Signals,
+    ) -> Result<(), Failure> {
         let end = self.ends.as_ref().and_then(|ends| ends.get(&fetched.partition)).copied();
         let mut text = Vec::new();
         let mut next = fetched.next_offset;
+        let mut outcome = Ok(());
         for record in fetched.records() {
-            let record = record?;
+            let mut record = record?;
             if self.remaining == Some(0) || end.is_some_and(|end| record.offset >= end) {
                 next = record.offset;
                 break;
             }
-            self.args.format(&fetched.partition, &record, &mut text);
+            match self.decode(&fetched.partition, &mut record, signals).await {
+                Ok(decoded) => self.args.format(&fetched.partition, &record, decoded, &mut text),
+                Err(failure) => {
+                    (next, outcome) = (record.offset, Err(failure));
+                    break;
+                }
+            }
+            if text.len() >= OUTPUT_BUFFER_BYTES {
+                output::write_bytes(&text)?;
+                text.clear();
+            }
             self.remaining = self.remaining.map(|remaining| remaining - 1);
         }
         output::write_bytes(&text)?;
         self.has_printed = true;
         consumer.store(&fetched.partition, next);
-        Ok(())
+        outcome
+    }
+
+    async fn decode(
+        &mut self,
+        partition: &TopicPartition,
+        record: &mut Record,
+        signals: &mut Signals,
+    ) -> Result<Decoded, Failure> {
+        let Some(decoding) = &mut self.decoding else { return Ok(Decoded::default()) };
+        tokio::select! {
+            biased;
+            decoded = decoding.decode(partition, record) => decoded,
+            () = signals.next() => Err(Failure::new("interrupted while waiting for the schema registry", "")),
+        }
     }
 }
 
@@ -356,16 +403,18 @@ impl Consume {
     }
 
     /// Appends the printed form of a record to `out`.
-    fn format(&self, partition: &TopicPartition, record: &Record, out: &mut Vec<u8>) {
-        match self.output {
-            RecordFormat::Text => self.format_text(partition, record, out),
-            RecordFormat::Json => {
-                out.extend_from_slice(format!("{:#}\n", record_json(partition, record)).as_bytes())
-            }
-            RecordFormat::Jsonl => {
-                out.extend_from_slice(format!("{}\n", record_json(partition, record)).as_bytes())
-            }
-        }
+    fn format(&self, partition: &TopicPartition, record: &Record, decoded: Decoded, out: &mut Vec<u8>) {
+        let text = match self.output {
+            RecordFormat::Text => return self.format_text(partition, record, out),
+            RecordFormat::Json => decoded
+                .json(partition, record, true)
+                .unwrap_or_else(|| format!("{:#}", record_json(partition, record))),
+            RecordFormat::Jsonl => decoded
+                .json(partition, record, false)
+                .unwrap_or_else(|| record_json(partition, record).to_string()),
+        };
+        out.extend_from_slice(text.as_bytes());
+        out.push(b'\n');
     }
 
     fn format_text(&self, partition: &TopicPartition, record: &Record, out: &mut Vec<u8>) {

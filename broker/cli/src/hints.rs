@@ -25,7 +25,11 @@ pub fn remember_connection(mut matches: &ArgMatches) {
         let values: Vec<_> = matches.try_get_raw(id).ok()??.map(|value| value.to_string_lossy()).collect();
         (matches.value_source(id) == Some(ValueSource::CommandLine)).then(|| (option, values.join(",")))
     };
-    let options = [("bootstrap_server", "--bootstrap-server"), ("command_config", "--command-config")];
+    let options = [
+        ("bootstrap_server", "--bootstrap-server"),
+        ("command_config", "--command-config"),
+        ("schema_registry", "--schema-registry"),
+    ];
     CONNECTION.get_or_init(|| options.into_iter().filter_map(typed).collect());
 }
 
@@ -50,7 +54,12 @@ fn with_options(hint: &str, options: &[(&str, String)]) -> String {
         // The credentials that were denied cannot administer ACLs.
         let needs_other_user = *option == "--command-config" && words.starts_with("acls ");
         if is_taken && !hint.contains(option) {
-            let value = if needs_other_user { "ADMIN-FILE".to_owned() } else { quote(value) };
+            let value = match value {
+                _ if needs_other_user => "ADMIN-FILE".to_owned(),
+                // The URL has a password.
+                _ if *option == "--schema-registry" && value.contains('@') => "URL".to_owned(),
+                _ => quote(value),
+            };
             result += &format!(" {option} {value}");
         }
     }

@@ -35,6 +35,7 @@ mod produce;
 mod quorum;
 mod quotas;
 mod reassign;
+mod registry;
 mod reset_offsets;
 mod restart;
 mod scripts;
@@ -42,6 +43,7 @@ mod shell;
 mod size;
 mod status;
 mod storage_command;
+mod subjects;
 mod time;
 mod topics;
 mod transactions;
@@ -59,7 +61,7 @@ use failure::{Failure, Outcome};
 /// One thread for the network, and one for other work.
 const WORKER_THREADS: usize = 2;
 
-/// Kafka from the command line: topics, records, groups, configs, users, nodes and log files.
+/// Kafka from the command line: topics, records, schemas, groups, configs, users, nodes and log files.
 #[derive(Debug, Parser)]
 #[command(name = "ottla", version, max_term_width = 110, arg_required_else_help = true)]
 #[command(after_help = "Examples:
@@ -71,7 +73,8 @@ const WORKER_THREADS: usize = 2;
   ottla nodes list
   ottla status
 
-Environment: OTTLA_BOOTSTRAP sets the default --bootstrap-server, OTTLA_COMMAND_CONFIG the default --command-config.
+Environment: OTTLA_BOOTSTRAP sets the default --bootstrap-server, OTTLA_COMMAND_CONFIG the default --command-config,
+OTTLA_SCHEMA_REGISTRY the default --schema-registry.
 Exit codes: 0 success, 1 error, 2 usage, 3 different or unhealthy, 124 timeout.")]
 struct Cli {
     #[command(subcommand)]
@@ -84,6 +87,8 @@ enum Command {
     Topics(topics::Topics),
     Produce(produce::Produce),
     Consume(consume::Consume),
+    #[command(subcommand)]
+    Schemas(subjects::Schemas),
     #[command(subcommand)]
     Groups(groups::Groups),
     #[command(subcommand)]
@@ -166,6 +171,7 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Topics(command) => topics::run(env, command).await,
         Command::Produce(command) => produce::run(env, command).await,
         Command::Consume(command) => consume::run(env, command).await,
+        Command::Schemas(command) => subjects::run(command).await,
         Command::Groups(command) => groups::run(env, command).await,
         Command::Transactions(command) => transactions::run(env, command).await,
         Command::Configs(command) => configs::run(env, command).await,

@@ -3,6 +3,7 @@
 //! A dedicated thread reads a bounded number of lines ahead. The records of a partition keep the order of the lines. The
 //! command fails if any record was not acknowledged, and stops reading at the first timeout.
 
+mod encoding;
 pub mod lines;
 mod sent;
 
@@ -23,6 +24,7 @@ use crate::output::counted;
 use crate::shell::quote;
 use crate::topics::key_value;
 use crate::{base64, escapes};
+use encoding::{Encoders, SchemaArgs};
 use lines::{LineError, read_lines};
 use sent::Sent;
 
@@ -45,9 +47,10 @@ const BATCH_BYTES_MAX: usize = 128 << 10;
   printf '42:paid\\n43:open\\n' | ottla produce orders --key-separator : --header source=shell
   ottla consume orders -o jsonl --from-beginning --exit-at-end | ottla produce copy --input json
   seq 1000 | ottla produce orders --compression zstd --acks all -o jsonl
+  echo '{\"id\": 42}' | ottla produce orders --value-schema latest
 
-Lines end in LF, CRLF or CR. A blank line is a record with an empty value; with --key-separator or JSON input
-it is skipped.
+Lines end in LF, CRLF or CR. A blank line is a record with an empty value; with --key-separator, JSON input
+or --value-schema it is skipped.
 
 JSON input is one object per line, as `ottla consume -o jsonl` writes it; all fields are optional:
   {\"key\": \"42\", \"value\": \"paid\", \"headers\": [{\"key\": \"source\", \"value\": \"shell\"}],
@@ -94,6 +97,8 @@ pub struct Produce {
     /// Print the partition and offset of each record
     #[arg(short, long, value_enum, default_value_t)]
     output: Report,
+    #[command(flatten)]
+    schemas: SchemaArgs,
 }
 
 #[derive(Clone, Copy, Debug, Default, ValueEnum)]
@@ -146,6 +151,8 @@ pub async fn run(env: Machine, args: Produce) -> Outcome {
 }
 
 async fn produce(env: Machine, args: &Produce) -> Outcome {
+    // A schema that is missing must not leave an automatically created topic behind.
+    let encoders = args.schemas.encoders(&args.connect, &args.topic).await?;
     let client = args.connect.client_with(env.clone(), |config| config.auto_create_topics = true)?;
     let topic = client.topic(&args.topic).await?;
     if let Some(missing) = args.partition.filter(|index| topic.partition(PartitionIndex(*index)).is_none()) {
@@ -173,7 +180,7 @@ async fn produce(env: Machine, args: &Produce) -> Outcome {
     let producer = Producer::new(client, config);
     let mut sent = Sent::default();
     let mut read = InputProgress::default();
-    let stopped = send_all(args, &producer, &mut sent, &mut read).await?;
+    let stopped = send_all(args, &encoders, &producer, &mut sent, &mut read).await?;
     while !sent.deliveries.is_empty() && !sent.has_timed_out() {
         sent.complete_one(args.output).await?;
     }
@@ -218,6 +225,7 @@ struct InputProgress {
 /// sent, if any.
 async fn send_all(
     args: &Produce,
+    encoders: &Encoders,
     producer: &Producer<Machine>,
     sent: &mut Sent,
     read: &mut InputProgress,
@@ -253,12 +261,15 @@ async fn send_all(
             read.skipped_count += 1;
             continue;
         }
-        let record = match args.record(content) {
+        let mut record = match args.record(content, encoders) {
             Ok(record) => record,
             // The help describes the fields of JSON input.
             Err(reason) if matches!(args.input, Input::Json) => return Ok(Some(Failure::new(reason, HELP))),
             Err(reason) => return Ok(Some(Failure::new(reason, ""))),
         };
+        if let Err(reason) = encoders.encode(&mut record) {
+            return Ok(Some(Failure::new(reason, "")));
+        }
         match producer.send(record).await {
             Ok(delivery) => sent.deliveries.push_back(delivery),
             Err(error) => return Ok(Some(error.into())),
@@ -297,7 +308,7 @@ impl Produce {
         match (line.strip_prefix(UTF8_BOM), self.input) {
             (None, _) => Ok(line),
             (Some(rest), Input::Json) => Ok(rest),
-            (Some(rest), Input::Lines) if self.skips(rest) => Ok(rest),
+            (Some(rest), Input::Lines) if self.skips(rest) || self.schemas.has_value_schema() => Ok(rest),
             (Some(_), Input::Lines) => {
                 note(
                     "warning: the input starts with a byte order mark (BOM), which becomes part of the first \
@@ -308,21 +319,25 @@ impl Produce {
         }
     }
 
-    /// Whether a line is blank and cannot be a record. Without a key separator, a blank plain line is one.
+    /// Whether a line is blank and cannot be a record. Without a key separator or schema, a blank plain line is one.
     fn skips(&self, line: &[u8]) -> bool {
         let is_blank = line.trim_ascii().is_empty();
         match (self.input, &self.key_separator) {
             (Input::Json, _) => is_blank,
             (Input::Lines, Some(separator)) => is_blank && position(line, separator).is_none(),
-            (Input::Lines, None) => false,
+            (Input::Lines, None) => is_blank && self.schemas.has_value_schema(),
         }
     }
 
     /// Converts one line to a record.
-    fn record(&self, line: &[u8]) -> Result<ProducerRecord, String> {
+    fn record(&self, line: &[u8], encoders: &Encoders) -> Result<ProducerRecord, String> {
         let mut record = match self.input {
             Input::Lines => self.record_from_line(line)?,
-            Input::Json => record_from_json(line)?,
+            Input::Json => {
+                let mut record = record_from_json(line)?;
+                encoders.take_json(line, &mut record)?;
+                record
+            }
         };
         record.topic.clone_from(&self.topic);
         record.partition = match self.keep_partitions {
@@ -368,8 +383,10 @@ fn record_from_json(line: &[u8]) -> Result<ProducerRecord, String> {
         "timestamp",
         "key",
         "keyEncoding",
+        "keySchemaId",
         "value",
         "valueEncoding",
+        "valueSchemaId",
         "headers",
     ];
     if let Some(unknown) = fields.keys().find(|name| !known.contains(&name.as_str())) {
@@ -435,7 +452,7 @@ mod tests {
     }
 
     fn record(args: &[&str], line: &str) -> Result<ProducerRecord, String> {
-        produce(args).record(line.as_bytes())
+        produce(args).record(line.as_bytes(), &Encoders::default())
     }
 
     #[test]

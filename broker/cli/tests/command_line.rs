@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 58] = [
+const COMMANDS: [&str; 67] = [
     "",
     "topics",
     "topics create",
@@ -18,6 +18,15 @@ const COMMANDS: [&str; 58] = [
     "topics delete-records",
     "produce",
     "consume",
+    "schemas",
+    "schemas list",
+    "schemas versions",
+    "schemas get",
+    "schemas register",
+    "schemas check",
+    "schemas compatibility",
+    "schemas mode",
+    "schemas delete",
     "groups",
     "groups list",
     "groups describe",
@@ -67,7 +76,7 @@ const COMMANDS: [&str; 58] = [
     "completion",
 ];
 
-const INVALID_COMMANDS: [&str; 51] = [
+const INVALID_COMMANDS: [&str; 56] = [
     "consume orders --partition -1",
     "topics create --topic orders",
     "topics create orders --nonsense",
@@ -89,6 +98,11 @@ const INVALID_COMMANDS: [&str; 51] = [
     "consume orders --from-time soon",
     "produce",
     "produce orders --acks 2",
+    "produce orders --value-schema 7",
+    "schemas get",
+    "schemas register s /nonexistent/a.avsc",
+    "schemas register s a.avsc --reference money",
+    "schemas list --schema-registry ftp://user:secret@registry",
     "groups reset-offsets g --to-earliest",
     "groups reset-offsets g --topic t --to-earliest --to-latest",
     "configs describe planet earth",
@@ -126,6 +140,7 @@ fn ottla(dir: &Path, arguments: &[&str]) -> Output {
         .args(arguments)
         .current_dir(dir)
         .env_remove("OTTLA_BOOTSTRAP")
+        .env_remove("OTTLA_SCHEMA_REGISTRY")
         .output()
         .expect("the command runs")
 }

@@ -30,22 +30,27 @@ pub fn read(path: &Path) -> Result<(Content, Vec<Failure>), Failure> {
 
 /// The text of a file, with lines that end in LF, or why it cannot be read. `-` is standard input.
 pub fn read_text(path: &Path) -> Result<String, String> {
-    let bytes = read_bytes(path).map_err(|error| error.to_string())?;
-    if bytes.len() as u64 > FILE_BYTES_MAX {
-        return Err(format!("the file is larger than the limit of {} MiB; split it", FILE_BYTES_MAX >> 20));
+    read_text_up_to(path, FILE_BYTES_MAX)
+}
+
+/// Like [`read_text`], with another limit.
+pub fn read_text_up_to(path: &Path, bytes_max: u64) -> Result<String, String> {
+    let bytes = read_bytes(path, bytes_max).map_err(|error| error.to_string())?;
+    if bytes.len() as u64 > bytes_max {
+        return Err(format!("the file is larger than the limit of {} MiB; split it", bytes_max >> 20));
     }
     text::decode(&bytes)
 }
 
 /// At most one byte more than the limit: a pipe or a device has no size, and may never end.
-fn read_bytes(path: &Path) -> std::io::Result<Vec<u8>> {
+fn read_bytes(path: &Path, bytes_max: u64) -> std::io::Result<Vec<u8>> {
     let input: Box<dyn Read> = if path == Path::new("-") {
         Box::new(std::io::stdin())
     } else {
         Box::new(std::fs::File::open(path)?)
     };
     let mut bytes = Vec::new();
-    input.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
+    input.take(bytes_max + 1).read_to_end(&mut bytes)?;
     Ok(bytes)
 }
 

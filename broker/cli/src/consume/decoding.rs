@@ -1,0 +1,129 @@
+//! `ottla consume --decode`: keys and values as JSON, by the schemas that they name.
+
+use std::collections::{BTreeMap, HashSet};
+
+use bytes::Bytes;
+use model::TopicPartition;
+use records::Record;
+use registry_client::{Error, Registry, code};
+use schemas::{Framed, KEY_SCHEMA_HEADER, SchemaId, VALUE_SCHEMA_HEADER};
+use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Value, json};
+
+use super::record_json;
+use crate::failure::{Failure, note};
+
+const WARNINGS_MAX: usize = 10;
+/// The most ids that are remembered as unusable.
+const UNUSABLE_MAX: usize = 100_000;
+
+/// Decodes the records of one command.
+pub struct Decoding {
+    registry: Registry,
+    /// Whether keys are printed. Otherwise their schemas are not fetched.
+    has_keys: bool,
+    /// Ids without a usable schema. Other data, such as a number, can also start with a zero byte.
+    unusable: HashSet<SchemaId>,
+    warnings: usize,
+}
+
+/// The schemas of the key and the value, where they were replaced with JSON.
+#[derive(Clone, Copy, Default)]
+pub struct Decoded([Option<SchemaId>; 2]);
+
+impl Decoding {
+    pub fn new(registry: Registry, has_keys: bool) -> Self {
+        Self { registry, has_keys, unusable: HashSet::new(), warnings: 0 }
+    }
+
+    /// Replaces the key and value with JSON. What cannot be decoded stays as it is, with a warning; only a registry
+    /// that fails is an error.
+    pub async fn decode(
+        &mut self,
+        partition: &TopicPartition,
+        record: &mut Record,
+    ) -> Result<Decoded, Failure> {
+        let mut decoded = Decoded::default();
+        let parts =
+            [(&mut record.key, "key", KEY_SCHEMA_HEADER), (&mut record.value, "value", VALUE_SCHEMA_HEADER)];
+        for ((data, part, header), schema) in
+            parts.into_iter().zip(&mut decoded.0).skip(usize::from(!self.has_keys))
+        {
+            let header = record
+                .headers
+                .iter()
+                .rfind(|other| other.key == header)
+                .and_then(|header| header.value.as_deref());
+            let framed = data.as_deref().and_then(|data| Framed::new(data, header));
+            let Some(framed) = framed.filter(|framed| !self.unusable.contains(&framed.id)) else { continue };
+            let place = || format!("the {part} at {partition}:{} with schema {}", record.offset, framed.id);
+            match self.json(&framed).await {
+                Ok(Ok(text)) => (*schema, *data) = (Some(framed.id), Some(Bytes::from(text))),
+                Ok(Err(reason)) => {
+                    self.warn(&format!("cannot decode {}, so it is printed as it is: {reason}", place()))
+                }
+                Err(error) => {
+                    let failure = Failure::from(error);
+                    return Err(Failure {
+                        message: format!("cannot decode {}: {}", place(), failure.message),
+                        ..failure
+                    });
+                }
+            }
+        }
+        Ok(decoded)
+    }
+
+    /// The inner error is about this record or its schema.
+    async fn json(&mut self, framed: &Framed<'_>) -> Result<Result<String, String>, Error> {
+        match self.registry.decoder(framed.id).await {
+            Ok(decoder) => Ok(decoder.decode(framed).map_err(|error| error.to_string())),
+            Err(error) if matches!(error, Error::Unusable(_)) || is_missing(&error) => {
+                if self.unusable.len() == UNUSABLE_MAX {
+                    self.unusable.clear();
+                }
+                self.unusable.insert(framed.id);
+                Ok(Err(error.to_string()))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    fn warn(&mut self, text: &str) {
+        self.warnings += 1;
+        if self.warnings <= WARNINGS_MAX {
+            note(&format!("warning: {text}"));
+        } else if self.warnings == WARNINGS_MAX + 1 {
+            note("warning: more records cannot be decoded; they are printed as they are, without a warning");
+        }
+    }
+}
+
+/// Whether the registry lacks the schema or one of its references.
+fn is_missing(error: &Error) -> bool {
+    matches!(error.code(), Some(code::SCHEMA_NOT_FOUND | code::SUBJECT_NOT_FOUND | code::VERSION_NOT_FOUND))
+}
+
+impl Decoded {
+    /// The record as JSON, with the decoded text embedded unchanged. `None` if nothing was decoded.
+    pub fn json(self, partition: &TopicPartition, record: &Record, is_pretty: bool) -> Option<String> {
+        if self.0 == [None, None] {
+            return None;
+        }
+        let Value::Object(plain) = record_json(partition, record) else { return None };
+        let mut fields = BTreeMap::new();
+        for (name, value) in &plain {
+            fields.insert(name.clone(), to_raw_value(value).ok()?);
+        }
+        for (part, id) in ["key", "value"].into_iter().zip(self.0) {
+            let id = match id {
+                Some(SchemaId::Id(id)) => json!(id),
+                Some(guid) => json!(guid.to_string()),
+                None => continue,
+            };
+            fields.insert(part.to_owned(), RawValue::from_string(plain[part].as_str()?.to_owned()).ok()?);
+            fields.insert(format!("{part}SchemaId"), to_raw_value(&id).ok()?);
+        }
+        if is_pretty { serde_json::to_string_pretty(&fields) } else { serde_json::to_string(&fields) }.ok()
+    }
+}

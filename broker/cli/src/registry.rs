@@ -1,0 +1,92 @@
+//! The options that name a schema registry, and its errors as failures.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+use registry_client::{Config, Error, Registry, Version, code};
+
+use crate::connect::Connect;
+use crate::failure::Failure;
+use crate::shell::quote;
+use crate::time::parse_duration;
+
+/// The registry's address, for a command that also talks to the cluster.
+#[derive(Debug, Args)]
+pub struct RegistryUrl {
+    /// The schema registry's URLs, separated by commas [default: schema.registry.url of --command-config, or
+    /// http://127.0.0.1:8081]
+    // A URL may have a password, so the help does not show the variable's value.
+    #[arg(long, env = "OTTLA_SCHEMA_REGISTRY", hide_env_values = true, value_name = "URL")]
+    schema_registry: Option<String>,
+}
+
+impl RegistryUrl {
+    /// Creates the client, with the properties and the timeout of `connect`.
+    pub fn client(&self, connect: &Connect) -> Result<Registry, Failure> {
+        let properties = connect.file()?;
+        let lookup = |key: &str| properties.get(key).map(|property| property.value.clone());
+        let url = self.schema_registry.as_deref().filter(|url| !url.is_empty());
+        Ok(Registry::new(Config::read(url, &lookup, connect.request_timeout())?)?)
+    }
+}
+
+/// The connection options of a command that talks only to the registry.
+#[derive(Debug, Args)]
+pub struct RegistryConnect {
+    #[command(flatten)]
+    url: RegistryUrl,
+    /// A Kafka client's properties file with the schema.registry.* and basic.auth.* settings
+    #[arg(long, env = "OTTLA_COMMAND_CONFIG", value_name = "FILE")]
+    command_config: Option<PathBuf>,
+    /// Timeout of each call to the schema registry
+    #[arg(long, default_value = "30s", value_parser = parse_duration, value_name = "DURATION")]
+    request_timeout: Duration,
+}
+
+impl RegistryConnect {
+    /// Creates the client, which connects with each call.
+    pub fn client(&self) -> Result<Registry, Failure> {
+        self.url.client(&Connect::new(Vec::new(), self.command_config.clone(), self.request_timeout))
+    }
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        let message = error.to_string();
+        match error {
+            Error::Config(_) => Self::usage(message, ""),
+            Error::Timeout { .. } => Self::timeout(message, ""),
+            Error::Unreachable { .. } | Error::Malformed { .. } => {
+                Self::new(message, "ottla schemas list --schema-registry URL")
+            }
+            Error::Refused { status: 401, .. } => Self::new(
+                format!("{message}; set basic.auth.user.info=USER:PASSWORD in the properties file"),
+                "ottla schemas list --command-config FILE",
+            ),
+            Error::Refused { .. } | Error::Unusable(_) => Self::new(message, ""),
+        }
+    }
+}
+
+/// Converts the error of a call about `subject`, with a hint if it or its version does not exist.
+pub fn about(subject: &str) -> impl Fn(Error) -> Failure {
+    move |error| match error.code() {
+        Some(code::SUBJECT_NOT_FOUND) => Failure::new(error.to_string(), "ottla schemas list --deleted"),
+        Some(code::VERSION_NOT_FOUND) => Failure::new(
+            format!("subject {subject}: {error}"),
+            format!("ottla schemas versions {} --deleted", quote(subject)),
+        ),
+        _ => error.into(),
+    }
+}
+
+/// Splits `SUBJECT@VERSION`. Without a version it is the latest; a subject may contain `@`.
+pub fn split_version(text: &str) -> Result<(&str, Version), String> {
+    match text.rsplit_once('@') {
+        Some((subject, version)) if version == "latest" || version.parse::<i64>().is_ok() => {
+            Ok((subject, version.parse()?))
+        }
+        _ => Ok((text, Version::Latest)),
+    }
+}

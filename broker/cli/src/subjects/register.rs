@@ -1,0 +1,132 @@
+//! `ottla schemas register` and `check`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+use registry_client::{NewSchema, Reference, Registry, Version, code};
+use serde_json::json;
+
+use super::file::{self, TypeArg};
+use crate::failure::{self, Failure, Outcome, note};
+use crate::output::{self, Format, OutputArgs, Row, View};
+use crate::registry::{RegistryConnect, about, split_version};
+use crate::shell::quote;
+
+/// Register a schema as the next version of a subject, unless the subject has it already.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla schemas register orders-value order.avsc
+  ottla schemas register orders-value order.proto --reference money.proto=money
+  cat order.schema | ottla schemas register orders-value - --type json")]
+pub struct Register {
+    #[command(flatten)]
+    connect: RegistryConnect,
+    #[command(flatten)]
+    candidate: Candidate,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+/// Check a schema against a subject's compatibility level, and exit 3 if it is incompatible.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla schemas check orders-value order.avsc
+  ottla schemas check orders-value order.avsc --version 1 -o json")]
+pub struct Check {
+    #[command(flatten)]
+    connect: RegistryConnect,
+    #[command(flatten)]
+    candidate: Candidate,
+    /// Compare with this version only [default: the versions that registering compares with]
+    #[arg(long)]
+    version: Option<Version>,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+#[derive(Debug, Args)]
+struct Candidate {
+    /// The subject, such as TOPIC-value
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    subject: String,
+    /// The schema: an .avsc, .json or .proto file, or - for standard input
+    file: PathBuf,
+    /// The schema's type [default: by the file's extension]
+    #[arg(short = 't', long = "type", value_enum, ignore_case = true, value_name = "TYPE")]
+    kind: Option<TypeArg>,
+    /// A registered schema that this one uses under NAME: an Avro type, a $ref or an import; may be repeated
+    #[arg(short, long, value_name = "NAME=SUBJECT[@VERSION]", value_parser = reference)]
+    reference: Vec<(String, String, Version)>,
+    /// Let the registry normalize the schema, so that the order of properties and options does not matter
+    #[arg(long)]
+    normalize: bool,
+}
+
+fn reference(text: &str) -> Result<(String, String, Version), String> {
+    let (name, target) = text.split_once('=').unwrap_or_default();
+    match split_version(target)? {
+        (subject, version) if !name.is_empty() && !subject.is_empty() => {
+            Ok((name.to_owned(), subject.to_owned(), version))
+        }
+        _ => Err("write it as NAME=SUBJECT or NAME=SUBJECT@VERSION".to_owned()),
+    }
+}
+
+impl Candidate {
+    /// Reads the file, and looks up the versions of the references.
+    async fn load(&self, registry: &Registry) -> Result<NewSchema, Failure> {
+        let (kind, text) = file::read(&self.file, self.kind)?;
+        let mut references = Vec::new();
+        for (name, subject, version) in &self.reference {
+            let stored = registry.version(subject, *version, false).await.map_err(about(subject))?;
+            references.push(Reference {
+                name: name.clone(),
+                subject: subject.clone(),
+                version: stored.version.unwrap_or(-1),
+            });
+        }
+        Ok(NewSchema { kind, text, references, normalize: self.normalize })
+    }
+}
+
+pub async fn register(args: Register) -> Outcome {
+    let (registry, subject) = (args.connect.client()?, &args.candidate.subject);
+    let schema = args.candidate.load(&registry).await?;
+    let stored = registry.register(subject, &schema).await.map_err(|error| match error {
+        registry_client::Error::Refused { status: 409, .. } => {
+            Failure::new(error.to_string(), format!("ottla schemas compatibility {}", quote(subject)))
+        }
+        _ => error.into(),
+    })?;
+    super::print(&stored, args.output)?;
+    Ok(0)
+}
+
+pub async fn check(args: Check) -> Outcome {
+    let (registry, subject) = (args.connect.client()?, &args.candidate.subject);
+    let schema = args.candidate.load(&registry).await?;
+    let reasons = registry.incompatibilities(subject, args.version, &schema).await.map_err(about(subject))?;
+    let is_compatible = reasons.is_empty();
+    // A mistyped subject would otherwise pass without a sign.
+    if is_compatible
+        && registry
+            .versions(subject, false)
+            .await
+            .is_err_and(|error| error.code() == Some(code::SUBJECT_NOT_FOUND))
+    {
+        note(&format!("subject {subject} has no version, so every valid schema is compatible"));
+    }
+    if matches!(args.output.output, Format::Table | Format::Wide) {
+        let lines: String = reasons.iter().map(|reason| format!("  {reason}\n")).collect();
+        output::write(&format!(
+            "{} with {subject}\n{lines}",
+            if is_compatible { "compatible" } else { "incompatible" }
+        ))?;
+    } else {
+        let json = json!({"subject": subject, "compatible": is_compatible, "messages": reasons});
+        let rows = vec![Row { name: subject.clone(), cells: Vec::new(), json }];
+        output::print(&View { kind: "SchemaCheck", columns: &[], wide_columns: &[], rows }, args.output)?;
+    }
+    Ok(if is_compatible { 0 } else { failure::DIFFERENT })
+}

@@ -1,0 +1,124 @@
+//! The registry's addresses and credentials, from the keys of Confluent's clients.
+
+use std::fmt;
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use credentials::{KeyError, Lookup, TlsSettings, jaas_entry};
+use env::machine::ClientAuth;
+use hyper::Uri;
+use hyper::header::HeaderValue;
+use percent_encoding::percent_decode_str;
+
+use crate::Error;
+
+/// The address of the registry of `ottla up`.
+pub const DEFAULT_URL: &str = "http://127.0.0.1:8081";
+
+const PREFIX: &str = "schema.registry.";
+const SOURCE: &str = "basic.auth.credentials.source";
+const USER_INFO: &str = "basic.auth.user.info";
+
+/// How to reach a registry.
+#[derive(Clone, Debug)]
+pub struct Config {
+    pub(crate) addresses: Vec<Address>,
+    /// Marked as sensitive, which hides it from debug output.
+    pub(crate) authorization: Option<HeaderValue>,
+    pub(crate) tls: TlsSettings,
+    pub(crate) timeout: Duration,
+}
+
+/// A base URL without credentials.
+#[derive(Clone, Debug)]
+pub(crate) struct Address {
+    pub(crate) is_tls: bool,
+    pub(crate) authority: String,
+    pub(crate) host: String,
+    pub(crate) port: u16,
+    /// Empty, or a prefix such as `/apis/ccompat/v7`.
+    pub(crate) path: String,
+}
+
+impl Config {
+    /// Reads the keys of a client's properties. `urls`, separated by commas, replace
+    /// `schema.registry.url`. `timeout` limits each call.
+    pub fn read(urls: Option<&str>, lookup: Lookup<'_>, timeout: Duration) -> Result<Self, Error> {
+        let prefixed = |key: &str| lookup(&format!("{PREFIX}{key}"));
+        let configured = prefixed("url").filter(|urls| !urls.trim().is_empty());
+        let urls = urls.or(configured.as_deref()).unwrap_or(DEFAULT_URL);
+        let (addresses, logins): (Vec<_>, Vec<_>) = urls.split(',').map(|url| parse_url(url.trim())).collect::<Option<_>>().ok_or_else(|| {
+            // The text is not shown, because it may have a password.
+            Error::Config(format!(
+                "the URL of the schema registry is invalid; write it as {DEFAULT_URL} or https://HOST:PORT, and \
+                 percent-encode a user name and password in it"
+            ))
+        })?;
+        let login = match logins.into_iter().flatten().next() {
+            Some(login) => Some(login),
+            None => configured_login(lookup)
+                .map_err(|KeyError { key, reason }| Error::Config(format!("{key}: {reason}")))?,
+        };
+        let authorization =
+            login.and_then(|login| HeaderValue::try_from(format!("Basic {}", STANDARD.encode(login))).ok());
+        let authorization = authorization.map(|mut value| {
+            value.set_sensitive(true);
+            value
+        });
+        let tls = TlsSettings::read(&prefixed, ClientAuth::None)
+            .map_err(|KeyError { key, reason }| Error::Config(format!("{PREFIX}{key}: {reason}")))?;
+        Ok(Self { addresses, authorization, tls, timeout })
+    }
+
+    /// The addresses, for messages.
+    pub(crate) fn urls(&self) -> String {
+        self.addresses.iter().map(Address::to_string).collect::<Vec<_>>().join(",")
+    }
+}
+
+/// The address, and `user:password` if the URL has them. Without a scheme, it is `http`.
+fn parse_url(url: &str) -> Option<(Address, Option<Vec<u8>>)> {
+    let (scheme, rest) = url.split_once("://").unwrap_or(("http", url));
+    let is_tls = ["http", "https"].iter().position(|known| scheme.eq_ignore_ascii_case(known))? == 1;
+    let (login, rest) = rest.rsplit_once('@').map_or((None, rest), |(login, rest)| (Some(login), rest));
+    let uri = format!("http://{rest}").parse::<Uri>().ok().filter(|uri| uri.query().is_none())?;
+    let (authority, host) = (uri.authority()?.as_str(), uri.host().filter(|host| !host.is_empty())?);
+    let address = Address {
+        is_tls,
+        authority: authority.to_owned(),
+        host: host.trim_matches(['[', ']']).to_owned(),
+        port: if authority == host { if is_tls { 443 } else { 80 } } else { uri.port_u16()? },
+        path: uri.path().trim_end_matches('/').to_owned(),
+    };
+    Some((address, login.map(|login| percent_decode_str(login).collect())))
+}
+
+/// `user:password` from the properties, if they have a login for the registry.
+fn configured_login(lookup: Lookup<'_>) -> Result<Option<Vec<u8>>, KeyError> {
+    let given = |key: &str| {
+        lookup(&format!("{PREFIX}{key}")).or_else(|| lookup(key)).filter(|value| !value.is_empty())
+    };
+    let login = match (given(SOURCE).map(|source| source.to_uppercase()).as_deref(), given(USER_INFO)) {
+        (None, None) | (Some("URL"), _) => return Ok(None),
+        (None | Some("USER_INFO"), info) => info
+            .filter(|info| info.contains(':'))
+            .ok_or_else(|| KeyError::new(USER_INFO, "must be USER:PASSWORD"))?,
+        (Some("SASL_INHERIT"), _) => {
+            let entry = jaas_entry(lookup)?;
+            let (user, password) =
+                entry.option("username").zip(entry.option("password")).ok_or_else(|| {
+                    KeyError::new(SOURCE, "SASL_INHERIT needs a username and a password in sasl.jaas.config")
+                })?;
+            format!("{user}:{password}")
+        }
+        _ => return Err(KeyError::new(SOURCE, "must be USER_INFO, SASL_INHERIT or URL")),
+    };
+    Ok(Some(login.into_bytes()))
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}://{}{}", if self.is_tls { "https" } else { "http" }, self.authority, self.path)
+    }
+}
