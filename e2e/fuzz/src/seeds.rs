@@ -61,6 +61,14 @@ pub fn cli_input() {
     }
 }
 
+/// Two schemas and a value in each schema language.
+pub fn schemas() {
+    let Some(dir) = folder() else { return };
+    for (index, seed) in schemas::fuzzing::SEEDS.iter().enumerate() {
+        write(&dir, &format!("schemas-{index}"), seed.as_bytes());
+    }
+}
+
 /// The cluster of the target `conversations`, and its topic.
 pub const CLUSTER_ID: &str = "MkU3OEVBNTcwNTJENDM2Qg";
 pub const TOPIC: &str = "t";
