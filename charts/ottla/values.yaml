@@ -69,7 +69,7 @@ affinity: {}
 priorityClassName: ""
 
 metrics:
-  # PodMonitors for the operator, brokers, agents and mirror workers. Requires the Prometheus Operator CRDs.
+  # PodMonitors for the operator, brokers, agents, schema registries and mirror workers. Requires the Prometheus Operator CRDs.
   podMonitor:
     enabled: false
     labels: {}

@@ -264,6 +264,18 @@ NoMessageForTooLong:
   series:
     'kafka_server_brokertopicmetrics_messagesin_total{$broker0, topic="orders"}': 0x3 500x37
 
+SchemaRegistryTopicUnreadable:
+- name: one of two pods cannot reach the brokers
+  at: 6m
+  fires: '$cluster'
+  series:
+    'ottla_registry_topic_readable{$pod0}': '0x6'
+    'ottla_registry_topic_readable{$pod1}': 1x6
+- name: the only broker restarts
+  at: 6m
+  series:
+    'ottla_registry_topic_readable{$pod0}': 1 0 0 1x3
+
 KafkaMirrorLag:
 - name: the copy falls behind
   at: 6m

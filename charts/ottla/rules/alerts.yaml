@@ -178,6 +178,17 @@ groups:
       description: 'Topic {{ $labels.topic }} of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} has received no record for 15 minutes.'
       runbook_url: docs/runbooks/alerts.md#nomessagefortoolong
 
+- name: ottla.registry
+  rules:
+  - alert: SchemaRegistryTopicUnreadable
+    expr: min by (namespace, kafka_cluster) (ottla_registry_topic_readable) == 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: A schema registry cannot read its topic.
+      description: 'A pod of the schema registry of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} cannot read _schemas, so it registers no schemas.'
+      runbook_url: docs/runbooks/alerts.md#schemaregistrytopicunreadable
+
 - name: ottla.mirror
   rules:
   - alert: KafkaMirrorLag

@@ -55,6 +55,7 @@ metadata: {name: standby}
 spec:
   pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi}}]
   listeners: [{name: internal, port: 9092, type: internal}]
+  schemaRegistry: {enabled: true}
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic
