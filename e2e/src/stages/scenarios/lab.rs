@@ -98,6 +98,12 @@ impl<'a> Lab<'a> {
         self.find(object)?.with_context(|| format!("there is no {object}"))
     }
 
+    /// The objects of some kinds, separated by commas, that match a label selector.
+    pub fn get_list(&self, kinds: &str, selector: &str) -> Result<Vec<Value>> {
+        let list = self.kubectl(&["get", kinds, "--selector", selector, "--output=json"])?;
+        Ok(serde_json::from_value(serde_json::from_str::<Value>(&list)?["items"].take())?)
+    }
+
     /// An object, or `None` if it does not exist.
     pub fn find(&self, object: &str) -> Result<Option<Value>> {
         self.kubernetes.get(&["-n", &self.namespace, object])
