@@ -34,6 +34,11 @@ impl Filters {
         self.topics.0.is_match(name) && !self.topics.1.is_match(name)
     }
 
+    /// Whether `topics.include` does not select the topic, and `topics.exclude` does not mention it either.
+    pub(crate) fn overlooks_topic(&self, name: &str) -> bool {
+        !self.topics.0.is_match(name) && !self.topics.1.is_match(name)
+    }
+
     pub(crate) fn includes_group(&self, id: &str) -> bool {
         !id.starts_with("__") && self.groups.0.is_match(id) && !self.groups.1.is_match(id)
     }

@@ -8,6 +8,8 @@ pub const STATE_PREFIX: &str = "__ottla-mirror.";
 pub const ORIGINS_PREFIX: &str = "__ottla-origins.";
 /// MirrorMaker 2's topic of heartbeats.
 pub const HEARTBEATS_TOPIC: &str = "heartbeats";
+/// The topic of a schema registry.
+pub const SCHEMAS_TOPIC: &str = "_schemas";
 
 /// The link's state topic on the target, which is also the id of its workers' group.
 pub fn state_topic(link: &str) -> String {

@@ -191,6 +191,8 @@ pub enum Reason {
     LocalRecords,
     /// Warning: a selected topic is not copied.
     TopicLeftOut,
+    /// Warning: the filters leave out the topic of the source's schema registry.
+    SchemasNotCopied,
     /// Warning: the link's rights may hide groups from it.
     GroupsMayBeHidden,
     /// Warning: groups that read copies from the target get no offsets in the originals.

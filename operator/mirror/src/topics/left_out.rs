@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::kafka_mirror_link::Naming;
-use api::mirror_worker::{Problem, Reason};
+use api::mirror_worker::{Problem, Reason, SCHEMAS_TOPIC};
 use client::Topic;
 
 use super::decide::{Decision, Facts};
@@ -72,7 +72,18 @@ impl Facts<'_> {
                 format!("selected topics are not copied: {}; {cause}", some_of(names)),
             )
         };
-        causes.into_iter().map(warning).collect()
+        causes.into_iter().map(warning).chain(self.schemas_left_out()).collect()
+    }
+
+    /// A standby without the schemas cannot decode its records.
+    fn schemas_left_out(&self) -> Option<Problem> {
+        let schemas = self.source.metadata.topics.get(SCHEMAS_TOPIC).filter(|_| self.mm2.is_none())?;
+        let message = format!(
+            "the source has a schema registry, but its topic {SCHEMAS_TOPIC} is not copied, so consumers on the target \
+             cannot decode records; add it to topics.include, or to topics.exclude if it is not needed"
+        );
+        (self.filters.overlooks_topic(SCHEMAS_TOPIC) && !self.is_recorded_as_returning(schemas))
+            .then(|| of_link(Reason::SchemasNotCopied, message))
     }
 
     fn is_recorded_as_returning(&self, topic: &Topic) -> bool {

@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
-use api::mirror_worker::TopicState;
+use api::mirror_worker::{Reason, TopicState};
 use client::{Client, ClientConfig};
 use registry::error::Result;
 use registry::log::{self, Log};
@@ -152,4 +152,17 @@ fn a_standby_serves_the_copy_and_takes_writes_after_a_switch() {
             }
         });
     }
+}
+
+#[test]
+fn a_link_warns_if_its_filters_overlook_the_schemas() {
+    with_clusters(1, 1, async |a, b| {
+        assert_eq!(add(&replica(a, "active"), 1).await, Ok(1));
+        a.create(TOPIC, 1, &[]).await;
+        let mut link = Link::start(a, b, PRESERVING, json!({"topics": {"include": [TOPIC]}}));
+        link.reports(Reason::SchemasNotCopied).await;
+        link.restart(json!({"topics": {"include": [TOPIC], "exclude": [SCHEMAS]}})).await;
+        link.reaches(TOPIC, TopicState::Mirroring).await;
+        assert!(link.report().warnings.iter().all(|it| it.reason != Reason::SchemasNotCopied));
+    });
 }

@@ -6,7 +6,8 @@ use api::AclOperation::{Alter, AlterConfigs, Create, Delete, Describe, DescribeC
 use api::AclResourceType::{Cluster, Group, Topic, TransactionalId};
 use api::kafka_mirror_link::{LinkState, MirrorMode, Naming, OffsetSyncs, Side};
 use api::mirror_worker::{
-    HEARTBEATS_TOPIC, ORIGINS_PREFIX, TopicState, origins_topic, state_topic, transactional_id_prefix,
+    HEARTBEATS_TOPIC, ORIGINS_PREFIX, SCHEMAS_TOPIC, TopicState, origins_topic, state_topic,
+    transactional_id_prefix,
 };
 use api::{
     AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, MirrorAccess,
@@ -81,6 +82,10 @@ impl KafkaMirrorLink {
             Side::Source => {
                 rules.allow(Topic, topics.clone(), &[Read, DescribeConfigs]);
                 rules.allow(Group, groups, &[Describe]);
+                if grant.is_none() && settings.mode == MirrorMode::OffsetPreserving {
+                    // To warn if the filters leave it out.
+                    rules.allow(Topic, [Names::Literal(SCHEMAS_TOPIC.to_owned())], &[Describe]);
+                }
                 if grant.is_none_or(|grant| grant.access.contains(&MirrorAccess::Fence)) {
                     let is_due = |topic: &&String| {
                         settings.state_of(topic) == LinkState::Promoted

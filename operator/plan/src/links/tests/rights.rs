@@ -59,6 +59,7 @@ fn a_link_gets_only_the_rights_that_its_filters_need() {
         "Topic shop.… [Read, DescribeConfigs]",
         "Topic audit [Read, DescribeConfigs]",
         "Group web [Describe]",
+        "Topic _schemas [Describe]",
         "Topic __ottla-origins.… [Read]",
         "Cluster - [Describe]",
     ];
