@@ -8,6 +8,7 @@ pub mod register;
 mod resolve;
 pub mod settings;
 
+use schemas::SchemaType;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -34,6 +35,19 @@ pub struct SchemaRequest {
     pub schema_tags_to_add: Option<Vec<Value>>,
     pub schema_tags_to_remove: Option<Vec<Value>>,
     pub propagate_schema_tags: Option<bool>,
+}
+
+impl SchemaRequest {
+    fn is_protobuf(&self) -> bool {
+        self.schema_type.as_deref().and_then(SchemaType::from_name) == Some(SchemaType::Protobuf)
+    }
+
+    /// Whether the schema is a Protobuf descriptor in base64, as serializers send it. Source text has other characters.
+    pub fn is_descriptor(&self) -> bool {
+        let is_base64 =
+            |text: &str| text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte));
+        self.is_protobuf() && self.schema.as_deref().is_some_and(is_base64)
+    }
 }
 
 /// A version in a path.

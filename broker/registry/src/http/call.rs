@@ -138,6 +138,17 @@ async fn read_body(
     Ok((read.map_err(|_| too_large())?, permit))
 }
 
+/// A body in UTF-16 with a byte order mark, as Windows PowerShell saves files.
+fn from_utf16(body: &[u8]) -> Option<String> {
+    let (units, []) = body.as_chunks() else { return None };
+    let unit = match units.first()? {
+        [0xff, 0xfe] => u16::from_le_bytes,
+        [0xfe, 0xff] => u16::from_be_bytes,
+        _ => return None,
+    };
+    char::decode_utf16(units.iter().copied().map(unit)).collect::<std::result::Result<_, _>>().ok()
+}
+
 impl Call {
     /// A parameter of the path.
     pub fn path(&self, name: &str) -> Option<&str> {
@@ -195,13 +206,15 @@ impl Call {
     }
 
     pub fn body<T: DeserializeOwned>(&self) -> Result<T> {
-        let body = self.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&self.body);
+        let converted = from_utf16(&self.body);
+        let body = converted.as_ref().map_or(&self.body[..], String::as_bytes);
+        let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
         match body.trim_ascii_start().first() {
             None => Err(ApiError::new(422, "The request needs a JSON object as its body")),
             Some(b'{') => serde_json::from_slice(body).map_err(|error| {
                 ApiError::new(code::BAD_REQUEST, format!("The request's body is not valid: {error}"))
             }),
-            Some(_) => Err(ApiError::new(code::BAD_REQUEST, "The request's body is not a JSON object")),
+            Some(_) => Err(ApiError::new(422, "The request's body is not a JSON object")),
         }
     }
 }

@@ -75,8 +75,18 @@ impl Call {
         subject: &str,
         content: &Arc<Content>,
     ) -> Result<Option<String>> {
-        let Some(format) =
-            self.query("format").filter(|format| !format.is_empty() && content.kind != SchemaType::Json)
+        self.formatted_as(self.query("format"), view, subject, content).await
+    }
+
+    /// Like [`Call::formatted`], whatever the query says.
+    pub async fn formatted_as(
+        &self,
+        format: Option<&str>,
+        view: &Arc<View>,
+        subject: &str,
+        content: &Arc<Content>,
+    ) -> Result<Option<String>> {
+        let Some(format) = format.filter(|format| !format.is_empty() && content.kind != SchemaType::Json)
         else {
             return Ok(None);
         };

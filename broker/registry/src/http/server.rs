@@ -135,7 +135,7 @@ fn accepted_type(headers: &HeaderMap) -> Option<&'static str> {
     let ranges = accept.split(',').filter_map(|range| {
         let mut parts = range.split(';').map(str::trim);
         let own = match parts.next()? {
-            "*/*" | "*" | "application/*" => CONTENT_TYPES[0],
+            range if range.starts_with('*') || range == "application/*" => CONTENT_TYPES[0],
             name => CONTENT_TYPES[..3].iter().find(|own| own.eq_ignore_ascii_case(name))?,
         };
         let quality = parts.find_map(|part| part.strip_prefix("q=")?.parse::<f32>().ok()).unwrap_or(1.0);

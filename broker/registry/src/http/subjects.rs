@@ -139,6 +139,8 @@ pub async fn register(call: Call) -> Reply {
     if request.id.is_some_and(|id| id >= 0) {
         call.require(Right::Register, None).await?;
     }
+    // A client may cache the response in place of the descriptor that it sent.
+    let format = call.query("format").or(request.is_descriptor().then_some("serialized"));
     let (app, name, normalize) = (Arc::clone(&call.app), subject.clone(), call.flag("normalize"));
     let decide = move |state: &_| {
         rules::register::register(state, &app.settings(state, Some(&name)), &name, &request, normalize)
@@ -148,8 +150,8 @@ pub async fn register(call: Call) -> Reply {
     if !call.accepts_unknown && version.content.metadata.is_none() && version.content.rule_set.is_none() {
         return reply(&json!({"id": version.id}));
     }
-    let formatted =
-        call.formatted(&call.app.log.last_view().unwrap_or(view), &subject, &version.content).await?;
+    let view = call.app.log.last_view().unwrap_or(view);
+    let formatted = call.formatted_as(format, &view, &subject, &version.content).await?;
     let mut body = call.content_reply(&version.content);
     (body.id, body.version, body.schema) =
         (Some(version.id), Some(version.number), formatted.as_deref().unwrap_or(body.schema));

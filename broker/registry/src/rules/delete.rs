@@ -74,11 +74,10 @@ pub(super) fn require_unreferenced(
     match referrers
         .find(|(referrer, version)| Some(*referrer) != except && (is_permanent || !version.is_deleted))
     {
-        Some((_, version)) => Err(ApiError::new(
+        Some(_) => Err(ApiError::new(
             code::REFERENCED,
             format!(
-                "One or more references exist to the schema {{magic=1,keytype=SCHEMA,subject={subject},version={number}}}, such as from the schema with id {}",
-                version.id
+                "One or more references exist to the schema {{magic=1,keytype=SCHEMA,subject={subject},version={number}}}."
             ),
         )),
         None => Ok(()),

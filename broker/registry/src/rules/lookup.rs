@@ -131,8 +131,8 @@ pub fn by_schema(
     };
     let is_normalized = normalize || settings.normalizes();
     let found = match find(is_normalized)? {
-        // The order of JSON keys is an accident of the client's library. In Protobuf, order is the author's.
-        None if !is_normalized && request.schema_type.as_deref() != Some("PROTOBUF") => find(true)?,
+        // The order of JSON keys is an accident of the client's library. In Protobuf's text, order is the author's.
+        None if !is_normalized && (!request.is_protobuf() || request.is_descriptor()) => find(true)?,
         found => found,
     };
     found.cloned().ok_or_else(ApiError::schema_not_found)
