@@ -12,6 +12,7 @@ mod mirror;
 mod offsets;
 mod page;
 mod rebalances;
+mod registry;
 mod report;
 mod security;
 mod transactions;

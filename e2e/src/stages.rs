@@ -50,6 +50,8 @@ mod operator_kills;
 mod pods;
 mod quickstart;
 mod reconciler;
+mod registry;
+mod registry_kubernetes;
 mod released_data;
 mod restores;
 mod rolling_restart;

@@ -8,8 +8,8 @@ use anyhow::{Context as _, Result, ensure};
 use super::load::{self, Load};
 use super::report::Metric;
 use super::{
-    Reading, Scale, cluster, isolation, mirror, offsets, rebalances, security, transactions, validation,
-    warm_broker,
+    Reading, Scale, cluster, isolation, mirror, offsets, rebalances, registry, security, transactions,
+    validation, warm_broker,
 };
 use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
@@ -154,6 +154,11 @@ pub const CASES: &[Case] = &[
         number: "31",
         about: "Three brokers: the producer of case 30, while `strace` holds one write to another partition in the same log directory for 6 seconds.",
         run: isolation::stalled,
+    },
+    Case {
+        number: "32",
+        about: "The schema registry starts with 100,000 Avro versions in 10,000 subjects, from one broker. Each lookup opens a connection.",
+        run: registry::load,
     },
 ];
 

@@ -68,7 +68,7 @@ fn loaded(log: &str, record_count: u64) -> Option<u64> {
 }
 
 /// Runs `action` with Ottla's client, connected to the broker.
-fn with_client<F: Future<Output = Result<()>> + Send + 'static>(
+pub(super) fn with_client<F: Future<Output = Result<()>> + Send + 'static>(
     broker: &Broker,
     action: impl FnOnce(Client<Machine>) -> F,
 ) -> Result<()> {

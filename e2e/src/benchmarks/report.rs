@@ -5,7 +5,7 @@ use std::fmt::Write;
 use anyhow::{Result, ensure};
 
 use super::cases::{CASES, Case};
-use super::{Scale, isolation, mirror, page, rebalances, transactions};
+use super::{Scale, isolation, mirror, page, rebalances, registry, transactions};
 use crate::harness::broker::Kind;
 
 /// The header of a table of results, and the line below it.
@@ -85,6 +85,9 @@ const TARGETS: &[(&str, &str, Target)] = &[
     ("30a", isolation::MEMORY, Is(4.0)),
     ("31", isolation::STALLED[0], Is(100.0)),
     ("31", isolation::STALLED[1], Is(100.0)),
+    ("32", registry::LOAD, Is(2.0)),
+    ("32", registry::MEMORY, Is(128.0)),
+    ("32", registry::LOOKUP_RATIO, Is(1.5)),
 ];
 
 /// Readings of one metric of one case.

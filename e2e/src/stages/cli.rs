@@ -95,19 +95,27 @@ fn cluster(context: &Context, up: &Up, dir: &Path, checks: &mut Checks) -> Resul
     Ok(())
 }
 
-/// Runs a step; `{data}` in its arguments and input is `dir`.
+/// `ottla` for the cluster at `bootstrap`.
+pub(super) fn command(context: &Context, bootstrap: &str) -> Result<Command> {
+    let mut ottla = Command::new(context.cli()?);
+    ottla.env("OTTLA_BOOTSTRAP", format!("PLAINTEXT://{bootstrap}")).env("NO_COLOR", "1");
+    Ok(ottla)
+}
+
 fn run_step(context: &Context, bootstrap: &str, dir: &Path, step: &Step) -> Result<()> {
+    run_step_with(context, &mut command(context, bootstrap)?, dir, step)
+}
+
+/// Runs a step; `{data}` in its arguments and input is `dir`.
+pub(super) fn run_step_with(context: &Context, ottla: &mut Command, dir: &Path, step: &Step) -> Result<()> {
     let mut input = tempfile::tempfile_in(context.scratch("cli")?)?;
     let data = dir.display().to_string();
     input.write_all(step.input.replace("{data}", &data).as_bytes())?;
     std::io::Seek::rewind(&mut input)?;
-    let mut ottla = Command::new(context.cli()?);
     ottla
         .args(step.tool.split_whitespace())
-        .args(step.args.split_whitespace().map(|word| word.replace("{data}", &data)))
-        .env("OTTLA_BOOTSTRAP", format!("PLAINTEXT://{bootstrap}"))
-        .env("NO_COLOR", "1");
-    let output = process::run_with_input(&step.tool, &mut ottla, input.into(), LIMIT)?;
+        .args(step.args.split_whitespace().map(|word| word.replace("{data}", &data)));
+    let output = process::run_with_input(&step.tool, ottla, input.into(), LIMIT)?;
     let exit = output.status.code().context("ottla was killed by a signal")?;
     step.check_streams(exit, &output.stdout, &output.stderr)
 }

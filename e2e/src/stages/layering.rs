@@ -15,8 +15,19 @@ const PREFIX: &str = "ottla-";
 /// The crates that may name `wire::frame`, besides `wire` itself.
 const FRAME_USERS: [&str; 3] = ["wire", "client", "node"];
 /// The crates that may use `env`'s feature `machine`: the programs and their shared code. The others are given an `Env`.
-const MACHINE_USERS: [&str; 9] =
-    ["process", "credentials", "server", "cli", "local", "reconciler", "agent", "mirror", "e2e"];
+const MACHINE_USERS: [&str; 11] = [
+    "registry",
+    "registry-client",
+    "process",
+    "credentials",
+    "server",
+    "cli",
+    "local",
+    "reconciler",
+    "agent",
+    "mirror",
+    "e2e",
+];
 /// The calls that remove something from a cluster, and the only files of the operator that make them, once each. There they
 /// need a proof from `gate`, except for the operator's own Services.
 const DESTRUCTIVE_CALLS: [(&str, &[&str]); 5] = [

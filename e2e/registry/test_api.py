@@ -1,0 +1,130 @@
+"""Behaviour in which other implementations of the API have broken clients, and bad input."""
+
+import json
+import socket
+
+import pytest
+from confluent_kafka import Producer
+
+from conftest import body, record
+
+RULES = {
+    "metadata": {"tags": {"**.name": ["PII"]}, "properties": {"owner": "shop"}},
+    "ruleSet": {"domainRules": [{"name": "r", "kind": "CONDITION", "mode": "WRITE", "type": "CEL", "expr": "true"}]},
+}
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        ('"string"', '{"type": "string"}'),
+        (
+            '{"type":"record","name":"a.R","fields":[{"name":"f","type":"int"}]}',
+            '{ "fields": [{"type": {"type": "int"}, "name": "f"}],\n"name": "R", "namespace": "a", "type": "record"}',
+        ),
+    ],
+)
+def test_a_schema_is_found_in_another_spelling(api, first, second):
+    subject = f"spelling-{len(first)}"
+    id = api.register(subject, second)
+    found = api.ok("POST", f"/subjects/{subject}", body(first))
+    assert (found["id"], found["version"], api.register(subject, first)) == (id, 1, id)
+    assert first != '"string"' or found["schema"] == first
+
+
+def test_protobuf_registration_is_idempotent(api):
+    texts = ['syntax="proto3";message M{string a=1;}', 'syntax = "proto3";\n\nmessage M {\n    string a = 1;\n}\n']
+    id = api.register("idempotent", texts[0], schemaType="PROTOBUF")
+    for text in [*texts, api.get(f"/schemas/ids/{id}")["schema"]]:
+        assert api.register("idempotent", text, schemaType="PROTOBUF") == id
+        assert api.ok("POST", "/subjects/idempotent", body(text, schemaType="PROTOBUF"))["version"] == 1
+
+
+def test_metadata_and_rules_are_kept(api):
+    id = api.register("contract", record("Contract", "name"), futureField=1, **RULES)
+    for found in [api.get(f"/schemas/ids/{id}"), api.get("/subjects/contract/metadata?key=owner&value=shop")]:
+        assert found["metadata"] == RULES["metadata"]
+        assert found["ruleSet"]["domainRules"][0].items() >= RULES["ruleSet"]["domainRules"][0].items()
+
+
+def test_responses_have_no_fields_that_strict_clients_reject(api):
+    assert set(api.ok("POST", "/subjects/strict/versions", body('"long"'))) == {"id"}
+    version = api.get("/subjects/strict/versions/latest")
+    assert set(version) == {"subject", "version", "id", "schema"}
+    assert set(api.get(f"/schemas/ids/{version['id']}")) == {"schema"}
+
+
+def test_errors_have_their_codes(api):
+    api.register("codes", record("Codes", "a"))
+    for code, method, path, sent in [
+        (404, "GET", "/no/such/route", None),
+        (404, "GET", "/associations/resources/-/codes?resourceType=topic", None),
+        (40401, "GET", "/subjects/none/versions", None),
+        (40401, "POST", "/subjects/none", body('"int"')),
+        (40402, "GET", "/subjects/codes/versions/2", None),
+        (40403, "GET", "/schemas/ids/999999", None),
+        (40403, "POST", "/subjects/codes", body('"int"')),
+        (40405, "DELETE", "/subjects/codes?permanent=true", None),
+        (40407, "DELETE", "/subjects/codes/versions/1?permanent=true", None),
+        (40408, "GET", "/config/codes", None),
+        (40409, "GET", "/mode/codes", None),
+        (409, "POST", "/subjects/codes/versions", body(record("Codes", "b"))),
+        (42201, "POST", "/subjects/codes/versions", body("{")),
+        (42202, "GET", "/subjects/codes/versions/0", None),
+        (42203, "PUT", "/config/codes", {"compatibility": "SIDEWAYS"}),
+        (42204, "PUT", "/mode/codes", {"mode": "SLEEP"}),
+        (42205, "PUT", "/mode/codes", {"mode": "IMPORT"}),
+    ]:
+        assert api.code(method, path, sent) == code, path
+
+
+@pytest.mark.parametrize("kind", ["vnd.schemaregistry.v1+json", "vnd.schemaregistry+json", "json", "octet-stream"])
+def test_content_types(api, kind):
+    headers = {"Content-Type": f"application/{kind}", "Accept": None}
+    assert api.raw("POST", "/subjects/types/versions", body('"int"'), headers=headers).status_code == 200
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_body_with_a_byte_order_mark(api, encoding):
+    data = json.dumps(body({"type": "int", "é": 1})).encode(encoding)
+    assert api.raw("POST", "/subjects/marked/versions", data=data).json() == {
+        "id": api.register("marked", {"type": "int", "é": 1})
+    }
+
+
+@pytest.mark.parametrize(
+    ("kind", "schema"),
+    [
+        ("AVRO", json.dumps({**record("Large"), "doc": "x" * 2**20})),
+        ("AVRO", '{"type":"array","items":' * 20000 + '"int"' + "}" * 20000),
+        ("JSON", '{"not":' * 20000 + "{}" + "}" * 20000),
+        ("PROTOBUF", 'syntax="proto3";' + "message M{" * 20000 + "}" * 20000),
+    ],
+    ids=["large", "avro", "json", "protobuf"],
+)
+def test_size_and_nesting_are_bounded(api, kind, schema):
+    assert api.code("POST", "/subjects/bounded/versions", body(schema, schemaType=kind)) // 100 == 422
+    assert "bounded" not in api.get("/subjects")
+
+
+def test_a_reference_is_never_fetched(api):
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        schema = {"$ref": f"http://127.0.0.1:{server.getsockname()[1]}/a.json"}
+        assert api.code("POST", "/subjects/remote/versions", body(schema, schemaType="JSON")) == 42201
+        server.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            server.accept()
+
+
+def test_unreadable_records_are_skipped_and_those_of_another_registry_are_read(up, api):
+    api.register("before", '"boolean"')
+    key = {"keytype": "SCHEMA", "subject": "moved", "version": 7, "magic": 1}
+    value = {"subject": "moved", "version": 7, "id": 5000, "schema": '"bytes"', "deleted": False}
+    producer = Producer({"bootstrap.servers": up["bootstrap"]})
+    for pair in [(b"\xff", b"\x00"), ('{"keytype":"FUTURE","magic":0}', "{}"), (json.dumps(key), json.dumps(value))]:
+        producer.produce("_schemas", key=pair[0], value=pair[1])
+    assert producer.flush(60) == 0
+    assert api.get("/subjects/moved/versions/latest")["id"] == 5000
+    assert api.register("after", record("After")) == 5001
+    with open(up["schemaRegistry"]["log"]) as log:
+        assert "skip" in log.read()
