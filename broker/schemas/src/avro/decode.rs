@@ -14,11 +14,19 @@ use crate::{Invalid, NESTING_MAX};
 impl Avro {
     pub(crate) fn decode(&self, input: &[u8]) -> Result<String, Invalid> {
         let mut reader = Reader { schema: self, input, out: String::new() };
-        reader.value(self.root, 1)?;
+        match self.is_raw() {
+            true => reader.bytes(&self.types[self.root], input.len())?,
+            false => reader.value(self.root, 1)?,
+        }
         match reader.input.len() {
             0 => Ok(reader.out),
             extra => Err(Invalid::new(format!("the data continues for {extra} bytes after the Avro value"))),
         }
+    }
+
+    /// Whether the whole schema is `bytes`. Confluent's serializers write such a value without its length.
+    pub(super) fn is_raw(&self) -> bool {
+        matches!(self.types[self.root].shape, Shape::Primitive(Primitive::Bytes))
     }
 
     /// Whether the union is `null` and at most one other type.

@@ -94,7 +94,9 @@ impl Writer<'_> {
     }
 
     fn sized(&mut self, bytes: &[u8]) {
-        self.count(bytes.len());
+        if !self.schema.is_raw() {
+            self.count(bytes.len());
+        }
         self.out.extend(bytes);
     }
 

@@ -40,13 +40,14 @@ fn the_id_is_in_the_header_or_the_data() {
 #[test]
 fn avro_values_make_the_round_trip() {
     let decimal = "{'type':'bytes','logicalType':'decimal','precision':5,'scale':2}";
-    let rows: [(&str, &str, &[u8]); 12] = [
+    let rows: [(&str, &str, &[u8]); 13] = [
         ("'long'", "-9223372036854775808", b"\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"),
         ("'float'", "0.1", b"\xcd\xcc\xcc\x3d"),
         ("'double'", "'-Infinity'", b"\0\0\0\0\0\0\xf0\xff"),
         ("'string'", "'é'", b"\x04\xc3\xa9"),
-        ("'bytes'", "'é'", b"\x02\xe9"),
-        (decimal, "-1.29", b"\x04\xff\x7f"),
+        ("'bytes'", "'é'", b"\xe9"),
+        ("['null','bytes']", "'é'", b"\x02\x02\xe9"),
+        (decimal, "-1.29", b"\xff\x7f"),
         (
             "{'type':'fixed','name':'F','size':3,'logicalType':'decimal','precision':5,'scale':2}",
             "0.05",
@@ -134,6 +135,20 @@ fn json_is_validated_with_references() {
     );
     assert_eq!(decode(Json, "{}", b"{\n \"b\": 1,\n \"a\": 2\n}").unwrap(), json("{'b':1,'a':2}"));
     assert!(decode(Json, "{}", b"{").unwrap_err().contains("invalid JSON"));
+}
+
+#[test]
+fn json_schemas_that_bend_the_specification_validate_values() {
+    for (schema, good, bad) in [
+        (r"{'properties':{'a':{'pattern':'^[\\w-\\.]+@x$'}}}", "{'a':'a-b.c@x'}", "{'a':'a+b@x'}"),
+        ("{'minimum':0,'exclusiveMinimum':true}", "1", "0"),
+        ("{'type':'string','description':null,'examples':'x'}", "'a'", "1"),
+        ("{'$schema':'http://json-schema.org/draft-04/schema#','type':'object','required':[]}", "{}", "1"),
+    ] {
+        encode(Json, &json(schema), &[], good).unwrap();
+        assert!(encode(Json, &json(schema), &[], bad).unwrap_err().contains("violates"), "{schema}");
+    }
+    assert!(encode(Json, &json("{'pattern':'('}"), &[], "1").unwrap_err().contains("at /pattern"));
 }
 
 #[test]
