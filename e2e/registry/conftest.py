@@ -2,6 +2,7 @@
 
 import json
 import os
+import subprocess
 import time
 from pathlib import Path
 
@@ -48,6 +49,12 @@ def body(schema, **fields):
 
 def record(name, *fields):
     return {"type": "record", "name": name, "fields": [{"name": field, "type": "string"} for field in fields]}
+
+
+def ottla(up, *arguments, input=""):
+    addresses = {"OTTLA_BOOTSTRAP": up["bootstrap"], "OTTLA_SCHEMA_REGISTRY": up["schemaRegistry"]["url"]}
+    command = [os.environ["OTTLA"], *arguments]
+    return subprocess.check_output(command, input=input, env=addresses, text=True, timeout=60)
 
 
 def eventually(check):

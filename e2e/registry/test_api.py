@@ -2,11 +2,12 @@
 
 import json
 import socket
+import threading
 
 import pytest
 from confluent_kafka import Producer
 
-from conftest import body, record
+from conftest import body, ottla, record
 
 RULES = {
     "metadata": {"tags": {"**.name": ["PII"]}, "properties": {"owner": "shop"}},
@@ -128,3 +129,34 @@ def test_unreadable_records_are_skipped_and_those_of_another_registry_are_read(u
     assert api.register("after", record("After")) == 5001
     with open(up["schemaRegistry"]["log"]) as log:
         assert "skip" in log.read()
+
+
+def test_a_write_waits_for_an_open_transaction(up, api):
+    producer = Producer({"bootstrap.servers": up["bootstrap"], "transactional.id": "open"})
+    api.register("earlier", '"float"')
+    producer.init_transactions(60)
+    producer.begin_transaction()
+    producer.produce("_schemas", key='{"keytype":"NOOP","magic":0}')
+    producer.flush(60)
+    threading.Timer(1, producer.abort_transaction).start()
+    assert api.register("waited", record("Waited")) == api.get("/subjects/waited/versions/1")["id"]
+    with open(up["schemaRegistry"]["log"]) as log:
+        assert "new epoch" not in log.read()
+
+
+def test_the_checks_of_new_schemas_can_be_skipped(api):
+    lax = body({"type": "record", "name": "Lax", "fields": [{"name": "a", "type": "string", "default": None}]})
+    paths = ["/compatibility/subjects/lax/versions", "/subjects/lax/versions"]
+    assert [api.code("POST", path, lax) for path in paths] == [42201, 42201]
+    api.ok("PUT", "/config/lax", {"validateNewSchemas": False})
+    assert [api.raw("POST", path, lax).status_code for path in paths] == [200, 200]
+
+
+def test_the_command_line_finds_the_context_of_an_id(up, api):
+    for name in ["First", "Second"]:
+        api.register(name, record(name))
+    api.register(":.staging:name", record("Name", "text"))
+    reference = {"name": "Name", "subject": "name", "version": 1}
+    api.register(":.staging:staged-value", ["null", "Name"], references=[reference])
+    ottla(up, "produce", "staged", "--value-schema", ":.staging:staged-value", input='{"text":"a"}')
+    assert ottla(up, "consume", "staged", "--from-beginning", "--exit-at-end", "--decode") == '{"text":"a"}\n'

@@ -7,7 +7,7 @@ from confluent_kafka.schema_registry import SchemaRegistryClient
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 
-from conftest import Api, body, record
+from conftest import Api, body, ottla, record
 
 DENIED = 40301
 
@@ -58,3 +58,8 @@ def test_each_change_needs_its_right(users):
     ]:
         assert writer.code(method, path, sent) == DENIED, path
         assert steward.raw(method, path, sent).status_code == (403 if "shop" in path else 200), path
+
+
+def test_the_command_line_shows_an_inherited_level_with_a_users_properties(up):
+    properties = next(user["clientProperties"] for user in up["users"] if user["name"] == "reader")
+    assert "BACKWARD" in ottla(up, "schemas", "compatibility", "shop.orders-value", "--command-config", properties)

@@ -156,7 +156,7 @@ async fn get(args: Get) -> Outcome {
     let registry = args.connect.client()?;
     let subject = args.subject.unwrap_or_default();
     let stored = match args.id {
-        Some(id) => registry.schema(SchemaId::Id(id)).await?,
+        Some(id) => registry.schema(SchemaId::Id(id), None).await?,
         None => registry.version(&subject, args.version, args.deleted).await.map_err(about(&subject))?,
     };
     match args.output.output {

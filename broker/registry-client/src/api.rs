@@ -151,11 +151,13 @@ impl Registry {
         self.get(&format!("/subjects/{}/versions/{version}?deleted={deleted}", encode(subject))).await
     }
 
-    /// The schema with an id or GUID.
-    pub async fn schema(&self, id: SchemaId) -> Result<StoredSchema, Error> {
+    /// The schema with an id or GUID. Each context has ids of its own; the registry prefers the one in which
+    /// `subject` has this id.
+    pub async fn schema(&self, id: SchemaId, subject: Option<&str>) -> Result<StoredSchema, Error> {
+        let query = subject.map(|subject| format!("?subject={}", encode(subject))).unwrap_or_default();
         match id {
             SchemaId::Id(id) => {
-                Ok(StoredSchema { id: Some(id), ..self.get(&format!("/schemas/ids/{id}")).await? })
+                Ok(StoredSchema { id: Some(id), ..self.get(&format!("/schemas/ids/{id}{query}")).await? })
             }
             SchemaId::Guid(_) => self.get(&format!("/schemas/guids/{id}")).await,
         }
@@ -218,10 +220,16 @@ impl Registry {
         ])
     }
 
-    /// The registry's value of a setting, or the subject's own value, which it may not have.
-    pub async fn setting(&self, setting: Setting, subject: Option<&str>) -> Result<Option<String>, Error> {
+    /// The registry's value of a setting, or the subject's own value, which it may not have unless it `inherits`.
+    pub async fn setting(
+        &self,
+        setting: Setting,
+        subject: Option<&str>,
+        inherits: bool,
+    ) -> Result<Option<String>, Error> {
+        let target = setting.path(subject) + if inherits { "?defaultToGlobal=true" } else { "" };
         let key = if setting == Setting::Mode { "mode" } else { "compatibilityLevel" };
-        match self.get::<Value>(&setting.path(subject)).await {
+        match self.get::<Value>(&target).await {
             Ok(response) => Ok(response[key].as_str().map(printable)),
             Err(error) if is_unset(&error) => Ok(None),
             Err(error) => Err(error),

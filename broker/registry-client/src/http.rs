@@ -90,6 +90,7 @@ impl Transport {
             .header(HOST, &address.authority)
             .header(ACCEPT, format!("{MEDIA_TYPE}, application/json"))
             .header(CONTENT_TYPE, MEDIA_TYPE)
+            .header("confluent-accept-unknown-properties", "true")
             .header(USER_AGENT, AGENT);
         if let Some(authorization) = &self.config.authorization {
             request = request.header(AUTHORIZATION, authorization);

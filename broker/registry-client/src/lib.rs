@@ -38,7 +38,7 @@ pub mod code {
 /// A schema registry.
 pub struct Registry {
     transport: http::Transport,
-    decoders: Mutex<HashMap<SchemaId, Arc<Decoder>>>,
+    decoders: Mutex<HashMap<(SchemaId, String), Arc<Decoder>>>,
 }
 
 impl Registry {

@@ -91,7 +91,7 @@ async fn a_schema_is_fetched_once_with_its_references() {
             names.iter().map(|name| json!({"name": name, "subject": name, "version": 1})).collect::<Vec<_>>()
         };
         let (schema, references) = match path {
-            "/schemas/ids/7" => (json!(["B", "A"]), uses(&["B", "A"])),
+            "/schemas/ids/7?subject=t-value" => (json!(["B", "A"]), uses(&["B", "A"])),
             "/subjects/B/versions/1" => {
                 (json!({"type": "record", "name": "B", "fields": [{"name": "a", "type": "A"}]}), uses(&["A"]))
             }
@@ -103,7 +103,10 @@ async fn a_schema_is_fetched_once_with_its_references() {
     let registry = registry(&address);
     let framed = Framed::new(&[0, 0, 0, 0, 7, 0, 0], None).unwrap();
     for _ in 0..2 {
-        assert_eq!(registry.decoder(framed.id).await.unwrap().decode(&framed).unwrap(), r#"{"B":{"a":"X"}}"#);
+        assert_eq!(
+            registry.decoder(framed.id, "t-value").await.unwrap().decode(&framed).unwrap(),
+            r#"{"B":{"a":"X"}}"#
+        );
     }
     assert_eq!(requests.lock().len(), 3);
 }
@@ -127,10 +130,10 @@ async fn refusals_and_foreign_responses_are_told_apart() {
         "larger than 32 MiB",
         "(error 401",
     ]) {
-        let error = registry.schema(SchemaId::Id(id)).await.unwrap_err().to_string();
+        let error = registry.schema(SchemaId::Id(id), None).await.unwrap_err().to_string();
         assert!(error.contains(expected), "{error}");
     }
-    assert_eq!(registry.setting(Setting::Compatibility, Some("s")).await.unwrap(), None);
+    assert_eq!(registry.setting(Setting::Compatibility, Some("s"), false).await.unwrap(), None);
 }
 
 #[tokio::test]

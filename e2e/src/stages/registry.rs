@@ -78,7 +78,8 @@ impl<'a> Suite<'a> {
     fn pytest(&self, up: &Up, tests: &str) -> Result<()> {
         let mut pytest = self.python();
         pytest.args(["-m", "pytest", "-q", "--tb=short", "-p", "no:cacheprovider", tests]);
-        finish("pytest", pytest.env("OTTLA_UP", up.text("")?).env("OTTLA_REGISTRY", self.context.registry()?))
+        pytest.env("OTTLA", self.context.cli()?).env("OTTLA_REGISTRY", self.context.registry()?);
+        finish("pytest", pytest.env("OTTLA_UP", up.text("")?))
     }
 
     fn franz_go(&self, url: &str) -> Result<()> {

@@ -57,7 +57,7 @@ impl Decoding {
             let framed = data.as_deref().and_then(|data| Framed::new(data, header));
             let Some(framed) = framed.filter(|framed| !self.unusable.contains(&framed.id)) else { continue };
             let place = || format!("the {part} at {partition}:{} with schema {}", record.offset, framed.id);
-            match self.json(&framed).await {
+            match self.json(&framed, &format!("{}-{part}", partition.topic)).await {
                 Ok(Ok(text)) => (*schema, *data) = (Some(framed.id), Some(Bytes::from(text))),
                 Ok(Err(reason)) => {
                     self.warn(&format!("cannot decode {}, so it is printed as it is: {reason}", place()))
@@ -75,8 +75,8 @@ impl Decoding {
     }
 
     /// The inner error is about this record or its schema.
-    async fn json(&mut self, framed: &Framed<'_>) -> Result<Result<String, String>, Error> {
-        match self.registry.decoder(framed.id).await {
+    async fn json(&mut self, framed: &Framed<'_>, subject: &str) -> Result<Result<String, String>, Error> {
+        match self.registry.decoder(framed.id, subject).await {
             Ok(decoder) => Ok(decoder.decode(framed).map_err(|error| error.to_string())),
             Err(error) if matches!(error, Error::Unusable(_)) || is_missing(&error) => {
                 if self.unusable.len() == UNUSABLE_MAX {

@@ -95,7 +95,7 @@ async fn fetch(
     message: Option<&str>,
 ) -> Result<Encoder, Failure> {
     let stored = match choice {
-        Choice::Id(id) => registry.schema(SchemaId::Id(*id)).await?,
+        Choice::Id(id) => registry.schema(SchemaId::Id(*id), Some(default)).await?,
         Choice::Version(subject, version) => {
             let subject = subject.as_deref().unwrap_or(default);
             registry.version(subject, *version, false).await.map_err(|error| match error.code() {

@@ -74,10 +74,11 @@ async fn run(setting: Setting, scope: Scope, new: Option<String>, force: bool) -
         (None, Some(subject)) if scope.unset => registry.unset(setting, subject).await?,
         (None, _) => {}
     }
-    let own = if subject.is_some() { registry.setting(setting, subject).await? } else { None };
+    let own = if subject.is_some() { registry.setting(setting, subject, false).await? } else { None };
     let (value, source) = match own {
         Some(value) => (Some(value), "subject"),
-        None => (registry.setting(setting, None).await?, "registry"),
+        // The rights on a subject's topic do not cover the global setting itself.
+        None => (registry.setting(setting, subject, true).await?, "registry"),
     };
     let (kind, key, columns): (_, _, &[&str]) = match setting {
         Setting::Compatibility => {

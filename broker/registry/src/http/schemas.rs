@@ -24,6 +24,8 @@ struct Found {
     view: Arc<View>,
     context: String,
     id: i32,
+    /// One of its subjects.
+    subject: Arc<str>,
     content: Arc<Content>,
 }
 
@@ -56,8 +58,8 @@ async fn find(call: &Call, locate: impl Fn(&State) -> Result<(String, i32)>) -> 
             );
             return Err(ApiError::new(code::FORBIDDEN, message));
         };
-        if !call.readable(subjects, |subject| subject).await?.is_empty() {
-            return Ok(Found { view, context, id, content });
+        if let Some(subject) = call.readable(subjects, |subject| subject).await?.pop() {
+            return Ok(Found { view, context, id, subject, content });
         }
         last = Some(next);
     }
@@ -89,6 +91,8 @@ async fn content(call: &Call, found: &Found) -> Reply {
     let formatted = call.formatted(&found.view, &subject::join(&found.context, ""), &found.content).await?;
     let mut body = call.content_reply(&found.content);
     body.schema = formatted.as_deref().unwrap_or(body.schema);
+    // It tells the client the context of the references.
+    body.subject = (call.accepts_unknown && found.context != DEFAULT_CONTEXT).then_some(&*found.subject);
     body.max_id = call.flag("fetchMaxId").then(|| found.view.state.max_id(&found.context));
     reply(&body)
 }

@@ -39,6 +39,12 @@ impl<E: Env> Log<E> {
             match self.try_read_to_end(view).await {
                 Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => {
                     if self.is_absent().await? {
+                        if view.topic_id.is_some() {
+                            tracing::warn!(
+                                topic = self.topic(),
+                                "the topic was deleted; all schemas are gone, and ids start again"
+                            );
+                        }
                         *view = View::default();
                         return Ok(());
                     }
@@ -52,7 +58,7 @@ impl<E: Env> Log<E> {
 
     async fn try_read_to_end(&self, view: &mut View) -> Result<(), ClientError> {
         let topic_id = self.client().topic(self.topic()).await?.id;
-        let end = self.offset(OffsetSpec::Latest).await?;
+        let end = self.offset(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
         if view.topic_id != Some(topic_id) || end < view.position {
             if view.topic_id.is_some() {
                 tracing::warn!(
@@ -60,7 +66,7 @@ impl<E: Env> Log<E> {
                     "the topic was created again or truncated; loading it again"
                 );
             }
-            let position = self.offset(OffsetSpec::Earliest).await?;
+            let position = self.offset(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
             *view = View { topic_id: Some(topic_id), position, ..View::default() };
         }
         while view.position < end {
@@ -80,9 +86,13 @@ impl<E: Env> Log<E> {
         Ok(())
     }
 
-    async fn offset(&self, spec: OffsetSpec) -> Result<Offset, ClientError> {
+    pub(super) async fn offset(
+        &self,
+        spec: OffsetSpec,
+        isolation: IsolationLevel,
+    ) -> Result<Offset, ClientError> {
         let wanted = [(self.0.partition.clone(), spec)].into();
-        let listed = self.client().list_offsets(&wanted, IsolationLevel::ReadCommitted).await.pop();
+        let listed = self.client().list_offsets(&wanted, isolation).await.pop();
         let offset = listed.map(|(_, listed)| listed).transpose()?.and_then(|listed| listed.offset);
         offset.ok_or_else(|| {
             ClientError::NotAvailable(format!("partition {} reported no offset", self.0.partition))

@@ -1,6 +1,6 @@
 //! Creates the topic, and checks that it keeps its records.
 
-use client::{ClientError, ConfigResource, CreateTopic};
+use client::{ClientError, ConfigResource, CreateTopic, MirrorTopic};
 use env::Env;
 use model::ErrorCode;
 
@@ -26,8 +26,16 @@ impl<E: Env> Log<E> {
         }
     }
 
-    /// Only a write creates the topic, so that a standby's registry leaves that to the mirror link.
+    /// Only a write creates the topic, and a standby's registry leaves that to the mirror link.
     pub(super) async fn create_topic(&self) -> Result<()> {
+        if let Some(copy) = self.read_only_copies().await?.pop() {
+            let (topic, link) = (self.topic(), copy.mark.link);
+            return Err(ApiError::not_permitted(format!(
+                "The registry is in read-only mode, because this cluster is a standby of mirror link {link}, which may \
+                 still copy topic {topic}; write to the registry of the active cluster. To give this cluster schemas of \
+                 its own, create the topic with one partition and cleanup.policy=compact"
+            )));
+        }
         let failed = |error: ClientError| self.failure("create", &error);
         let replicas = match self.0.replication_factor {
             Some(count) => count,
@@ -88,13 +96,16 @@ impl<E: Env> Log<E> {
         Ok(())
     }
 
-    /// Whether a mirror link keeps the topic read-only.
+    /// Whether a mirror link keeps the topic read-only, or may still create it.
     pub async fn is_mirrored(&self) -> Result<bool> {
+        let is_absent = self.last_view().is_some_and(|view| view.topic_id.is_none());
+        Ok(self.read_only_copies().await?.iter().any(|copy| is_absent || copy.name == self.topic()))
+    }
+
+    async fn read_only_copies(&self) -> Result<Vec<MirrorTopic>> {
         match self.client().describe_mirror_topics().await {
-            Ok(topics) => {
-                Ok(topics.iter().any(|topic| topic.name == self.topic() && !topic.mark.link.is_empty()))
-            }
-            Err(ClientError::Unsupported { .. }) => Ok(false),
+            Ok(topics) => Ok(topics.into_iter().filter(|topic| !topic.mark.link.is_empty()).collect()),
+            Err(ClientError::Unsupported { .. }) => Ok(Vec::new()),
             Err(error) => Err(self.failure("describe", &error)),
         }
     }

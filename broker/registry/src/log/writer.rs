@@ -6,8 +6,9 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
+use client::{IsolationLevel, OffsetSpec};
 use env::Env;
-use model::{ErrorCode, ProducerEpoch, ProducerId, Uuid};
+use model::{ErrorCode, ProducerEpoch, ProducerId};
 use records::{BatchBuilder, Compression, Header};
 
 use super::{Log, View};
@@ -20,6 +21,7 @@ pub(super) const PRODUCER_ID: ProducerId = ProducerId(0x7fff_0000_0000_0001);
 /// Tells a replica whether the batch in the log is its own: the broker acknowledges the loser of a race as a duplicate.
 pub(super) const WRITE_ID_HEADER: &str = "ottla.write.id";
 const WRITE_LIMIT: Duration = Duration::from_secs(30);
+const TRANSACTION_WAIT: Duration = Duration::from_secs(10);
 /// After this long, the broker may have forgotten the producer, and compaction its last batches.
 const CURSOR_AGE_MAX_MS: i64 = 10 * 60 * 1000;
 /// How often a batch is refused, with nothing new in the log, before the sequence starts again.
@@ -38,8 +40,6 @@ pub(super) struct Cursor {
 /// What a replica remembers between writes.
 #[derive(Default)]
 pub(super) struct Writer {
-    /// The topic whose settings were checked.
-    checked_topic: Option<Uuid>,
     /// The highest epoch that it has tried to start.
     epoch_tried: i16,
 }
@@ -63,7 +63,7 @@ impl<E: Env> Log<E> {
         }
         let written = async {
             let mut writer = self.0.writing.lock().await;
-            let (mut is_refreshed, mut refusals) = (false, 0);
+            let (mut is_checked, mut is_refreshed, mut refusals) = (false, false, 0);
             loop {
                 let view = self.read().await?;
                 let (changes, result) = match decided.take() {
@@ -77,13 +77,12 @@ impl<E: Env> Log<E> {
                 if changes.is_empty() {
                     return Ok(result);
                 }
-                let Some(topic_id) = view.topic_id else {
+                if view.topic_id.is_none() {
                     self.create_topic().await?;
                     continue;
-                };
-                if writer.checked_topic != Some(topic_id) {
+                }
+                if !std::mem::replace(&mut is_checked, true) {
                     self.check_topic().await?;
-                    writer.checked_topic = Some(topic_id);
                 }
                 let cursor = view.cursor.map(|(cursor, _)| cursor).unwrap_or_default();
                 let is_old = view.cursor.is_some_and(|(_, time)| {
@@ -101,6 +100,7 @@ impl<E: Env> Log<E> {
                     self.client().env().sleep(REFUSAL_BACKOFF).await;
                 } else {
                     self.restart_sequence(&mut writer, &view, cursor).await?;
+                    refusals = 0;
                 }
             }
         };
@@ -175,6 +175,31 @@ impl<E: Env> Log<E> {
             }
         }
         self.read().await?;
+        if self.0.awaited_write.load(Ordering::SeqCst) != 0 {
+            self.read_past_transactions().await?;
+        }
         Ok(self.0.awaited_write.swap(0, Ordering::SeqCst) == 0)
+    }
+
+    /// Another producer's open transaction hides the batches that follow it.
+    async fn read_past_transactions(&self) -> Result<()> {
+        let env = self.client().env();
+        let deadline = env.now() + TRANSACTION_WAIT;
+        let end = || self.offset(OffsetSpec::Latest, IsolationLevel::ReadUncommitted);
+        // If the topic is gone, the caller's next read finds that.
+        while let Ok(end) = end().await
+            && self.read().await?.position < end
+        {
+            if env.now() > deadline {
+                let message = format!(
+                    "Topic {} has an open transaction, so the write may take effect only when that ends; find it with \
+                     `ottla transactions list`",
+                    self.topic()
+                );
+                return Err(ApiError::new(code::TIMEOUT, message));
+            }
+            env.sleep(REFUSAL_BACKOFF).await;
+        }
+        Ok(())
     }
 }

@@ -89,7 +89,7 @@ pub fn check(
         }
     };
     let candidate = Candidate::new(state, subject, request, normalize || settings.normalizes(), None)?;
-    candidate.schema.validate().map_err(ApiError::invalid_schema)?;
+    candidate.validate(settings)?;
     let contract = candidate.contract.completed(
         &settings.config,
         previous.last().map(|version| &*version.content),

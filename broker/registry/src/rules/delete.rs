@@ -24,8 +24,9 @@ pub fn subject(state: &State, settings: &Settings, subject: &str, is_permanent: 
     numbers
         .iter()
         .try_for_each(|number| require_unreferenced(state, subject, *number, is_permanent, Some(subject)))?;
-    let changes = match numbers.last() {
-        Some(last) if !is_permanent => vec![Change::DeleteSubject(subject.to_owned(), *last)],
+    // The record replaces that of an earlier deletion, so it must cover those versions too.
+    let changes = match state.versions(subject).last() {
+        Some(last) if !is_permanent => vec![Change::DeleteSubject(subject.to_owned(), last.number)],
         _ => removals(state, subject, &numbers),
     };
     Ok((changes, numbers))

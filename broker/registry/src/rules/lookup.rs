@@ -74,6 +74,24 @@ impl Candidate {
         Ok(Self { schema, text, references, contract, is_normalized })
     }
 
+    /// The further checks of a schema that is new.
+    pub fn validate(&self, settings: &Settings) -> Result<()> {
+        // Formatting can make a text longer than the request's, and it must be possible to parse it again.
+        if self.text.len() > TEXT_BYTES_MAX {
+            return Err(ApiError::invalid_schema(format!(
+                "once formatted it exceeds the limit of {TEXT_BYTES_MAX} bytes; move parts of it into references"
+            )));
+        }
+        if settings.config.get("validateNewSchemas") == Some(&false.into()) {
+            return Ok(());
+        }
+        self.schema.validate().map_err(|error| {
+            ApiError::invalid_schema(format!(
+                "{error} (validateNewSchemas=false in the config skips this check)"
+            ))
+        })
+    }
+
     /// The newest of `versions` that has this schema and one of `contracts`.
     pub fn find<'a>(
         &self,

@@ -150,16 +150,7 @@ fn check_new(
             )));
         }
     }
-    if settings.config.get("validateNewSchemas") != Some(&false.into()) {
-        candidate.schema.validate().map_err(ApiError::invalid_schema)?;
-    }
-    // Formatting can make a text longer than the request's, and it must be possible to parse it again.
-    if candidate.text.len() > schemas::TEXT_BYTES_MAX {
-        return Err(ApiError::invalid_schema(format!(
-            "once formatted it exceeds the limit of {} bytes; move parts of it into references",
-            schemas::TEXT_BYTES_MAX
-        )));
-    }
+    candidate.validate(settings)?;
     let problems = compatibility::problems(state, settings, subject, candidate, contract, live);
     if problems.is_empty() {
         return Ok(());

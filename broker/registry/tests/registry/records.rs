@@ -66,6 +66,19 @@ fn an_unreadable_record_keeps_its_key_and_id() {
     assert_eq!(registry.compacted().topic[..unreadable.len()], registry.topic[..unreadable.len()]);
 }
 
+#[test]
+fn a_second_deletion_of_a_subject_covers_the_first() {
+    let mut registry = Registry::default();
+    for field in ["a?", "b?", "c?"] {
+        registry.add("s", &record(&[field]));
+    }
+    registry.delete("s", false).unwrap();
+    registry.set_mode(Some("s"), "IMPORT", true).unwrap();
+    registry.add("s", &with(record(&["a?"]), json!({"id": 1, "version": 1})));
+    assert_eq!(registry.delete("s", false), Ok(vec![1]));
+    assert!(registry.compacted().state.versions("s").iter().all(|version| version.is_deleted));
+}
+
 proptest! {
     #[test]
     fn compaction_changes_nothing(steps in prop::collection::vec((0..6u8, 0..3usize, 1..4i32), 1..40)) {

@@ -118,8 +118,8 @@ fn a_registry_writes_after_a_pause_and_after_its_records_were_deleted() {
         assert_eq!(add(&log, 2).await, Ok(2));
         a.set_config(SCHEMAS, "cleanup.policy", Some("delete")).await;
         a.delete_records(SCHEMAS, 0, -1).await;
-        let log = replica(a, "another");
         assert!(add(&log, 3).await.unwrap_err().message.contains("set cleanup.policy=compact"));
+        let log = replica(a, "another");
         a.set_config(SCHEMAS, "cleanup.policy", Some("compact")).await;
         a.world.sleep(SECOND).await;
         assert_eq!(add(&log, 3).await, Ok(1));
@@ -132,9 +132,12 @@ fn a_standby_serves_the_copy_and_takes_writes_after_a_switch() {
         with_clusters(1, 1, async |a, b| {
             let (active, standby) = (replica(a, "active"), replica(b, "standby"));
             assert_eq!(ids(&standby).await, Ok(BTreeMap::new()));
+            a.create(TOPIC, 1, &[]).await;
+            let mut link = Link::start(a, b, PRESERVING, json!({}));
+            link.reaches(TOPIC, TopicState::Mirroring).await;
+            assert_eq!(add(&standby, 1).await.unwrap_err().code, 42205);
             assert!(!b.topics().await.contains_key(SCHEMAS));
             assert_eq!(add(&active, 1).await, Ok(1));
-            let mut link = Link::start(a, b, PRESERVING, json!({}));
             assert_eq!(add(&active, 2).await, Ok(2));
             link.expect(Ok(2), async || ids(&standby).await.map(|ids| ids.len())).await;
             assert_eq!((add(&standby, 2).await, standby.is_mirrored().await), (Ok(2), Ok(true)));
