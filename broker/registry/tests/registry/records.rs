@@ -74,7 +74,7 @@ fn a_second_deletion_of_a_subject_covers_the_first() {
     }
     registry.delete("s", false).unwrap();
     registry.set_mode(Some("s"), "IMPORT", true).unwrap();
-    registry.add("s", &with(record(&["a?"]), json!({"id": 1, "version": 1})));
+    registry.add("s", &crate::with(record(&["a?"]), json!({"id": 1, "version": 1})));
     assert_eq!(registry.delete("s", false), Ok(vec![1]));
     assert!(registry.compacted().state.versions("s").iter().all(|version| version.is_deleted));
 }
