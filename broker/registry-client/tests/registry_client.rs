@@ -91,7 +91,7 @@ async fn a_schema_is_fetched_once_with_its_references() {
             names.iter().map(|name| json!({"name": name, "subject": name, "version": 1})).collect::<Vec<_>>()
         };
         let (schema, references) = match path {
-            "/schemas/ids/7?subject=t-value" => (json!(["B", "A"]), uses(&["B", "A"])),
+            "/schemas/ids/7" => (json!(["B", "A"]), uses(&["B", "A"])),
             "/subjects/B/versions/1" => {
                 (json!({"type": "record", "name": "B", "fields": [{"name": "a", "type": "A"}]}), uses(&["A"]))
             }
@@ -109,6 +109,7 @@ async fn a_schema_is_fetched_once_with_its_references() {
         );
     }
     assert_eq!(requests.lock().len(), 3);
+    assert!(requests.lock()[0].contains("/schemas/ids/7?subject=t-value "));
 }
 
 #[tokio::test]

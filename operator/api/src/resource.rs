@@ -55,6 +55,7 @@ pub type KafkaMirrorLink = Resource<KafkaMirrorLinkSpec>;
 
 /// A resource of any kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "only files are read into it")]
 pub enum AnyResource {
     /// A cluster.
     KafkaCluster(KafkaCluster),

@@ -62,10 +62,9 @@ impl Settings {
 
 /// The subject that `subject` is an alias of, or else itself.
 pub fn resolve_alias(state: &State, subject: String) -> String {
-    let scope = Some(subject);
+    let scope = Some(subject.clone());
     let alias =
         state.config(&scope).and_then(|config| config.get(ALIAS)?.as_str()).filter(|alias| !alias.is_empty());
-    let subject = scope.unwrap_or_default();
     alias.map(|alias| subject::qualify(subject::split(&subject).0, alias)).unwrap_or(subject)
 }
 
