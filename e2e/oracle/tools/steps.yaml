@@ -78,11 +78,12 @@
 
 - name: "console-producer: records"
   tool: console-producer
-  args: --topic orders --request-required-acks all --sync --timeout 0
+  args: --topic orders --request-required-acks all --sync --timeout 0 --reader-property parse.key=true --reader-property key.separator=,
+  # Without keys, the partitions would be random.
   input: |
-    one
-    two
-    three
+    a,one
+    b,two
+    c,three
 
 - name: "log-dirs: what lies where"
   tool: log-dirs

@@ -195,7 +195,11 @@ impl Step {
                 .flatten()
                 .map(str::to_owned)
                 .collect(),
-            false => self.normalized(printed),
+            false => {
+                let is_trace =
+                    |line: &str| line.starts_with("at ") || line.starts_with("org.apache.kafka.tools.");
+                self.normalized(printed).into_iter().filter(|line| !is_trace(line)).collect()
+            }
         }
     }
 
