@@ -138,17 +138,6 @@ async fn read_body(
     Ok((read.map_err(|_| too_large())?, permit))
 }
 
-/// A body in UTF-16 with a byte order mark, as Windows PowerShell saves files.
-fn from_utf16(body: &[u8]) -> Option<String> {
-    let (units, []) = body.as_chunks() else { return None };
-    let unit = match units.first()? {
-        [0xff, 0xfe] => u16::from_le_bytes,
-        [0xfe, 0xff] => u16::from_be_bytes,
-        _ => return None,
-    };
-    char::decode_utf16(units.iter().copied().map(unit)).collect::<std::result::Result<_, _>>().ok()
-}
-
 impl Call {
     /// A parameter of the path.
     pub fn path(&self, name: &str) -> Option<&str> {
@@ -206,9 +195,10 @@ impl Call {
     }
 
     pub fn body<T: DeserializeOwned>(&self) -> Result<T> {
-        let converted = from_utf16(&self.body);
+        // JSON in UTF-8 has no zero byte. Windows PowerShell saves files as UTF-16.
+        let converted = self.body.contains(&0).then(|| credentials::text::decode(&self.body).ok()).flatten();
         let body = converted.as_ref().map_or(&self.body[..], String::as_bytes);
-        let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
+        let body = body.strip_prefix(credentials::text::UTF8_BOM).unwrap_or(body);
         match body.trim_ascii_start().first() {
             None => Err(ApiError::new(422, "The request needs a JSON object as its body")),
             Some(b'{') => serde_json::from_slice(body).map_err(|error| {

@@ -1,10 +1,10 @@
 //! Finds the version of a subject that has a schema, however it is written.
 
 use aws_lc_rs::digest::{SHA256, digest};
-use schemas::{Schema, SchemaType, TEXT_BYTES_MAX};
+use schemas::{DEPENDENCIES_MAX, Schema, SchemaType, TEXT_BYTES_MAX};
 
 use super::contract::{self, Contract};
-use super::resolve::{REFERENCES_MAX, parse};
+use super::resolve::parse;
 use super::settings::Settings;
 use super::{SchemaRequest, VersionId, version, versions};
 use crate::error::{ApiError, Result, code};
@@ -54,9 +54,9 @@ impl Candidate {
                 }
                 (None, _) => return Err(ApiError::new(code::INVALID_SCHEMA, "Empty schema")),
             };
-        if text.len() > TEXT_BYTES_MAX || references.len() > REFERENCES_MAX {
+        if text.len() > TEXT_BYTES_MAX || references.len() > DEPENDENCIES_MAX {
             let message = format!(
-                "The schema exceeds the limit of {TEXT_BYTES_MAX} bytes or {REFERENCES_MAX} references; split it by references"
+                "The schema exceeds the limit of {TEXT_BYTES_MAX} bytes or {DEPENDENCIES_MAX} references; split it by references"
             );
             return Err(ApiError::new(code::TOO_LARGE, message));
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use schemas::{Dependency, Schema, SchemaType};
+use schemas::{DEPENDENCIES_MAX, DEPENDENCY_BYTES_MAX, Dependency, Schema, SchemaType};
 
 use crate::error::{ApiError, Result};
 use crate::store::{Reference, State, VersionKey};
@@ -10,9 +10,6 @@ use crate::subject;
 
 /// The longest chain of references.
 pub const REFERENCE_DEPTH_MAX: usize = 50;
-/// The most schemas that one may use, directly or not, and their size.
-pub(super) const REFERENCES_MAX: usize = 1_000;
-const REFERENCED_BYTES_MAX: usize = 8 << 20;
 
 /// Parses a schema of `subject`.
 pub fn parse(
@@ -69,10 +66,10 @@ impl<'a> Closure<'a> {
                     named()
                 ));
             }
-            if self.seen.len() > REFERENCES_MAX || self.bytes > REFERENCED_BYTES_MAX {
+            if self.seen.len() > DEPENDENCIES_MAX || self.bytes > DEPENDENCY_BYTES_MAX {
                 return Err(format!(
-                    "its references exceed the limit of {REFERENCES_MAX} schemas or {} MiB",
-                    REFERENCED_BYTES_MAX >> 20
+                    "its references exceed the limit of {DEPENDENCIES_MAX} schemas or {} MiB",
+                    DEPENDENCY_BYTES_MAX >> 20
                 ));
             }
             self.add(subject::split(&subject).0, &content.references, depth + 1)?;
