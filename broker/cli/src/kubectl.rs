@@ -34,6 +34,17 @@ impl Kubectl {
         self.run_with_stdin(arguments, std::process::Stdio::null()).await
     }
 
+    /// Runs `kubectl get` and returns its JSON.
+    pub async fn get(&self, what: &[&str]) -> Result<serde_json::Value, Failure> {
+        let output = self.run(&[&["get", "--output=json"], what].concat()).await?;
+        serde_json::from_str(&output).map_err(|error| {
+            Failure::new(
+                format!("kubectl get {} did not print JSON: {error}", what.join(" ")),
+                "kubectl version",
+            )
+        })
+    }
+
     /// Like [`run`](Self::run), with the given standard input.
     pub async fn run_with_stdin(
         &self,

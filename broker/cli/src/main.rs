@@ -10,6 +10,7 @@ mod commands_page;
 mod configs;
 mod confirm;
 mod connect;
+mod console;
 mod consume;
 mod dump_log;
 mod elect;
@@ -116,6 +117,7 @@ enum Command {
     Storage(storage_command::Storage),
     DumpLog(dump_log::DumpLog),
     Up(up::Up),
+    Console(console::Console),
     Example(example::Example),
     Status(status::Status),
     Plan(plan::Plan),
@@ -187,6 +189,7 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Storage(command) => storage_command::run(env, command).await,
         Command::DumpLog(command) => dump_log::run(env, command).await,
         Command::Up(command) => up::run(env, command).await,
+        Command::Console(command) => console::run(env, command).await,
         Command::Example(command) => example::run(&command),
         Command::Status(command) => status::run(env, command).await,
         Command::Plan(command) => plan::run(command).await,

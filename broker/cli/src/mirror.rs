@@ -1,6 +1,5 @@
 //! `ottla mirror`: the status of mirror links, and the failover and release commands, which need no worker.
 
-mod link;
 mod name;
 mod render;
 mod switch;
@@ -10,6 +9,7 @@ mod tests;
 use std::io::IsTerminal;
 use std::time::Duration;
 
+use admin::link::{self, Link};
 use clap::{Args, Subcommand};
 use client::Client;
 use env::Env;
@@ -18,7 +18,6 @@ use env::machine::Machine;
 use crate::connect::Connect;
 use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::{self, Format, OutputArgs, Row, View};
-use link::Link;
 
 /// The command that lists the links of a cluster.
 const LIST_LINKS: &str = "ottla mirror status --bootstrap-server TARGET:PORT";
@@ -113,8 +112,7 @@ fn print(links: &[Link], args: OutputArgs) -> Result<(), Failure> {
             &links.iter().map(|link| render::text(link, args)).collect::<Vec<_>>().join("\n"),
         );
     }
-    let row =
-        |link: &Link| Row { name: link.report.link.clone(), cells: Vec::new(), json: render::json(link) };
+    let row = |link: &Link| Row { name: link.report.link.clone(), cells: Vec::new(), json: link::json(link) };
     let rows = links.iter().map(row).collect();
     output::print(&View { kind: "MirrorLink", columns: &[], wide_columns: &[], rows }, args)
 }

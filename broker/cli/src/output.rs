@@ -2,6 +2,7 @@
 
 use std::io::Write;
 
+pub use admin::counted;
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
@@ -129,11 +130,6 @@ pub fn write_bytes(bytes: &[u8]) -> Result<(), Failure> {
 pub fn join<T: std::fmt::Display>(items: impl IntoIterator<Item = T>) -> String {
     let text = items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(",");
     if text.is_empty() { "-".to_owned() } else { text }
-}
-
-/// `1 partition`, `3 partitions`.
-pub fn counted(count: usize, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 #[cfg(test)]

@@ -2,16 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use admin::reset::{ResetTo, bounds, new_offset};
 use clap::Args;
-use client::{Client, OffsetCommit, OffsetSpec};
+use client::{Client, OffsetCommit};
 use env::Env;
 use env::machine::Machine;
-use model::{ErrorCode, Offset, TimestampMs, TopicPartition};
+use model::{ErrorCode, TopicPartition};
 use serde_json::json;
 
 use crate::connect::Connect;
 use crate::failure::{Failure, Outcome, note};
-use crate::log_range::{self, LogRange, Position};
+use crate::log_range;
 use crate::output::{self, OutputArgs, Row, View, counted};
 use crate::shell::quote;
 use crate::time;
@@ -57,36 +58,6 @@ pub struct ResetOffsets {
     /// Commit the new offsets instead of only showing them
     #[arg(long)]
     execute: bool,
-}
-
-/// The offset to reset to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ResetTo {
-    Earliest,
-    Latest,
-    Offset(i64),
-    Time(TimestampMs),
-    ShiftBy(i64),
-}
-
-/// The offsets of a partition from which the new offset is computed.
-#[derive(Clone, Copy, Debug, Default)]
-struct Bounds {
-    committed: Option<Offset>,
-    range: LogRange,
-    /// The first offset at or after the requested time, if there is one.
-    at_time: Option<Offset>,
-}
-
-/// The new offset, clamped to the log. `None` if there is no committed offset to shift.
-fn new_offset(to: ResetTo, Bounds { committed, range, at_time }: Bounds) -> Option<Position> {
-    Some(match to {
-        ResetTo::Earliest => range.start.into(),
-        ResetTo::Latest => range.end.into(),
-        ResetTo::Offset(offset) => range.nearest(Offset(offset)),
-        ResetTo::Time(_) => range.at_time(at_time),
-        ResetTo::ShiftBy(by) => range.nearest(Offset(committed?.0.saturating_add(by))),
-    })
 }
 
 pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
@@ -195,52 +166,4 @@ async fn partitions(
         return Ok(committed.cloned().collect());
     }
     named_partitions(client, &args.topic).await
-}
-
-async fn bounds(
-    client: &Client<Machine>,
-    partitions: &[TopicPartition],
-    committed: &BTreeMap<TopicPartition, OffsetCommit>,
-    to: ResetTo,
-) -> Result<BTreeMap<TopicPartition, Bounds>, Failure> {
-    let at_time = match to {
-        ResetTo::Time(time) => log_range::look_up(client, partitions, OffsetSpec::At(time)).await?,
-        _ => BTreeMap::new(),
-    };
-    let bounds = |(partition, range): (TopicPartition, LogRange)| {
-        let committed = committed.get(&partition).map(|commit| commit.offset);
-        let at_time = at_time.get(&partition).copied().flatten();
-        (partition, Bounds { committed, range, at_time })
-    };
-    Ok(log_range::ranges(client, partitions).await?.into_iter().map(bounds).collect())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn new_offsets_stay_within_the_log() {
-        let bounds = Bounds {
-            committed: Some(Offset(50)),
-            range: LogRange { start: Offset(10), end: Offset(100) },
-            at_time: Some(Offset(70)),
-        };
-        for (to, expected) in [
-            (ResetTo::Earliest, 10),
-            (ResetTo::Latest, 100),
-            (ResetTo::Offset(42), 42),
-            (ResetTo::Offset(5), 10),
-            (ResetTo::Offset(500), 100),
-            (ResetTo::Time(TimestampMs(0)), 70),
-            (ResetTo::ShiftBy(-10), 40),
-            (ResetTo::ShiftBy(-100), 10),
-            (ResetTo::ShiftBy(i64::MAX), 100),
-        ] {
-            assert_eq!(new_offset(to, bounds).unwrap().offset, Offset(expected), "{to:?}");
-        }
-        let late = Bounds { at_time: None, committed: None, ..bounds };
-        assert_eq!(new_offset(ResetTo::Time(TimestampMs(0)), late).unwrap().offset, Offset(100));
-        assert_eq!(new_offset(ResetTo::ShiftBy(1), late), None);
-    }
 }

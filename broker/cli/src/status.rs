@@ -3,12 +3,13 @@
 mod brokers;
 mod objects;
 mod screen;
-mod summary;
 #[cfg(test)]
 mod tests;
 
 use std::path::PathBuf;
 
+use admin::objects::{items, text};
+use admin::summary;
 use clap::{Args, ValueEnum};
 use env::machine::Machine;
 use serde_json::{Value, json};
@@ -91,16 +92,6 @@ pub async fn run(env: Machine, args: Status) -> Outcome {
 
 fn is_healthy(cluster: &Value) -> bool {
     cluster["healthy"] == true
-}
-
-/// A string of a JSON object; empty if it is absent.
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
-/// A list of a JSON object; empty if it is absent.
-fn items(value: &Value) -> &[Value] {
-    value.as_array().map_or(&[], Vec::as_slice)
 }
 
 impl Status {

@@ -97,6 +97,9 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
             text += &format!("  worker {index}   status {}   log {}\n", worker.status, worker.log.display());
         }
     }
+    if let Some(console) = &ready.console {
+        text += &format!("console   {}\n", console.url);
+    }
     let of_user = ready.users.iter().find_map(|user| user.client_properties.as_ref());
     let connection = match of_user.or(ready.admin_properties.as_ref()) {
         Some(properties) => format!("--command-config {}", quote(&properties.to_string_lossy())),

@@ -1,4 +1,4 @@
-//! An identity provider's endpoint: an `http:`, `https:` or `file:` URL from the local configuration.
+//! An endpoint of an identity provider or of Kubernetes: an `http:`, `https:` or `file:` URL from the local configuration.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -27,7 +27,7 @@ const AGENT: &str = concat!("ottla/", env!("CARGO_PKG_VERSION"));
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
-/// Where keys or tokens come from. A GET follows redirects that keep the scheme; a POST, which has a secret, follows none.
+/// Where keys or tokens come from. A request follows redirects that keep the scheme, unless it has a secret.
 #[derive(Clone, Debug)]
 pub struct Endpoint(Location);
 
@@ -61,11 +61,24 @@ impl Endpoint {
 
     /// Gets the document or, given an `Authorization` header and a form, posts them.
     pub(crate) async fn fetch(&self, post: Option<(String, String)>) -> Result<Vec<u8>, String> {
+        let (authorization, form) = post.unzip();
+        self.send(Call { authorization, form, bytes_max: file::BYTES_MAX }).await
+    }
+
+    /// Gets a document of at most `bytes_max` with a bearer token.
+    ///
+    /// # Errors
+    /// The URL, and why it gave no document.
+    pub async fn get_with_token(&self, token: &str, bytes_max: usize) -> Result<Vec<u8>, String> {
+        self.send(Call { authorization: Some(format!("Bearer {token}")), form: None, bytes_max }).await
+    }
+
+    async fn send(&self, call: Call) -> Result<Vec<u8>, String> {
         let (uri, tls) = match &self.0 {
             Location::File(path) => return file::read(path).map_err(|error| error.to_string()),
             Location::Http { uri, tls } => (uri, tls.as_deref()),
         };
-        match tokio::time::timeout(REQUEST_LIMIT, follow(uri.clone(), tls, post)).await {
+        match tokio::time::timeout(REQUEST_LIMIT, follow(uri.clone(), tls, &call)).await {
             Ok(response) => response.map_err(|error| format!("{self}: {error}")),
             Err(_) => Err(format!("{self} did not respond within {REQUEST_LIMIT:?}")),
         }
@@ -81,23 +94,26 @@ impl fmt::Display for Endpoint {
     }
 }
 
+/// A GET, or with a form a POST.
+struct Call {
+    authorization: Option<String>,
+    form: Option<String>,
+    bytes_max: usize,
+}
+
 enum Outcome {
     Document(Vec<u8>),
     Redirect(String),
 }
 
-async fn follow(
-    mut uri: Uri,
-    tls: Option<&TlsSettings>,
-    post: Option<(String, String)>,
-) -> Result<Vec<u8>, BoxError> {
+async fn follow(mut uri: Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<Vec<u8>, BoxError> {
     for count in 0..=REDIRECTS_MAX {
-        let outcome = request(&uri, tls, post.clone()).await;
+        let outcome = request(&uri, tls, call).await;
         match outcome.map_err(|error| {
             if count == 0 { error } else { format!("redirected to {uri}: {error}").into() }
         })? {
             Outcome::Document(document) => return Ok(document),
-            Outcome::Redirect(location) if post.is_none() => uri = redirect(&uri, &location)?,
+            Outcome::Redirect(location) if call.authorization.is_none() => uri = redirect(&uri, &location)?,
             Outcome::Redirect(location) => {
                 return Err(
                     format!("it redirects to {location:?}; configure that URL if you trust it").into()
@@ -145,22 +161,19 @@ fn without_dot_segments(reference: &str) -> String {
     format!("/{}{query}", segments.join("/"))
 }
 
-async fn request(
-    uri: &Uri,
-    tls: Option<&TlsSettings>,
-    post: Option<(String, String)>,
-) -> Result<Outcome, BoxError> {
+async fn request(uri: &Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<Outcome, BoxError> {
     let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
     let request = Request::builder()
         .uri(format!("{}{query}", uri.path()))
         .header(HOST, uri.authority().map_or("", |authority| authority.as_str()))
         .header(ACCEPT, ACCEPTED_TYPES)
         .header(USER_AGENT, AGENT);
-    let request = match post {
+    let request =
+        call.authorization.iter().fold(request, |request, value| request.header(AUTHORIZATION, value));
+    let request = match call.form.clone() {
         None => request.body(Full::default())?,
-        Some((authorization, form)) => request
+        Some(form) => request
             .method(Method::POST)
-            .header(AUTHORIZATION, authorization)
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
             .body(Full::from(form))?,
     };
@@ -168,9 +181,14 @@ async fn request(
     let stream =
         TcpStream::connect((host, uri.port_u16().unwrap_or(if tls.is_some() { 443 } else { 80 }))).await?;
     match tls {
-        None => exchange(stream, request).await,
+        None => exchange(stream, request, call.bytes_max).await,
         Some(settings) => {
-            exchange(ReloadingTls::open(settings.clone())?.tls().wrap(host, stream).await?, request).await
+            exchange(
+                ReloadingTls::open(settings.clone())?.tls().wrap(host, stream).await?,
+                request,
+                call.bytes_max,
+            )
+            .await
         }
     }
 }
@@ -178,6 +196,7 @@ async fn request(
 async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
     request: Request<Full<Bytes>>,
+    bytes_max: usize,
 ) -> Result<Outcome, BoxError> {
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     let response = async move {
@@ -191,7 +210,7 @@ async fn exchange(
         }
         let ends_with_connection =
             ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|name| response.headers().contains_key(name));
-        let (mut body, mut document) = (Limited::new(response.into_body(), file::BYTES_MAX), Vec::new());
+        let (mut body, mut document) = (Limited::new(response.into_body(), bytes_max), Vec::new());
         while let Some(frame) = body.frame().await {
             match frame {
                 Ok(frame) => document.extend(frame.into_data().unwrap_or_default()),

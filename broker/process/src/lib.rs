@@ -3,6 +3,7 @@
 //!
 //! Invariant: knows neither Kafka nor Kubernetes.
 
+pub mod api;
 mod cgroup;
 mod failure;
 pub mod http;

@@ -7,6 +7,7 @@
 use std::ffi::OsStr;
 use std::fs::{File, Metadata};
 use std::io::{self, Read, Seek, SeekFrom};
+use std::os::fd::OwnedFd;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -44,22 +45,30 @@ impl ChildProcess {
     }
 
     /// Starts one of Ottla's long-running programs with its output in a log file.
-    pub(crate) fn spawn(
-        program: &Path,
+    pub(crate) fn spawn(program: &Path, arguments: &[&OsStr], log: (PathBuf, File)) -> Result<Self, UpError> {
+        Self::spawn_command(Command::new(program), arguments, None, log)
+    }
+
+    /// [`Self::spawn`] for a command that has its first arguments, and perhaps another standard output than its log.
+    pub(crate) fn spawn_command(
+        mut command: Command,
         arguments: &[&OsStr],
+        stdout: Option<OwnedFd>,
         (log, output): (PathBuf, File),
     ) -> Result<Self, UpError> {
+        let program = PathBuf::from(command.as_std().get_program());
         let spawn_error = |error: &io::Error| {
             UpError::other(
                 format!("cannot start {}: {error}", program.display()),
                 format!("ls -l {}", program.display()),
             )
         };
-        let mut child = Command::new(program)
+        let stdout = stdout.map_or_else(|| output.try_clone().map(OwnedFd::from), Ok);
+        let mut child = command
             .args(["--stop-on-stdin-eof", "--log-format", "text"])
             .args(arguments)
             .stdin(Stdio::piped())
-            .stdout(output.try_clone().map_err(|error| spawn_error(&error))?)
+            .stdout(stdout.map_err(|error| spawn_error(&error))?)
             .stderr(output)
             .process_group(0)
             .kill_on_drop(true)

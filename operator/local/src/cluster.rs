@@ -182,16 +182,22 @@ impl LocalCluster {
         addresses.collect::<Vec<_>>().join(",")
     }
 
-    /// The facts from which the users' files are generated.
-    pub(crate) fn facts_for_users(&self) -> ClusterFacts {
-        let cluster = &self.resources.cluster;
+    /// Its listeners, as the operator would report them.
+    pub(crate) fn listener_statuses(&self) -> Vec<api::ListenerStatus> {
         let status = |listener: &api::Listener| api::ListenerStatus {
             name: listener.name.clone(),
             bootstrap: self.bootstrap(&listener.name),
+            security_protocol: Some(listener.security_protocol().to_owned()),
+            sasl_mechanism: listener.sasl_mechanism().map(str::to_owned),
             certificates: self.security.server_cas.get(&listener.name).cloned().into_iter().collect(),
             ..Default::default()
         };
-        let statuses: Vec<_> = cluster.spec.listeners.iter().map(status).collect();
+        self.resources.cluster.spec.listeners.iter().map(status).collect()
+    }
+
+    /// The facts from which the users' files are generated.
+    pub(crate) fn facts_for_users(&self) -> ClusterFacts {
+        let (cluster, statuses) = (&self.resources.cluster, self.listener_statuses());
         let registry = self.registry_url().map(|url| UserRegistry {
             url,
             certificates: self.security.server_cas.get(REGISTRY_LISTENER).cloned().unwrap_or_default(),
@@ -305,6 +311,7 @@ impl LocalCluster {
             ready_ms: millis(times.called, env.now()),
             clusters: Vec::new(),
             links: Vec::new(),
+            console: None,
         })
     }
 

@@ -1,7 +1,7 @@
 //! Runs Ottla's resources on one machine without Kubernetes, with brokers as child processes.
 //!
 //! [`up`] reads a manifest, formats a data directory once, starts the brokers, waits until they are ready, reconciles the
-//! topics and users, starts schema registries and the workers of mirror links, and runs until a signal. Validation, the
+//! topics and users, starts schema registries, mirror workers and the console, and runs until a signal. Validation, the
 //! rendered configuration and the handling of topics are the same as on Kubernetes; processes take the place of pods.
 //!
 //! Guarantees: data is never formatted twice or opened for another cluster; topics are never deleted; no broker outlives
@@ -10,6 +10,7 @@
 mod binaries;
 mod child;
 mod cluster;
+mod console;
 mod data_dir;
 mod error;
 mod features;
@@ -26,6 +27,7 @@ mod users;
 mod worker;
 
 pub use binaries::find_broker;
+pub use console::{ReadyConsole, bind_console};
 pub use error::UpError;
 pub use links::{ReadyLink, ReadyWorker};
 pub use registry::ReadyRegistry;

@@ -60,6 +60,8 @@ pub(crate) struct Resources {
 #[derive(Debug)]
 pub(crate) struct Topic {
     pub(crate) desired: plan::topics::Topic,
+    /// The name of its `KafkaTopic`.
+    pub(crate) resource_name: String,
     /// The fields of its spec that apply only on Kubernetes.
     pub(crate) ignored_fields: Vec<&'static str>,
     /// Its location in the manifest.
@@ -222,7 +224,9 @@ impl Resources {
             ("deletionPolicy", spec.deletion_policy == DeletionPolicy::Retain),
         ];
         let ignored_fields = ignored_fields.into_iter().filter(|(_, is_set)| *is_set).map(|(field, _)| field);
-        let topic = Topic { desired: spec.into(), ignored_fields: ignored_fields.collect(), place };
+        let resource_name = topic.metadata.name.clone();
+        let topic =
+            Topic { desired: spec.into(), resource_name, ignored_fields: ignored_fields.collect(), place };
         Ok((name, topic))
     }
 

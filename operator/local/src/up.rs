@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use crate::child::{self, ChildProcess};
 use crate::cluster::{LocalCluster, Node, Times};
+use crate::console::{Console, ReadyConsole};
 use crate::data_dir::DataDir;
 use crate::links::{self, Link, ReadyLink};
 use crate::ports::Ports;
@@ -87,6 +88,9 @@ pub struct Ready {
     /// The mirror links of the file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub links: Vec<ReadyLink>,
+    /// The web console of all clusters.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub console: Option<ReadyConsole>,
 }
 
 /// A listener.
@@ -169,6 +173,8 @@ pub async fn up(
         let (mut is_ready, mut workers) = (false, Vec::<Worker>::new());
         // Brokers and workers are supervised while the links create their copies.
         let mut copying = std::pin::pin!(Fuse::terminated());
+        let mut serving = Box::pin(Fuse::terminated());
+        let note = |text| emit(Event::Note(text));
         let outcome = loop {
             tokio::select! {
                 biased;
@@ -193,15 +199,24 @@ pub async fn up(
                     }
                 }
                 reconciled = &mut reconciling, if !is_ready => match reconciled {
-                    Ok((ready, started)) => {
+                    Ok((mut ready, started)) => {
                         (is_ready, workers) = (true, started);
+                        match Console::prepare(&clusters, &links, options.free_ports) {
+                            Ok(console) => {
+                                ready.console = Some(console.ready.clone());
+                                serving.set(console.run(&env, note).fuse());
+                            }
+                            Err(error) => note(format!("there is no console: {error}")),
+                        }
                         copying.set(with_copies(&env, ready, times).fuse());
                     }
                     Err(error) => break Err(error),
                 },
                 ready = &mut copying => emit(Event::Ready(Box::new(ready))),
+                never = &mut serving => match never {},
             }
         };
+        drop(serving);
         if outcome.is_ok() {
             emit(Event::Stopping);
         }

@@ -1,9 +1,7 @@
-//! A link's status as text and as JSON.
+//! A link's status as text.
 
-use std::collections::BTreeMap;
-
-use api::mirror_worker::{KnownLag, Problem, TopicReport, TopicState};
-use serde_json::{Value, json};
+use api::mirror_worker::{Problem, TopicReport, TopicState};
+use serde_json::Value;
 
 use super::link::{Link, MEASUREMENT_AGE_SECONDS_MAX, Promotion, is_switched};
 use crate::output::{Format, OutputArgs, Row, counted, table};
@@ -122,29 +120,4 @@ pub fn progress_bar(topic: &TopicReport) -> String {
     let total = u128::from(topic.source_records.max(topic.lag_records));
     let percent = ((total - u128::from(topic.lag_records)) * 100).checked_div(total).unwrap_or(100) as usize;
     format!("[{:.<BAR_WIDTH$}] {percent:3}%", "#".repeat(percent * BAR_WIDTH / 100))
-}
-
-/// The report's fields, and what follows from them.
-pub fn json(link: &Link) -> Value {
-    let (state, reasons) = match link.promotion() {
-        Promotion::NotNeeded => ("NotNeeded", Vec::new()),
-        Promotion::Safe => ("Safe", Vec::new()),
-        Promotion::Unsafe(reasons) => ("Unsafe", reasons),
-    };
-    let mut value = json!(link.report);
-    value["reportAgeSeconds"] = json!(link.report_age_seconds());
-    let known: BTreeMap<&String, KnownLag> =
-        link.topic_names().into_iter().filter_map(|name| Some((name, link.known_lag(name)?))).collect();
-    let others = link.report.topics.iter().filter(|(name, _)| !known.contains_key(name));
-    let lags = (known.values().map(|lag| (lag.records, lag.seconds)))
-        .chain(others.map(|(_, topic)| (topic.lag_records, topic.lag_seconds)));
-    let (records, seconds) = lags.fold((0_u64, 0.0_f64), |(records, seconds), lag| {
-        (records.saturating_add(lag.0), seconds.max(lag.1))
-    });
-    value["lagRecords"] = json!(records);
-    value["lagSeconds"] = json!(seconds);
-    value["knownLags"] = json!(known);
-    value["storedStates"] = json!(link.stored);
-    value["promotion"] = json!({"state": state, "reasons": reasons});
-    value
 }

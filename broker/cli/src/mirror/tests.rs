@@ -57,7 +57,7 @@ TOPIC    STATE       PARTITIONS   LAG   LAG-SECONDS   PROGRESS
 orders   Mirroring   3            250   1.5           [###############.....]  75%
 "
     );
-    let json = render::json(&link);
+    let json = admin::link::json(&link);
     assert_eq!((&json["lagRecords"], &json["promotion"]["state"]), (&250.into(), &"Safe".into()));
     assert!(link.is_healthy());
 }
@@ -151,7 +151,7 @@ fn the_lag_of_an_earlier_worker_is_shown_with_its_own_age() {
         text.ends_with("orders   Promoting   -            500   4.0           -          90 s ago\n"),
         "{text}"
     );
-    assert_eq!(render::json(&link)["lagRecords"], 500);
+    assert_eq!(admin::link::json(&link)["lagRecords"], 500);
     assert!(matches!(link.promotion(), Promotion::Unsafe(_)));
 }
 

@@ -1,29 +1,16 @@
-//! Reads the Kubernetes objects that a status is made of. They stay JSON, so that any version of the operator will do.
+//! Reads the Kubernetes objects that a status is made of.
 
+pub use admin::objects::Objects;
 use serde_json::Value;
 
 use super::{items, text};
 use crate::failure::Failure;
 use crate::kubectl::Kubectl;
 
-/// A list, or why it cannot be read. A user who may read only the cluster still gets its status.
-pub type Listed = Result<Vec<Value>, String>;
-
-/// One or more clusters, and the objects that may belong to them.
-pub struct Objects {
-    pub clusters: Vec<Value>,
-    pub pods: Listed,
-    pub topics: Listed,
-    pub users: Listed,
-    pub links: Listed,
-    /// Whether resources in other namespaces are missing, because they cannot be listed.
-    pub lacks_other_namespaces: bool,
-}
-
 /// Reads the named cluster, or else all of them.
 pub async fn read(kubectl: &Kubectl, name: Option<&str>, all_namespaces: bool) -> Result<Objects, Failure> {
     let clusters = match name {
-        Some(name) => vec![get(kubectl, &[&format!("kafkaclusters.ottla.dev/{name}")]).await?],
+        Some(name) => vec![kubectl.get(&[&format!("kafkaclusters.ottla.dev/{name}")]).await?],
         None => list(kubectl, &["kafkaclusters.ottla.dev"], all_namespaces).await?,
     };
     if clusters.is_empty() {
@@ -61,7 +48,7 @@ pub async fn read(kubectl: &Kubectl, name: Option<&str>, all_namespaces: bool) -
 
 async fn list(kubectl: &Kubectl, what: &[&str], all_namespaces: bool) -> Result<Vec<Value>, Failure> {
     let scope: &[&str] = if all_namespaces { &["--all-namespaces"] } else { &[] };
-    let mut list = get(kubectl, &[what, scope].concat()).await?;
+    let mut list = kubectl.get(&[what, scope].concat()).await?;
     let mut objects = match list.get_mut("items").map(Value::take) {
         Some(Value::Array(objects)) => objects,
         _ => Vec::new(),
@@ -73,11 +60,4 @@ async fn list(kubectl: &Kubectl, what: &[&str], all_namespaces: bool) -> Result<
         (text(&object["metadata"]["namespace"]).to_owned(), stem.to_owned(), name.len(), name.to_owned())
     });
     Ok(objects)
-}
-
-async fn get(kubectl: &Kubectl, what: &[&str]) -> Result<Value, Failure> {
-    let output = kubectl.run(&[&["get", "--output=json"], what].concat()).await?;
-    serde_json::from_str(&output).map_err(|error| {
-        Failure::new(format!("kubectl get {} did not print JSON: {error}", what.join(" ")), "kubectl version")
-    })
 }

@@ -67,6 +67,14 @@ impl<E: Env> Client<E> {
         .await
     }
 
+    /// Whether the client's principal may perform `operation` on the cluster.
+    pub async fn may_on_cluster(&self, operation: security::acl::Operation) -> Result<bool, ClientError> {
+        let build =
+            |_| DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
+        let response = self.call(Route::Any, i16::MAX, build, check_description).await?;
+        Ok(response.cluster_authorized_operations & (1 << operation.code()) != 0)
+    }
+
     /// Describes the controllers in place of the brokers, and names the active one. The client must be pinned to a
     /// controller listener.
     pub async fn describe_controllers(&self) -> Result<DescribedCluster, ClientError> {
@@ -79,14 +87,7 @@ impl<E: Env> Client<E> {
         &self,
         build: fn(i16) -> DescribeClusterRequest,
     ) -> Result<DescribedCluster, ClientError> {
-        let check = |response: &wire::DescribeClusterResponse| {
-            ClientError::check(
-                || "cluster".to_owned(),
-                response.error_code,
-                response.error_message.as_deref(),
-            )
-        };
-        let response = self.call(Route::Any, i16::MAX, build, check).await?;
+        let response = self.call(Route::Any, i16::MAX, build, check_description).await?;
         let mut brokers: Vec<(Broker, bool)> = response
             .brokers
             .into_iter()
@@ -191,4 +192,8 @@ fn log_dir(dir: DescribeLogDirsResult) -> LogDir {
         is_cordoned: dir.is_cordoned,
         replicas,
     }
+}
+
+fn check_description(response: &wire::DescribeClusterResponse) -> Result<(), ClientError> {
+    ClientError::check(|| "cluster".to_owned(), response.error_code, response.error_message.as_deref())
 }

@@ -94,6 +94,16 @@ impl<E: Env> Client<E> {
         isolation: IsolationLevel,
         offsets: &BTreeMap<TopicPartition, Offset>,
     ) -> Outcomes<TopicPartition, FetchedPartition> {
+        self.fetch_each_up_to(isolation, offsets, PARTITION_BYTES_MAX).await
+    }
+
+    /// [`Client::fetch_each`] with at most `partition_max_bytes` of each partition, unless it is its leader's first.
+    pub async fn fetch_each_up_to(
+        &self,
+        isolation: IsolationLevel,
+        offsets: &BTreeMap<TopicPartition, Offset>,
+        partition_max_bytes: i32,
+    ) -> Outcomes<TopicPartition, FetchedPartition> {
         self.each_by_leader(
             "Fetch",
             offsets.keys().cloned().collect(),
@@ -105,7 +115,7 @@ impl<E: Env> Client<E> {
                         .leader(&key.topic, key.partition)
                         .map_or(-1, |(_, epoch)| epoch.0),
                     fetch_offset: offsets[key].0,
-                    partition_max_bytes: PARTITION_BYTES_MAX,
+                    partition_max_bytes,
                     ..Default::default()
                 };
                 let topics =

@@ -1,8 +1,6 @@
-//! Connections, and the paths and content types of all routes.
+//! The paths and content types of all routes.
 
-use std::convert::Infallible;
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::Router;
 use axum::body::Body;
@@ -11,25 +9,12 @@ use axum::http::{Request, StatusCode};
 use axum::response::{IntoResponse, Response};
 use env::machine::Tls;
 use hyper::body::Incoming;
-use hyper_util::rt::{TokioIo, TokioTimer};
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
-use tokio::sync::{Semaphore, watch};
 use tower::ServiceExt;
 
 use super::App;
 use super::call::{CONTENT_TYPES, Context};
 use crate::error::ApiError;
-
-/// Further connections wait in the listen backlog.
-const CONNECTIONS_MAX: u32 = 4096;
-/// How long a connection may wait for its next request.
-const IDLE_LIMIT: Duration = Duration::from_secs(120);
-/// The most bytes of a request's line and headers.
-const HEAD_BYTES_MAX: usize = 64 << 10;
-const ACCEPT_RETRY: Duration = Duration::from_millis(100);
-/// How long the requests in progress may take at a shutdown.
-const DRAIN_LIMIT: Duration = Duration::from_secs(10);
 
 /// Serves the API until `stop`, and then finishes the requests in progress.
 pub async fn serve(
@@ -38,68 +23,14 @@ pub async fn serve(
     tls: Option<Arc<Tls>>,
     stop: impl Future<Output = ()>,
 ) {
-    let (router, slots) = (super::router(app), Arc::new(Semaphore::new(CONNECTIONS_MAX as usize)));
-    let (stopping, stopped) = watch::channel(false);
-    let accept = async {
-        while let Ok(slot) = Arc::clone(&slots).acquire_owned().await {
-            let (stream, peer) = match listener.accept().await {
-                Ok(accepted) => accepted,
-                Err(error) => {
-                    tracing::warn!(%error, "failed to accept a connection; retrying");
-                    tokio::time::sleep(ACCEPT_RETRY).await;
-                    continue;
-                }
-            };
-            // Without it responses are only slower.
-            let _ = stream.set_nodelay(true);
-            let (router, tls, stopped) = (router.clone(), tls.clone(), stopped.clone());
-            tokio::spawn(async move {
-                let _slot = slot;
-                match tls {
-                    None => connection(router, stream, stopped).await,
-                    Some(tls) => match tls.wrap_accepted(stream).await {
-                        Ok(stream) => connection(router, stream, stopped).await,
-                        Err(error) => {
-                            tracing::debug!(%peer, %error, "TLS handshake failed; the URL must start with https")
-                        }
-                    },
-                }
-            });
+    let router = super::router(app);
+    let handshake = tls.map(|tls| {
+        move |stream| {
+            let tls = Arc::clone(&tls);
+            async move { tls.wrap_accepted(stream).await }
         }
-    };
-    tokio::select! {
-        () = accept => {}
-        () = stop => {}
-    }
-    drop(listener);
-    stopping.send_replace(true);
-    if tokio::time::timeout(DRAIN_LIMIT, slots.acquire_many(CONNECTIONS_MAX)).await.is_err() {
-        tracing::warn!("stopping although requests are in progress");
-    }
-}
-
-async fn connection(
-    router: Router,
-    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-    mut stopped: watch::Receiver<bool>,
-) {
-    let service = hyper::service::service_fn(move |request| {
-        let router = router.clone();
-        async move { Ok::<_, Infallible>(respond(router, request).await) }
     });
-    let mut builder = hyper::server::conn::http1::Builder::new();
-    builder.timer(TokioTimer::new()).header_read_timeout(IDLE_LIMIT).max_buf_size(HEAD_BYTES_MAX);
-    let mut connection = std::pin::pin!(builder.serve_connection(TokioIo::new(stream), service));
-    let result = tokio::select! {
-        result = connection.as_mut() => result,
-        () = async { drop(stopped.wait_for(|is_stopped| *is_stopped).await) } => {
-            connection.as_mut().graceful_shutdown();
-            connection.await
-        }
-    };
-    if let Err(error) = result {
-        tracing::debug!(%error, "HTTP connection failed");
-    }
+    process::api::serve(listener, handshake, move |request| respond(router.clone(), request), stop).await;
 }
 
 async fn respond(router: Router, request: Request<Incoming>) -> Response {

@@ -16,7 +16,7 @@ const DEFAULT_NAMESPACE: &str = "default";
 #[derive(Debug)]
 pub(crate) struct Link {
     /// The resource, without a status.
-    pub(super) resource: KafkaMirrorLink,
+    pub(crate) resource: KafkaMirrorLink,
     /// Its users on the clusters that authenticate clients.
     pub(crate) users: Vec<api::KafkaUser>,
     /// Its location in the manifest.

@@ -10,7 +10,7 @@ use plan::users::{KafkaUser, RENEW_CREDENTIALS, Secret};
 #[derive(Debug)]
 pub(crate) struct User {
     /// The resource, without a status.
-    pub(super) resource: KafkaUser,
+    pub(crate) resource: KafkaUser,
     /// The Secret of the manifest that has its password.
     pub(crate) password_secret: Option<Secret>,
     /// Its location in the manifest.

@@ -1,9 +1,8 @@
-//! The summary of a cluster on Kubernetes. It is the JSON output, and the screen is made from it.
+//! The summary of a cluster on Kubernetes. It is the JSON output of `ottla status`.
 
 use serde_json::{Value, json};
 
-use super::objects::{Listed, Objects};
-use super::{items, text};
+use crate::objects::{Listed, Objects, items, names_cluster, text};
 
 /// The conditions that make up `health`, and repeat the message of `Ready`.
 const OVERALL: [&str; 3] = ["Ready", "Reconciling", "Stalled"];
@@ -20,13 +19,10 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
         objects.pods.as_ref().ok().map(|pods| pods.iter().filter(is_own_pod).map(node).collect());
     let (health, reason, message) = health(cluster, nodes.as_deref());
 
-    let names_cluster = |resource: &Value, reference: &Value| {
-        let home = reference.get("clusterNamespace").unwrap_or(&resource["metadata"]["namespace"]);
-        reference["cluster"] == *name && home == namespace
+    let is_member = |resource: &Value| names_cluster(resource, &resource["spec"], cluster);
+    let is_side = |link: &Value| {
+        ["source", "target"].iter().any(|side| names_cluster(link, &link["spec"][side], cluster))
     };
-    let is_member = |resource: &Value| names_cluster(resource, &resource["spec"]);
-    let is_side =
-        |link: &Value| ["source", "target"].iter().any(|side| names_cluster(link, &link["spec"][side]));
     let [topics, users, links] = [
         resources(&objects.topics, is_member),
         resources(&objects.users, is_member),

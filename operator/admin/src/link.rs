@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::mirror_worker::{KnownLag, Report, TopicState};
 use client::{Client, ClientError};
 use env::Env;
-use env::machine::Machine;
 use model::TimestampMs;
+use serde_json::{Value, json};
 
-use crate::output::counted;
+use crate::counted;
 
 /// Workers store a report every few seconds; an older one than this means that they have stopped.
 const REPORT_AGE_SECONDS_MAX: f64 = 30.0;
@@ -25,6 +25,7 @@ pub struct Link {
     pub report: Report,
     /// The state in the mark of each topic; empty in mode MirrorMaker2.
     pub stored: BTreeMap<String, TopicState>,
+    /// When it was read.
     pub now: TimestampMs,
 }
 
@@ -33,24 +34,26 @@ pub struct Link {
 pub enum Promotion {
     /// The link has no read-only topic.
     NotNeeded,
+    /// It would finish soon.
     Safe,
     /// It would not finish, or not soon, for these reasons.
     Unsafe(Vec<String>),
 }
 
+/// Whether a copy in this state is writable.
 pub fn is_switched(state: TopicState) -> bool {
     matches!(state, TopicState::Promoted | TopicState::FailedOver)
 }
 
 impl Link {
-    pub async fn read(
-        client: &Client<Machine>,
+    /// Reads a link by its id. `has_state_topic` says whether its workers have ever run.
+    pub async fn read<E: Env>(
+        client: &Client<E>,
         id: &str,
         has_state_topic: bool,
     ) -> Result<Self, ClientError> {
-        let report =
-            if has_state_topic { ::mirror::read_report(client, id).await? } else { Report::default() };
-        let stored = match ::mirror::switched_topics(client, id).await {
+        let report = if has_state_topic { mirror::read_report(client, id).await? } else { Report::default() };
+        let stored = match mirror::switched_topics(client, id).await {
             // Only Ottla has marks.
             Err(ClientError::Unsupported { .. }) => BTreeMap::new(),
             stored => stored?,
@@ -80,6 +83,7 @@ impl Link {
         Self { report, stored, now }
     }
 
+    /// The time from `time_ms` until the link was read.
     pub fn seconds_since(&self, time_ms: i64) -> f64 {
         self.now.0.saturating_sub(time_ms).max(0) as f64 / 1000.0
     }
@@ -108,6 +112,7 @@ impl Link {
         (self.report.time_ms > 0).then(|| self.seconds_since(self.report.time_ms))
     }
 
+    /// Whether a worker has reported recently.
     pub fn has_workers(&self) -> bool {
         self.report.workers > 0
             && !self.report.has_stopped
@@ -122,6 +127,7 @@ impl Link {
         is_finished || (self.has_workers() && self.report.problem_count == 0)
     }
 
+    /// What a promotion would do now.
     pub fn promotion(&self) -> Promotion {
         if self.stored.values().copied().all(is_switched) {
             return Promotion::NotNeeded;
@@ -176,4 +182,29 @@ impl Link {
         };
         by_reason.into_iter().map(describe).collect()
     }
+}
+
+/// The report's fields, and what follows from them: the JSON output of `ottla mirror status`.
+pub fn json(link: &Link) -> Value {
+    let (state, reasons) = match link.promotion() {
+        Promotion::NotNeeded => ("NotNeeded", Vec::new()),
+        Promotion::Safe => ("Safe", Vec::new()),
+        Promotion::Unsafe(reasons) => ("Unsafe", reasons),
+    };
+    let mut value = json!(link.report);
+    value["reportAgeSeconds"] = json!(link.report_age_seconds());
+    let known: BTreeMap<&String, KnownLag> =
+        link.topic_names().into_iter().filter_map(|name| Some((name, link.known_lag(name)?))).collect();
+    let others = link.report.topics.iter().filter(|(name, _)| !known.contains_key(name));
+    let lags = (known.values().map(|lag| (lag.records, lag.seconds)))
+        .chain(others.map(|(_, topic)| (topic.lag_records, topic.lag_seconds)));
+    let (records, seconds) = lags.fold((0_u64, 0.0_f64), |(records, seconds), lag| {
+        (records.saturating_add(lag.0), seconds.max(lag.1))
+    });
+    value["lagRecords"] = json!(records);
+    value["lagSeconds"] = json!(seconds);
+    value["knownLags"] = json!(known);
+    value["storedStates"] = json!(link.stored);
+    value["promotion"] = json!({"state": state, "reasons": reasons});
+    value
 }

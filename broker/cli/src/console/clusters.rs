@@ -1,0 +1,169 @@
+//! The options that say which clusters a console shows.
+
+use std::path::{Path, PathBuf};
+use std::pin::Pin;
+
+use admin::objects::{items, text};
+use clap::Args;
+use console::{ApiServer, Manifest, ObjectKind, POD_SELECTOR, Settings, Source};
+use env::machine::Machine;
+use model::properties::{self, Place, Properties};
+use serde_json::Value;
+
+use crate::connect::Connect;
+use crate::failure::Failure;
+use crate::kubectl::Kubectl;
+
+#[derive(Debug, Args)]
+pub struct Clusters {
+    /// A KafkaCluster. Without --bootstrap-server and --command-config, the console uses the listeners in its status
+    cluster: Option<String>,
+    #[command(flatten)]
+    kubectl: Kubectl,
+    /// Bootstrap brokers, as host:port, separated by commas [default: 127.0.0.1:9092]
+    #[arg(short, long, env = "OTTLA_BOOTSTRAP", value_delimiter = ',', value_name = "HOST:PORT")]
+    bootstrap_server: Vec<String>,
+    /// A Kafka client's properties file with the TLS and SASL settings; its bootstrap.servers replaces the default
+    #[arg(long, env = "OTTLA_COMMAND_CONFIG", value_name = "FILE")]
+    command_config: Option<PathBuf>,
+    /// The schema registry's URLs, separated by commas [default: schema.registry.url of --command-config, or none]
+    #[arg(long, env = "OTTLA_SCHEMA_REGISTRY", hide_env_values = true, value_name = "URL")]
+    schema_registry: Option<String>,
+    /// Have each user log in, with the security.protocol and sasl.mechanism of --command-config
+    #[arg(long)]
+    login: bool,
+    /// In a pod: show all KafkaClusters that its service account may list
+    #[arg(long, conflicts_with_all = ["cluster", "namespace", "context"])]
+    in_cluster: bool,
+    /// With --in-cluster, only the resources of this namespace; may be repeated
+    #[arg(long, value_name = "NAME", requires = "in_cluster")]
+    watch_namespace: Vec<String>,
+    /// The objects that `ottla up` runs
+    #[arg(long, hide = true)]
+    objects: Option<PathBuf>,
+}
+
+impl Clusters {
+    /// Whether the options name the brokers. Otherwise the status of each `KafkaCluster` does.
+    fn names_brokers(&self) -> bool {
+        let is_named = !self.bootstrap_server.is_empty() || self.command_config.is_some();
+        !self.in_cluster && self.objects.is_none() && (is_named || self.cluster.is_none())
+    }
+
+    /// Whether all users would act as one.
+    pub fn shares_credentials(&self) -> bool {
+        self.names_brokers() && !self.login
+    }
+
+    /// Settings that allow nothing. The cluster must respond, if the console has credentials to ask it.
+    pub async fn settings(&self, env: &Machine) -> Result<Settings, Failure> {
+        let mut cluster = Value::Null;
+        let resources: Option<Box<dyn Source>> = match (&self.objects, &self.cluster) {
+            (Some(path), _) => Some(Box::new(read_objects(path)?)),
+            (None, Some(name)) => {
+                let source = ThroughKubectl { kubectl: self.kubectl.clone(), cluster: name.clone() };
+                cluster = source.cluster().await?;
+                Some(Box::new(source))
+            }
+            _ if self.in_cluster => {
+                let source = ApiServer::new(&self.watch_namespace);
+                Some(Box::new(source.map_err(|error| Failure::usage(format!("--in-cluster: {error}"), ""))?))
+            }
+            _ if self.kubectl.namespace.is_some()
+                || self.kubectl.context.is_some()
+                || crate::invocation::is_plugin() =>
+            {
+                return Err(Failure::usage("name the KafkaCluster to show", "ottla status --all-namespaces"));
+            }
+            _ => None,
+        };
+        let properties =
+            if self.names_brokers() { Some(self.properties(env, &cluster).await?) } else { None };
+        Ok(Settings {
+            properties,
+            requires_login: self.login,
+            resources,
+            is_inside: self.cluster.is_none(),
+            allows_anonymous: false,
+            allows_writes: false,
+            hosts: Vec::new(),
+        })
+    }
+
+    async fn properties(&self, env: &Machine, cluster: &Value) -> Result<Properties, Failure> {
+        let timeout = self.kubectl.request_timeout;
+        let connect = Connect::new(self.bootstrap_server.clone(), self.command_config.clone(), timeout);
+        let mut properties = connect.file()?;
+        let mut bootstrap = self.bootstrap_server.join(",");
+        if !self.login {
+            let client = connect.client(env.clone())?;
+            let (found, expected) =
+                (client.describe_cluster().await?.cluster_id, text(&cluster["status"]["clusterId"]));
+            if !cluster.is_null() && found != expected {
+                let name = text(&cluster["metadata"]["name"]);
+                let message = format!(
+                    "the brokers are of cluster {found}, but KafkaCluster {name} has the id '{expected}'"
+                );
+                return Err(Failure::new(message, format!("ottla status {name}")));
+            }
+            bootstrap = client.config().bootstrap.join(",");
+        }
+        for (key, value) in
+            [("bootstrap.servers", Some(&bootstrap)), ("schema.registry.url", self.schema_registry.as_ref())]
+        {
+            if let Some(value) = value.filter(|value| !value.is_empty()) {
+                properties::insert(&mut properties, key, value, Place::CommandLine);
+            }
+        }
+        Ok(properties)
+    }
+}
+
+fn read_objects(path: &Path) -> Result<Manifest, Failure> {
+    let bytes = std::fs::read(path).map_err(|error| error.to_string());
+    let objects = bytes.and_then(|bytes| serde_json::from_slice(&bytes).map_err(|error| error.to_string()));
+    objects
+        .map(Manifest)
+        .map_err(|error| Failure::new(format!("cannot read {}: {error}", path.display()), "ottla up"))
+}
+
+/// One `KafkaCluster` and what may belong to it.
+struct ThroughKubectl {
+    kubectl: Kubectl,
+    cluster: String,
+}
+
+impl ThroughKubectl {
+    async fn cluster(&self) -> Result<Value, Failure> {
+        self.kubectl.get(&[&format!("kafkaclusters.ottla.dev/{}", self.cluster)]).await
+    }
+
+    async fn objects(&self, kind: ObjectKind) -> Result<Value, Failure> {
+        let (name, grant) = match kind {
+            ObjectKind::Cluster => return Ok(serde_json::json!({"items": [self.cluster().await?]})),
+            ObjectKind::Pod => return self.kubectl.get(&["pods", "--selector", POD_SELECTOR]).await,
+            ObjectKind::Topic => ("kafkatopics.ottla.dev", "topicNamespaces"),
+            ObjectKind::User => ("kafkausers.ottla.dev", "userNamespaces"),
+            ObjectKind::Link => ("kafkamirrorlinks.ottla.dev", "mirrorNamespaces"),
+        };
+        match items(&self.cluster().await?["spec"][grant]) {
+            [] => self.kubectl.get(&[name]).await,
+            _ => self.kubectl.get(&[name, "--all-namespaces"]).await,
+        }
+    }
+}
+
+impl Source for ThroughKubectl {
+    fn list<'a>(
+        &'a self,
+        kind: ObjectKind,
+        visit: &'a mut (dyn FnMut(&Value) + Send),
+    ) -> Pin<Box<dyn Future<Output = Result<(), String>> + Send + 'a>> {
+        Box::pin(async move {
+            items(&self.objects(kind).await.map_err(|failure| failure.message)?["items"])
+                .iter()
+                .for_each(visit);
+            Ok(())
+        })
+    }
+}

@@ -1,0 +1,14 @@
+//! What the command line and the console both compute, so that they agree. It changes nothing in a cluster, and prints
+//! nothing.
+
+pub mod link;
+pub mod log_range;
+pub mod objects;
+pub mod reset;
+pub mod state_topics;
+pub mod summary;
+
+/// `1 partition`, `3 partitions`.
+pub fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}

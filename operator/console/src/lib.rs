@@ -1,0 +1,142 @@
+//! The web console: static pages, and the requests under `api/` that they make.
+//!
+//! It stores nothing and has no rights of its own. Every request is made with its user's client (`session`), so the
+//! brokers decide what each user sees and changes. Resources are only read (`resources`), and what they own is never
+//! changed. No request outlives its connection: a search or a tail is a series of short requests (`records`).
+
+mod assets;
+mod call;
+mod error;
+mod guard;
+mod http;
+mod logins;
+mod pages;
+mod records;
+mod resources;
+mod session;
+mod snapshot;
+mod target;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use env::machine::{Machine, Tls};
+use model::properties::Properties;
+use tokio::net::TcpListener;
+use tokio::sync::Semaphore;
+
+use error::{Kind, Result};
+use guard::Hosts;
+use logins::Logins;
+use resources::Resources;
+pub use resources::{ApiServer, Manifest, ObjectKind, POD_SELECTOR, Source};
+use target::Target;
+
+const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
+/// Further requests for records wait.
+const READS_IN_PROGRESS_MAX: usize = 4;
+
+/// What a console shows, and to whom.
+pub struct Settings {
+    /// The client properties of the only cluster. Without them, the clusters are those of `resources`.
+    pub properties: Option<Properties>,
+    /// Whether users log in to the cluster of `properties`, instead of sharing the credentials there.
+    pub requires_login: bool,
+    /// The resources. With `properties`, their first `KafkaCluster` describes that cluster.
+    pub resources: Option<Box<dyn Source>>,
+    /// Whether the console can reach the internal listeners of a `KafkaCluster`.
+    pub is_inside: bool,
+    /// Whether a cluster is shown without a login if its listeners have none.
+    pub allows_anonymous: bool,
+    /// Whether users may produce, reset offsets and change topics, as far as their rights go.
+    pub allows_writes: bool,
+    /// The names under which it is reached, besides `localhost`.
+    pub hosts: Vec<String>,
+}
+
+/// A console, before it listens and while it does.
+pub struct Console {
+    given: Option<Target>,
+    resources: Option<Resources>,
+    is_inside: bool,
+    allows_anonymous: bool,
+    allows_writes: bool,
+    hosts: Hosts,
+    has_tls: bool,
+    logins: Logins,
+    reads: Semaphore,
+}
+
+impl Console {
+    /// Checks the settings, without connecting to anything.
+    ///
+    /// # Errors
+    /// What is wrong with the client properties, or with a file that they name.
+    pub fn new(env: Machine, settings: Settings) -> std::result::Result<Self, String> {
+        let given = settings.properties.map(|properties| Target::given(&properties, settings.requires_login));
+        let given = given.transpose()?;
+        if let Some(target) = &given {
+            let credential = session::Credential::None;
+            credential.client(&env, &target.listeners[0]).map_err(|error| error.message)?;
+            target.registry.as_ref().map(|keys| credential.registry(keys)).transpose().map_err(|it| it.message)?;
+        }
+        Ok(Self {
+            given,
+            resources: settings.resources.map(Resources::new),
+            is_inside: settings.is_inside,
+            allows_anonymous: settings.allows_anonymous,
+            allows_writes: settings.allows_writes,
+            hosts: Hosts { names: settings.hosts, has_any_address: false },
+            has_tls: false,
+            logins: Logins::new(env),
+            reads: Semaphore::new(READS_IN_PROGRESS_MAX),
+        })
+    }
+
+    /// Serves until `stop`, with HTTPS if there is `tls`.
+    pub async fn serve(mut self, listener: TcpListener, tls: Option<Arc<Tls>>, stop: impl Future<Output = ()>) {
+        self.hosts.has_any_address = listener.local_addr().is_ok_and(|address| !address.ip().is_loopback());
+        self.has_tls = tls.is_some();
+        let console = Arc::new(self);
+        let handshake = tls.map(|tls| {
+            move |stream| {
+                let tls = Arc::clone(&tls);
+                async move { tls.wrap_accepted(stream).await }
+            }
+        });
+        let shared = Arc::clone(&console);
+        let respond = move |request| http::respond(Arc::clone(&shared), request);
+        let expire = async {
+            loop {
+                tokio::time::sleep(EXPIRY_INTERVAL).await;
+                console.logins.expire();
+            }
+        };
+        tokio::select! {
+            () = process::api::serve(listener, handshake, respond, stop) => {}
+            () = expire => {}
+        }
+    }
+
+    /// The clusters, in the order in which they are offered.
+    async fn targets(&self) -> Result<Vec<Target>> {
+        let Some(resources) = &self.resources else { return Ok(self.given.iter().cloned().collect()) };
+        let listed = resources.clusters().await;
+        let clusters = listed.as_ref().as_ref().map_err(|error| {
+            Kind::Unavailable.error(format!("The console {error}. Check its access to Kubernetes."))
+        })?;
+        let targets = clusters.iter().map(|cluster| Target::of(cluster, self.is_inside));
+        Ok(match &self.given {
+            Some(given) => targets.take(1).map(|it| Target { key: it.key, object: it.object, ..given.clone() }).collect(),
+            None => targets.collect(),
+        })
+    }
+}
+
+/// The entry point of the fuzz target: reads `data` as the position of a search.
+#[doc(hidden)]
+pub fn fuzz(data: &[u8]) {
+    if let Ok(cursor) = String::from_utf8_lossy(data).parse::<records::Cursor>() {
+        assert_eq!(cursor.to_string().parse::<records::Cursor>().ok(), Some(cursor));
+    }
+}

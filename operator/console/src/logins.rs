@@ -1,0 +1,183 @@
+//! Logins, and the sessions by their cookies. They are in memory only: a restart logs everyone out.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use aws_lc_rs::digest::{SHA256, digest};
+use base64::Engine;
+use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD};
+use client::ClientError;
+use env::machine::Machine;
+use parking_lot::Mutex;
+use security::certificate::CertificateIdentity;
+use serde::Deserialize;
+use tokio::sync::Semaphore;
+
+use crate::error::{Error, Kind, Result};
+use crate::session::{Credential, Session};
+use crate::target::{Listener, Target};
+
+/// A further login ends the session that has been idle for longest.
+const SESSIONS_MAX: usize = 64;
+const LOGINS_IN_PROGRESS_MAX: usize = 8;
+/// The most failed logins of one user name within [`FAILURE_WINDOW`].
+const FAILURES_MAX: u32 = 10;
+const FAILURE_WINDOW: Duration = Duration::from_secs(60);
+const FAILING_NAMES_MAX: usize = 10_000;
+const USER_BYTES_MAX: usize = 1024;
+
+/// The login form.
+#[derive(Deserialize)]
+#[serde(tag = "method", rename_all = "camelCase")]
+pub enum Form {
+    Password { user: String, password: String },
+    Token { token: String },
+    Certificate { certificate: String, key: String },
+}
+
+pub struct Logins {
+    env: Machine,
+    /// By the cluster's key and the digest of the cookie, which is empty for a cluster without logins.
+    sessions: Mutex<HashMap<(String, Vec<u8>), Arc<Session>>>,
+    /// By the cluster's key and the user name: the time of the first failure, and their number.
+    failures: Mutex<HashMap<(String, String), (Instant, u32)>>,
+    in_progress: Semaphore,
+}
+
+fn key(target: &Target, cookie: &str) -> (String, Vec<u8>) {
+    (target.key.clone(), digest(&SHA256, cookie.as_bytes()).as_ref().to_vec())
+}
+
+impl Logins {
+    pub fn new(env: Machine) -> Self {
+        let in_progress = Semaphore::new(LOGINS_IN_PROGRESS_MAX);
+        Self { env, sessions: Mutex::default(), failures: Mutex::default(), in_progress }
+    }
+
+    /// The session of a cookie.
+    pub fn find(&self, target: &Target, cookie: &str) -> Option<Arc<Session>> {
+        self.live(&key(target, cookie))
+    }
+
+    /// The session that all visitors of a cluster without logins share.
+    pub fn shared(&self, target: &Target, listener: &Listener) -> Result<Arc<Session>> {
+        let key = (target.key.clone(), Vec::new());
+        if let Some(session) = self.live(&key) {
+            return Ok(session);
+        }
+        let client = Credential::None.client(&self.env, listener)?;
+        let session = Session::start(&self.env, None, Credential::None, listener.clone(), client);
+        self.insert(key, Arc::clone(&session));
+        Ok(session)
+    }
+
+    /// Logs in at each listener that takes such credentials until one accepts them. Returns the session's cookie.
+    pub async fn log_in(&self, target: &Target, form: Form) -> Result<String> {
+        let (user, credential) = read(form)?;
+        let _permit = self.in_progress.try_acquire().map_err(|_| {
+            Kind::Busy.error(format!("{LOGINS_IN_PROGRESS_MAX} logins are in progress. Try again in a moment."))
+        })?;
+        let name = (target.key.clone(), user.clone());
+        self.count_attempt(&name)?;
+        let mut failure = Kind::Invalid.error("No listener of this cluster takes such credentials.");
+        for listener in target.listeners.iter().filter(|listener| listener.method() == credential.method()) {
+            let client = credential.client(&self.env, listener)?;
+            match client.refresh().await {
+                Ok(_) => {
+                    tracing::info!(cluster = target.key, user, "logged in");
+                    self.failures.lock().remove(&name);
+                    let cookie = new_cookie()?;
+                    let session = Session::start(&self.env, Some(user), credential, listener.clone(), client);
+                    self.insert(key(target, &cookie), session);
+                    return Ok(cookie);
+                }
+                Err(error @ ClientError::Authentication { .. }) => {
+                    tracing::info!(cluster = target.key, user, %error, "login failed");
+                    failure = Kind::Login.error(format!("The login failed: {error}"));
+                }
+                Err(error) if failure.kind != Kind::Login => failure = Error::from(error),
+                Err(_) => {}
+            }
+        }
+        Err(failure)
+    }
+
+    pub fn log_out(&self, target: &Target, cookie: &str) {
+        self.sessions.lock().remove(&key(target, cookie));
+    }
+
+    /// Closes the connections of the sessions that have ended, and forgets their credentials.
+    pub fn expire(&self) {
+        self.sessions.lock().retain(|_, session| !session.has_ended());
+        self.failures.lock().retain(|_, (since, _)| since.elapsed() < FAILURE_WINDOW);
+    }
+
+    fn live(&self, key: &(String, Vec<u8>)) -> Option<Arc<Session>> {
+        self.sessions.lock().get(key).filter(|session| !session.has_ended()).cloned()
+    }
+
+    fn insert(&self, key: (String, Vec<u8>), session: Arc<Session>) {
+        let mut sessions = self.sessions.lock();
+        if sessions.len() >= SESSIONS_MAX
+            && let Some(idlest) = sessions.iter().max_by_key(|(_, it)| it.idle_time()).map(|(key, _)| key.clone())
+        {
+            sessions.remove(&idlest);
+        }
+        sessions.insert(key, session);
+    }
+
+    /// Counts an attempt as a failure until it succeeds.
+    fn count_attempt(&self, name: &(String, String)) -> Result<()> {
+        let mut failures = self.failures.lock();
+        let is_full = failures.len() >= FAILING_NAMES_MAX && !failures.contains_key(name);
+        if is_full || failures.get(name).is_some_and(|(_, count)| *count >= FAILURES_MAX) {
+            return Err(Kind::Busy.error("Too many logins have failed. Wait a minute, and try again."));
+        }
+        failures.entry(name.clone()).or_insert((Instant::now(), 0)).1 += 1;
+        Ok(())
+    }
+}
+
+/// The user's name for display, and the credential.
+fn read(form: Form) -> Result<(String, Credential)> {
+    let require = |is_valid: bool, message: &str| is_valid.then_some(()).ok_or_else(|| Kind::Invalid.error(message));
+    Ok(match form {
+        Form::Password { user, password } => {
+            let is_valid = |text: &str| !text.is_empty() && !text.contains('\0');
+            require(is_valid(&user) && is_valid(&password), "Enter a user name and a password.")?;
+            require(user.len() <= USER_BYTES_MAX, "The user name is longer than 1,024 bytes.")?;
+            (user.clone(), Credential::Password { user, password: password.into() })
+        }
+        Form::Token { token } => {
+            let token = token.trim();
+            require(!token.is_empty(), "Enter an OAuth access token.")?;
+            (format!("token {}", fingerprint(token)), Credential::Token(token.into()))
+        }
+        Form::Certificate { certificate, key } => {
+            require(key.contains("PRIVATE KEY-----"), "The key is not in PEM format. Choose user.key.")?;
+            let name = subject(&certificate)
+                .ok_or_else(|| Kind::Invalid.error("The certificate is not valid or not in PEM format. Choose user.crt."))?;
+            (name, Credential::Certificate { certificate, key: key.into() })
+        }
+    })
+}
+
+/// The subject of the first certificate in a PEM file.
+fn subject(pem: &str) -> Option<String> {
+    let (body, _) = pem.split_once("-----BEGIN CERTIFICATE-----")?.1.split_once("-----END")?;
+    let der = BASE64_STANDARD.decode(body.split_whitespace().collect::<String>()).ok()?;
+    Some(CertificateIdentity::parse(&der)?.subject)
+}
+
+/// Eight characters that tell texts apart without revealing them.
+pub fn fingerprint(text: &str) -> String {
+    digest(&SHA256, text.as_bytes()).as_ref()[..4].iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn new_cookie() -> Result<String> {
+    let mut random = [0; 32];
+    aws_lc_rs::rand::fill(&mut random)
+        .map_err(|_| Kind::Unavailable.error("The console cannot get random numbers for a session."))?;
+    Ok(BASE64_URL_SAFE_NO_PAD.encode(random))
+}

@@ -1,0 +1,51 @@
+//! The requests of the pages, by name. Only the console's own pages use them, so they may change with any release.
+
+mod access;
+mod brokers;
+mod changes;
+mod groups;
+mod links;
+mod overview;
+mod ownership;
+mod produce;
+mod reset;
+mod subjects;
+mod topic_changes;
+mod topics;
+
+use process::http::Response;
+
+use crate::call::{Call, reply};
+use crate::error::{Kind, Result};
+use crate::records;
+
+pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Response> {
+    let value = match (is_post, name) {
+        (false, "overview") => overview::get(call).await,
+        (false, "topics") => topics::list(call).await,
+        (false, "topic") => topics::get(call).await,
+        (false, "topic-configs") => topics::configs(call).await,
+        (false, "record") => return records::one(call).await,
+        (true, "records") => records::step(call).await,
+        (false, "groups") => groups::list(call).await,
+        (false, "group") => groups::get(call).await,
+        (true, "reset-preview") => reset::preview(call).await,
+        (false, "brokers") => brokers::get(call).await,
+        (false, "changes") => changes::get(call).await,
+        (false, "users") => access::users(call).await,
+        (false, "acls") => access::acls(call).await,
+        (false, "subjects") => subjects::list(call).await,
+        (false, "subject") => subjects::get(call).await,
+        (false, "links") => links::list(call).await,
+        (true, _) if !call.console.allows_writes => Err(Kind::Refused.error(
+            "This console is read-only. To allow changes, set the chart's console.allowWrites (--allow-writes).",
+        )),
+        (true, "produce") => produce::send(call).await,
+        (true, "reset") => reset::commit(call).await,
+        (true, "create-topic") => topic_changes::create(call).await,
+        (true, "set-topic-config") => topic_changes::set_config(call).await,
+        (true, "delete-topic") => topic_changes::delete(call).await,
+        _ => Err(Kind::NotFound.error("The console has no such request. Reload the page.")),
+    };
+    Ok(reply(&value?))
+}

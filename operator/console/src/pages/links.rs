@@ -1,0 +1,113 @@
+//! Mirror links: the workers' reports on this cluster, and the resources that have it as their source or target.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use admin::link::{Link, is_switched};
+use admin::objects::{items, names_cluster, text};
+use api::mirror_worker::STATE_PREFIX;
+use futures::future::join_all;
+use serde_json::{Value, json};
+
+use crate::call::Call;
+use crate::error::{Result, needing};
+use crate::resources::{ObjectKind, Owner};
+use crate::snapshot::Snapshot;
+
+const COPIES_AGE_MAX: Duration = Duration::from_secs(30);
+const COPIES_TIME_MAX: Duration = Duration::from_secs(2);
+
+/// The ids of the links whose workers have stored reports on this cluster.
+fn with_state(snapshot: &Snapshot) -> BTreeSet<&str> {
+    snapshot.metadata.topics.keys().filter_map(|name| name.strip_prefix(STATE_PREFIX)).collect()
+}
+
+/// The link of each topic that the reports name as a copy. Copies in mode `MirrorMaker2` have no mark.
+pub async fn copies(call: &Call<'_>, snapshot: &Snapshot, is_for_change: bool) -> BTreeMap<String, String> {
+    let known = call.session.copies.lock().clone();
+    if let Some((_, copies)) = known.filter(|(time, _)| !is_for_change && time.elapsed() < COPIES_AGE_MAX) {
+        return copies;
+    }
+    let read = |id| tokio::time::timeout(COPIES_TIME_MAX, Link::read(&call.client, id, true));
+    let mut copies = BTreeMap::new();
+    // The state topic outlives a link that was deleted.
+    for link in join_all(with_state(snapshot).into_iter().map(read)).await.into_iter().flatten().flatten().filter(Link::has_workers) {
+        let topics = link.report.topics.into_values().filter(|topic| !is_switched(topic.state));
+        copies.extend(topics.map(|topic| (topic.target, link.report.link.clone())));
+    }
+    *call.session.copies.lock() = Some((Instant::now(), copies.clone()));
+    copies
+}
+
+pub async fn list(call: &Call<'_>) -> Result<Value> {
+    let snapshot = call.snapshot().await?;
+    let may_describe = call.may_describe_cluster().await?;
+    let (mut declared, failure) = if may_describe { declared(call).await } else { Default::default() };
+    let with_state = with_state(&snapshot);
+    let marked = snapshot.copies.values().map(String::as_str);
+    let mut links = BTreeMap::new();
+    for id in with_state.iter().copied().chain(marked).collect::<BTreeSet<&str>>() {
+        let link = Link::read(&call.client, id, with_state.contains(id)).await;
+        let link = link.map_err(needing(format!("Read on topic {STATE_PREFIX}{id}")));
+        let report = link.as_ref().ok().map(|link| report(call, link));
+        links.insert(id.to_owned(), json!({"report": report, "failure": link.err(), "resource": declared.remove(id)}));
+    }
+    links.extend(declared.into_iter().map(|(id, resource)| (id, json!({"resource": resource}))));
+    let links = links.into_iter().map(|(id, mut link)| {
+        link["owner"] = json!(Owner::link(&id));
+        link
+    });
+    Ok(json!({"links": links.collect::<Vec<_>>(), "resourcesFailure": failure, "mayBeHidden": !may_describe}))
+}
+
+/// As `ottla mirror status` has it, with one page of its topics: the slowest first.
+fn report(call: &Call<'_>, link: &Link) -> Value {
+    let mut report = admin::link::json(link);
+    let mut topics: Vec<_> = link.topic_names().into_iter().map(|name| (name, link.known_lag(name))).collect();
+    topics.sort_by_key(|(_, lag)| std::cmp::Reverse(lag.map(|lag| lag.records)));
+    report["topics"] = call.page(&topics, |(name, lag)| {
+        let topic = link.report.topics.get(*name);
+        let state = topic.map(|topic| topic.state).or(link.stored.get(*name).copied());
+        json!({"name": name, "target": topic.map_or(*name, |topic| &topic.target), "state": state, "lag": lag})
+    });
+    for by_topic in ["knownLags", "storedStates", "earlierLags"] {
+        report[by_topic].take();
+    }
+    report["isHealthy"] = json!(link.is_healthy());
+    report["hasWorkers"] = json!(link.has_workers());
+    report
+}
+
+/// The resources by their links' ids, and why they are missing.
+async fn declared(call: &Call<'_>) -> (BTreeMap<String, Value>, Option<String>) {
+    let Some((resources, cluster)) = call.resources() else { return Default::default() };
+    let listed = resources.list(ObjectKind::Link).await;
+    let describe = |link: &Value| {
+        let (metadata, spec, status) = (&link["metadata"], &link["spec"], &link["status"]);
+        let is_side = |side: &str| names_cluster(link, &spec[side], cluster);
+        let side = |side: &Value| match side["cluster"].as_str() {
+            Some(name) => {
+                let namespace = side["clusterNamespace"].as_str().unwrap_or(text(&metadata["namespace"]));
+                json!({"name": name, "key": crate::target::key(namespace, name)})
+            }
+            None => json!({"name": side["bootstrapServers"]}),
+        };
+        let resource = json!({
+            "source": side(&spec["source"]),
+            "target": side(&spec["target"]),
+            "isTarget": is_side("target"),
+            "mode": spec["mode"],
+            "state": status.get("state").unwrap_or(&spec["state"]),
+            "ready": items(&status["conditions"]).iter().find(|condition| condition["type"] == "Ready"),
+            "lagRecords": status["lagRecords"],
+            "lagSeconds": status["lagSeconds"],
+            "problems": items(&status["problems"]),
+            "warnings": items(&status["warnings"]),
+        });
+        // The links of a manifest have their ids in their status.
+        let id = status["id"].as_str().map(str::to_owned);
+        let id = id.unwrap_or_else(|| format!("{}.{}", text(&metadata["namespace"]), text(&metadata["name"])));
+        (is_side("source") || is_side("target")).then_some((id, resource))
+    };
+    (listed.iter().flatten().filter_map(describe).collect(), listed.as_ref().as_ref().err().cloned())
+}

@@ -1,0 +1,73 @@
+//! Who manages a topic, and whether the console may change it.
+
+use std::collections::BTreeMap;
+
+use client::ConfigResource;
+
+use super::links;
+use crate::call::Call;
+use crate::error::{Kind, Result, only};
+use crate::resources::Owner;
+use crate::snapshot::Snapshot;
+
+/// The operator sets this on every broker that it runs.
+const OPERATOR_KEY: &str = "ottla.peer.domain";
+
+pub struct TopicOwners {
+    owners: BTreeMap<String, Owner>,
+    /// Why the `KafkaTopic`s are not among them.
+    pub failure: Option<String>,
+}
+
+impl TopicOwners {
+    pub async fn read(call: &Call<'_>, snapshot: &Snapshot, is_for_change: bool) -> Self {
+        let declared = match call.resources() {
+            Some((resources, cluster)) => resources.topic_owners(cluster, is_for_change).await,
+            None => Ok(BTreeMap::new()),
+        };
+        let failure = declared.as_ref().err().cloned();
+        let mut owners = declared.unwrap_or_default();
+        let reported = links::copies(call, snapshot, is_for_change).await;
+        owners.extend(reported.iter().chain(&snapshot.copies).map(|(topic, link)| (topic.clone(), Owner::link(link))));
+        Self { owners, failure }
+    }
+
+    pub fn of(&self, topic: &str) -> Option<&Owner> {
+        self.owners.get(topic)
+    }
+}
+
+/// Refuses a topic whose records are the state of the cluster or of a well-known application.
+pub fn require_not_internal(topic: &str) -> Result<()> {
+    let Some(contents) = admin::state_topics::contents(topic) else { return Ok(()) };
+    Err(Kind::Refused.error(format!("The console does not change topic {topic}: it holds {contents}.")))
+}
+
+/// Refuses a topic that a resource owns, or that one may own for all the console knows.
+pub async fn require_unowned(call: &Call<'_>, topic: &str) -> Result<()> {
+    require_not_internal(topic)?;
+    call.session.snapshots.forget();
+    let snapshot = call.snapshot().await?;
+    let owners = TopicOwners::read(call, &snapshot, true).await;
+    if let Some(Owner { kind, name, .. }) = owners.of(topic) {
+        return Err(Kind::Conflict.error(format!("{kind} {name} owns topic {topic}. Change that resource instead.")));
+    }
+    if let Some(failure) = owners.failure {
+        let message = format!("A KafkaTopic may own topic {topic}, but the console {failure}. Try again.");
+        return Err(Kind::Unavailable.error(message));
+    }
+    if call.resources().is_none() && is_run_by_operator(call, &snapshot).await {
+        return Err(Kind::Conflict.error(format!(
+            "The operator runs this cluster, so a KafkaTopic may own topic {topic}. Name the KafkaCluster, as in \
+             `ottla console CLUSTER --namespace NAMESPACE`, so that the console can check."
+        )));
+    }
+    Ok(())
+}
+
+async fn is_run_by_operator(call: &Call<'_>, snapshot: &Snapshot) -> bool {
+    let Some(broker) = snapshot.metadata.brokers.keys().next() else { return false };
+    let (resources, keys) = ([ConfigResource::broker(Some(*broker))], [OPERATOR_KEY.to_owned()]);
+    let entries = only(call.client.describe_configs(&resources, Some(&keys), false).await).unwrap_or_default();
+    entries.iter().any(|entry| entry.name == OPERATOR_KEY && entry.value.as_ref().is_some_and(|it| !it.is_empty()))
+}

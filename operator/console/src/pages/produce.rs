@@ -1,0 +1,93 @@
+//! Writes one record.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use client::{Producer, ProducerConfig, ProducerRecord};
+use model::PartitionIndex;
+use records::Header;
+use registry_client::Version;
+use schemas::{Encoder, KEY_SCHEMA_HEADER, VALUE_SCHEMA_HEADER};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::ownership::require_not_internal;
+use crate::call::{Call, parse_body};
+use crate::error::{Error, Kind, Result, needing};
+
+const RECORD_BYTES_MAX: usize = 16 << 20;
+const DELIVERY_TIME_MAX: Duration = Duration::from_secs(20);
+
+#[derive(Deserialize)]
+struct Form {
+    partition: Option<i32>,
+    key: Part,
+    value: Part,
+    #[serde(default)]
+    headers: Vec<(String, String)>,
+}
+
+#[derive(Deserialize)]
+#[serde(tag = "format", rename_all = "camelCase")]
+enum Part {
+    Null,
+    Text { text: String },
+    /// JSON, for the latest version of a subject.
+    Schema { text: String, subject: String, message: Option<String> },
+}
+
+pub async fn send(call: &Call<'_>) -> Result<Value> {
+    let (form, topic): (Form, _) = (parse_body(&call.body)?, call.topic().await?);
+    let name = &topic.name;
+    require_not_internal(name)?;
+    let partition = form.partition.map(PartitionIndex);
+    if let Some(partition) = partition.filter(|index| topic.partition(*index).is_none()) {
+        return Err(Kind::Invalid.error(format!("Topic {name} has no partition {partition}. Choose another.")));
+    }
+    // Such a header would override the id in the data.
+    let is_overriding = |key: &str| {
+        let parts = [(&form.key, KEY_SCHEMA_HEADER), (&form.value, VALUE_SCHEMA_HEADER)];
+        parts.iter().any(|(part, header)| matches!(part, Part::Schema { .. }) && key == *header)
+    };
+    let headers = form.headers.iter().filter(|(key, _)| !is_overriding(key));
+    let headers = headers.map(|(key, value)| Header { key: key.clone().into(), value: Some(value.clone().into()) });
+    let record = ProducerRecord {
+        topic: name.clone(),
+        partition,
+        headers: headers.collect(),
+        key: encode(call, "key", form.key).await?,
+        value: encode(call, "value", form.value).await?,
+        timestamp: None,
+    };
+    let config = ProducerConfig {
+        linger: Duration::ZERO,
+        request_bytes_max: RECORD_BYTES_MAX,
+        delivery_timeout: DELIVERY_TIME_MAX,
+        ..Default::default()
+    };
+    let producer = Producer::new(call.client.clone(), config);
+    let delivered = async { producer.send(record).await?.wait().await };
+    let delivered = delivered.await.map_err(needing(format!("Write on topic {name}")))?;
+    call.record_change("produced a record", &delivered.partition.to_string());
+    Ok(json!({"partition": delivered.partition.partition.0, "offset": delivered.offset.map(|it| it.to_string())}))
+}
+
+async fn encode(call: &Call<'_>, name: &str, part: Part) -> Result<Option<Bytes>> {
+    let (text, subject, message) = match part {
+        Part::Null => return Ok(None),
+        Part::Text { text } => return Ok(Some(text.into())),
+        Part::Schema { text, subject, message } => (text, subject, message),
+    };
+    let about = |error: registry_client::Error| {
+        let error = Error::from(error);
+        error.kind.error(format!("Cannot encode the {name} with subject {subject}: {}", error.message))
+    };
+    let registry = super::subjects::registry(call)?;
+    let stored = registry.version(&subject, Version::Latest, false).await.map_err(about)?;
+    let id = stored.id.ok_or_else(|| Kind::Unavailable.error("The schema registry's response has no schema id."))?;
+    let encoder = Encoder::new(registry.resolve(&stored).await.map_err(about)?, id, message.as_deref());
+    let encoded = encoder.and_then(|encoder| encoder.encode(&text)).map_err(|error| {
+        Kind::Invalid.error(format!("The {name} does not match the latest version of {subject}: {error}"))
+    });
+    Ok(Some(encoded?.into()))
+}

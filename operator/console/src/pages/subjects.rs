@@ -1,0 +1,62 @@
+//! The subjects of the schema registry, and their versions.
+
+use std::sync::Arc;
+
+use registry_client::{Registry, Setting, Version};
+use serde_json::{Value, json};
+
+use crate::call::Call;
+use crate::error::{Kind, Result};
+
+pub fn registry(call: &Call<'_>) -> Result<Arc<Registry>> {
+    call.session.registry(call.target)?.ok_or_else(|| {
+        Kind::NotFound.error(
+            "This cluster has no schema registry. Set spec.schemaRegistry.enabled of its KafkaCluster, or start the \
+             console with --schema-registry URL.",
+        )
+    })
+}
+
+pub async fn list(call: &Call<'_>) -> Result<Value> {
+    if call.target.registry.is_none() {
+        return Ok(Value::Null);
+    }
+    let (registry, selects) = (registry(call)?, call.selector());
+    // This prefix includes the subjects of all contexts, where the registry has those.
+    let mut subjects = registry.subjects(Some(":*:"), false).await.unwrap_or_default();
+    if subjects.is_empty() {
+        subjects = registry.subjects(None, false).await?;
+    }
+    subjects.retain(|subject| selects(subject));
+    subjects.sort();
+    let topics = call.snapshot().await.ok().map(|snapshot| Arc::clone(&snapshot.metadata));
+    Ok(call.page(&subjects, |subject| {
+        let topic = subject.strip_suffix("-value").or(subject.strip_suffix("-key"));
+        let topic = topic.filter(|name| topics.as_ref().is_some_and(|it| it.topics.contains_key(*name)));
+        json!({"subject": subject, "topic": topic})
+    }))
+}
+
+pub async fn get(call: &Call<'_>) -> Result<Value> {
+    let (registry, subject) = (registry(call)?, call.text("subject"));
+    let version = call.number("version")?.map_or(Version::Latest, Version::Number);
+    let (versions, stored, level, mode) = tokio::join!(
+        registry.versions(subject, false),
+        registry.version(subject, version, false),
+        registry.setting(Setting::Compatibility, Some(subject), true),
+        registry.setting(Setting::Mode, Some(subject), true),
+    );
+    let (versions, stored) = (versions?, stored?);
+    let references = stored.references.iter();
+    let references = references.map(|it| json!({"name": it.name, "subject": it.subject, "version": it.version}));
+    Ok(json!({
+        "versions": versions,
+        "version": stored.version,
+        "id": stored.id,
+        "type": stored.schema_type,
+        "text": stored.schema,
+        "references": references.collect::<Vec<_>>(),
+        "compatibility": level.ok().flatten(),
+        "mode": mode.ok().flatten(),
+    }))
+}

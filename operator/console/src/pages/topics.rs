@@ -1,0 +1,151 @@
+//! The list of topics, and one topic's partitions, groups and configs.
+
+use std::collections::BTreeMap;
+
+use client::{ConfigResource, Partition, Topic};
+use model::{NodeId, TopicPartition};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::ownership::TopicOwners;
+use crate::call::{Call, no_topic};
+use crate::error::{Result, needing, only};
+use crate::snapshot::{Health, Snapshot, total};
+
+/// The most groups that a row of the list names.
+const GROUPS_NAMED_MAX: usize = 2;
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Summary<'a> {
+    name: &'a str,
+    partition_count: usize,
+    replicas: usize,
+    health: Option<Health>,
+    /// The offsets between the starts and the ends.
+    records: Option<i64>,
+    bytes: Option<i64>,
+    rate: Option<f64>,
+    /// The largest lag of a group.
+    lag: Option<i64>,
+    /// What it holds, if it is internal.
+    internal: Option<&'static str>,
+}
+
+/// The groups that have offsets in each topic, the slowest first.
+type Readers<'a> = BTreeMap<&'a str, Vec<(&'a str, Option<i64>)>>;
+
+fn readers(snapshot: &Snapshot) -> Readers<'_> {
+    let mut readers = Readers::new();
+    for group in snapshot.groups.iter().flatten() {
+        for (topic, lag) in snapshot.lags(group) {
+            readers.entry(topic).or_default().push((&group.listed.id, lag));
+        }
+    }
+    readers.values_mut().for_each(|groups| groups.sort_by_key(|(id, lag)| (std::cmp::Reverse(*lag), *id)));
+    readers
+}
+
+fn summary<'a>(snapshot: &Snapshot, topic: &'a Topic, readers: &Readers<'_>, rates: &BTreeMap<String, f64>) -> Summary<'a> {
+    let partitions: Vec<_> = topic.partitions.iter().map(|it| (TopicPartition::new(&topic.name, it.index), it)).collect();
+    Summary {
+        name: &topic.name,
+        partition_count: partitions.len(),
+        replicas: topic.partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(0),
+        health: partitions.iter().map(|(at, it)| snapshot.health(at, it)).max(),
+        records: total(partitions.iter().map(|(at, _)| snapshot.ranges.get(at).map(|it| it.end.0 - it.start.0))),
+        bytes: total(partitions.iter().map(|(at, it)| snapshot.size(at, it.leader))),
+        rate: rates.get(&topic.name).copied(),
+        lag: readers.get(topic.name.as_str()).and_then(|groups| groups.first()?.1),
+        internal: admin::state_topics::contents(&topic.name),
+    }
+}
+
+pub async fn list(call: &Call<'_>) -> Result<Value> {
+    let snapshot = call.snapshot().await?;
+    let (owners, readers) = (TopicOwners::read(call, &snapshot, false).await, readers(&snapshot));
+    let (selects, rates) = (call.selector(), call.session.snapshots.history.lock().rates.clone());
+    let is_hidden = |name: &str| call.text("internal").is_empty() && admin::state_topics::contents(name).is_some();
+    let topics = snapshot.metadata.topics.values().filter(|topic| selects(&topic.name));
+    let (hidden, topics): (Vec<_>, Vec<_>) = topics.partition(|topic| is_hidden(&topic.name));
+    let mut topics: Vec<Summary<'_>> = topics.into_iter().map(|it| summary(&snapshot, it, &readers, &rates)).collect();
+    let key = |topic: &Summary<'_>| match call.text("sort") {
+        "partitions" => Some(topic.partition_count as i64),
+        "health" => topic.health.map(|health| health as i64),
+        "records" => topic.records,
+        "bytes" => topic.bytes,
+        "rate" => topic.rate.map(|rate| (rate * 1000.0) as i64),
+        "lag" => topic.lag,
+        _ => None,
+    };
+    topics.sort_by_cached_key(|topic| std::cmp::Reverse(key(topic)));
+    let mut page = call.page(&topics, |topic| {
+        let groups = readers.get(topic.name).map_or(&[][..], Vec::as_slice);
+        let mut row = json!(topic);
+        row["owner"] = json!(owners.of(topic.name));
+        row["groups"] = groups.iter().take(GROUPS_NAMED_MAX).map(|(id, _)| json!(id)).collect();
+        row["groupCount"] = json!(groups.len());
+        row
+    });
+    page["hidden"] = json!(hidden.len());
+    page["ownersFailure"] = json!(owners.failure);
+    Ok(page)
+}
+
+pub async fn get(call: &Call<'_>) -> Result<Value> {
+    let (name, mut snapshot) = (call.text("topic"), call.snapshot().await?);
+    if !snapshot.metadata.topics.contains_key(name) {
+        call.topic().await?;
+        call.session.snapshots.forget();
+        snapshot = call.snapshot().await?;
+    }
+    let topic = snapshot.metadata.topics.get(name).ok_or_else(|| no_topic(name))?;
+    let (owners, readers) = (TopicOwners::read(call, &snapshot, false).await, readers(&snapshot));
+    let mut value = json!(summary(&snapshot, topic, &readers, &call.session.snapshots.history.lock().rates));
+    value["owner"] = json!(owners.of(name));
+    value["groups"] = json!(readers.get(name).map_or(&[][..], Vec::as_slice));
+    value["hasRegistry"] = json!(call.target.registry.is_some());
+    value["isKubernetes"] = json!(call.resources().is_some_and(|(resources, _)| resources.is_kubernetes()));
+    value["partitions"] = call.page(&topic.partitions, |it| partition(&snapshot, &TopicPartition::new(name, it.index), it));
+    Ok(value)
+}
+
+pub fn ids(nodes: &[NodeId]) -> Vec<i32> {
+    nodes.iter().map(|node| node.0).collect()
+}
+
+pub fn partition(snapshot: &Snapshot, at: &TopicPartition, partition: &Partition) -> Value {
+    let (range, reassignment) = (snapshot.ranges.get(at), snapshot.reassignment(at));
+    json!({
+        "topic": at.topic,
+        "partition": at.partition.0,
+        "leader": (partition.leader != NodeId::NONE).then_some(partition.leader.0),
+        "replicas": ids(&partition.replicas),
+        "isr": ids(&partition.isr),
+        "adding": reassignment.map(|it| ids(&it.adding)).unwrap_or_default(),
+        "removing": reassignment.map(|it| ids(&it.removing)).unwrap_or_default(),
+        "health": snapshot.health(at, partition),
+        "start": range.map(|range| range.start.0),
+        "end": range.map(|range| range.end.0),
+        "bytes": snapshot.size(at, partition.leader),
+    })
+}
+
+pub async fn configs(call: &Call<'_>) -> Result<Value> {
+    let name = &call.topic().await?.name;
+    let described = call.client.describe_configs(&[ConfigResource::topic(name)], None, true).await;
+    let mut entries = only(described).map_err(needing(format!("DescribeConfigs on topic {name}")))?;
+    entries.sort_by_key(|entry| (!entry.source.is_own(), entry.name.clone()));
+    let entry = |entry: client::ConfigEntry| {
+        json!({
+            "name": entry.name,
+            "value": entry.value,
+            "source": entry.source.name(),
+            "isOwn": entry.source.is_own(),
+            "isSensitive": entry.is_sensitive,
+            "isReadOnly": entry.is_read_only,
+            "documentation": entry.documentation,
+        })
+    };
+    Ok(entries.into_iter().map(entry).collect())
+}

@@ -1,0 +1,63 @@
+//! Which resource owns a topic or a user.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use admin::objects::{names_cluster, text};
+use serde::Serialize;
+use serde_json::Value;
+
+use super::{ObjectKind, Resources};
+
+/// A resource that owns something in Kafka.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Owner {
+    pub kind: &'static str,
+    pub namespace: String,
+    pub name: String,
+}
+
+/// The owners by the names in Kafka, or why they are unknown.
+pub type Owners = Result<BTreeMap<String, Owner>, String>;
+
+impl Owner {
+    /// The link with this id.
+    pub fn link(id: &str) -> Self {
+        let (namespace, name) = id.split_once('.').unwrap_or(("", id));
+        Self { kind: "KafkaMirrorLink", namespace: namespace.to_owned(), name: name.to_owned() }
+    }
+}
+
+impl Resources {
+    /// The `KafkaTopic`s of a cluster. Before a change they are listed again.
+    pub async fn topic_owners(&self, cluster: &Value, is_for_change: bool) -> Owners {
+        let kind = ObjectKind::Topic;
+        let list = self.list_within(kind, if is_for_change { Duration::ZERO } else { kind.age_max() }).await;
+        Ok(owners("KafkaTopic", list.as_deref()?, cluster, |topic| {
+            topic["spec"]["topicName"].as_str().or(topic["metadata"]["name"].as_str())
+        }))
+    }
+
+    /// The `KafkaUser`s of a cluster, by their principals without `User:`.
+    pub async fn user_owners(&self, cluster: &Value) -> Owners {
+        let list = self.list(ObjectKind::User).await;
+        Ok(owners("KafkaUser", list.as_deref()?, cluster, |user| user["status"]["username"].as_str()))
+    }
+}
+
+fn owners(
+    kind: &'static str,
+    objects: &[Value],
+    cluster: &Value,
+    name_in_kafka: impl Fn(&Value) -> Option<&str>,
+) -> BTreeMap<String, Owner> {
+    let mut members: Vec<&Value> =
+        objects.iter().filter(|object| names_cluster(object, &object["spec"], cluster)).collect();
+    // Of several resources that name one topic, the last wins: the one that has the topic.
+    members.sort_by_key(|object| !object["status"]["topicId"].is_null());
+    let owner = |object: &Value| {
+        let [namespace, name] = ["namespace", "name"].map(|key| text(&object["metadata"][key]).to_owned());
+        Some((name_in_kafka(object)?.to_owned(), Owner { kind, namespace, name }))
+    };
+    members.into_iter().filter_map(owner).collect()
+}

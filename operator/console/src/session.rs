@@ -1,0 +1,214 @@
+//! A user's connection to a cluster. The console has no rights of its own: every request uses its session's client.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use client::{Client, ClientConfig, ClientError, Sasl};
+use credentials::{ClientProperties, ReloadingTls};
+use env::machine::Machine;
+use model::properties::{self, Place, Properties};
+use parking_lot::Mutex;
+use registry_client::Registry;
+use security::Secret;
+use security::sasl::Mechanism;
+
+use crate::error::{Kind, Result};
+use crate::snapshot::Snapshots;
+use crate::target::{Authentication, Keys, Listener, Method, Target};
+
+/// How long a session lasts without a request.
+const IDLE_MAX: Duration = Duration::from_secs(30 * 60);
+const AGE_MAX: Duration = Duration::from_secs(12 * 3600);
+/// How long after its last request a session still measures throughput and lag.
+const SAMPLING_MAX: Duration = Duration::from_secs(15 * 60);
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(5);
+/// Brokers keep connections whose credentials were replaced, so a session logs in again this often.
+const LOGIN_INTERVAL: Duration = Duration::from_secs(30);
+/// How long a call to the brokers or to the schema registry may take.
+const CALL_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// What a user has logged in with.
+pub enum Credential {
+    /// Nothing, or what the console's own properties have.
+    None,
+    Password { user: String, password: Secret },
+    Token(Secret),
+    Certificate { certificate: String, key: Secret },
+}
+
+pub struct Session {
+    /// The name in the page's header and in the log.
+    pub user: Option<String>,
+    pub snapshots: Snapshots,
+    /// The link of each copy in the workers' reports, and when those were read.
+    pub copies: Mutex<Option<(Instant, BTreeMap<String, String>)>>,
+    env: Machine,
+    credential: Credential,
+    clients: Mutex<Clients>,
+    started: Instant,
+    used: Mutex<Instant>,
+    has_ended: AtomicBool,
+}
+
+struct Clients {
+    listener: Listener,
+    kafka: Client<Machine>,
+    /// With the keys that it was made from.
+    registry: Option<(Keys, Arc<Registry>)>,
+}
+
+impl Credential {
+    pub fn method(&self) -> Option<Method> {
+        match self {
+            Self::None => None,
+            Self::Password { .. } => Some(Method::Password),
+            Self::Token(_) => Some(Method::Token),
+            Self::Certificate { .. } => Some(Method::Certificate),
+        }
+    }
+
+    /// A client for a listener of this credential's method. It connects when it is first used.
+    pub fn client(&self, env: &Machine, listener: &Listener) -> Result<Client<Machine>> {
+        let invalid = |error: &dyn std::fmt::Display| Kind::Invalid.error(error.to_string());
+        let mut keys = Properties::new();
+        let mut set = |key: &str, value: &str| properties::insert(&mut keys, key, value, Place::CommandLine);
+        listener.keys.iter().for_each(|(key, value)| set(key, value));
+        if let Self::Certificate { certificate, key } = self {
+            set("ssl.keystore.certificate.chain", certificate);
+            set("ssl.keystore.key", key.expose());
+        }
+        let properties = ClientProperties::read(&keys).map_err(|error| invalid(&error.message))?;
+        let mut config = ClientConfig {
+            bootstrap: properties.bootstrap_servers.into_iter().collect(),
+            request_timeout: CALL_TIME_MAX,
+            deadline: CALL_TIME_MAX,
+            deadline_grace: Some(Duration::from_millis(500)),
+            connect_stagger: Some(Duration::from_millis(250)),
+            unknown_topic_patience: Duration::from_millis(500),
+            metadata_topics_max: usize::MAX,
+            ..Default::default()
+        };
+        config.connection.client_id = properties.client_id.unwrap_or_else(|| "ottla-console".to_owned());
+        config.connection.sasl = self.sasl(listener).or(properties.sasl);
+        let tls = properties.tls.map(ReloadingTls::open).transpose().map_err(|error| invalid(&error))?;
+        Ok(Client::new(tls.map_or_else(|| env.clone(), |tls| env.with_tls(tls.tls())), config)?)
+    }
+
+    /// A client of the schema registry that `keys` name.
+    pub fn registry(&self, keys: &Keys) -> Result<Registry> {
+        let lookup = |key: &str| match (key, self) {
+            ("basic.auth.user.info", Self::Password { user, password }) => {
+                Some(format!("{user}:{}", password.expose()))
+            }
+            _ => keys.get(key).cloned(),
+        };
+        Ok(Registry::new(registry_client::Config::read(None, &lookup, CALL_TIME_MAX / 2)?)?)
+    }
+
+    fn sasl(&self, listener: &Listener) -> Option<Sasl> {
+        let Some(Authentication::Sasl(mechanism)) = listener.authentication else { return None };
+        Some(match (self, mechanism) {
+            (Self::Password { user, password }, Mechanism::Scram(mechanism)) => {
+                Sasl::Scram { mechanism, user: user.clone(), password: password.clone() }
+            }
+            (Self::Password { user, password }, _) => Sasl::Plain { user: user.clone(), password: password.clone() },
+            (Self::Token(token), _) => {
+                Sasl::OAuthBearer { tokens: Arc::new(token.clone()), extensions: BTreeMap::new() }
+            }
+            _ => return None,
+        })
+    }
+}
+
+impl Session {
+    /// Starts a session whose `kafka` client was made from `credential` and `listener`.
+    pub fn start(
+        env: &Machine,
+        user: Option<String>,
+        credential: Credential,
+        listener: Listener,
+        kafka: Client<Machine>,
+    ) -> Arc<Self> {
+        let session = Arc::new(Self {
+            user,
+            snapshots: Snapshots::default(),
+            copies: Mutex::default(),
+            env: env.clone(),
+            credential,
+            clients: Mutex::new(Clients { listener, kafka, registry: None }),
+            started: Instant::now(),
+            used: Mutex::new(Instant::now()),
+            has_ended: AtomicBool::new(false),
+        });
+        tokio::spawn(maintain(Arc::downgrade(&session)));
+        session
+    }
+
+    pub fn client(&self) -> Client<Machine> {
+        self.clients.lock().kafka.clone()
+    }
+
+    /// The client of the cluster's schema registry, if it has one.
+    pub fn registry(&self, target: &Target) -> Result<Option<Arc<Registry>>> {
+        let Some(keys) = &target.registry else { return Ok(None) };
+        let mut clients = self.clients.lock();
+        if let Some((_, registry)) = clients.registry.as_ref().filter(|(made_from, _)| made_from == keys) {
+            return Ok(Some(Arc::clone(registry)));
+        }
+        let registry = Arc::new(self.credential.registry(keys)?);
+        clients.registry = Some((keys.clone(), Arc::clone(&registry)));
+        Ok(Some(registry))
+    }
+
+    /// Notes a request, and that the cluster's listeners may have new addresses or CAs.
+    pub fn touch(&self, target: &Target) {
+        *self.used.lock() = Instant::now();
+        let listener = &mut self.clients.lock().listener;
+        if !target.listeners.iter().any(|other| other.keys == listener.keys)
+            && let Some(new) = target.listeners.iter().find(|new| new.authentication == listener.authentication)
+        {
+            *listener = new.clone();
+        }
+    }
+
+    pub fn idle_time(&self) -> Duration {
+        self.used.lock().elapsed()
+    }
+
+    pub fn has_ended(&self) -> bool {
+        self.has_ended.load(Ordering::Relaxed) || self.idle_time() > IDLE_MAX || self.started.elapsed() > AGE_MAX
+    }
+
+    /// Replaces the client with one that has just logged in. Refused credentials end the session.
+    async fn log_in_again(&self) {
+        let listener = self.clients.lock().listener.clone();
+        let Ok(client) = self.credential.client(&self.env, &listener) else { return };
+        match client.refresh().await {
+            Ok(_) => self.clients.lock().kafka = client,
+            Err(error @ ClientError::Authentication { .. }) => {
+                tracing::info!(user = self.user, %error, "ended a session whose credentials the cluster refuses");
+                self.has_ended.store(true, Ordering::Relaxed);
+            }
+            Err(error) => tracing::debug!(%error, "failed to log in again; keeping the session's connections"),
+        }
+    }
+}
+
+/// Samples the cluster and checks the credentials, until the session ends.
+async fn maintain(session: Weak<Session>) {
+    let mut logged_in = Instant::now();
+    while let Some(session) = session.upgrade().filter(|session| !session.has_ended()) {
+        if logged_in.elapsed() >= LOGIN_INTERVAL {
+            session.log_in_again().await;
+            logged_in = Instant::now();
+        }
+        match session.idle_time() < SAMPLING_MAX {
+            true => session.snapshots.sample(&session.client()).await,
+            false => session.snapshots.forget(),
+        }
+        drop(session);
+        tokio::time::sleep(SAMPLE_INTERVAL).await;
+    }
+}

@@ -1,0 +1,168 @@
+//! What one user sees of a whole cluster at one time. The lists of topics, groups and brokers are views of it, so a
+//! page costs the brokers the same whether it shows ten topics or sorts ten thousand.
+
+mod history;
+mod take;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use admin::log_range::LogRange;
+use client::{Broker, Client, ListedGroup, LogDir, Metadata, Partition, Reassignment};
+use env::machine::Machine;
+use model::{NodeId, Offset, TopicPartition};
+use parking_lot::Mutex;
+use serde::Serialize;
+
+use crate::error::Result;
+pub use history::History;
+pub use take::{offsets, ranges};
+
+/// A snapshot is used for this long, or for [`COST_FACTOR`] times as long as it took.
+const AGE_MIN: Duration = Duration::from_secs(2);
+const COST_FACTOR: u32 = 4;
+const AGE_MAX: Duration = Duration::from_secs(15);
+
+/// Whatever the user may not see, or a broker did not report in time, is absent or an error.
+pub struct Snapshot {
+    /// When it was begun, in milliseconds since 1970.
+    pub time_ms: i64,
+    pub cluster_id: String,
+    /// Each with whether it is fenced.
+    pub brokers: Vec<(Broker, bool)>,
+    pub metadata: Arc<Metadata>,
+    pub ranges: BTreeMap<TopicPartition, LogRange>,
+    /// Without their replicas, which are in `sizes`.
+    pub log_dirs: BTreeMap<NodeId, Result<Vec<LogDir>>>,
+    pub sizes: BTreeMap<TopicPartition, BTreeMap<NodeId, i64>>,
+    pub reassignments: Result<BTreeMap<TopicPartition, Reassignment>>,
+    /// `min.insync.replicas` of the topics that have a replica out of sync.
+    pub min_isr: BTreeMap<String, usize>,
+    pub groups: Result<Vec<Group>>,
+    /// The link of each read-only copy.
+    pub copies: BTreeMap<String, String>,
+}
+
+pub struct Group {
+    pub listed: ListedGroup,
+    pub committed: Option<BTreeMap<TopicPartition, Offset>>,
+}
+
+/// From best to worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Health {
+    InSync,
+    UnderReplicated,
+    BelowMinIsr,
+    Offline,
+}
+
+/// The offsets between a committed one and the end. Records that retention has deleted are not waiting to be read.
+pub fn lag(committed: Offset, range: LogRange) -> i64 {
+    range.end.0.saturating_sub(committed.max(range.start).0).max(0)
+}
+
+impl Snapshot {
+    pub fn partitions(&self) -> impl Iterator<Item = (TopicPartition, &Partition)> {
+        self.metadata.topics.values().flat_map(|topic| {
+            topic.partitions.iter().map(|partition| (TopicPartition::new(&topic.name, partition.index), partition))
+        })
+    }
+
+    pub fn reassignment(&self, at: &TopicPartition) -> Option<&Reassignment> {
+        self.reassignments.as_ref().ok()?.get(at)
+    }
+
+    /// A replica that a reassignment is still adding does not count as out of sync.
+    pub fn health(&self, at: &TopicPartition, partition: &Partition) -> Health {
+        let adding = self.reassignment(at).map_or(0, |reassignment| reassignment.adding.len());
+        let wanted = partition.replicas.len().saturating_sub(adding);
+        match partition.isr.len() {
+            _ if partition.leader == NodeId::NONE => Health::Offline,
+            count if count >= wanted => Health::InSync,
+            count if self.min_isr.get(&at.topic).is_some_and(|min| count < *min) => Health::BelowMinIsr,
+            _ => Health::UnderReplicated,
+        }
+    }
+
+    /// The size of a replica.
+    pub fn size(&self, at: &TopicPartition, broker: NodeId) -> Option<i64> {
+        self.sizes.get(at)?.get(&broker).copied()
+    }
+
+    /// A group's lag in each topic; `None` where the end of a partition is unknown.
+    pub fn lags<'a>(&self, group: &'a Group) -> BTreeMap<&'a str, Option<i64>> {
+        let mut lags = BTreeMap::new();
+        for (at, committed) in group.committed.iter().flatten() {
+            if self.metadata.topics.contains_key(&at.topic) {
+                let sum = lags.entry(at.topic.as_str()).or_insert(Some(0_i64));
+                *sum = sum.zip(self.ranges.get(at)).map(|(sum, range)| sum.saturating_add(lag(*committed, *range)));
+            }
+        }
+        lags
+    }
+
+    /// A group's lag in all topics.
+    pub fn group_lag(&self, group: &Group) -> Option<i64> {
+        group.committed.as_ref().and_then(|_| total(self.lags(group).into_values()))
+    }
+}
+
+/// The sum, unless a part is unknown.
+pub fn total(parts: impl IntoIterator<Item = Option<i64>>) -> Option<i64> {
+    parts.into_iter().try_fold(0_i64, |sum, part| Some(sum.saturating_add(part?)))
+}
+
+/// The last snapshot of a session, and its history.
+#[derive(Default)]
+pub struct Snapshots {
+    /// With the time until which it is used.
+    last: Mutex<Option<(Instant, Arc<Snapshot>)>>,
+    /// When the session last changed something.
+    changed: Mutex<Option<Instant>>,
+    taking: tokio::sync::Mutex<()>,
+    pub history: Mutex<History>,
+}
+
+impl Snapshots {
+    /// A recent snapshot. While the next one is being taken, that is the last one.
+    pub async fn get(&self, client: &Client<Machine>) -> Result<Arc<Snapshot>> {
+        let valid = |grace: Duration| {
+            let last = self.last.lock().clone();
+            last.filter(|(until, _)| Instant::now() < *until + grace).map(|(_, snapshot)| snapshot)
+        };
+        let grace = if self.taking.try_lock().is_ok() { Duration::ZERO } else { AGE_MAX };
+        if let Some(snapshot) = valid(grace) {
+            return Ok(snapshot);
+        }
+        let _taking = self.taking.lock().await;
+        if let Some(snapshot) = valid(Duration::ZERO) {
+            return Ok(snapshot);
+        }
+        let started = Instant::now();
+        let snapshot = take::snapshot(client).await.map(Arc::new).inspect_err(|_| *self.last.lock() = None)?;
+        self.history.lock().add(&snapshot);
+        if self.changed.lock().is_none_or(|changed| changed < started) {
+            let until = Instant::now() + (started.elapsed() * COST_FACTOR).clamp(AGE_MIN, AGE_MAX);
+            *self.last.lock() = Some((until, Arc::clone(&snapshot)));
+        }
+        Ok(snapshot)
+    }
+
+    /// Extends the history. A failure leaves a gap in it.
+    pub async fn sample(&self, client: &Client<Machine>) {
+        let Ok(snapshot) = self.get(client).await else { return };
+        if self.history.lock().take_need_for_estimate() {
+            let earlier = history::estimate(client, &snapshot).await;
+            self.history.lock().prepend(earlier);
+        }
+    }
+
+    /// Makes the next request take a new snapshot.
+    pub fn forget(&self) {
+        *self.changed.lock() = Some(Instant::now());
+        *self.last.lock() = None;
+    }
+}

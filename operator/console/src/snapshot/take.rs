@@ -1,0 +1,143 @@
+//! Asks the brokers for a snapshot. A broker that does not respond costs only the figures that it alone has.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use admin::log_range::LogRange;
+use client::{Client, ClientError, ConfigResource, IsolationLevel, LogDir, Metadata, OffsetSpec};
+use env::Env;
+use env::machine::Machine;
+use futures::future::join_all;
+use futures::{StreamExt, stream};
+use model::{NodeId, Offset, TopicPartition};
+
+use super::{Group, Snapshot};
+use crate::error::{Error, Kind, Result, needing};
+
+/// How long each part may take.
+const PART_TIME_MAX: Duration = Duration::from_secs(4);
+const GROUPS_IN_FLIGHT_MAX: usize = 16;
+
+pub async fn snapshot(client: &Client<Machine>) -> Result<Snapshot> {
+    let time_ms = client.env().wall_clock().0;
+    let essentials = async { tokio::try_join!(client.describe_cluster(), client.all_topics()) };
+    let (cluster, metadata) = within(client, "the list of topics", essentials, Error::from).await?;
+    let partitions: Vec<TopicPartition> = (metadata.topics.values())
+        .flat_map(|topic| topic.partitions.iter().map(|it| TopicPartition::new(&topic.name, it.index)))
+        .collect();
+    let describe = needing("Describe on the cluster");
+    let (ranges, mut log_dirs, reassignments, min_isr, groups, copies) = tokio::join!(
+        ranges(client, &partitions, IsolationLevel::ReadUncommitted),
+        log_dirs(client, &metadata),
+        within(client, "the reassignments", client.list_partition_reassignments(), describe),
+        min_isr(client, &metadata),
+        groups(client),
+        within(client, "the mirror marks", client.describe_mirror_topics(), Error::from),
+    );
+    let mut sizes = BTreeMap::<_, BTreeMap<_, _>>::new();
+    for (broker, dirs) in &mut log_dirs {
+        let replicas = dirs.iter_mut().flatten().flat_map(|dir| std::mem::take(&mut dir.replicas));
+        for replica in replicas.filter(|replica| !replica.is_future) {
+            sizes.entry(replica.partition).or_default().insert(*broker, replica.size_bytes);
+        }
+    }
+    let copies = copies.into_iter().flatten().filter(|topic| !topic.mark.link.is_empty());
+    Ok(Snapshot {
+        time_ms,
+        cluster_id: cluster.cluster_id,
+        brokers: cluster.brokers,
+        metadata,
+        ranges,
+        log_dirs,
+        sizes,
+        reassignments,
+        min_isr,
+        groups,
+        copies: copies.map(|topic| (topic.name, topic.mark.link)).collect(),
+    })
+}
+
+async fn within<T>(
+    client: &Client<Machine>,
+    what: &str,
+    call: impl Future<Output = std::result::Result<T, ClientError>>,
+    convert: impl Fn(ClientError) -> Error,
+) -> Result<T> {
+    let Ok(result) = tokio::time::timeout(PART_TIME_MAX, call).await else {
+        let cause = client.last_retried_error().map(|error| format!(": {error}")).unwrap_or_default();
+        return Err(Kind::Unavailable.error(format!("No broker returned {what} within {PART_TIME_MAX:?}{cause}")));
+    };
+    result.map_err(convert)
+}
+
+/// The ranges of those of `partitions` whose leaders respond. The client must know their topics.
+pub async fn ranges(
+    client: &Client<Machine>,
+    partitions: &[TopicPartition],
+    isolation: IsolationLevel,
+) -> BTreeMap<TopicPartition, LogRange> {
+    let (starts, ends) = tokio::join!(
+        offsets(client, partitions, OffsetSpec::Earliest, isolation),
+        offsets(client, partitions, OffsetSpec::Latest, isolation)
+    );
+    let range = |(at, end): (TopicPartition, Option<Offset>)| {
+        let (start, end) = (*starts.get(&at)?).zip(end)?;
+        Some((at, LogRange { start, end: end.max(start) }))
+    };
+    ends.into_iter().filter_map(range).collect()
+}
+
+/// One offset of each partition whose leader responds.
+pub async fn offsets(
+    client: &Client<Machine>,
+    partitions: &[TopicPartition],
+    spec: OffsetSpec,
+    isolation: IsolationLevel,
+) -> BTreeMap<TopicPartition, Option<Offset>> {
+    let (metadata, mut by_leader) = (client.metadata(), BTreeMap::<_, BTreeMap<_, _>>::new());
+    for at in partitions {
+        if let Some((leader, _)) = metadata.leader(&at.topic, at.partition) {
+            by_leader.entry(leader).or_default().insert(at.clone(), spec);
+        }
+    }
+    let calls = by_leader.values().map(|specs| tokio::time::timeout(PART_TIME_MAX, client.list_offsets(specs, isolation)));
+    let outcomes = join_all(calls).await.into_iter().flatten().flatten();
+    outcomes.filter_map(|(at, listed)| Some((at, listed.ok()?.offset))).collect()
+}
+
+async fn log_dirs(client: &Client<Machine>, metadata: &Metadata) -> BTreeMap<NodeId, Result<Vec<LogDir>>> {
+    let of_broker = |id: NodeId| async move {
+        let call = async { crate::error::only(client.describe_log_dirs(&[id]).await) };
+        (id, within(client, "its log directories", call, needing("Describe on the cluster")).await)
+    };
+    join_all(metadata.brokers.keys().copied().map(of_broker)).await.into_iter().collect()
+}
+
+async fn min_isr(client: &Client<Machine>, metadata: &Metadata) -> BTreeMap<String, usize> {
+    let names: BTreeSet<&String> = (metadata.topics.values())
+        .filter(|topic| topic.partitions.iter().any(|it| it.isr.len() < it.replicas.len()))
+        .map(|topic| &topic.name)
+        .collect();
+    let resources: Vec<ConfigResource> = names.into_iter().map(ConfigResource::topic).collect();
+    let keys = ["min.insync.replicas".to_owned()];
+    let described = tokio::time::timeout(PART_TIME_MAX, client.describe_configs(&resources, Some(&keys), false));
+    let described = described.await.unwrap_or_default().into_iter();
+    described
+        .filter_map(|(topic, entries)| Some((topic.name, entries.ok()?.first()?.value.as_ref()?.parse().ok()?)))
+        .collect()
+}
+
+async fn groups(client: &Client<Machine>) -> Result<Vec<Group>> {
+    let listed = within(client, "all groups", client.list_groups(&[], &[]), Error::from).await?;
+    let deadline = tokio::time::Instant::now() + PART_TIME_MAX;
+    let with_offsets = |listed: client::ListedGroup| async move {
+        let mut committed = None;
+        if tokio::time::Instant::now() < deadline
+            && let Ok(Ok(offsets)) = tokio::time::timeout_at(deadline, client.fetch_offsets(&listed.id, None)).await
+        {
+            committed = Some(offsets.into_iter().map(|(at, commit)| (at, commit.offset)).collect());
+        }
+        Group { listed, committed }
+    };
+    Ok(stream::iter(listed).map(with_offsets).buffer_unordered(GROUPS_IN_FLIGHT_MAX).collect().await)
+}

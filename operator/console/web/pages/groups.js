@@ -1,0 +1,56 @@
+// The list of groups.
+
+import { h, listed } from "../lib/dom.js";
+import { number } from "../lib/format.js";
+import { searchBox } from "../lib/forms.js";
+import { pagedTable } from "../lib/tables.js";
+import { code, empty, groupBadge, heading, muted } from "../lib/widgets.js";
+import { groupPage } from "./group.js";
+
+/** @import { Content } from "../lib/dom.js" */
+/** @import { Figure } from "../lib/format.js" */
+/** @import { Page } from "../lib/tables.js" */
+/** @import { View } from "../lib/view.js" */
+/** @typedef {{id: string, state: string, kind: string, protocol: string, topics: string[], topicCount: number, lag: Figure}} Row */
+
+/**
+ * @param {View} view
+ * @param {Page<Row>} groups
+ * @returns {Content}
+ */
+function render(view, groups) {
+  if (groups.count === 0 && view.query.q) return empty("No group matches", "Change the filter.");
+  if (groups.count === 0) {
+    return empty("No groups yet, or none that your user may see", "Start a consumer, such as ", code("ottla consume TOPIC --group NAME"), ".");
+  }
+  /** @type {(group: Row) => Content} */
+  const topics = ({ topics, topicCount }) => [
+    listed(topics.map((name) => view.link(name, ["topics", name]))),
+    topicCount > topics.length && muted(` +${topicCount - topics.length}`),
+  ];
+  return pagedTable(
+    view,
+    [
+      { title: "Group", style: "name", sort: "", cell: ({ id }) => view.link(id || muted("empty id"), ["groups", id]) },
+      { title: "State", sort: "state", cell: (group) => groupBadge(group.state) },
+      { title: "Type", cell: ({ kind, protocol }) => [kind, protocol && protocol !== "consumer" && muted(` ${protocol}`)] },
+      { title: "Topics", style: "name", cell: topics },
+      { title: "Lag", style: "number", sort: "lag", cell: (group) => number(group.lag) },
+    ],
+    groups,
+    "group",
+  );
+}
+
+/**
+ * @param {View} view
+ * @returns {Content}
+ */
+export function groupsPage(view) {
+  if (view.path[1] !== undefined) return groupPage(view, view.path[1]);
+  return [
+    heading("Groups"),
+    h("div", { class: "row" }, searchBox(view, "Filter groups")),
+    view.live(() => view.call("groups", view.query), (/** @type {Page<Row>} */ groups) => render(view, groups)),
+  ];
+}

@@ -1,0 +1,121 @@
+// Mirror links, with their lag and problems. The target has the workers' report; the source has only the resource.
+
+import { h } from "../lib/dom.js";
+import { duration, number, time, UNKNOWN } from "../lib/format.js";
+import { pagedTable } from "../lib/tables.js";
+import { address } from "../lib/view.js";
+import { badge, card, code, empty, facts, heading, muted, notice, ownerName } from "../lib/widgets.js";
+
+/** @import { Content } from "../lib/dom.js" */
+/** @import { Figure } from "../lib/format.js" */
+/** @import { Page } from "../lib/tables.js" */
+/** @import { View } from "../lib/view.js" */
+/** @import { Owner, Refusal, Tone } from "../lib/widgets.js" */
+/** @typedef {{reason: string, topic?: string, message: string}} Problem */
+/** @typedef {{lagRecords: Figure, lagSeconds: Figure, problems: Problem[], warnings: Problem[]}} Figures */
+/** @typedef {{name: string, target: string, state: string | null, lag: {records: number, seconds: number} | null}} Copy */
+/**
+ * @typedef {object} Report
+ * @property {Page<Copy>} topics
+ * @property {boolean} isHealthy
+ * @property {boolean} hasWorkers
+ * @property {number} workers
+ * @property {number} problemCount
+ * @property {Figure} reportAgeSeconds
+ * @property {number | null} groupsSyncedAtMs
+ * @property {{state: string, reasons: string[]}} promotion
+ */
+/** @typedef {{name: string, key?: string}} Side */
+/** @typedef {{source: Side, target: Side, isTarget: boolean, mode: string, state: string, ready: {status: string, message: string} | null}} Resource */
+/** @typedef {{owner: Owner, report?: (Report & Figures) | null, resource?: (Resource & Figures) | null, failure?: Refusal | null}} Link */
+/** @typedef {{links: Link[], resourcesFailure: string | null, mayBeHidden: boolean}} Links */
+
+/** @type {Record<string, Tone>} */
+const TONES = { Mirroring: "good", Failed: "bad", Pending: "warning", Promoting: "info" };
+
+/** @type {(state: string | null) => Content} */
+const stateBadge = (state) => state && badge(TONES[state] ?? "plain", state);
+
+/** @type {(side: Side) => Content} */
+const sideLink = ({ name, key }) => (key ? h("a", { href: address([key, "links"]) }, name) : name);
+
+/** @type {(tone: Tone) => (problem: Problem) => Content} */
+const problemNotice = (tone) => ({ reason, topic, message }) => notice(tone, h("strong", {}, `${reason}${topic ? ` in ${topic}` : ""}: `), message);
+
+/**
+ * @param {View} view
+ * @param {Report} report
+ * @returns {Content}
+ */
+function details(view, { promotion, topics }) {
+  const verdicts = {
+    Safe: notice("good", h("strong", {}, "Safe to promote. "), "A promotion would finish soon, and lose nothing."),
+    Unsafe: notice("warning", h("strong", {}, "Not ready for a promotion: "), `${promotion.reasons.join("; ")}.`),
+  };
+  return [
+    (promotion.state === "Safe" || promotion.state === "Unsafe") && verdicts[promotion.state],
+    topics.count > 0 &&
+      pagedTable(
+        view,
+        [
+          { title: "Copy", style: "name", cell: ({ name, target }) => [view.link(target, ["topics", target]), name !== target && muted(` of ${name}`)] },
+          { title: "State", cell: (copy) => stateBadge(copy.state) },
+          { title: "Lag in offsets", style: "number", cell: (copy) => number(copy.lag?.records) },
+          { title: "Lag in time", style: "number", cell: (copy) => duration(copy.lag?.seconds) },
+        ],
+        topics,
+        "topic",
+      ),
+  ];
+}
+
+/**
+ * @param {View} view
+ * @param {Link} link
+ * @returns {Content}
+ */
+function linkCard(view, { owner, report, resource, failure }) {
+  const figures = report ?? resource;
+  const isMeasured = report ? report.topics.rows.some((copy) => copy.lag) : typeof resource?.lagRecords === "number";
+  const isStale = report && !report.hasWorkers && !report.isHealthy;
+  const summary = facts([
+    ["Lag in offsets", isMeasured ? number(figures?.lagRecords) : UNKNOWN],
+    ["Lag in time", isMeasured ? duration(figures?.lagSeconds) : UNKNOWN],
+    ["Workers", report ? (report.hasWorkers ? report.workers : 0) : UNKNOWN],
+    ["Group offsets copied at", report?.groupsSyncedAtMs ? time(report.groupsSyncedAtMs).slice(0, 19) : UNKNOWN],
+  ]);
+  summary.classList.add("small");
+  const state = report && !report.isHealthy ? badge("bad", report.hasWorkers ? "Has problems" : "No worker") : stateBadge(resource?.state ?? null);
+  const unlisted = (report?.problemCount ?? 0) - (report?.problems.length ?? 0);
+  return card(
+    [ownerName(owner), state],
+    resource && h("p", {}, sideLink(resource.source), " → ", sideLink(resource.target), " ", badge("plain", resource.mode)),
+    resource?.ready && resource.ready.status !== "True" && notice("warning", resource.ready.message),
+    failure && notice("warning", failure.message),
+    isStale && notice("bad", `No worker is running. Its last report is ${duration(report.reportAgeSeconds)} old; check the workers' pods or logs.`),
+    (report || isMeasured) && summary,
+    figures?.problems.map(problemNotice("bad")),
+    unlisted > 0 && muted(`${unlisted} more problems are not listed.`),
+    figures?.warnings.map(problemNotice("warning")),
+    report && details(view, report),
+    resource && !resource.isTarget && h("p", {}, muted("Each topic's lag, and the workers' problems, are on the target: "), sideLink(resource.target)),
+  );
+}
+
+/**
+ * @param {View} view
+ * @returns {Content}
+ */
+export function linksPage(view) {
+  /** @type {(links: Links) => Content} */
+  const render = ({ links, resourcesFailure, mayBeHidden }) => {
+    const none = mayBeHidden
+      ? empty("No mirror link that your user may see", "This page needs Describe on the cluster, and Read on the topics ", code("__ottla-mirror.*"), ".")
+      : empty("No mirror links", "A KafkaMirrorLink copies topics from one cluster to another. ", code("ottla example mirror"), " shows how.");
+    return [
+      resourcesFailure && notice("warning", `Links may be missing: the console ${resourcesFailure}`),
+      links.length > 0 ? links.map((link) => linkCard(view, link)) : none,
+    ];
+  };
+  return [heading("Mirror links"), view.live(() => view.call("links", view.query), render)];
+}

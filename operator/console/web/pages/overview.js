@@ -1,0 +1,120 @@
+// The overview: health, totals, and the last minutes of throughput and lag.
+
+import { chart } from "../lib/chart.js";
+import { h } from "../lib/dom.js";
+import { bytes, counted, number, short, UNKNOWN } from "../lib/format.js";
+import { table } from "../lib/tables.js";
+import { card, code, empty, facts, heading, muted, notice } from "../lib/widgets.js";
+
+/** @import { Content } from "../lib/dom.js" */
+/** @import { Figure } from "../lib/format.js" */
+/** @import { View } from "../lib/view.js" */
+/** @import { Tone } from "../lib/widgets.js" */
+/** @import { Operator } from "./changes.js" */
+/** @typedef {{timeMs: number, records: Figure, bytes: Figure, lag: Figure, isEstimate: boolean}} Point */
+/**
+ * @typedef {object} Overview
+ * @property {{level: Tone, message: string}} health
+ * @property {string} clusterId
+ * @property {number} brokers
+ * @property {number} activeBrokers
+ * @property {number} topics
+ * @property {number} partitions
+ * @property {Figure} groups
+ * @property {Figure} bytes
+ * @property {Figure} reassigning
+ * @property {Point[]} history
+ * @property {[string, number][]} busiest
+ * @property {[string, number][]} slowest
+ * @property {Operator | null} operator
+ */
+
+/**
+ * @param {View} view
+ * @param {Overview} overview
+ * @returns {Content}
+ */
+function inProgress(view, { operator, reassigning }) {
+  const link = view.link("See the changes", ["changes"]);
+  if (operator && (operator.health !== "Ready" || operator.plan)) {
+    const isStuck = ["Stalled", "Unavailable"].includes(operator.health);
+    return notice(isStuck ? "bad" : "info", h("strong", {}, `Operator: ${operator.health}. `), operator.message, " ", link);
+  }
+  return Boolean(reassigning) && notice("info", `Reassigning ${counted(reassigning ?? 0, "partition")}. `, link);
+}
+
+/**
+ * @param {Point[]} history
+ * @returns {Content}
+ */
+function charts(history) {
+  /** @type {(key: "bytes" | "lag") => {timeMs: number, value: Figure}[]} */
+  const series = (key) => history.map((point) => ({ timeMs: point.timeMs, value: point[key] }));
+  /** @type {(format: (value: Figure) => string) => (value: Figure) => string} */
+  const perSecond = (format) => (value) => (typeof value === "number" ? `${format(value)}/s` : UNKNOWN);
+  const isMeasured = history.some((point) => typeof point.records === "number" && !point.isEstimate);
+  const all = [
+    chart("Records in", history.map((point) => ({ ...point, value: point.records })), perSecond(short)),
+    chart("Bytes in", series("bytes"), perSecond(bytes), isMeasured ? "This needs Describe on the cluster." : undefined),
+    chart("Consumer lag", series("lag"), short, "Some offsets are unknown."),
+  ];
+  const hasEstimate = history.some((point) => point.isEstimate);
+  const remark = "The console measures while it is open. The dashed line is the time before, from the records' timestamps.";
+  return [h("div", { class: "columns" }, all), hasEstimate && h("p", { class: "muted remark" }, remark)];
+}
+
+/**
+ * @param {View} view
+ * @param {string} page
+ * @param {[string, string]} titles
+ * @param {[string, number][]} rows
+ * @param {string} whenEmpty
+ * @returns {Content}
+ */
+function ranking(view, page, [name, figure], rows, whenEmpty) {
+  if (rows.length === 0) return h("p", {}, muted(whenEmpty));
+  return table(
+    [
+      { title: name, style: "name", cell: ([id]) => view.link(id, [page, id]) },
+      { title: figure, style: "number", cell: ([, value]) => (page === "groups" ? number(value) : short(value)) },
+    ],
+    rows,
+  );
+}
+
+/**
+ * @param {View} view
+ * @param {Overview} overview
+ * @returns {Content[]}
+ */
+function render(view, overview) {
+  const details = [
+    h("div", { class: "stack" }, charts(overview.history)),
+    h(
+      "div",
+      { class: "columns" },
+      card("Busiest topics", ranking(view, "topics", ["Topic", "Records/s"], overview.busiest, "No records are arriving.")),
+      card("Groups with the most lag", ranking(view, "groups", ["Group", "Lag"], overview.slowest, "No group has committed offsets.")),
+    ),
+  ];
+  const start = ["Create one on the page ", view.link("Topics", ["topics"]), ", with a KafkaTopic, or with ", code("ottla topics create NAME")];
+  return [
+    notice(overview.health.level, h("strong", {}, overview.health.message)),
+    inProgress(view, overview),
+    facts([
+      ["Brokers", view.link(`${overview.activeBrokers} of ${overview.brokers}`, ["brokers"])],
+      ["Topics", view.link(number(overview.topics), ["topics"])],
+      ["Partitions", number(overview.partitions)],
+      ["Groups", view.link(number(overview.groups), ["groups"])],
+      ["Data, without replicas", bytes(overview.bytes)],
+    ]),
+    overview.topics > 0 ? details : empty("No topics yet, or none that your user may see", start, "."),
+    h("p", { class: "muted remark" }, `Cluster id ${overview.clusterId}`),
+  ];
+}
+
+/** @type {(view: View) => Content} */
+export const overviewPage = (view) => [
+  heading("Overview"),
+  view.live(() => view.call("overview"), (/** @type {Overview} */ overview) => render(view, overview)),
+];

@@ -1,0 +1,144 @@
+// One topic: its figures, and its tabs.
+
+import { h, listed } from "../lib/dom.js";
+import { bytes, number, short, UNKNOWN } from "../lib/format.js";
+import { pagedTable, table } from "../lib/tables.js";
+import { badge, empty, facts, heading, healthBadge, ownerName, tabs } from "../lib/widgets.js";
+import { aclList } from "./access.js";
+import { configsTab } from "./configs.js";
+import { produceTab } from "./produce.js";
+import { recordTab } from "./record.js";
+import { recordsTab } from "./records.js";
+
+/** @import { Content } from "../lib/dom.js" */
+/** @import { Figure } from "../lib/format.js" */
+/** @import { Page } from "../lib/tables.js" */
+/** @import { View } from "../lib/view.js" */
+/** @import { Owner } from "../lib/widgets.js" */
+/**
+ * @typedef {object} Summary
+ * @property {string} name
+ * @property {number} partitionCount
+ * @property {number} replicas
+ * @property {string} health
+ * @property {Figure} records
+ * @property {Figure} bytes
+ * @property {Figure} rate
+ * @property {Figure} lag
+ * @property {string | null} internal What it holds.
+ * @property {Owner | null} owner
+ */
+/**
+ * @typedef {object} Partition
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number | null} leader
+ * @property {number[]} replicas
+ * @property {number[]} isr
+ * @property {number[]} adding
+ * @property {number[]} removing
+ * @property {string} health
+ * @property {Figure} start
+ * @property {Figure} end
+ * @property {Figure} bytes
+ */
+/** @typedef {{partitions: Page<Partition>, groups: [string, Figure][], hasRegistry: boolean, isKubernetes: boolean}} Details */
+/** @typedef {Summary & Details} Topic */
+
+/**
+ * @param {View} view
+ * @param {Topic} topic
+ * @returns {Content}
+ */
+function partitions(view, topic) {
+  return pagedTable(
+    view,
+    [
+      { title: "Partition", cell: ({ partition }) => view.link(partition, ["topics", topic.name, "records"], { partition }) },
+      { title: "Health", cell: (it) => [healthBadge(it.health), it.adding.length + it.removing.length > 0 && badge("info", "Reassigning")] },
+      { title: "Leader", cell: (it) => it.leader ?? UNKNOWN },
+      { title: "Replicas", cell: (it) => listed(it.replicas) },
+      { title: "In sync", cell: (it) => listed(it.isr) },
+      { title: "Start offset", style: "number", cell: (it) => number(it.start) },
+      { title: "End offset", style: "number", cell: (it) => number(it.end) },
+      { title: "Size", style: "number", cell: (it) => bytes(it.bytes) },
+    ],
+    topic.partitions,
+    "partition",
+  );
+}
+
+/**
+ * @param {View} view
+ * @param {Topic} topic
+ * @returns {Content}
+ */
+function groups(view, topic) {
+  if (topic.groups.length === 0) return empty("No group reads this topic", "A group appears here once it has committed an offset.");
+  return table(
+    [
+      { title: "Group", style: "name", cell: ([id]) => view.link(id, ["groups", id]) },
+      { title: "Lag in this topic", style: "number", cell: ([, lag]) => number(lag) },
+    ],
+    topic.groups,
+  );
+}
+
+/** @type {Record<string, [string, (view: View, topic: Topic) => Content]>} */
+const TABS = {
+  records: ["Records", recordsTab],
+  produce: ["Produce", produceTab],
+  partitions: ["Partitions", partitions],
+  configs: ["Configs", configsTab],
+  groups: ["Groups", groups],
+  acls: ["ACLs", (view, topic) => aclList(view, { topic: topic.name })],
+};
+
+/**
+ * @param {View} view
+ * @param {Topic} topic
+ * @returns {Content}
+ */
+function summary(view, { owner, ...topic }) {
+  const ownerText = owner && `${owner.kind} ${ownerName(owner)}`;
+  const ownerLink = owner?.kind === "KafkaMirrorLink" ? view.link(ownerText, ["links"]) : ownerText;
+  const element = facts([
+    ["Health", healthBadge(topic.health)],
+    ["Partitions", number(topic.partitionCount)],
+    ["Replicas", topic.replicas],
+    ["Offsets", number(topic.records)],
+    ["Size", bytes(topic.bytes)],
+    ["Records/s", short(topic.rate)],
+    ["Owner", ownerLink ?? (topic.internal ? "Internal" : UNKNOWN)],
+  ]);
+  element.classList.add("small");
+  return element;
+}
+
+/**
+ * @param {View} view
+ * @param {string} name
+ * @returns {Content}
+ */
+export function topicPage(view, name) {
+  const tab = view.path[2] || "records";
+  const own = tab === "record" ? "records" : tab;
+  const body = h("div", { class: "stack" });
+  const isLive = tab === "partitions" || tab === "groups";
+  /** @type {(topic: Topic) => Content} */
+  const content = (topic) =>
+    (tab === "record" ? recordTab : Object.entries(TABS).find(([id]) => id === tab)?.[1][1])?.(view, topic) ??
+    empty("Not found", "A topic has no such tab.");
+  /** @type {(topic: Topic) => Content} */
+  const render = (topic) => {
+    // A tab with a form is built once.
+    if (!isLive && !body.hasChildNodes()) body.append(h("div", { class: "stack" }, content(topic)));
+    const links = tabs("Topic", Object.entries(TABS).map(([id, [title]]) => [view.link(title, ["topics", name, id]), id === own]));
+    return [summary(view, topic), links, isLive && content(topic)];
+  };
+  return [
+    heading([view.link("Topics", ["topics"]), " / ", name]),
+    view.live(() => view.call("topic", { topic: name, page: view.query.page }), render),
+    body,
+  ];
+}
