@@ -36,7 +36,8 @@ pub fn reply(value: &impl Serialize) -> Response {
 }
 
 pub fn parse_body<T: DeserializeOwned>(body: &[u8]) -> Result<T> {
-    serde_json::from_slice(body).map_err(|error| Kind::Invalid.error(format!("The request is not valid: {error}")))
+    serde_json::from_slice(body)
+        .map_err(|error| Kind::Invalid.error(format!("The request is not valid: {error}")))
 }
 
 impl Call<'_> {
@@ -48,7 +49,8 @@ impl Call<'_> {
     /// A numeric parameter of the query, if it is given.
     pub fn number<T: std::str::FromStr>(&self, name: &str) -> Result<Option<T>> {
         let text = Some(self.text(name)).filter(|text| !text.is_empty());
-        let invalid = |text| Kind::Invalid.error(format!("The {name} must be a whole number in range, not {text:?}."));
+        let invalid =
+            |text| Kind::Invalid.error(format!("The {name} must be a whole number in range, not {text:?}."));
         text.map(|text| text.parse().map_err(|_| invalid(text))).transpose()
     }
 
@@ -101,5 +103,6 @@ impl Call<'_> {
 }
 
 pub fn no_topic(name: &str) -> crate::error::Error {
-    Kind::NotFound.error(format!("There is no topic {name}. It may have been deleted; choose one from the list."))
+    Kind::NotFound
+        .error(format!("There is no topic {name}. It may have been deleted; choose one from the list."))
 }

@@ -110,9 +110,8 @@ impl From<registry_client::Error> for Error {
             }
             registry_client::Error::Refused { status: 403, .. } => Kind::Denied,
             registry_client::Error::Refused { status: 404, .. } => Kind::NotFound,
-            registry_client::Error::Refused { status: 400..500, .. } | registry_client::Error::Unusable(_) => {
-                Kind::Invalid
-            }
+            registry_client::Error::Refused { status: 400..500, .. }
+            | registry_client::Error::Unusable(_) => Kind::Invalid,
             _ => Kind::Unavailable,
         };
         kind.error(error.to_string())

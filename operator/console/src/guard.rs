@@ -26,7 +26,8 @@ impl Hosts {
     pub fn check(&self, headers: &HeaderMap) -> Result<()> {
         let given = header(headers, HOST).filter(|host| !host.contains('@')).unwrap_or_default();
         let authority = given.parse::<Authority>().ok().filter(|_| headers.get_all(HOST).iter().count() == 1);
-        let host = authority.as_ref().map_or("", |it| it.host().trim_matches(['[', ']']).trim_end_matches('.'));
+        let host =
+            authority.as_ref().map_or("", |it| it.host().trim_matches(['[', ']']).trim_end_matches('.'));
         let is_own = host.eq_ignore_ascii_case("localhost")
             || self.names.iter().any(|name| name.eq_ignore_ascii_case(host))
             || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback() || self.has_any_address);
@@ -71,7 +72,9 @@ mod tests {
         for own in ["localhost", "LOCALHOST:1", "127.0.0.1:8080", "[::1]:80", "Console.example.com."] {
             assert!(hosts.check(&headers(&[("host", own)])).is_ok(), "{own}");
         }
-        for other in ["", "example.com", "localhost.example.com", "127.0.0.1.nip.io", "a@localhost", "10.0.0.1"] {
+        for other in
+            ["", "example.com", "localhost.example.com", "127.0.0.1.nip.io", "a@localhost", "10.0.0.1"]
+        {
             assert!(hosts.check(&headers(&[("host", other)])).is_err(), "{other}");
         }
         assert!(hosts.check(&headers(&[])).is_err());
@@ -83,9 +86,12 @@ mod tests {
 
     #[test]
     fn only_the_own_origin_is_served() {
-        let check = |name, value| check_origin(&headers(&[("host", "localhost:8080"), (name, value)])).is_ok();
+        let check =
+            |name, value| check_origin(&headers(&[("host", "localhost:8080"), (name, value)])).is_ok();
         assert!(check("origin", "http://localhost:8080") && check("sec-fetch-site", "same-origin"));
-        for origin in ["null", "http://localhost:8081", "http://localhost", "http://localhost:8080.example.com"] {
+        for origin in
+            ["null", "http://localhost:8081", "http://localhost", "http://localhost:8080.example.com"]
+        {
             assert!(!check("origin", origin), "{origin}");
         }
         assert!(!check("sec-fetch-site", "same-site") && !check("sec-fetch-site", "cross-site"));

@@ -39,9 +39,11 @@ const REQUEST_TIME_MAX: Duration = Duration::from_secs(60);
 
 pub async fn respond(console: Arc<Console>, request: Request<Incoming>) -> Response {
     let is_api = request.uri().path().starts_with("/api/");
-    let result = tokio::time::timeout(REQUEST_TIME_MAX, route(&console, request)).await.unwrap_or_else(|_| {
-        Err(Kind::Unavailable.error(format!("The request did not finish within {REQUEST_TIME_MAX:?}. Try again.")))
-    });
+    let result =
+        tokio::time::timeout(REQUEST_TIME_MAX, route(&console, request)).await.unwrap_or_else(|_| {
+            Err(Kind::Unavailable
+                .error(format!("The request did not finish within {REQUEST_TIME_MAX:?}. Try again.")))
+        });
     let mut response = result.unwrap_or_else(|error| match is_api {
         true => {
             let mut response = reply(&error);
@@ -76,13 +78,16 @@ async fn route(console: &Console, request: Request<Incoming>) -> Result<Response
     let targets = console.targets().await?;
     if name == "clusters" {
         let clusters: Vec<_> = targets.iter().map(|target| describe(console, target, headers)).collect();
-        return Ok(reply(&json!({"version": env!("CARGO_PKG_VERSION"), "writes": console.allows_writes, "clusters": clusters})));
+        return Ok(reply(
+            &json!({"version": env!("CARGO_PKG_VERSION"), "writes": console.allows_writes, "clusters": clusters}),
+        ));
     }
     let query: BTreeMap<String, String> =
         form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).into_owned().collect();
     let key = query.get("cluster").map_or("", String::as_str);
     let target = targets.iter().find(|target| target.key == key || key.is_empty() && targets.len() == 1);
-    let target = target.ok_or_else(|| Kind::NotFound.error(format!("There is no cluster {key:?}. Choose another.")))?;
+    let target = target
+        .ok_or_else(|| Kind::NotFound.error(format!("There is no cluster {key:?}. Choose another.")))?;
     match (is_post, name) {
         (true, "login") => {
             let form = parse_body(&read(body, LOGIN_BYTES_MAX).await?)?;
@@ -104,7 +109,8 @@ async fn route(console: &Console, request: Request<Incoming>) -> Result<Response
 
 async fn read(body: Incoming, bytes_max: usize) -> Result<Bytes> {
     let collected = Limited::new(body, bytes_max).collect().await.map_err(|error| {
-        Kind::TooLarge.error(format!("Cannot read the request, which may have {} KiB: {error}", bytes_max >> 10))
+        Kind::TooLarge
+            .error(format!("Cannot read the request, which may have {} KiB: {error}", bytes_max >> 10))
     });
     Ok(collected?.to_bytes())
 }
@@ -121,8 +127,10 @@ fn session(console: &Console, target: &Target, headers: &HeaderMap) -> Result<Ar
             "KafkaCluster {} has no listener with an address yet. `ottla status` says what it waits for.",
             target.key
         ))),
-        Some(listener) if listener.authentication.is_some() => (console.logins.find(target, cookie(target, headers)))
-            .ok_or_else(|| Kind::Login.error("Log in as a Kafka user.")),
+        Some(listener) if listener.authentication.is_some() => {
+            (console.logins.find(target, cookie(target, headers)))
+                .ok_or_else(|| Kind::Login.error("Log in as a Kafka user."))
+        }
         Some(listener) if console.allows_anonymous => console.logins.shared(target, listener),
         Some(_) => Err(Kind::Refused.error(format!(
             "This console requires a login, but no listener of {} authenticates users. Add a listener with \
@@ -140,14 +148,16 @@ fn cookie_name(target: &Target, headers: &HeaderMap) -> String {
 fn cookie<'a>(target: &Target, headers: &'a HeaderMap) -> &'a str {
     let name = format!("{}=", cookie_name(target, headers));
     // Other programs on this host may have set cookies that are not ASCII.
-    let pairs = headers.get_all(COOKIE).into_iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b';'));
+    let pairs =
+        headers.get_all(COOKIE).into_iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b';'));
     let mut pairs = pairs.filter_map(|pair| std::str::from_utf8(pair).ok());
     pairs.find_map(|pair| pair.trim().strip_prefix(&name)).unwrap_or_default()
 }
 
 /// An empty `value` removes the cookie.
 fn with_cookie(console: &Console, target: &Target, headers: &HeaderMap, value: &str) -> Response {
-    let is_https = console.has_tls || header(headers, ORIGIN).is_some_and(|origin| origin.starts_with("https:"));
+    let is_https =
+        console.has_tls || header(headers, ORIGIN).is_some_and(|origin| origin.starts_with("https:"));
     let cookie = format!(
         "{}={value}; Path=/; HttpOnly; SameSite=Strict{}{}",
         cookie_name(target, headers),

@@ -78,7 +78,12 @@ impl Console {
         if let Some(target) = &given {
             let credential = session::Credential::None;
             credential.client(&env, &target.listeners[0]).map_err(|error| error.message)?;
-            target.registry.as_ref().map(|keys| credential.registry(keys)).transpose().map_err(|it| it.message)?;
+            target
+                .registry
+                .as_ref()
+                .map(|keys| credential.registry(keys))
+                .transpose()
+                .map_err(|it| it.message)?;
         }
         Ok(Self {
             given,
@@ -94,7 +99,12 @@ impl Console {
     }
 
     /// Serves until `stop`, with HTTPS if there is `tls`.
-    pub async fn serve(mut self, listener: TcpListener, tls: Option<Arc<Tls>>, stop: impl Future<Output = ()>) {
+    pub async fn serve(
+        mut self,
+        listener: TcpListener,
+        tls: Option<Arc<Tls>>,
+        stop: impl Future<Output = ()>,
+    ) {
         self.hosts.has_any_address = listener.local_addr().is_ok_and(|address| !address.ip().is_loopback());
         self.has_tls = tls.is_some();
         let console = Arc::new(self);
@@ -127,7 +137,9 @@ impl Console {
         })?;
         let targets = clusters.iter().map(|cluster| Target::of(cluster, self.is_inside));
         Ok(match &self.given {
-            Some(given) => targets.take(1).map(|it| Target { key: it.key, object: it.object, ..given.clone() }).collect(),
+            Some(given) => {
+                targets.take(1).map(|it| Target { key: it.key, object: it.object, ..given.clone() }).collect()
+            }
             None => targets.collect(),
         })
     }

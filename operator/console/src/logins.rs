@@ -76,7 +76,8 @@ impl Logins {
     pub async fn log_in(&self, target: &Target, form: Form) -> Result<String> {
         let (user, credential) = read(form)?;
         let _permit = self.in_progress.try_acquire().map_err(|_| {
-            Kind::Busy.error(format!("{LOGINS_IN_PROGRESS_MAX} logins are in progress. Try again in a moment."))
+            Kind::Busy
+                .error(format!("{LOGINS_IN_PROGRESS_MAX} logins are in progress. Try again in a moment."))
         })?;
         let name = (target.key.clone(), user.clone());
         self.count_attempt(&name)?;
@@ -120,7 +121,8 @@ impl Logins {
     fn insert(&self, key: (String, Vec<u8>), session: Arc<Session>) {
         let mut sessions = self.sessions.lock();
         if sessions.len() >= SESSIONS_MAX
-            && let Some(idlest) = sessions.iter().max_by_key(|(_, it)| it.idle_time()).map(|(key, _)| key.clone())
+            && let Some(idlest) =
+                sessions.iter().max_by_key(|(_, it)| it.idle_time()).map(|(key, _)| key.clone())
         {
             sessions.remove(&idlest);
         }
@@ -141,7 +143,8 @@ impl Logins {
 
 /// The user's name for display, and the credential.
 fn read(form: Form) -> Result<(String, Credential)> {
-    let require = |is_valid: bool, message: &str| is_valid.then_some(()).ok_or_else(|| Kind::Invalid.error(message));
+    let require =
+        |is_valid: bool, message: &str| is_valid.then_some(()).ok_or_else(|| Kind::Invalid.error(message));
     Ok(match form {
         Form::Password { user, password } => {
             let is_valid = |text: &str| !text.is_empty() && !text.contains('\0');
@@ -156,8 +159,9 @@ fn read(form: Form) -> Result<(String, Credential)> {
         }
         Form::Certificate { certificate, key } => {
             require(key.contains("PRIVATE KEY-----"), "The key is not in PEM format. Choose user.key.")?;
-            let name = subject(&certificate)
-                .ok_or_else(|| Kind::Invalid.error("The certificate is not valid or not in PEM format. Choose user.crt."))?;
+            let name = subject(&certificate).ok_or_else(|| {
+                Kind::Invalid.error("The certificate is not valid or not in PEM format. Choose user.crt.")
+            })?;
             (name, Credential::Certificate { certificate, key: key.into() })
         }
     })

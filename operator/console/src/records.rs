@@ -37,7 +37,11 @@ struct Step {
 }
 
 fn isolation(call: &Call<'_>) -> IsolationLevel {
-    if call.text("uncommitted").is_empty() { IsolationLevel::ReadCommitted } else { IsolationLevel::ReadUncommitted }
+    if call.text("uncommitted").is_empty() {
+        IsolationLevel::ReadCommitted
+    } else {
+        IsolationLevel::ReadUncommitted
+    }
 }
 
 /// One step of a search. `from` is `newest`, `oldest`, `offset`, `time` or `live`.
@@ -49,14 +53,20 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
     let partitions = topic.partitions.iter().filter(|it| only.is_none_or(|only| it.index.0 == only));
     let partitions: Vec<_> = partitions.map(|it| TopicPartition::new(&topic.name, it.index)).collect();
     if let ([], Some(only)) = (&partitions[..], only) {
-        return Err(Kind::NotFound.error(format!("Topic {} has no partition {only}. Choose another.", topic.name)));
+        return Err(
+            Kind::NotFound.error(format!("Topic {} has no partition {only}. Choose another.", topic.name))
+        );
     }
     let _permit = call.console.reads.acquire().await;
     let ranges = snapshot::ranges(&call.client, &partitions, isolation).await;
     let (direction, starts) = match (call.text("from"), &cursor) {
-        ("" | "newest", _) => (Direction::Backward, ranges.iter().map(|(at, it)| (at.clone(), it.end)).collect()),
+        ("" | "newest", _) => {
+            (Direction::Backward, ranges.iter().map(|(at, it)| (at.clone(), it.end)).collect())
+        }
         // A partition that was added since is read from its start.
-        ("oldest", _) | (_, Some(_)) => (Direction::Forward, ranges.iter().map(|(at, it)| (at.clone(), it.start)).collect()),
+        ("oldest", _) | (_, Some(_)) => {
+            (Direction::Forward, ranges.iter().map(|(at, it)| (at.clone(), it.start)).collect())
+        }
         (from, None) => (Direction::Forward, starts(call, from, &partitions, &ranges).await?),
     };
     let mut cursor = cursor.unwrap_or_default();
@@ -75,8 +85,13 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
     let found = scan::run(&call.client, isolation, &mut lanes, &mut reader, limit).await?;
     cursor.0.extend(lanes.iter().map(|lane| (lane.at.partition.0, lane.position().0)));
     let unread = partitions.iter().filter(|at| lanes.binary_search_by(|lane| lane.at.cmp(at)).is_err());
-    let mut problems: Vec<String> = unread.map(|at| format!("Partition {}: its leader is not available.", at.partition)).collect();
-    problems.extend(lanes.iter().filter_map(|lane| Some(format!("Partition {}: {}", lane.at.partition, lane.failure.as_ref()?))));
+    let mut problems: Vec<String> =
+        unread.map(|at| format!("Partition {}: its leader is not available.", at.partition)).collect();
+    problems.extend(
+        lanes
+            .iter()
+            .filter_map(|lane| Some(format!("Partition {}: {}", lane.at.partition, lane.failure.as_ref()?))),
+    );
     let is_incomplete = !problems.is_empty();
     problems.truncate(10);
     problems.extend(reader.registry_failure);
@@ -93,14 +108,18 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
 }
 
 /// Whether records are hidden behind an open transaction.
-async fn has_open_transaction(call: &Call<'_>, ranges: &BTreeMap<TopicPartition, admin::log_range::LogRange>) -> bool {
+async fn has_open_transaction(
+    call: &Call<'_>,
+    ranges: &BTreeMap<TopicPartition, admin::log_range::LogRange>,
+) -> bool {
     if isolation(call) == IsolationLevel::ReadUncommitted {
         return false;
     }
     let partitions: Vec<_> = ranges.keys().cloned().collect();
     let ends = |isolation| snapshot::offsets(&call.client, &partitions, OffsetSpec::Latest, isolation);
     // In this order, new records cannot be mistaken for it.
-    let (all, stable) = (ends(IsolationLevel::ReadUncommitted).await, ends(IsolationLevel::ReadCommitted).await);
+    let (all, stable) =
+        (ends(IsolationLevel::ReadUncommitted).await, ends(IsolationLevel::ReadCommitted).await);
     stable.iter().any(|(at, stable)| all.get(at).is_some_and(|end| end > stable))
 }
 
@@ -111,7 +130,11 @@ async fn starts(
     partitions: &[TopicPartition],
     ranges: &BTreeMap<TopicPartition, admin::log_range::LogRange>,
 ) -> Result<BTreeMap<TopicPartition, Offset>> {
-    let at = || call.number::<i64>("at")?.filter(|at| *at >= 0).ok_or_else(|| Kind::Invalid.error(format!("Enter the {from} to start at.")));
+    let at = || {
+        call.number::<i64>("at")?
+            .filter(|at| *at >= 0)
+            .ok_or_else(|| Kind::Invalid.error(format!("Enter the {from} to start at.")))
+    };
     Ok(match from {
         "live" => ranges.iter().map(|(at, range)| (at.clone(), range.end)).collect(),
         "offset" => {
@@ -141,23 +164,35 @@ pub async fn one(call: &Call<'_>) -> Result<Response> {
     };
     topic.partition(at.partition).ok_or_else(missing)?;
     let _permit = call.console.reads.acquire().await;
-    let fetched = call.client.fetch_batches_at(isolation(call), &at, Offset(offset)).await.map_err(|error| match error.code() {
-        Some(ErrorCode::OffsetOutOfRange) => missing(),
-        _ => needing(format!("Read on topic {}", topic.name))(error),
-    })?;
-    let record = fetched.records().next().transpose()?.filter(|it| it.offset.0 == offset).ok_or_else(missing)?;
+    let fetched = call.client.fetch_batches_at(isolation(call), &at, Offset(offset)).await.map_err(
+        |error| match error.code() {
+            Some(ErrorCode::OffsetOutOfRange) => missing(),
+            _ => needing(format!("Read on topic {}", topic.name))(error),
+        },
+    )?;
+    let record =
+        fetched.records().next().transpose()?.filter(|it| it.offset.0 == offset).ok_or_else(missing)?;
     let mut reader = Reader::new(call.session.registry(call.target)?, &topic.name, None);
     let shown = reader.decode(record).await;
     let (name, part) = match call.text("download") {
-        "" => return Ok(reply(&json!({"record": shown.json(partition, DETAIL_BYTES), "problem": reader.registry_failure}))),
+        "" => {
+            return Ok(reply(
+                &json!({"record": shown.json(partition, DETAIL_BYTES), "problem": reader.registry_failure}),
+            ));
+        }
         "key" => ("key", &shown.key),
         _ => ("value", &shown.value),
     };
     let decoded = part.decoded.clone().filter(|_| !call.text("decoded").is_empty());
     let extension = if decoded.is_some() { "json" } else { "bin" };
-    let mut response = process::http::text(StatusCode::OK, decoded.map(Bytes::from).or(part.bytes.clone()).unwrap_or_default());
+    let mut response = process::http::text(
+        StatusCode::OK,
+        decoded.map(Bytes::from).or(part.bytes.clone()).unwrap_or_default(),
+    );
     let attachment = format!("attachment; filename=\"{at}-{offset}-{name}.{extension}\"");
-    response.headers_mut().extend(HeaderValue::try_from(attachment).map(|value| (CONTENT_DISPOSITION, value)));
+    response
+        .headers_mut()
+        .extend(HeaderValue::try_from(attachment).map(|value| (CONTENT_DISPOSITION, value)));
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));
     Ok(response)
 }

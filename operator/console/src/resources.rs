@@ -55,9 +55,12 @@ impl ObjectKind {
     /// Keeps only what the console reads of an object.
     fn trim(self, object: &Value) -> Value {
         let pick = |from: &Value, keys: &[&str]| {
-            Value::Object(keys.iter().filter_map(|key| Some(((*key).to_owned(), from.get(key)?.clone()))).collect())
+            Value::Object(
+                keys.iter().filter_map(|key| Some(((*key).to_owned(), from.get(key)?.clone()))).collect(),
+            )
         };
-        let mut metadata = pick(&object["metadata"], &["namespace", "name", "generation", "deletionTimestamp"]);
+        let mut metadata =
+            pick(&object["metadata"], &["namespace", "name", "generation", "deletionTimestamp"]);
         let (spec, status) = (&object["spec"], &object["status"]);
         let (spec, status) = match self {
             Self::Cluster => (pick(spec, &["listeners", "pools", "changes"]), status.clone()),
@@ -146,14 +149,19 @@ impl Resources {
 
     async fn list_within(&self, kind: ObjectKind, age_max: Duration) -> Arc<Listed> {
         let mut last = self.lists[kind as usize].lock().await;
-        let age_max = |list: &Listed| if list.is_ok() || age_max.is_zero() { age_max } else { RETRY_INTERVAL };
+        let age_max =
+            |list: &Listed| if list.is_ok() || age_max.is_zero() { age_max } else { RETRY_INTERVAL };
         if let Some((_, list)) = last.as_ref().filter(|(time, list)| time.elapsed() < age_max(list)) {
             return Arc::clone(list);
         }
         let mut objects = Vec::new();
         let listed = self.source.list(kind, &mut |object| objects.push(kind.trim(object))).await;
         let listed = listed.map(|()| objects).map_err(|error| {
-            tracing::warn!(kind = kind.plural(), error, "failed to list resources; retrying when a page needs them");
+            tracing::warn!(
+                kind = kind.plural(),
+                error,
+                "failed to list resources; retrying when a page needs them"
+            );
             format!("cannot list {}: {error}", kind.plural())
         });
         Arc::clone(&last.insert((Instant::now(), Arc::new(listed))).1)

@@ -33,9 +33,15 @@ const CALL_TIME_MAX: Duration = Duration::from_secs(10);
 pub enum Credential {
     /// Nothing, or what the console's own properties have.
     None,
-    Password { user: String, password: Secret },
+    Password {
+        user: String,
+        password: Secret,
+    },
     Token(Secret),
-    Certificate { certificate: String, key: Secret },
+    Certificate {
+        certificate: String,
+        key: Secret,
+    },
 }
 
 pub struct Session {
@@ -113,7 +119,9 @@ impl Credential {
             (Self::Password { user, password }, Mechanism::Scram(mechanism)) => {
                 Sasl::Scram { mechanism, user: user.clone(), password: password.clone() }
             }
-            (Self::Password { user, password }, _) => Sasl::Plain { user: user.clone(), password: password.clone() },
+            (Self::Password { user, password }, _) => {
+                Sasl::Plain { user: user.clone(), password: password.clone() }
+            }
             (Self::Token(token), _) => {
                 Sasl::OAuthBearer { tokens: Arc::new(token.clone()), extensions: BTreeMap::new() }
             }
@@ -167,7 +175,8 @@ impl Session {
         *self.used.lock() = Instant::now();
         let listener = &mut self.clients.lock().listener;
         if !target.listeners.iter().any(|other| other.keys == listener.keys)
-            && let Some(new) = target.listeners.iter().find(|new| new.authentication == listener.authentication)
+            && let Some(new) =
+                target.listeners.iter().find(|new| new.authentication == listener.authentication)
         {
             *listener = new.clone();
         }
@@ -178,7 +187,9 @@ impl Session {
     }
 
     pub fn has_ended(&self) -> bool {
-        self.has_ended.load(Ordering::Relaxed) || self.idle_time() > IDLE_MAX || self.started.elapsed() > AGE_MAX
+        self.has_ended.load(Ordering::Relaxed)
+            || self.idle_time() > IDLE_MAX
+            || self.started.elapsed() > AGE_MAX
     }
 
     /// Replaces the client with one that has just logged in. Refused credentials end the session.
@@ -191,7 +202,9 @@ impl Session {
                 tracing::info!(user = self.user, %error, "ended a session whose credentials the cluster refuses");
                 self.has_ended.store(true, Ordering::Relaxed);
             }
-            Err(error) => tracing::debug!(%error, "failed to log in again; keeping the session's connections"),
+            Err(error) => {
+                tracing::debug!(%error, "failed to log in again; keeping the session's connections")
+            }
         }
     }
 }

@@ -67,7 +67,10 @@ pub fn lag(committed: Offset, range: LogRange) -> i64 {
 impl Snapshot {
     pub fn partitions(&self) -> impl Iterator<Item = (TopicPartition, &Partition)> {
         self.metadata.topics.values().flat_map(|topic| {
-            topic.partitions.iter().map(|partition| (TopicPartition::new(&topic.name, partition.index), partition))
+            topic
+                .partitions
+                .iter()
+                .map(|partition| (TopicPartition::new(&topic.name, partition.index), partition))
         })
     }
 
@@ -98,7 +101,9 @@ impl Snapshot {
         for (at, committed) in group.committed.iter().flatten() {
             if self.metadata.topics.contains_key(&at.topic) {
                 let sum = lags.entry(at.topic.as_str()).or_insert(Some(0_i64));
-                *sum = sum.zip(self.ranges.get(at)).map(|(sum, range)| sum.saturating_add(lag(*committed, *range)));
+                *sum = sum
+                    .zip(self.ranges.get(at))
+                    .map(|(sum, range)| sum.saturating_add(lag(*committed, *range)));
             }
         }
         lags
@@ -142,7 +147,8 @@ impl Snapshots {
             return Ok(snapshot);
         }
         let started = Instant::now();
-        let snapshot = take::snapshot(client).await.map(Arc::new).inspect_err(|_| *self.last.lock() = None)?;
+        let snapshot =
+            take::snapshot(client).await.map(Arc::new).inspect_err(|_| *self.last.lock() = None)?;
         self.history.lock().add(&snapshot);
         if self.changed.lock().is_none_or(|changed| changed < started) {
             let until = Instant::now() + (started.elapsed() * COST_FACTOR).clamp(AGE_MIN, AGE_MAX);

@@ -65,7 +65,8 @@ impl Listener {
 impl Target {
     /// The cluster of a client's properties. With `requires_login`, each user's credentials replace those of the file.
     pub fn given(properties: &Properties, requires_login: bool) -> Result<Self, String> {
-        let mut keys: Keys = properties.iter().map(|(key, entry)| (key.clone(), entry.value.clone())).collect();
+        let mut keys: Keys =
+            properties.iter().map(|(key, entry)| (key.clone(), entry.value.clone())).collect();
         keys.entry(BOOTSTRAP.to_owned()).or_insert_with(|| "127.0.0.1:9092".to_owned());
         let mut authentication = None;
         if requires_login {
@@ -85,7 +86,9 @@ impl Target {
             });
             keys.insert(PROTOCOL.to_owned(), transport(protocol.ends_with("SSL")));
             if keys.get("schema.registry.url").is_some_and(|url| url.contains('@')) {
-                return Err("with a login, the URL of the schema registry must not have credentials".to_owned());
+                return Err(
+                    "with a login, the URL of the schema registry must not have credentials".to_owned()
+                );
             }
         }
         Ok(Self {
@@ -111,7 +114,8 @@ impl Target {
             keys.insert(PROTOCOL.to_owned(), transport(text(&status["securityProtocol"]).ends_with("SSL")));
             Some(((spec["type"] == "internal") == is_inside, Listener { keys, authentication }))
         };
-        let mut listeners: Vec<_> = items(&cluster["status"]["listeners"]).iter().filter_map(listener).collect();
+        let mut listeners: Vec<_> =
+            items(&cluster["status"]["listeners"]).iter().filter_map(listener).collect();
         if items(&cluster["spec"]["listeners"]).iter().any(|spec| !spec["authentication"].is_null()) {
             listeners.retain(|(_, listener)| listener.authentication.is_some());
         }

@@ -35,22 +35,28 @@ async fn describe(call: &Call<'_>, filter: &AclFilter) -> Result<Option<BTreeSet
 async fn owners(call: &Call<'_>) -> (BTreeMap<String, Owner>, Option<String>) {
     let Some((resources, cluster)) = call.resources() else { return Default::default() };
     match resources.user_owners(cluster).await {
-        Ok(owners) => (owners.into_iter().map(|(name, owner)| (format!("User:{name}"), owner)).collect(), None),
+        Ok(owners) => {
+            (owners.into_iter().map(|(name, owner)| (format!("User:{name}"), owner)).collect(), None)
+        }
         Err(failure) => (BTreeMap::new(), Some(failure)),
     }
 }
 
 pub async fn users(call: &Call<'_>) -> Result<Value> {
     let acls = describe(call, &AclFilter::default()).await?;
-    let (credentials, quotas, (owners, owners_failure)) =
-        tokio::join!(call.client.describe_scram_credentials(), call.client.describe_client_quotas(), owners(call));
+    let (credentials, quotas, (owners, owners_failure)) = tokio::join!(
+        call.client.describe_scram_credentials(),
+        call.client.describe_client_quotas(),
+        owners(call)
+    );
     let credentials = match credentials {
         Err(ClientError::Unsupported { .. }) => BTreeMap::new(),
         described => described.map_err(needing(RIGHT))?,
     };
     let mut users = BTreeMap::<String, User>::new();
     for (name, mechanisms) in credentials {
-        users.entry(format!("User:{name}")).or_default().mechanisms = mechanisms.keys().map(|it| it.name()).collect();
+        users.entry(format!("User:{name}")).or_default().mechanisms =
+            mechanisms.keys().map(|it| it.name()).collect();
     }
     for acl in acls.iter().flatten() {
         users.entry(acl.principal.clone()).or_default().acl_count += 1;
@@ -87,7 +93,8 @@ pub async fn acls(call: &Call<'_>) -> Result<Value> {
             ..Default::default()
         },
     };
-    let (acls, selects, principal) = (describe(call, &filter).await?, call.selector(), call.text("principal"));
+    let (acls, selects, principal) =
+        (describe(call, &filter).await?, call.selector(), call.text("principal"));
     let is_selected = |acl: &&Acl| {
         (principal.is_empty() || [principal, WILDCARD_PRINCIPAL].contains(&acl.principal.as_str()))
             && (selects(&acl.principal) || selects(&acl.resource_name))
@@ -95,22 +102,26 @@ pub async fn acls(call: &Call<'_>) -> Result<Value> {
     // One row has all operations of a principal on a resource.
     let mut rows = BTreeMap::<_, Vec<&str>>::new();
     for acl in acls.iter().flatten().filter(is_selected) {
-        let resource = (acl.resource_type.name(), &acl.resource_name, acl.pattern_type == PatternType::Prefixed);
-        rows.entry((&acl.principal, resource, acl.permission.name(), &acl.host)).or_default().push(acl.operation.name());
+        let resource =
+            (acl.resource_type.name(), &acl.resource_name, acl.pattern_type == PatternType::Prefixed);
+        rows.entry((&acl.principal, resource, acl.permission.name(), &acl.host))
+            .or_default()
+            .push(acl.operation.name());
     }
     let ((owners, _), rows) = (owners(call).await, Vec::from_iter(rows));
-    let mut page = call.page(&rows, |((principal, (kind, name, is_prefix), permission, host), operations)| {
-        json!({
-            "principal": principal,
-            "resourceType": kind,
-            "resource": name,
-            "isPrefix": is_prefix,
-            "permission": permission,
-            "host": host,
-            "operations": operations,
-            "owner": owners.get(*principal),
-        })
-    });
+    let mut page =
+        call.page(&rows, |((principal, (kind, name, is_prefix), permission, host), operations)| {
+            json!({
+                "principal": principal,
+                "resourceType": kind,
+                "resource": name,
+                "isPrefix": is_prefix,
+                "permission": permission,
+                "host": host,
+                "operations": operations,
+                "owner": owners.get(*principal),
+            })
+        });
     page["hasAuthorizer"] = json!(acls.is_some());
     Ok(page)
 }

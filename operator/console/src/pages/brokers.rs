@@ -60,7 +60,9 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         })
     });
     let is_shown = |name: &str| {
-        call.text("grid") != "none" && selects(name) && (!call.text("internal").is_empty() || admin::state_topics::contents(name).is_none())
+        call.text("grid") != "none"
+            && selects(name)
+            && (!call.text("internal").is_empty() || admin::state_topics::contents(name).is_none())
     };
     let mut rows = Vec::new();
     for topic in snapshot.metadata.topics.values().filter(|topic| is_shown(&topic.name)) {
@@ -70,6 +72,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             .collect();
         rows.extend(partitions.chunks(ROW_PARTITIONS).map(<[_]>::to_vec));
     }
-    let grid = call.page(&rows, |row| row.iter().map(|(at, it)| topics::partition(&snapshot, at, it)).collect());
+    let grid =
+        call.page(&rows, |row| row.iter().map(|(at, it)| topics::partition(&snapshot, at, it)).collect());
     Ok(json!({"brokers": brokers.collect::<Vec<_>>(), "grid": grid}))
 }

@@ -16,7 +16,8 @@ use crate::snapshot::Snapshot;
 
 /// The operator's view, as in `ottla status`; `None` without an operator.
 pub async fn summary(call: &Call<'_>) -> Result<Option<Value>> {
-    let Some((resources, cluster)) = call.resources().filter(|(resources, _)| resources.is_kubernetes()) else {
+    let Some((resources, cluster)) = call.resources().filter(|(resources, _)| resources.is_kubernetes())
+    else {
         return Ok(None);
     };
     if !call.may_describe_cluster().await? {
@@ -75,7 +76,8 @@ fn nodes(fenced: &BTreeMap<NodeId, bool>, loads: &BTreeMap<NodeId, Load>, cluste
     };
     let (pods, restarts) = (by_node(&cluster["nodes"]), by_node(&cluster["plan"]["restarts"]));
     let node = |id: &NodeId| {
-        let (pod, restart, load) = (pods.get(id), restarts.get(id), loads.get(id).copied().unwrap_or_default());
+        let (pod, restart, load) =
+            (pods.get(id), restarts.get(id), loads.get(id).copied().unwrap_or_default());
         let state = match () {
             () if fenced.get(id) == Some(&true) || pod.is_some_and(|pod| pod["ready"] != true) => "down",
             () if pod.is_none() && !fenced.contains_key(id) => "down",

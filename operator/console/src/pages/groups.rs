@@ -40,8 +40,13 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
 /// The group that the parameter `group` names.
 pub async fn describe(call: &Call<'_>) -> Result<DescribedGroup> {
     let id = call.text("group");
-    let missing = || Kind::NotFound.error(format!("There is no group {id}. It may have expired; choose one from the list."));
-    match only(call.client.describe_groups(&[id.to_owned()]).await).map_err(needing(format!("Describe on group {id}"))) {
+    let missing = || {
+        Kind::NotFound
+            .error(format!("There is no group {id}. It may have expired; choose one from the list."))
+    };
+    match only(call.client.describe_groups(&[id.to_owned()]).await)
+        .map_err(needing(format!("Describe on group {id}")))
+    {
         Ok(group) if group.state == "Dead" => Err(missing()),
         Err(error) if error.kind == Kind::NotFound => Err(missing()),
         described => described,
@@ -82,7 +87,8 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     });
     let metadata = call.client.metadata();
     let history = call.session.snapshots.history.lock();
-    let points = history.points.iter().map(|it| json!({"timeMs": it.time_ms, "lag": it.group_lags.get(&group.id)}));
+    let points =
+        history.points.iter().map(|it| json!({"timeMs": it.time_ms, "lag": it.group_lags.get(&group.id)}));
     Ok(json!({
         "state": group.state,
         "kind": group.kind,

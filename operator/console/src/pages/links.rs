@@ -31,7 +31,13 @@ pub async fn copies(call: &Call<'_>, snapshot: &Snapshot, is_for_change: bool) -
     let read = |id| tokio::time::timeout(COPIES_TIME_MAX, Link::read(&call.client, id, true));
     let mut copies = BTreeMap::new();
     // The state topic outlives a link that was deleted.
-    for link in join_all(with_state(snapshot).into_iter().map(read)).await.into_iter().flatten().flatten().filter(Link::has_workers) {
+    for link in join_all(with_state(snapshot).into_iter().map(read))
+        .await
+        .into_iter()
+        .flatten()
+        .flatten()
+        .filter(Link::has_workers)
+    {
         let topics = link.report.topics.into_values().filter(|topic| !is_switched(topic.state));
         copies.extend(topics.map(|topic| (topic.target, link.report.link.clone())));
     }
@@ -50,7 +56,10 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
         let link = Link::read(&call.client, id, with_state.contains(id)).await;
         let link = link.map_err(needing(format!("Read on topic {STATE_PREFIX}{id}")));
         let report = link.as_ref().ok().map(|link| report(call, link));
-        links.insert(id.to_owned(), json!({"report": report, "failure": link.err(), "resource": declared.remove(id)}));
+        links.insert(
+            id.to_owned(),
+            json!({"report": report, "failure": link.err(), "resource": declared.remove(id)}),
+        );
     }
     links.extend(declared.into_iter().map(|(id, resource)| (id, json!({"resource": resource}))));
     let links = links.into_iter().map(|(id, mut link)| {
@@ -63,7 +72,8 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
 /// As `ottla mirror status` has it, with one page of its topics: the slowest first.
 fn report(call: &Call<'_>, link: &Link) -> Value {
     let mut report = admin::link::json(link);
-    let mut topics: Vec<_> = link.topic_names().into_iter().map(|name| (name, link.known_lag(name))).collect();
+    let mut topics: Vec<_> =
+        link.topic_names().into_iter().map(|name| (name, link.known_lag(name))).collect();
     topics.sort_by_key(|(_, lag)| std::cmp::Reverse(lag.map(|lag| lag.records)));
     report["topics"] = call.page(&topics, |(name, lag)| {
         let topic = link.report.topics.get(*name);
@@ -106,7 +116,8 @@ async fn declared(call: &Call<'_>) -> (BTreeMap<String, Value>, Option<String>) 
         });
         // The links of a manifest have their ids in their status.
         let id = status["id"].as_str().map(str::to_owned);
-        let id = id.unwrap_or_else(|| format!("{}.{}", text(&metadata["namespace"]), text(&metadata["name"])));
+        let id =
+            id.unwrap_or_else(|| format!("{}.{}", text(&metadata["namespace"]), text(&metadata["name"])));
         (is_side("source") || is_side("target")).then_some((id, resource))
     };
     (listed.iter().flatten().filter_map(describe).collect(), listed.as_ref().as_ref().err().cloned())

@@ -25,11 +25,13 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         }
     }
     let is_own = |name: &&String| admin::state_topics::contents(name).is_none();
-    let groups = snapshot.groups.iter().flatten();
+    let groups =
+        snapshot.groups.iter().flatten().filter(|it| it.committed.as_ref().is_some_and(|it| !it.is_empty()));
     let mut lags: Vec<_> = groups.filter_map(|it| Some((&it.listed.id, snapshot.group_lag(it)?))).collect();
     lags.sort_by_key(|(id, lag)| (-lag, *id));
     let history = call.session.snapshots.history.lock();
-    let mut rates: Vec<_> = history.rates.iter().filter(|(name, rate)| is_own(name) && **rate > 0.0).collect();
+    let mut rates: Vec<_> =
+        history.rates.iter().filter(|(name, rate)| is_own(name) && **rate > 0.0).collect();
     rates.sort_by(|one, other| other.1.total_cmp(one.1));
     let (level, message) = health(&snapshot, &counts);
     Ok(json!({
@@ -38,7 +40,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         "brokers": snapshot.brokers.len(),
         "activeBrokers": snapshot.brokers.iter().filter(|(_, is_fenced)| !is_fenced).count(),
         "topics": snapshot.metadata.topics.keys().filter(is_own).count(),
-        "partitions": counts.values().sum::<usize>(),
+        "partitions": snapshot.metadata.topics.values().filter(|it| is_own(&&it.name)).map(|it| it.partitions.len()).sum::<usize>(),
         "groups": snapshot.groups.as_ref().ok().map(Vec::len),
         "bytes": bytes,
         "reassigning": snapshot.reassignments.as_ref().ok().map(BTreeMap::len),
@@ -60,18 +62,30 @@ fn health(snapshot: &Snapshot, counts: &BTreeMap<Health, usize>) -> (&'static st
         several => Some(format!("brokers {} are down or restarting", several.join(", "))),
     };
     let cause = down.as_ref().map(|down| format!(", because {down}")).unwrap_or_default();
-    let partitions = |count: usize| format!("{} {}", counted(count, "partition"), if count == 1 { "is" } else { "are" });
+    let partitions =
+        |count: usize| format!("{} {}", counted(count, "partition"), if count == 1 { "is" } else { "are" });
     let unanswered = snapshot.partitions().filter(|(at, _)| !snapshot.ranges.contains_key(at)).count();
     match (counts.last_key_value(), down) {
-        (Some((Health::Offline, count)), _) => ("bad", format!("{} without a leader{cause}.", partitions(*count))),
-        (Some((Health::BelowMinIsr, count)), _) => {
-            ("bad", format!("{} below min.insync.replicas{cause}. Writes with acks=all fail there.", partitions(*count)))
+        (Some((Health::Offline, count)), _) => {
+            ("bad", format!("{} without a leader{cause}.", partitions(*count)))
         }
-        (Some((Health::UnderReplicated, count)), _) => ("warning", format!("{} under-replicated{cause}.", partitions(*count))),
+        (Some((Health::BelowMinIsr, count)), _) => (
+            "bad",
+            format!(
+                "{} below min.insync.replicas{cause}. Writes with acks=all fail there.",
+                partitions(*count)
+            ),
+        ),
+        (Some((Health::UnderReplicated, count)), _) => {
+            ("warning", format!("{} under-replicated{cause}.", partitions(*count)))
+        }
         (_, Some(down)) => ("warning", format!("All partitions are in sync, but {down}.")),
-        _ if unanswered > 0 => {
-            ("warning", format!("The leaders of {} did not respond to the console.", counted(unanswered, "partition")))
+        _ if unanswered > 0 => (
+            "warning",
+            format!("The leaders of {} did not respond to the console.", counted(unanswered, "partition")),
+        ),
+        _ => {
+            ("good", format!("All partitions are in sync on {}.", counted(snapshot.brokers.len(), "broker")))
         }
-        _ => ("good", format!("All partitions are in sync on {}.", counted(snapshot.brokers.len(), "broker"))),
     }
 }

@@ -28,7 +28,9 @@ impl TopicOwners {
         let failure = declared.as_ref().err().cloned();
         let mut owners = declared.unwrap_or_default();
         let reported = links::copies(call, snapshot, is_for_change).await;
-        owners.extend(reported.iter().chain(&snapshot.copies).map(|(topic, link)| (topic.clone(), Owner::link(link))));
+        owners.extend(
+            reported.iter().chain(&snapshot.copies).map(|(topic, link)| (topic.clone(), Owner::link(link))),
+        );
         Self { owners, failure }
     }
 
@@ -50,7 +52,9 @@ pub async fn require_unowned(call: &Call<'_>, topic: &str) -> Result<()> {
     let snapshot = call.snapshot().await?;
     let owners = TopicOwners::read(call, &snapshot, true).await;
     if let Some(Owner { kind, name, .. }) = owners.of(topic) {
-        return Err(Kind::Conflict.error(format!("{kind} {name} owns topic {topic}. Change that resource instead.")));
+        return Err(
+            Kind::Conflict.error(format!("{kind} {name} owns topic {topic}. Change that resource instead."))
+        );
     }
     if let Some(failure) = owners.failure {
         let message = format!("A KafkaTopic may own topic {topic}, but the console {failure}. Try again.");
@@ -68,6 +72,9 @@ pub async fn require_unowned(call: &Call<'_>, topic: &str) -> Result<()> {
 async fn is_run_by_operator(call: &Call<'_>, snapshot: &Snapshot) -> bool {
     let Some(broker) = snapshot.metadata.brokers.keys().next() else { return false };
     let (resources, keys) = ([ConfigResource::broker(Some(*broker))], [OPERATOR_KEY.to_owned()]);
-    let entries = only(call.client.describe_configs(&resources, Some(&keys), false).await).unwrap_or_default();
-    entries.iter().any(|entry| entry.name == OPERATOR_KEY && entry.value.as_ref().is_some_and(|it| !it.is_empty()))
+    let entries =
+        only(call.client.describe_configs(&resources, Some(&keys), false).await).unwrap_or_default();
+    entries
+        .iter()
+        .any(|entry| entry.name == OPERATOR_KEY && entry.value.as_ref().is_some_and(|it| !it.is_empty()))
 }

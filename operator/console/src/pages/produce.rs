@@ -31,9 +31,15 @@ struct Form {
 #[serde(tag = "format", rename_all = "camelCase")]
 enum Part {
     Null,
-    Text { text: String },
+    Text {
+        text: String,
+    },
     /// JSON, for the latest version of a subject.
-    Schema { text: String, subject: String, message: Option<String> },
+    Schema {
+        text: String,
+        subject: String,
+        message: Option<String>,
+    },
 }
 
 pub async fn send(call: &Call<'_>) -> Result<Value> {
@@ -42,7 +48,9 @@ pub async fn send(call: &Call<'_>) -> Result<Value> {
     require_not_internal(name)?;
     let partition = form.partition.map(PartitionIndex);
     if let Some(partition) = partition.filter(|index| topic.partition(*index).is_none()) {
-        return Err(Kind::Invalid.error(format!("Topic {name} has no partition {partition}. Choose another.")));
+        return Err(
+            Kind::Invalid.error(format!("Topic {name} has no partition {partition}. Choose another."))
+        );
     }
     // Such a header would override the id in the data.
     let is_overriding = |key: &str| {
@@ -50,7 +58,8 @@ pub async fn send(call: &Call<'_>) -> Result<Value> {
         parts.iter().any(|(part, header)| matches!(part, Part::Schema { .. }) && key == *header)
     };
     let headers = form.headers.iter().filter(|(key, _)| !is_overriding(key));
-    let headers = headers.map(|(key, value)| Header { key: key.clone().into(), value: Some(value.clone().into()) });
+    let headers =
+        headers.map(|(key, value)| Header { key: key.clone().into(), value: Some(value.clone().into()) });
     let record = ProducerRecord {
         topic: name.clone(),
         partition,
@@ -69,7 +78,9 @@ pub async fn send(call: &Call<'_>) -> Result<Value> {
     let delivered = async { producer.send(record).await?.wait().await };
     let delivered = delivered.await.map_err(needing(format!("Write on topic {name}")))?;
     call.record_change("produced a record", &delivered.partition.to_string());
-    Ok(json!({"partition": delivered.partition.partition.0, "offset": delivered.offset.map(|it| it.to_string())}))
+    Ok(
+        json!({"partition": delivered.partition.partition.0, "offset": delivered.offset.map(|it| it.to_string())}),
+    )
 }
 
 async fn encode(call: &Call<'_>, name: &str, part: Part) -> Result<Option<Bytes>> {
@@ -84,7 +95,9 @@ async fn encode(call: &Call<'_>, name: &str, part: Part) -> Result<Option<Bytes>
     };
     let registry = super::subjects::registry(call)?;
     let stored = registry.version(&subject, Version::Latest, false).await.map_err(about)?;
-    let id = stored.id.ok_or_else(|| Kind::Unavailable.error("The schema registry's response has no schema id."))?;
+    let id = stored
+        .id
+        .ok_or_else(|| Kind::Unavailable.error("The schema registry's response has no schema id."))?;
     let encoder = Encoder::new(registry.resolve(&stored).await.map_err(about)?, id, message.as_deref());
     let encoded = encoder.and_then(|encoder| encoder.encode(&text)).map_err(|error| {
         Kind::Invalid.error(format!("The {name} does not match the latest version of {subject}: {error}"))

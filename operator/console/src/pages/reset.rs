@@ -29,7 +29,9 @@ struct Plan {
 }
 
 pub async fn preview(call: &Call<'_>) -> Result<Value> {
-    let at = || call.number::<i64>("at")?.ok_or_else(|| Kind::Invalid.error("Enter where to reset the offsets to."));
+    let at = || {
+        call.number::<i64>("at")?.ok_or_else(|| Kind::Invalid.error("Enter where to reset the offsets to."))
+    };
     let to = match call.text("to") {
         "earliest" => ResetTo::Earliest,
         "latest" => ResetTo::Latest,
@@ -47,10 +49,14 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
     if let Some(only) = call.number::<i32>("partition")? {
         partitions.retain(|at| at.partition.0 == only);
     }
-    let (bounds, snapshot) = (bounds(&call.client, &partitions, &committed, to).await?, call.snapshot().await?);
+    let (bounds, snapshot) =
+        (bounds(&call.client, &partitions, &committed, to).await?, call.snapshot().await?);
     let change = |(at, bounds): (TopicPartition, admin::reset::Bounds)| {
         let position = new_offset(to, bounds)?;
-        let copied = snapshot.copies.get(&at.topic).map(|link| format!("mirror link {link} may overwrite this offset"));
+        let copied = snapshot
+            .copies
+            .get(&at.topic)
+            .map(|link| format!("mirror link {link} may overwrite this offset"));
         Some(Change {
             from: bounds.committed.map(|offset| offset.to_string()),
             to: position.offset.to_string(),
@@ -61,7 +67,8 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
     };
     let changes: Vec<Change> = bounds.into_iter().filter_map(change).collect();
     if changes.is_empty() {
-        return Err(Kind::Invalid.error("The group has no offset to reset there. Choose another topic or partition."));
+        return Err(Kind::Invalid
+            .error("The group has no offset to reset there. Name a topic, or another partition."));
     }
     Ok(json!({"changes": changes, "memberCount": group.members.len()}))
 }
@@ -71,18 +78,23 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
     let id = &group.id;
     if !group.members.is_empty() {
         let members = counted(group.members.len(), "member");
-        return Err(Kind::Conflict.error(format!("Group {id} has {members}. Stop its consumers, and preview again.")));
+        return Err(
+            Kind::Conflict.error(format!("Group {id} has {members}. Stop its consumers, and preview again."))
+        );
     }
     let committed = call.client.fetch_offsets(id, None).await?;
     let mut offsets = BTreeMap::<TopicPartition, OffsetCommit>::new();
     for change in changes {
         let at = TopicPartition::new(change.topic, PartitionIndex(change.partition));
         if committed.get(&at).map(|it| it.offset.to_string()) != change.from {
-            let message = format!("The offset of {at} has changed since the preview. Nothing was reset; preview again.");
+            let message = format!(
+                "The offset of {at} has changed since the preview. Nothing was reset; preview again."
+            );
             return Err(Kind::Conflict.error(message));
         }
         let offset = change.to.parse().ok().filter(|offset| *offset >= 0);
-        let offset = offset.ok_or_else(|| Kind::Invalid.error(format!("The new offset of {at} is not valid.")))?;
+        let offset =
+            offset.ok_or_else(|| Kind::Invalid.error(format!("The new offset of {at} is not valid.")))?;
         offsets.insert(at, Offset(offset).into());
     }
     let outcomes = call.client.commit_offsets(id, &offsets).await;
@@ -94,5 +106,9 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
         return Ok(json!({"count": done}));
     };
     let error = needing(format!("Read on group {id} and on topic {}", at.topic))(error);
-    Err(error.kind.error(format!("{done} of {} were reset. {}", counted(offsets.len(), "offset"), error.message)))
+    Err(error.kind.error(format!(
+        "{done} of {} were reset. {}",
+        counted(offsets.len(), "offset"),
+        error.message
+    )))
 }

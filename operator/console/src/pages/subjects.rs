@@ -48,7 +48,8 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     );
     let (versions, stored) = (versions?, stored?);
     let references = stored.references.iter();
-    let references = references.map(|it| json!({"name": it.name, "subject": it.subject, "version": it.version}));
+    let references =
+        references.map(|it| json!({"name": it.name, "subject": it.subject, "version": it.version}));
     Ok(json!({
         "versions": versions,
         "version": stored.version,

@@ -39,8 +39,14 @@ pub async fn create(call: &Call<'_>) -> Result<Value> {
     let Creation { name, partitions, replicas } = parse_body(&call.body)?;
     model::validate_topic_name(&name).map_err(|error| Kind::Invalid.error(error.to_string()))?;
     require_unowned(call, &name).await?;
-    let topic = CreateTopic { name: name.clone(), partition_count: partitions, replication_factor: replicas, ..Default::default() };
-    only(call.client.create_topics(&[topic], false).await).map_err(needing(format!("Create on topic {name}")))?;
+    let topic = CreateTopic {
+        name: name.clone(),
+        partition_count: partitions,
+        replication_factor: replicas,
+        ..Default::default()
+    };
+    only(call.client.create_topics(&[topic], false).await)
+        .map_err(needing(format!("Create on topic {name}")))?;
     wait_until(call, |metadata| metadata.topics.contains_key(&name)).await;
     call.record_change("created a topic", &name);
     Ok(json!({}))
@@ -50,7 +56,8 @@ pub async fn set_config(call: &Call<'_>) -> Result<Value> {
     let (Setting { key, value }, name) = (parse_body(&call.body)?, &call.topic().await?.name);
     require_unowned(call, name).await?;
     let op = if value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
-    let changes = BTreeMap::from([(ConfigResource::topic(name), vec![AlterConfig { name: key.clone(), op, value }])]);
+    let changes =
+        BTreeMap::from([(ConfigResource::topic(name), vec![AlterConfig { name: key.clone(), op, value }])]);
     let outcomes = call.client.incremental_alter_configs(&changes, false).await;
     only(outcomes).map_err(needing(format!("AlterConfigs on topic {name}")))?;
     call.record_change("changed a topic's config", &format!("{name} {key}"));
@@ -60,7 +67,8 @@ pub async fn set_config(call: &Call<'_>) -> Result<Value> {
 pub async fn delete(call: &Call<'_>) -> Result<Value> {
     let (Deletion { confirmation }, name) = (parse_body(&call.body)?, &call.topic().await?.name);
     if confirmation != *name {
-        return Err(Kind::Invalid.error(format!("Type {name} to confirm that the topic and its records are deleted.")));
+        return Err(Kind::Invalid
+            .error(format!("Type {name} to confirm that the topic and its records are deleted.")));
     }
     require_unowned(call, name).await?;
     let outcomes = call.client.delete_topics(std::slice::from_ref(name)).await;

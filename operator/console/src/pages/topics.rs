@@ -46,14 +46,22 @@ fn readers(snapshot: &Snapshot) -> Readers<'_> {
     readers
 }
 
-fn summary<'a>(snapshot: &Snapshot, topic: &'a Topic, readers: &Readers<'_>, rates: &BTreeMap<String, f64>) -> Summary<'a> {
-    let partitions: Vec<_> = topic.partitions.iter().map(|it| (TopicPartition::new(&topic.name, it.index), it)).collect();
+fn summary<'a>(
+    snapshot: &Snapshot,
+    topic: &'a Topic,
+    readers: &Readers<'_>,
+    rates: &BTreeMap<String, f64>,
+) -> Summary<'a> {
+    let partitions: Vec<_> =
+        topic.partitions.iter().map(|it| (TopicPartition::new(&topic.name, it.index), it)).collect();
     Summary {
         name: &topic.name,
         partition_count: partitions.len(),
         replicas: topic.partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(0),
         health: partitions.iter().map(|(at, it)| snapshot.health(at, it)).max(),
-        records: total(partitions.iter().map(|(at, _)| snapshot.ranges.get(at).map(|it| it.end.0 - it.start.0))),
+        records: total(
+            partitions.iter().map(|(at, _)| snapshot.ranges.get(at).map(|it| it.end.0 - it.start.0)),
+        ),
         bytes: total(partitions.iter().map(|(at, it)| snapshot.size(at, it.leader))),
         rate: rates.get(&topic.name).copied(),
         lag: readers.get(topic.name.as_str()).and_then(|groups| groups.first()?.1),
@@ -65,10 +73,12 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     let snapshot = call.snapshot().await?;
     let (owners, readers) = (TopicOwners::read(call, &snapshot, false).await, readers(&snapshot));
     let (selects, rates) = (call.selector(), call.session.snapshots.history.lock().rates.clone());
-    let is_hidden = |name: &str| call.text("internal").is_empty() && admin::state_topics::contents(name).is_some();
+    let is_hidden =
+        |name: &str| call.text("internal").is_empty() && admin::state_topics::contents(name).is_some();
     let topics = snapshot.metadata.topics.values().filter(|topic| selects(&topic.name));
     let (hidden, topics): (Vec<_>, Vec<_>) = topics.partition(|topic| is_hidden(&topic.name));
-    let mut topics: Vec<Summary<'_>> = topics.into_iter().map(|it| summary(&snapshot, it, &readers, &rates)).collect();
+    let mut topics: Vec<Summary<'_>> =
+        topics.into_iter().map(|it| summary(&snapshot, it, &readers, &rates)).collect();
     let key = |topic: &Summary<'_>| match call.text("sort") {
         "partitions" => Some(topic.partition_count as i64),
         "health" => topic.health.map(|health| health as i64),
@@ -106,7 +116,8 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     value["groups"] = json!(readers.get(name).map_or(&[][..], Vec::as_slice));
     value["hasRegistry"] = json!(call.target.registry.is_some());
     value["isKubernetes"] = json!(call.resources().is_some_and(|(resources, _)| resources.is_kubernetes()));
-    value["partitions"] = call.page(&topic.partitions, |it| partition(&snapshot, &TopicPartition::new(name, it.index), it));
+    value["partitions"] =
+        call.page(&topic.partitions, |it| partition(&snapshot, &TopicPartition::new(name, it.index), it));
     Ok(value)
 }
 

@@ -18,7 +18,9 @@ impl std::str::FromStr for Cursor {
             partition.parse().ok().zip(offset.parse().ok())
         };
         let entries: Option<_> = text.split_terminator(',').map(entry).collect();
-        entries.map(Self).ok_or_else(|| Kind::Invalid.error("The position of the search is not valid. Search again."))
+        entries
+            .map(Self)
+            .ok_or_else(|| Kind::Invalid.error("The position of the search is not valid. Search again."))
     }
 }
 

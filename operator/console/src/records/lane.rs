@@ -148,9 +148,11 @@ impl<T> Lane<T> {
     /// Takes the result of the fetch at [`Lane::next_fetch`], and keeps at most `matches_max` matches.
     pub fn add(&mut self, chunk: Chunk<T>, matches_max: usize) {
         let Some(mut window) = self.window.take() else {
-            let last = chunk.matches.last().filter(|_| chunk.has_more).map(|it| (it.offset.plus(1), it.timestamp));
+            let last =
+                chunk.matches.last().filter(|_| chunk.has_more).map(|it| (it.offset.plus(1), it.timestamp));
             self.frontier = last.map_or(chunk.next, |(next, _)| next).clamp(self.frontier, self.range.end);
-            self.frontier_time = last.map(|(_, time)| time).or(chunk.times.map(|(_, last)| last)).or(self.frontier_time);
+            self.frontier_time =
+                last.map(|(_, time)| time).or(chunk.times.map(|(_, last)| last)).or(self.frontier_time);
             return self.pending.extend(chunk.matches);
         };
         window.next = chunk.next.max(window.next);
@@ -163,7 +165,8 @@ impl<T> Lane<T> {
         if window.next >= self.frontier {
             self.finish(window);
         } else if window.bytes > WINDOW_BYTES_MAX {
-            (self.window_size, self.dense_end) = (Some(((window.next.0 - window.start.0) / 2).max(1)), Some(window.next));
+            (self.window_size, self.dense_end) =
+                (Some(((window.next.0 - window.start.0) / 2).max(1)), Some(window.next));
         } else {
             self.window = Some(window);
         }
@@ -172,7 +175,8 @@ impl<T> Lane<T> {
     fn finish(&mut self, window: Window<T>) {
         let oldest = window.matches.front().filter(|_| window.has_dropped);
         self.frontier = oldest.map_or(window.start, |oldest| oldest.offset);
-        self.frontier_time = oldest.map(|oldest| oldest.timestamp).or(window.first_time).or(self.frontier_time);
+        self.frontier_time =
+            oldest.map(|oldest| oldest.timestamp).or(window.first_time).or(self.frontier_time);
         if !window.has_dropped && (window.first_time.is_none() || window.bytes < WINDOW_BYTES_MIN) {
             self.window_size = self.window_size.map(|size| size.saturating_mul(GROWTH));
         }
@@ -182,7 +186,10 @@ impl<T> Lane<T> {
 
 /// The lane whose first pending match comes next, and the rank of that match.
 pub fn next_in_order<T>(lanes: &[Lane<T>]) -> Option<(usize, i128)> {
-    let heads = lanes.iter().enumerate().filter_map(|(index, lane)| Some((index, lane.rank(lane.pending.front()?.timestamp))));
+    let heads = lanes
+        .iter()
+        .enumerate()
+        .filter_map(|(index, lane)| Some((index, lane.rank(lane.pending.front()?.timestamp))));
     heads.min_by_key(|(_, rank)| *rank)
 }
 

@@ -51,14 +51,17 @@ pub async fn run(
         }
         let is_spent = started.elapsed() > STEP_TIME || found.bytes > STEP_BYTES;
         let has_progressed = lanes.iter().any(|lane| lane.scanned() > 0);
-        let mut blocking: Vec<_> = lanes.iter_mut().filter(|lane| lane.blocks(next.map(|(_, rank)| rank))).collect();
+        let mut blocking: Vec<_> =
+            lanes.iter_mut().filter(|lane| lane.blocks(next.map(|(_, rank)| rank))).collect();
         if blocking.is_empty() || found.records.len() == limit || is_over || is_spent && has_progressed {
             return Ok(found);
         }
         let share = (2 * limit / blocking.len()).clamp(2, limit.max(2));
-        let offsets: BTreeMap<_, _> = blocking.iter_mut().map(|lane| (lane.at.clone(), lane.next_fetch(share))).collect();
+        let offsets: BTreeMap<_, _> =
+            blocking.iter_mut().map(|lane| (lane.at.clone(), lane.next_fetch(share))).collect();
         let bytes = (FETCH_BYTES / blocking.len()).clamp(16 << 10, 512 << 10) as i32;
-        let mut outcomes: BTreeMap<_, _> = client.fetch_each_up_to(isolation, &offsets, bytes).await.into_iter().collect();
+        let mut outcomes: BTreeMap<_, _> =
+            client.fetch_each_up_to(isolation, &offsets, bytes).await.into_iter().collect();
         let fetched_bytes: usize = outcomes.values().flatten().map(|fetched| fetched.bytes.len()).sum();
         found.bytes += fetched_bytes;
         // A throttled fetch is empty, which must not be taken for the end of the log.
@@ -75,7 +78,8 @@ pub async fn run(
             match chunk.map_err(Error::from) {
                 Ok(_) if empty_rounds > EMPTY_ROUNDS_MAX => {
                     let offset = offsets[&lane.at];
-                    lane.failure = Some(format!("its leader returns nothing at offset {offset}; a quota may apply."));
+                    lane.failure =
+                        Some(format!("its leader returns nothing at offset {offset}; a quota may apply."));
                 }
                 Ok(chunk) => lane.add(chunk, share),
                 Err(error) if error.kind == Kind::Denied => {
@@ -118,7 +122,11 @@ async fn read(
     let mut matches = Vec::new();
     for record in kept {
         let (offset, timestamp) = (record.offset, record.timestamp.0);
-        matches.push(Match { offset, timestamp, item: reader.decode(record).await.json(lane.at.partition.0, PREVIEW_BYTES) });
+        matches.push(Match {
+            offset,
+            timestamp,
+            item: reader.decode(record).await.json(lane.at.partition.0, PREVIEW_BYTES),
+        });
     }
     Ok(Chunk { matches, has_more, times, next: fetched.next_offset, bytes: fetched.bytes.len() })
 }

@@ -31,11 +31,14 @@ impl Filter {
         }
         let parts = ["key", "value", "headers"].map(|name| part.is_empty() || part == name);
         if parts == [false; 3] {
-            return Err(Kind::Invalid.error("A filter applies to the key, the value, the headers, or all of them."));
+            return Err(
+                Kind::Invalid.error("A filter applies to the key, the value, the headers, or all of them.")
+            );
         }
         let pattern = if is_regex { text.to_owned() } else { regex::escape(text) };
         let pattern = RegexBuilder::new(&pattern).case_insensitive(!is_regex).size_limit(1 << 20).build();
-        let pattern = pattern.map_err(|error| Kind::Invalid.error(format!("The filter is not valid: {error}")))?;
+        let pattern =
+            pattern.map_err(|error| Kind::Invalid.error(format!("The filter is not valid: {error}")))?;
         Ok((!text.is_empty()).then_some(Self { pattern, parts }))
     }
 }
@@ -79,11 +82,18 @@ impl Reader {
         let Some(parts) = self.filter.as_ref().map(|filter| filter.parts) else { return true };
         for index in (0..2).filter(|index| parts[*index]) {
             let part = self.part(record, index).await;
-            if part.decoded.as_ref().map(String::as_bytes).or(part.bytes.as_deref()).is_some_and(|it| self.finds(it)) {
+            if part
+                .decoded
+                .as_ref()
+                .map(String::as_bytes)
+                .or(part.bytes.as_deref())
+                .is_some_and(|it| self.finds(it))
+            {
                 return true;
             }
         }
-        let mut texts = record.headers.iter().flat_map(|header| [Some(&header.key), header.value.as_ref()]).flatten();
+        let mut texts =
+            record.headers.iter().flat_map(|header| [Some(&header.key), header.value.as_ref()]).flatten();
         parts[2] && texts.any(|text| self.finds(text))
     }
 
@@ -112,11 +122,13 @@ impl Reader {
                 Err(error) => part.problem = Some(format!("It does not match schema {}: {error}", framed.id)),
             },
             Err(error) if matches!(error.kind, Kind::NotFound | Kind::Invalid) => {
-                let problem = format!("It seems to have schema {}, which cannot be used: {}", framed.id, error.message);
+                let problem =
+                    format!("It seems to have schema {}, which cannot be used: {}", framed.id, error.message);
                 part.problem = Some(self.unusable.entry(framed.id).or_insert(problem).clone());
             }
             Err(error) => {
-                self.registry_failure = Some(format!("Records are shown and filtered undecoded. {}", error.message));
+                self.registry_failure =
+                    Some(format!("Records are shown and filtered undecoded. {}", error.message));
             }
         }
         part
@@ -129,7 +141,10 @@ impl Shown {
         let all = &self.record.headers;
         let header_bytes = (bytes_max / all.len().clamp(1, HEADERS_MAX)).max(64);
         let headers = all.iter().take(HEADERS_MAX.min(bytes_max / 64)).map(|header| {
-            json!([shorten(&header.key, header_bytes), header.value.as_ref().map(|it| shorten(it, header_bytes))])
+            json!([
+                shorten(&header.key, header_bytes),
+                header.value.as_ref().map(|it| shorten(it, header_bytes))
+            ])
         });
         json!({
             "partition": partition,
@@ -164,10 +179,13 @@ fn shorten(bytes: &[u8], bytes_max: usize) -> Value {
         }
         text => text.ok(),
     };
-    match text.filter(|text| !text.contains(|it: char| it.is_ascii_control() && !matches!(it, '\t' | '\n' | '\r'))) {
+    match text
+        .filter(|text| !text.contains(|it: char| it.is_ascii_control() && !matches!(it, '\t' | '\n' | '\r')))
+    {
         Some(text) => json!({"text": text, "isBinary": false, "isCut": text.len() < bytes.len()}),
         None => {
-            let pairs: Vec<String> = bytes.iter().take(bytes_max / 3).map(|byte| format!("{byte:02x}")).collect();
+            let pairs: Vec<String> =
+                bytes.iter().take(bytes_max / 3).map(|byte| format!("{byte:02x}")).collect();
             json!({"text": pairs.join(" "), "isBinary": true, "isCut": pairs.len() < bytes.len()})
         }
     }
@@ -193,6 +211,9 @@ mod tests {
         assert!(finds("É.(", false, "xé.(") && !finds("a.c", false, "abc"));
         assert!(finds("^a.c$", true, "abc") && !finds("A", true, "a"));
         assert!(Filter::new("(", "", true).is_err() && Filter::new("a", "offset", false).is_err());
-        assert!(Filter::new(&"x".repeat(1025), "", false).is_err() && Filter::new("", "", false).unwrap().is_none());
+        assert!(
+            Filter::new(&"x".repeat(1025), "", false).is_err()
+                && Filter::new("", "", false).unwrap().is_none()
+        );
     }
 }

@@ -45,7 +45,8 @@ impl ApiServer {
             .finish();
         let policy = TlsPolicy { client_auth: ClientAuth::None, checks_names: true };
         let tls = TlsSettings::from_files(None, Some(Path::new(ACCOUNT).join("ca.crt")), policy);
-        let endpoint = Endpoint::parse(&format!("{}/{group}/{scope}{}?{query}", self.url, kind.plural()), tls)?;
+        let endpoint =
+            Endpoint::parse(&format!("{}/{group}/{scope}{}?{query}", self.url, kind.plural()), tls)?;
         // The kubelet replaces the token before it expires.
         let token = std::fs::read_to_string(Path::new(ACCOUNT).join("token"));
         let token = token.map_err(|error| format!("cannot read {ACCOUNT}/token: {error}"))?;

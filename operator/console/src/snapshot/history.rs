@@ -64,12 +64,14 @@ impl History {
             let lags: Vec<_> = groups.iter().map(|group| (&group.listed.id, now.group_lag(group))).collect();
             point.lag = total(lags.iter().map(|(_, lag)| *lag));
             if lags.len() <= GROUPS_MAX {
-                point.group_lags = lags.into_iter().filter_map(|(id, lag)| Some((id.clone(), lag?))).collect();
+                point.group_lags =
+                    lags.into_iter().filter_map(|(id, lag)| Some((id.clone(), lag?))).collect();
             }
         }
         self.rates.clear();
         let last = self.last.replace(Arc::clone(now));
-        if let Some((last, elapsed_ms)) = last.zip(elapsed_ms.filter(|it| (1..=INTERVAL_MS_MAX).contains(it))) {
+        if let Some((last, elapsed_ms)) = last.zip(elapsed_ms.filter(|it| (1..=INTERVAL_MS_MAX).contains(it)))
+        {
             self.measure(&last, now, elapsed_ms as f64 / 1000.0, &mut point);
         }
         self.points.push_back(point);
@@ -80,7 +82,8 @@ impl History {
         for (at, partition) in now.partitions() {
             // A topic that was created again has unrelated offsets.
             let id = |snapshot: &Snapshot| snapshot.metadata.topics.get(&at.topic).map(|topic| topic.id);
-            let Some((from, to)) = last.ranges.get(&at).zip(now.ranges.get(&at)).filter(|_| id(last) == id(now))
+            let Some((from, to)) =
+                last.ranges.get(&at).zip(now.ranges.get(&at)).filter(|_| id(last) == id(now))
             else {
                 continue;
             };

@@ -65,7 +65,9 @@ async fn within<T>(
 ) -> Result<T> {
     let Ok(result) = tokio::time::timeout(PART_TIME_MAX, call).await else {
         let cause = client.last_retried_error().map(|error| format!(": {error}")).unwrap_or_default();
-        return Err(Kind::Unavailable.error(format!("No broker returned {what} within {PART_TIME_MAX:?}{cause}")));
+        return Err(
+            Kind::Unavailable.error(format!("No broker returned {what} within {PART_TIME_MAX:?}{cause}"))
+        );
     };
     result.map_err(convert)
 }
@@ -100,7 +102,9 @@ pub async fn offsets(
             by_leader.entry(leader).or_default().insert(at.clone(), spec);
         }
     }
-    let calls = by_leader.values().map(|specs| tokio::time::timeout(PART_TIME_MAX, client.list_offsets(specs, isolation)));
+    let calls = by_leader
+        .values()
+        .map(|specs| tokio::time::timeout(PART_TIME_MAX, client.list_offsets(specs, isolation)));
     let outcomes = join_all(calls).await.into_iter().flatten().flatten();
     outcomes.filter_map(|(at, listed)| Some((at, listed.ok()?.offset))).collect()
 }
@@ -120,10 +124,13 @@ async fn min_isr(client: &Client<Machine>, metadata: &Metadata) -> BTreeMap<Stri
         .collect();
     let resources: Vec<ConfigResource> = names.into_iter().map(ConfigResource::topic).collect();
     let keys = ["min.insync.replicas".to_owned()];
-    let described = tokio::time::timeout(PART_TIME_MAX, client.describe_configs(&resources, Some(&keys), false));
+    let described =
+        tokio::time::timeout(PART_TIME_MAX, client.describe_configs(&resources, Some(&keys), false));
     let described = described.await.unwrap_or_default().into_iter();
     described
-        .filter_map(|(topic, entries)| Some((topic.name, entries.ok()?.first()?.value.as_ref()?.parse().ok()?)))
+        .filter_map(|(topic, entries)| {
+            Some((topic.name, entries.ok()?.first()?.value.as_ref()?.parse().ok()?))
+        })
         .collect()
 }
 
@@ -133,7 +140,8 @@ async fn groups(client: &Client<Machine>) -> Result<Vec<Group>> {
     let with_offsets = |listed: client::ListedGroup| async move {
         let mut committed = None;
         if tokio::time::Instant::now() < deadline
-            && let Ok(Ok(offsets)) = tokio::time::timeout_at(deadline, client.fetch_offsets(&listed.id, None)).await
+            && let Ok(Ok(offsets)) =
+                tokio::time::timeout_at(deadline, client.fetch_offsets(&listed.id, None)).await
         {
             committed = Some(offsets.into_iter().map(|(at, commit)| (at, commit.offset)).collect());
         }

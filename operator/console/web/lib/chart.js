@@ -39,7 +39,7 @@ export function chart(title, samples, format, whenEmpty = "Measuring…") {
   const lines = runs(samples);
   const known = lines.flat();
   const end = samples.at(-1)?.timeMs ?? 0;
-  const start = Math.min(known[0]?.timeMs ?? end, end - SPAN_MS_MIN);
+  const start = Math.min(samples[0]?.timeMs ?? end, end - SPAN_MS_MIN);
   const peak = Math.max(0, ...known.map((sample) => sample.value ?? 0));
   /** @type {(sample: Sample) => string} */
   const x = (sample) => (((sample.timeMs - start) / (end - start)) * WIDTH).toFixed(1);

@@ -90,7 +90,7 @@ export function groupPage(view, id) {
     if (tab === "reset" && !body.hasChildNodes()) body.append(resetTab(view, id, group.topics));
     const summary = facts([
       ["State", groupBadge(group.state)],
-      ["Lag", number(group.lag)],
+      ["Lag", number(group.partitions.count > 0 ? group.lag : null)],
       ["Members", number(group.memberCount)],
       ["Protocol", group.kind],
       ["Assignor", group.assignor || UNKNOWN],

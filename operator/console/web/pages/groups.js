@@ -35,7 +35,7 @@ function render(view, groups) {
       { title: "State", sort: "state", cell: (group) => groupBadge(group.state) },
       { title: "Type", cell: ({ kind, protocol }) => [kind, protocol && protocol !== "consumer" && muted(` ${protocol}`)] },
       { title: "Topics", style: "name", cell: topics },
-      { title: "Lag", style: "number", sort: "lag", cell: (group) => number(group.lag) },
+      { title: "Lag", style: "number", sort: "lag", cell: (group) => number(group.topicCount > 0 ? group.lag : null) },
     ],
     groups,
     "group",

@@ -96,8 +96,8 @@ function linkCard(view, { owner, report, resource, failure }) {
     (report || isMeasured) && summary,
     figures?.problems.map(problemNotice("bad")),
     unlisted > 0 && muted(`${unlisted} more problems are not listed.`),
-    figures?.warnings.map(problemNotice("warning")),
     report && details(view, report),
+    figures?.warnings.map(problemNotice("warning")),
     resource && !resource.isTarget && h("p", {}, muted("Each topic's lag, and the workers' problems, are on the target: "), sideLink(resource.target)),
   );
 }

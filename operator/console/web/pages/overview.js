@@ -44,10 +44,12 @@ function inProgress(view, { operator, reassigning }) {
 }
 
 /**
- * @param {Point[]} history
+ * @param {Point[]} points
  * @returns {Content}
  */
-function charts(history) {
+function charts(points) {
+  // The time before the first record says nothing.
+  const history = points.slice(Math.max(0, points.findIndex((point) => !point.isEstimate || point.records) - 1));
   /** @type {(key: "bytes" | "lag") => {timeMs: number, value: Figure}[]} */
   const series = (key) => history.map((point) => ({ timeMs: point.timeMs, value: point[key] }));
   /** @type {(format: (value: Figure) => string) => (value: Figure) => string} */

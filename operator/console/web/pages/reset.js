@@ -71,14 +71,15 @@ function render(view, group, { changes, memberCount }, place) {
  */
 export function resetTab(view, group, topics) {
   const { query } = view;
-  const topic = select([["", "All with offsets"], ...topics.map((name) => /** @type {[string, string]} */ ([name, name]))], query.topic);
+  const topic = h("input", { list: "topics", placeholder: "all with offsets", autocomplete: "off", value: query.topic });
+  const known = h("datalist", { id: "topics" }, topics.map((value) => h("option", { value })));
   const partition = h("input", { type: "number", min: 0, placeholder: "all", value: query.partition });
   const to = select([["earliest", "The start"], ["latest", "The end"], ["time", "A time"], ["offset", "An offset"], ["shift", "A shift"]], query.to);
   const at = positionField(to, { time: "Local time", offset: "Offset", shift: "Offsets; negative goes back" }, query.at ?? "");
   const place = h("div", { tabindex: -1 });
   let edits = 0;
   const preview = async () => {
-    const [parameters, before] = [{ topic: topic.value, partition: partition.value, to: to.value, at: at.value() }, edits];
+    const [parameters, before] = [{ topic: topic.value.trim(), partition: partition.value, to: to.value, at: at.value() }, edits];
     fill(place);
     view.change(parameters, "replaceState");
     const shown = /** @type {Preview} */ (await view.call("reset-preview", { ...parameters, group }, {}));
@@ -90,5 +91,5 @@ export function resetTab(view, group, topics) {
     fill(place);
   });
   if (query.to) queueMicrotask(() => controls.requestSubmit());
-  return h("div", { class: "stack" }, controls, place);
+  return h("div", { class: "stack" }, controls, known, place);
 }

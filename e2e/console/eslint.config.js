@@ -1,0 +1,23 @@
+// Run from the repository's root, so that it covers the pages too.
+
+import { createRequire } from "node:module";
+
+const require = createRequire(`${process.env.OTTLA_NODE}/`);
+const globals = require("globals");
+
+export default [
+  require("@eslint/js").configs.recommended,
+  {
+    files: ["operator/console/web/**"],
+    languageOptions: { globals: globals.browser },
+    rules: {
+      eqeqeq: "error",
+      "no-eval": "error",
+      "no-restricted-properties": [
+        "error",
+        ...["innerHTML", "outerHTML", "insertAdjacentHTML"].map((property) => ({ property, message: "Build elements with h()." })),
+      ],
+    },
+  },
+  { files: ["e2e/console/**"], languageOptions: { globals: globals.node } },
+];

@@ -1,0 +1,122 @@
+// Starts clusters and Chromium for the tests. OTTLA is the program, CHROMIUM the browser, and OTTLA_NODE the folder in
+// which `npm ci` has run.
+
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { after } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+
+const { OTTLA, CHROMIUM, OTTLA_NODE } = process.env;
+const require = createRequire(`${OTTLA_NODE}/`);
+const LIMIT_MS = 40000;
+export const scratch = mkdtempSync(join(tmpdir(), "ottla-console-"));
+const children = [];
+
+const browser = await require("playwright-core").chromium.launch({
+  executablePath: CHROMIUM,
+  args: ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update", "--disable-sync"],
+});
+
+after(async () => {
+  await browser.close();
+  await Promise.all(children.map(stop));
+  rmSync(scratch, { recursive: true });
+});
+
+export async function stop(child) {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  child.kill("SIGINT");
+  await once(child, "exit");
+}
+
+/** Starts a command of `ottla` that keeps running. */
+export function start(args, stdout = "ignore") {
+  const child = spawn(OTTLA, args, { stdio: ["pipe", stdout, "inherit"] });
+  children.push(child);
+  return child;
+}
+
+/** Starts a command that prints one line of JSON when it is ready. */
+export async function serve(...args) {
+  const child = start([...args, "-o", "json"], "pipe");
+  for await (const line of createInterface({ input: child.stdout })) return { ...JSON.parse(line), child };
+  throw new Error(`ottla ${args.join(" ")} exited before it was ready`);
+}
+
+export function up(manifest) {
+  const data = mkdtempSync(join(scratch, "up-"));
+  return serve("up", "-f", new URL(manifest, import.meta.url).pathname, "--data-dir", data, "--free-ports");
+}
+
+export function ottla(args, input = "") {
+  return execFileSync(OTTLA, args, { input, encoding: "utf8", stdio: "pipe", maxBuffer: 1 << 28 });
+}
+
+export function file(name, content) {
+  writeFileSync(join(scratch, name), content);
+  return join(scratch, name);
+}
+
+/** Repeats `check` until it does not throw. */
+export async function eventually(check) {
+  for (const deadline = Date.now() + LIMIT_MS; ; await sleep(100)) {
+    try {
+      return await check();
+    } catch (error) {
+      if (Date.now() > deadline) throw error;
+    }
+  }
+}
+
+/** A page in a browser profile of its own. A script error, a blocked resource or a request elsewhere fails the test. */
+export async function visit(test, url, options = {}) {
+  const context = await browser.newContext({ viewport: { width: 1360, height: 860 }, ...options });
+  const [page, faults] = [await context.newPage(), []];
+  page.setDefaultTimeout(LIMIT_MS);
+  page.on("pageerror", (error) => faults.push(error.stack));
+  page.on("dialog", (dialog) => faults.push(`a script opened the dialog ${dialog.message()}`));
+  page.on("console", (line) => /Content Security Policy|Trusted/.test(line.text()) && faults.push(line.text()));
+  page.on("request", (request) => request.url().startsWith(new URL(url).origin) || faults.push(request.url()));
+  test.after(async () => {
+    await context.close();
+    assert.deepEqual(faults, []);
+  });
+  await page.goto(url);
+  return page;
+}
+
+/** Waits until the page shows a text. */
+export async function shows(page, text) {
+  try {
+    await page.locator("main").getByText(text).filter({ visible: true }).first().waitFor();
+  } catch {
+    assert.fail(`${page.url()} does not show ${text}, but:\n${(await page.locator("main").innerText()).slice(0, 3000)}`);
+  }
+}
+
+/** The texts of a column of the page's tables, counted from 1. */
+export const column = (page, number) => page.locator(`tbody td:nth-child(${number})`).allInnerTexts();
+
+/** Checks the page against WCAG's rules, and saves a screenshot if OTTLA_SCREENSHOTS names a folder. */
+export async function inspect(page, name) {
+  if (process.env.OTTLA_SCREENSHOTS) await page.screenshot({ path: join(process.env.OTTLA_SCREENSHOTS, `${name}.png`) });
+  await page.evaluate(require("axe-core").source);
+  const { violations } = await page.evaluate("axe.run({runOnly: ['wcag2a', 'wcag2aa'], preload: false})");
+  assert.deepEqual(violations.map(({ id, nodes }) => `${name}: ${id}: ${nodes[0].html} ${nodes[0].failureSummary}`), []);
+}
+
+/** Makes a request of the pages, and returns its status and body. */
+export async function call(url, name, query, body, headers = {}) {
+  const post = body && { method: "POST", body: JSON.stringify(body) };
+  const response = await fetch(`${url}/api/${name}?${new URLSearchParams(query)}`, {
+    ...post,
+    headers: { "content-type": "application/json", ...headers },
+  });
+  return { status: response.status, headers: response.headers, body: await response.json() };
+}
