@@ -92,3 +92,25 @@ metrics:
     # The labels that Grafana's sidecar selects by. Defaults to {grafana_dashboard: "1"}.
     labels: {}
     annotations: {}
+
+# The web console, for all clusters in the watched namespaces. It shares the operator's image and scheduling.
+console:
+  enabled: false
+  # Lets users produce, reset offsets and change topics that no resource owns, as far as their ACLs allow.
+  allowWrites: false
+  # Shows clusters whose listeners have no authentication to everyone who reaches the console.
+  allowAnonymous: false
+  # Host names under which users reach the console, besides localhost, its Service and ingress.host.
+  hosts: []
+  # A Secret with tls.crt and tls.key. With it, the console serves HTTPS.
+  tlsSecret: ""
+  ingress:
+    # With a host, the chart creates an Ingress.
+    host: ""
+    className: ""
+    # The Secret with the certificate of the host. Required, because users send passwords.
+    tlsSecret: ""
+    annotations: {}
+  resources:
+    requests: {cpu: 10m, memory: 64Mi}
+    limits: {cpu: "1", memory: 512Mi}

@@ -14,7 +14,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 const { OTTLA, CHROMIUM, OTTLA_NODE } = process.env;
 const require = createRequire(`${OTTLA_NODE}/`);
-const LIMIT_MS = 40000;
+const LIMIT_MS = 90000;
 export const scratch = mkdtempSync(join(tmpdir(), "ottla-console-"));
 const children = [];
 

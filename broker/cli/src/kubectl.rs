@@ -34,6 +34,16 @@ impl Kubectl {
         self.run_with_stdin(arguments, std::process::Stdio::null()).await
     }
 
+    /// `kubectl` with these options and arguments. Its process is killed when it is dropped.
+    pub fn command(&self, arguments: &[&str]) -> Command {
+        let options = [("--namespace", &self.namespace), ("--context", &self.context)];
+        let options =
+            options.into_iter().filter_map(|(name, value)| Some(format!("{name}={}", value.as_ref()?)));
+        let mut kubectl = Command::new("kubectl");
+        kubectl.args(options).args(arguments).kill_on_drop(true);
+        kubectl
+    }
+
     /// Runs `kubectl get` and returns its JSON.
     pub async fn get(&self, what: &[&str]) -> Result<serde_json::Value, Failure> {
         let output = self.run(&[&["get", "--output=json"], what].concat()).await?;
@@ -51,11 +61,8 @@ impl Kubectl {
         arguments: &[&str],
         stdin: std::process::Stdio,
     ) -> Result<String, Failure> {
-        let options = [("--namespace", &self.namespace), ("--context", &self.context)];
-        let options =
-            options.into_iter().filter_map(|(name, value)| Some(format!("{name}={}", value.as_ref()?)));
-        let mut kubectl = Command::new("kubectl");
-        kubectl.args(options).args(arguments).stdin(stdin).kill_on_drop(true);
+        let mut kubectl = self.command(arguments);
+        kubectl.stdin(stdin);
         let output = tokio::time::timeout(self.request_timeout, kubectl.output()).await.map_err(|_| {
             let (verb, limit) = (arguments.first().unwrap_or(&""), self.request_timeout);
             let message = format!("kubectl {verb} did not finish within --request-timeout {limit:?}");

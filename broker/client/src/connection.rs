@@ -58,6 +58,18 @@ pub struct ConnectionConfig {
     pub response_bytes_max: usize,
     /// How to log in. The connection re-authenticates before its session expires (KIP-368).
     pub sasl: Option<Sasl>,
+    /// How to reach the nodes, if their addresses cannot be connected to directly.
+    pub tunnels: Option<Arc<dyn Tunnels>>,
+}
+
+/// Forwards connections to addresses in another network. TLS then sees the tunnel's host name, not the node's.
+pub trait Tunnels: std::fmt::Debug + Send + Sync {
+    /// The host and port at which a tunnel to this address begins, or why there is none.
+    fn open<'a>(
+        &'a self,
+        host: &'a str,
+        port: u16,
+    ) -> futures::future::BoxFuture<'a, Result<(String, u16), String>>;
 }
 
 impl Default for ConnectionConfig {
@@ -68,6 +80,7 @@ impl Default for ConnectionConfig {
             in_flight_max: 16,
             response_bytes_max: 128 << 20,
             sasl: None,
+            tunnels: None,
         }
     }
 }
@@ -186,7 +199,13 @@ impl<E: Env> Connection<E> {
         config: &ConnectionConfig,
         is_accepted: &AtomicBool,
     ) -> Result<Connection<E>, ClientError> {
-        let conn = env.net().connect(host, port).await.map_err(|error| match error.kind() {
+        let no_tunnel =
+            |reason| ClientError::Connect { address: address.to_string(), reason, is_refused: false };
+        let (host, port) = match &config.tunnels {
+            Some(tunnels) => tunnels.open(host, port).await.map_err(no_tunnel)?,
+            None => (host.to_owned(), port),
+        };
+        let conn = env.net().connect(&host, port).await.map_err(|error| match error.kind() {
             io::ErrorKind::InvalidData => tls_failure(address, &error),
             kind => ClientError::Connect {
                 address: address.to_string(),

@@ -48,6 +48,10 @@ Without access to the cluster, as in `helm template`, only crds.enabled decides.
 
 {{- define "ottla.labels" -}}
 {{ include "ottla.selector" . }}
+{{ include "ottla.releaseLabels" . }}
+{{- end -}}
+
+{{- define "ottla.releaseLabels" -}}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
@@ -69,3 +73,19 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 {{- toYaml $rules }}
 {{- end }}
+
+{{- define "ottla.console.name" -}}
+{{ include "ottla.fullname" . }}-console
+{{- end -}}
+
+{{- /* Network policies open the nodes' internal ports to the name ottla-operator, so the console must not have it. */}}
+{{- define "ottla.console.selector" -}}
+app.kubernetes.io/name: ottla-console
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+ottla.dev/console: {{ include "ottla.fullname" . | quote }}
+{{- end -}}
+
+{{- define "ottla.console.labels" -}}
+{{ include "ottla.console.selector" . }}
+{{ include "ottla.releaseLabels" . }}
+{{- end -}}

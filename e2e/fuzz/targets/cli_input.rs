@@ -1,4 +1,5 @@
-//! What the command line reads: the files of `ottla reassign`, and the lines of `ottla produce`.
+//! What the command line reads: the files of `ottla reassign`, the lines of `ottla produce`, and the cursors
+//! of the console.
 
 #![no_main]
 
@@ -8,6 +9,8 @@ use libfuzzer_sys::fuzz_target;
 use ottla_fuzz::seeds;
 
 // The CLI is a program and cannot be a dependency, so its parsers are compiled in here.
+#[path = "../../../operator/console/src/records/cursor.rs"]
+mod cursor;
 #[allow(dead_code)]
 #[path = "../../../broker/cli/src/reassign/format.rs"]
 mod format;
@@ -29,6 +32,9 @@ fn split(input: &[u8], buffer_bytes: usize) -> (Vec<Vec<u8>>, bool) {
 
 fuzz_target!(init: seeds::cli_input(), |input: &[u8]| {
     assert_eq!(split(input, 3), split(input, 4096));
+    if let Ok(cursor) = String::from_utf8_lossy(input).parse::<cursor::Cursor>() {
+        assert_eq!(cursor.to_string().parse(), Ok(cursor));
+    }
     let Ok(parsed) = text::decode(input).and_then(|text| format::parse(&text)) else { return };
     if let (format::Content::Plan(target), true) = (&parsed.content, parsed.problems.is_empty()) {
         let again = format::parse(&format::print(target).to_string()).expect("what was written can be read");

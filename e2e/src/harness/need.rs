@@ -22,6 +22,8 @@ pub enum Need {
     Openssl,
     /// To test alerts and dashboards.
     Prometheus,
+    /// Node.js, npm and Chromium, to check and test the console's pages.
+    Browser,
     /// To install Traefik from conda-forge.
     Micromamba,
     /// To give nodes network namespaces and disks of their own.
@@ -44,6 +46,7 @@ impl Need {
             Need::Git => "git",
             Need::Openssl => "openssl",
             Need::Prometheus => "Prometheus",
+            Need::Browser => "Node.js, Chromium",
             Need::Micromamba => "micromamba",
             Need::Root => "root",
             Need::Kubernetes => "root, Go, containerd",
@@ -63,6 +66,7 @@ impl Need {
             Need::Git => vec![require::on_path("git", "git")],
             Need::Openssl => vec![require::on_path("openssl", "openssl")],
             Need::Prometheus => vec![require::prometheus()],
+            Need::Browser => vec![require::node(), require::on_path("chromium", "chromium")],
             Need::Micromamba => vec![require::find("micromamba").map(drop).context("install micromamba")],
             Need::Root => vec![require::root().and_then(|()| require::namespace_tools())],
             Need::Kubernetes => {

@@ -55,6 +55,18 @@ pub fn python() -> Result<()> {
     version("python3", probe, hint).map(drop)
 }
 
+/// Node.js 20 or later, with npm.
+pub fn node() -> Result<()> {
+    on_path("node", "nodejs")?;
+    on_path("npm", "npm")?;
+    let hint = "Node.js 20 or later (nodejs.org)";
+    let output = version("node", &["--version"], hint)?;
+    if numbers(&output) < vec![20] {
+        bail!("node is too old, install {hint}: {output}");
+    }
+    Ok(())
+}
+
 /// cmake and C and C++ compilers.
 pub fn cmake() -> Result<()> {
     for (package, program) in [("cmake", "cmake"), ("gcc", "cc"), ("g++", "c++")] {

@@ -2,7 +2,8 @@
 
 use super::Stage;
 use crate::harness::need::Need::{
-    Clippy, Cmake, Cxx, Git, Go, Java, Kubernetes, Micromamba, Openssl, Prometheus, Python, Root, Rustfmt,
+    Browser, Clippy, Cmake, Cxx, Git, Go, Java, Kubernetes, Micromamba, Openssl, Prometheus, Python, Root,
+    Rustfmt,
 };
 
 // Name, typical seconds on two cores, description, needs, function.
@@ -37,6 +38,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("clients", 15, "the newest kafka-clients, franz-go and sarama, and sarama 1.38: produce, consume, offsets", &[Java, Go], super::clients::run),
     Stage::gate("security", 25, "clients and tools over TLS and every SASL mechanism; key and certificate rotation; quotas", &[Java, Go, Python, Openssl], super::security::run),
     Stage::gate("registry", 15, "the schema registry: serializers, franz-go, the API; logins, killed replicas and a standby", &[Python, Go], super::registry::run),
+    Stage::gate("console", 35, "the web console in Chromium: every page, ESLint and tsc; logins, 10,000 topics and outages", &[Browser], super::console::run),
     Stage::gate("mirror", 30, "mirror links from Apache Kafka: offsets, promotion, MirrorMaker 2's formats", &[Java], super::mirror::run),
     Stage::extra("mirror-peers", 240, "mirror links with MirrorMaker 2, Kafka 2.8, Apache Kafka as the target, TLS and killed workers", &[Java], super::mirror_peers::run),
     Stage::extra("compat-librdkafka", 100, "librdkafka's own tests", &[Cmake, Root], super::compat_librdkafka::run),
@@ -63,6 +65,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
     Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
     Stage::extra("registry-kubernetes", 120, "the schema registry of a secured cluster on Kubernetes: users' Secrets, a killed pod, removal", &[Kubernetes], super::registry_kubernetes::run),
+    Stage::extra("console-kubernetes", 150, "the chart's console and ottla console CLUSTER: logins, owners, a rolling restart", &[Kubernetes], super::console_kubernetes::run),
     Stage::extra("pods", 240, "pod templates, quotas, limit ranges and the admission rules of OpenShift", &[Kubernetes], super::pods::run),
     Stage::extra("listeners", 300, "every type of listener with a client outside; changed addresses; network policies", &[Kubernetes, Java, Micromamba], super::listeners::run),
     Stage::extra("gitops", 180, "repeated applies, the chart as a subchart and installed twice, the example fleet", &[Kubernetes], super::gitops::run),

@@ -15,7 +15,8 @@ const PREFIX: &str = "ottla-";
 /// The crates that may name `wire::frame`, besides `wire` itself.
 const FRAME_USERS: [&str; 3] = ["wire", "client", "node"];
 /// The crates that may use `env`'s feature `machine`: the programs and their shared code. The others are given an `Env`.
-const MACHINE_USERS: [&str; 11] = [
+const MACHINE_USERS: [&str; 12] = [
+    "console",
     "registry",
     "registry-client",
     "process",

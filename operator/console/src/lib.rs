@@ -20,6 +20,7 @@ mod target;
 use std::sync::Arc;
 use std::time::Duration;
 
+use client::Tunnels;
 use env::machine::{Machine, Tls};
 use model::properties::Properties;
 use tokio::net::TcpListener;
@@ -44,8 +45,8 @@ pub struct Settings {
     pub requires_login: bool,
     /// The resources. With `properties`, their first `KafkaCluster` describes that cluster.
     pub resources: Option<Box<dyn Source>>,
-    /// Whether the console can reach the internal listeners of a `KafkaCluster`.
-    pub is_inside: bool,
+    /// How a console outside Kubernetes reaches the internal addresses of a `KafkaCluster`.
+    pub tunnels: Option<Arc<dyn Tunnels>>,
     /// Whether a cluster is shown without a login if its listeners have none.
     pub allows_anonymous: bool,
     /// Whether users may produce, reset offsets and change topics, as far as their rights go.
@@ -58,7 +59,7 @@ pub struct Settings {
 pub struct Console {
     given: Option<Target>,
     resources: Option<Resources>,
-    is_inside: bool,
+    tunnels: Option<Arc<dyn Tunnels>>,
     allows_anonymous: bool,
     allows_writes: bool,
     hosts: Hosts,
@@ -88,7 +89,7 @@ impl Console {
         Ok(Self {
             given,
             resources: settings.resources.map(Resources::new),
-            is_inside: settings.is_inside,
+            tunnels: settings.tunnels,
             allows_anonymous: settings.allows_anonymous,
             allows_writes: settings.allows_writes,
             hosts: Hosts { names: settings.hosts, has_any_address: false },
@@ -135,20 +136,18 @@ impl Console {
         let clusters = listed.as_ref().as_ref().map_err(|error| {
             Kind::Unavailable.error(format!("The console {error}. Check its access to Kubernetes."))
         })?;
-        let targets = clusters.iter().map(|cluster| Target::of(cluster, self.is_inside));
-        Ok(match &self.given {
-            Some(given) => {
-                targets.take(1).map(|it| Target { key: it.key, object: it.object, ..given.clone() }).collect()
-            }
-            None => targets.collect(),
-        })
-    }
-}
-
-/// The entry point of the fuzz target: reads `data` as the position of a search.
-#[doc(hidden)]
-pub fn fuzz(data: &[u8]) {
-    if let Ok(cursor) = String::from_utf8_lossy(data).parse::<records::Cursor>() {
-        assert_eq!(cursor.to_string().parse::<records::Cursor>().ok(), Some(cursor));
+        let targets = clusters.iter().map(|cluster| Target::of(cluster, self.tunnels.as_ref()));
+        let mut targets: Vec<Target> = targets.collect();
+        if let Some(given) = &self.given {
+            return Ok(targets
+                .into_iter()
+                .take(1)
+                .map(|it| Target { key: it.key, object: it.object, ..given.clone() })
+                .collect());
+        }
+        for (target, tunnels) in targets.iter_mut().zip(self.tunnels.iter().cycle()) {
+            target.forward_registry(tunnels.as_ref()).await;
+        }
+        Ok(targets)
     }
 }

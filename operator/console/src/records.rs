@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use crate::call::{Call, parse_body, reply};
 use crate::error::{Kind, Result, needing};
 use crate::snapshot;
-pub use cursor::Cursor;
+use cursor::Cursor;
 use lane::{Direction, Lane};
 use text::{Filter, Reader};
 
@@ -47,7 +47,8 @@ fn isolation(call: &Call<'_>) -> IsolationLevel {
 /// One step of a search. `from` is `newest`, `oldest`, `offset`, `time` or `live`.
 pub async fn step(call: &Call<'_>) -> Result<Value> {
     let Step { cursor, limit } = parse_body(&call.body)?;
-    let cursor: Option<Cursor> = cursor.map(|cursor| cursor.parse()).transpose()?;
+    let cursor: Option<Cursor> =
+        cursor.map(|cursor| cursor.parse()).transpose().map_err(|error| Kind::Invalid.error(error))?;
     let filter = Filter::new(call.text("filter"), call.text("in"), !call.text("regex").is_empty())?;
     let (topic, only, isolation) = (call.topic().await?, call.number::<i32>("partition")?, isolation(call));
     let partitions = topic.partitions.iter().filter(|it| only.is_none_or(|only| it.index.0 == only));

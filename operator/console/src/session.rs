@@ -98,6 +98,7 @@ impl Credential {
         };
         config.connection.client_id = properties.client_id.unwrap_or_else(|| "ottla-console".to_owned());
         config.connection.sasl = self.sasl(listener).or(properties.sasl);
+        config.connection.tunnels = listener.tunnels.clone();
         let tls = properties.tls.map(ReloadingTls::open).transpose().map_err(|error| invalid(&error))?;
         Ok(Client::new(tls.map_or_else(|| env.clone(), |tls| env.with_tls(tls.tls())), config)?)
     }

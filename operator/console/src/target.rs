@@ -1,8 +1,11 @@
 //! A cluster that the console shows: its listeners, how users log in there, and its schema registry.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
 
 use admin::objects::{items, text};
+use client::Tunnels;
 use model::properties::Properties;
 use security::sasl::Mechanism;
 use serde::Serialize;
@@ -12,6 +15,10 @@ use serde_json::Value;
 pub type Keys = BTreeMap<String, String>;
 
 pub const BOOTSTRAP: &str = "bootstrap.servers";
+/// Through a tunnel, Kubernetes vouches for the peer's name, and TLS checks only its CA.
+const NAME_CHECK: &str = "ssl.endpoint.identification.algorithm";
+const REGISTRY_URL: &str = "schema.registry.url";
+const TUNNEL_TIME_MAX: Duration = Duration::from_secs(5);
 const PROTOCOL: &str = "security.protocol";
 
 #[derive(Clone)]
@@ -31,6 +38,7 @@ pub struct Listener {
     /// With an `authentication`, they hold no credentials.
     pub keys: Keys,
     pub authentication: Option<Authentication>,
+    pub tunnels: Option<Arc<dyn Tunnels>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,7 +93,7 @@ impl Target {
                 !secrets.iter().any(|start| key.trim_start_matches("schema.registry.").starts_with(start))
             });
             keys.insert(PROTOCOL.to_owned(), transport(protocol.ends_with("SSL")));
-            if keys.get("schema.registry.url").is_some_and(|url| url.contains('@')) {
+            if keys.get(REGISTRY_URL).is_some_and(|url| url.contains('@')) {
                 return Err(
                     "with a login, the URL of the schema registry must not have credentials".to_owned()
                 );
@@ -93,15 +101,15 @@ impl Target {
         }
         Ok(Self {
             key: keys.get(BOOTSTRAP).and_then(|all| all.split(',').next()).unwrap_or_default().to_owned(),
-            registry: keys.get("schema.registry.url").filter(|url| !url.is_empty()).map(|_| keys.clone()),
-            listeners: vec![Listener { keys, authentication }],
+            registry: keys.get(REGISTRY_URL).filter(|url| !url.is_empty()).map(|_| keys.clone()),
+            listeners: vec![Listener { keys, authentication, tunnels: None }],
             object: None,
         })
     }
 
-    /// The cluster of a `KafkaCluster`, by its status. A console `is_inside` Kubernetes prefers internal listeners, and
-    /// any other the external ones.
-    pub fn of(cluster: &Value, is_inside: bool) -> Self {
+    /// The cluster of a `KafkaCluster`, by its status. A console that needs `tunnels` to the internal listeners
+    /// prefers the external ones, and any other the internal ones.
+    pub fn of(cluster: &Value, tunnels: Option<&Arc<dyn Tunnels>>) -> Self {
         let listener = |status: &Value| {
             let spec = items(&cluster["spec"]["listeners"]).iter().find(|it| it["name"] == status["name"])?;
             let authentication = match spec["authentication"]["type"].as_str() {
@@ -112,7 +120,11 @@ impl Target {
             let mut keys = truststore("", &status["certificates"]);
             keys.insert(BOOTSTRAP.to_owned(), status["bootstrap"].as_str()?.to_owned());
             keys.insert(PROTOCOL.to_owned(), transport(text(&status["securityProtocol"]).ends_with("SSL")));
-            Some(((spec["type"] == "internal") == is_inside, Listener { keys, authentication }))
+            let is_internal = spec["type"] == "internal";
+            let is_preferred = is_internal == tunnels.is_none();
+            let tunnels = tunnels.filter(|_| is_internal).cloned();
+            keys.extend(tunnels.as_ref().map(|_| (NAME_CHECK.to_owned(), String::new())));
+            Some((is_preferred, Listener { keys, authentication, tunnels }))
         };
         let mut listeners: Vec<_> =
             items(&cluster["status"]["listeners"]).iter().filter_map(listener).collect();
@@ -132,11 +144,27 @@ impl Target {
         let registry = &cluster["status"]["schemaRegistry"];
         let registry = registry["url"].as_str().map(|url| {
             let mut keys = truststore("schema.registry.", &registry["certificates"]);
-            keys.insert("schema.registry.url".to_owned(), url.to_owned());
+            keys.insert(REGISTRY_URL.to_owned(), url.to_owned());
             keys
         });
         let key = key(text(&cluster["metadata"]["namespace"]), text(&cluster["metadata"]["name"]));
         Self { key, listeners, registry, object: Some(cluster.clone()) }
+    }
+
+    /// Points the registry's URL at a tunnel. Without one it stays as it is, and its calls fail.
+    pub async fn forward_registry(&mut self, tunnels: &dyn Tunnels) {
+        let Some(keys) = &mut self.registry else { return };
+        let Ok(url) = keys[REGISTRY_URL].parse::<hyper::Uri>() else { return };
+        let (Some(scheme), Some(host), Some(port)) = (url.scheme(), url.host(), url.port_u16()) else {
+            return;
+        };
+        match tokio::time::timeout(TUNNEL_TIME_MAX, tunnels.open(host, port)).await {
+            Ok(Ok((host, port))) => {
+                keys.insert(REGISTRY_URL.to_owned(), format!("{scheme}://{host}:{port}"));
+                keys.insert(format!("schema.registry.{NAME_CHECK}"), String::new());
+            }
+            failure => tracing::debug!(?failure, "failed to open a tunnel to the schema registry"),
+        }
     }
 
     /// How users can log in; empty if they do not.
@@ -162,3 +190,6 @@ fn truststore(prefix: &str, certificates: &Value) -> Keys {
     let bundle = items(certificates).iter().map(text).collect::<Vec<_>>().join("\n");
     Keys::from([(format!("{prefix}ssl.truststore.certificates"), bundle)])
 }
+
+#[cfg(test)]
+mod tests;

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
+use std::sync::Arc;
 
 use admin::objects::{items, text};
 use clap::Args;
@@ -10,13 +11,15 @@ use env::machine::Machine;
 use model::properties::{self, Place, Properties};
 use serde_json::Value;
 
+use super::port_forwards::PortForwards;
 use crate::connect::Connect;
 use crate::failure::Failure;
 use crate::kubectl::Kubectl;
 
 #[derive(Debug, Args)]
 pub struct Clusters {
-    /// A KafkaCluster. Without --bootstrap-server and --command-config, the console uses the listeners in its status
+    /// A KafkaCluster. Without --bootstrap-server and --command-config, the console uses its external listeners,
+    /// or else kubectl port-forward
     cluster: Option<String>,
     #[command(flatten)]
     kubectl: Kubectl,
@@ -83,7 +86,7 @@ impl Clusters {
             properties,
             requires_login: self.login,
             resources,
-            is_inside: self.cluster.is_none(),
+            tunnels: self.cluster.as_ref().map(|_| Arc::new(PortForwards::new(self.kubectl.clone())) as _),
             allows_anonymous: false,
             allows_writes: false,
             hosts: Vec::new(),

@@ -3,24 +3,20 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::error::{Error, Kind};
-
 /// Offsets by partition, written as `0:42,1:7`.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Cursor(pub BTreeMap<i32, i64>);
 
 impl std::str::FromStr for Cursor {
-    type Err = Error;
+    type Err = &'static str;
 
-    fn from_str(text: &str) -> Result<Self, Error> {
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
         let entry = |entry: &str| {
             let (partition, offset) = entry.split_once(':')?;
             partition.parse().ok().zip(offset.parse().ok())
         };
         let entries: Option<_> = text.split_terminator(',').map(entry).collect();
-        entries
-            .map(Self)
-            .ok_or_else(|| Kind::Invalid.error("The position of the search is not valid. Search again."))
+        entries.map(Self).ok_or("The position of the search is not valid. Search again.")
     }
 }
 

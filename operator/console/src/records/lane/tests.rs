@@ -72,11 +72,6 @@ proptest! {
         expected.reverse();
         prop_assert_eq!(&search(&log, Direction::Backward, step, usize::MAX).0, &expected);
     }
-
-    #[test]
-    fn any_cursor_is_refused_or_written_back_the_same(text in "[-+0-9:,x]{0,24}") {
-        crate::fuzz(text.as_bytes());
-    }
 }
 
 #[test]

@@ -1,0 +1,64 @@
+//! The stage `console`: lints the pages, and runs the tests of `e2e/console` in headless Chromium.
+
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+
+use crate::harness::context::Context;
+use crate::harness::tally::{Checks, Tally};
+use crate::harness::{cache, process, require};
+
+const LIMIT: Duration = Duration::from_secs(600);
+const SOURCES: &str = "e2e/console";
+
+pub fn run(context: &Context) -> Result<Tally> {
+    // Beside `ottla`, where `up` finds them.
+    context.programs_named(&["ottla-broker", "ottla-registry", "ottla-mirror"])?;
+    let sources = context.root().join(SOURCES);
+    let lock = std::fs::read_to_string(sources.join("package-lock.json")).context("package-lock.json")?;
+    let packages = cache::product("console-packages", &[&lock], |dir| {
+        std::fs::create_dir_all(dir)?;
+        for file in ["package.json", "package-lock.json"] {
+            std::fs::copy(sources.join(file), dir.join(file))?;
+        }
+        finish(
+            "npm",
+            Command::new("npm").current_dir(dir).args(["ci", "--ignore-scripts", "--no-audit", "--no-fund"]),
+        )
+    })?;
+    let node = || {
+        let mut node = Command::new("node");
+        node.current_dir(context.root()).env("OTTLA_NODE", &packages);
+        node
+    };
+    let mut checks = Checks::new();
+    for (name, program, arguments) in [
+        (
+            "ESLint",
+            "eslint/bin/eslint.js",
+            &["--config", "e2e/console/eslint.config.js", "operator/console/web", SOURCES][..],
+        ),
+        ("tsc", "typescript/bin/tsc", &["--checkJs", "--project", SOURCES]),
+    ] {
+        checks.check(
+            name,
+            finish(name, node().arg(packages.join("node_modules").join(program)).args(arguments)),
+        );
+    }
+    let chromium = require::find("chromium").context("chromium is not on the PATH")?;
+    let suites: &[&str] = if context.full() { &["pages", "logins", "hardships"] } else { &["pages"] };
+    for suite in suites {
+        let mut test = node();
+        test.arg("--test-reporter=spec").arg(sources.join(format!("{suite}.test.js")));
+        test.env("OTTLA", context.cli()?)
+            .env("CHROMIUM", &chromium)
+            .env("TMPDIR", context.scratch("console")?);
+        checks.check(suite, finish(suite, test.envs(context.full().then_some(("OTTLA_FULL", "1")))));
+    }
+    Ok(checks.tally())
+}
+
+fn finish(name: &str, command: &mut Command) -> Result<()> {
+    process::run(name, command, LIMIT)?.success(name).map(drop)
+}

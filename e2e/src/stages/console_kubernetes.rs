@@ -1,0 +1,237 @@
+//! The stage `console-kubernetes`: the chart's console, and `ottla console CLUSTER` through kubectl.
+
+use std::process::Command;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+
+use super::scenarios::lab::{LIMIT, Lab, NAMESPACE, text};
+use super::scenarios::runner::{self, INSTALL, Scenario, scenario};
+use super::scenarios::secure::entry;
+use crate::harness::context::Context;
+use crate::harness::process::{self, Process};
+use crate::harness::require;
+use crate::harness::tally::Tally;
+
+const CLUSTER: &str = "kafkacluster/main";
+
+const SCENARIOS: &[Scenario] = &[
+    INSTALL,
+    scenario("the deployed console needs a login, and is read-only", deployed),
+    scenario("with writes and one watched namespace, it leaves owned topics alone", writable),
+    scenario("it shows a plan and the progress of its rolling restart", rolling_restart),
+    scenario("ottla console reaches internal listeners and the registry through kubectl", through_kubectl),
+];
+
+const MANIFEST: &str = "
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: main}
+spec:
+  pools: [{name: nodes, roles: [broker, controller], replicas: 3, storage: {size: 1Gi}}]
+  listeners: [{name: scram, port: 9093, type: internal, tls: true, authentication: {type: scram-sha-512}}]
+  authorization: {type: simple}
+  schemaRegistry: {enabled: true, replicas: 1}
+  changes: {mode: Approve}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: open}
+spec:
+  pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi}}]
+  listeners: [{name: plain, port: 9092, type: internal}]
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaTopic
+metadata: {name: orders}
+spec: {cluster: main, partitions: 3}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaUser
+metadata: {name: admin}
+spec:
+  cluster: main
+  authentication: {type: scram-sha-512}
+  authorization:
+    type: simple
+    acls:
+    - {resource: {type: topic, name: '*'}, operations: [All]}
+    - {resource: {type: cluster}, operations: [Describe]}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaUser
+metadata: {name: guest}
+spec: {cluster: main, authentication: {type: scram-sha-512}}
+";
+
+pub fn run(context: &Context) -> Result<Tally> {
+    require::debian_packages(&[("curl", "/usr/bin/curl")])?;
+    runner::run(context, SCENARIOS)
+}
+
+fn deployed(lab: &Lab) -> Result<()> {
+    lab.apply(MANIFEST)?;
+    lab.install(&[
+        "--set=console.enabled=true",
+        "--set=console.ingress.host=console.example.com,console.ingress.tlsSecret=tls",
+    ])?;
+    for resource in [CLUSTER, "kafkacluster/open", "kafkatopic/orders", "kafkauser/admin", "kafkauser/guest"]
+    {
+        lab.wait_ready(resource)?;
+    }
+    let browser = Browser::at_pod(lab)?;
+    browser.expect("topics", None, "/kind", "login")?;
+    ensure!(
+        text(&browser.call("open", "topics", None)?, "/message").contains("allowAnonymous"),
+        "open is shown"
+    );
+    browser.log_in("guest")?;
+    browser.expect("changes", None, "/operatorFailure/kind", "denied")?;
+    browser.log_in("admin")?;
+    browser.expect("topics", None, "/rows/0/owner/name", "orders")?;
+    browser.expect("users", None, "/rows/0/owner/kind", "KafkaUser")?;
+    browser.expect("produce?topic=orders", Some(record()), "/kind", "refused")
+}
+
+fn writable(lab: &Lab) -> Result<()> {
+    let values = "--set=console.enabled=true,console.allowWrites=true,console.allowAnonymous=true";
+    lab.install(&[values, &format!("--set=watchNamespaces={{{NAMESPACE}}}")])?;
+    let browser = Browser::at_pod(lab)?;
+    ensure!(browser.call("open", "topics", None)?["count"] == 0, "open is not shown");
+    browser.log_in("admin")?;
+    browser.expect("produce?topic=orders", Some(record()), "/offset", "0")?;
+    browser.expect(
+        "delete-topic?topic=orders",
+        Some(json!({"confirmation": "orders"})),
+        "/kind",
+        "conflict",
+    )?;
+    let created = browser.call("main", "create-topic", Some(json!({"name": "scratch"})))?;
+    ensure!(created == json!({}), "{created}");
+    // A resource that adopts a topic protects it at once.
+    let spec = json!({"cluster": "main", "adopt": true});
+    let topic = json!({"apiVersion": "ottla.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": "scratch"}, "spec": spec});
+    lab.apply(&topic.to_string())?;
+    browser.expect(
+        "delete-topic?topic=scratch",
+        Some(json!({"confirmation": "scratch"})),
+        "/kind",
+        "conflict",
+    )
+}
+
+fn rolling_restart(lab: &Lab) -> Result<()> {
+    let browser = Browser::at_pod(lab)?;
+    browser.log_in("admin")?;
+    let patch =
+        json!([{"op": "add", "path": "/spec/pools/0/resources", "value": {"requests": {"memory": "200Mi"}}}]);
+    lab.kubectl(&["patch", CLUSTER, "--type=json", "--patch", &patch.to_string()])?;
+    let wait_for = |what: &str, holds: fn(&[&str]) -> bool| {
+        process::wait_for_slowly(what, LIMIT * 2, || {
+            let changes = browser.call("main", "changes", None)?;
+            let states: Vec<&str> =
+                changes["nodes"].as_array().into_iter().flatten().map(|it| text(it, "/state")).collect();
+            Ok(holds(&states).then(|| changes.clone()))
+        })
+    };
+    let planned = wait_for("all nodes to wait for their restart", |states| states == ["waiting"; 3])?;
+    ensure!(
+        planned["operator"]["needsApproval"] == true && planned["nodes"][0]["reasons"] != json!([]),
+        "{planned}"
+    );
+    lab.kubectl(&[
+        "annotate",
+        CLUSTER,
+        &format!("ottla.dev/approved-plan={}", text(&planned, "/operator/plan/hash")),
+    ])?;
+    wait_for("a node to be restarted before another", |states| {
+        states.contains(&"ready") && states.contains(&"waiting")
+    })?;
+    wait_for("all nodes to be restarted", |states| states == ["ready"; 3]).map(drop)
+}
+
+fn through_kubectl(lab: &Lab) -> Result<()> {
+    let (log, kubectl) = (lab.context.scratch("console")?.join("log"), lab.kubernetes.kubectl_path());
+    let mut command = Command::new(lab.context.cli()?);
+    command.args(["console", "main", "--namespace", NAMESPACE, "--listen=127.0.0.1:0", "--output=json"]);
+    command
+        .env("KUBECONFIG", lab.kubernetes.kubeconfig())
+        .env("PATH", kubectl.parent().context("kubectl has no directory")?);
+    let _console = Process::spawn("ottla console", &mut command, &log)?;
+    let printed: Value = process::wait_for_slowly("the console's URL", LIMIT, || {
+        Ok(std::fs::read_to_string(&log)?.lines().find_map(|line| serde_json::from_str(line).ok()))
+    })?;
+    let browser = Browser::new(lab, text(&printed, "/url").to_owned())?;
+    browser.log_in("admin")?;
+    browser.expect("records?topic=orders", Some(json!({})), "/records/0/value/text", "hello")?;
+    browser.expect("topics", None, "/rows/0/owner/name", "orders")?;
+    browser.expect("changes", None, "/nodes/2/pod", "main-nodes-2")?;
+    let subjects = browser.call("main", "subjects", None)?;
+    ensure!(subjects["count"] == 0, "{subjects}");
+    for pod in ["pod/main-nodes-0", "pod/main-nodes-1", "pod/main-nodes-2"] {
+        lab.kubectl(&["delete", pod])?;
+    }
+    process::wait_for_slowly("the record to be read from the new pods", LIMIT * 2, || {
+        Ok(browser.expect("records?topic=orders", Some(json!({})), "/records/0/value/text", "hello").ok())
+    })
+}
+
+fn record() -> Value {
+    json!({"key": {"format": "null"}, "value": {"format": "text", "text": "hello"}})
+}
+
+/// Makes the requests of the pages, and keeps their cookies.
+struct Browser<'a> {
+    lab: &'a Lab<'a>,
+    url: String,
+    cookies: std::path::PathBuf,
+}
+
+impl<'a> Browser<'a> {
+    fn new(lab: &'a Lab, url: String) -> Result<Self> {
+        Ok(Self { lab, url, cookies: lab.context.scratch("cookies")?.join("jar") })
+    }
+
+    fn at_pod(lab: &'a Lab) -> Result<Self> {
+        let pods = lab.get_list("pods", "app.kubernetes.io/name=ottla-console")?;
+        let pod = pods
+            .iter()
+            .find(|pod| pod["metadata"]["deletionTimestamp"].is_null())
+            .context("the console has no pod")?;
+        Self::new(lab, format!("http://{}:8092", text(pod, "/status/podIP")))
+    }
+
+    fn log_in(&self, user: &str) -> Result<()> {
+        let form =
+            json!({"method": "password", "user": user, "password": entry(self.lab, user, "password")?});
+        let response = self.call("main", "login", Some(form))?;
+        ensure!(response == json!({}), "{user} cannot log in: {response}");
+        Ok(())
+    }
+
+    /// Checks one field of the response of cluster `main`.
+    fn expect(&self, request: &str, body: Option<Value>, pointer: &str, expected: &str) -> Result<()> {
+        let response = self.call("main", request, body)?;
+        ensure!(text(&response, pointer) == expected, "{request}: {pointer} is not {expected}: {response}");
+        Ok(())
+    }
+
+    fn call(&self, cluster: &str, request: &str, body: Option<Value>) -> Result<Value> {
+        let mut curl = Command::new("curl");
+        curl.args([
+            "--silent",
+            "--show-error",
+            "--noproxy",
+            "*",
+            "--url-query",
+            &format!("cluster={NAMESPACE}/{cluster}"),
+        ]);
+        curl.arg("--cookie").arg(&self.cookies).arg("--cookie-jar").arg(&self.cookies);
+        curl.args(body.into_iter().flat_map(|body| ["--json".to_owned(), body.to_string()]));
+        let response = process::run("curl", curl.arg(format!("{}/api/{request}", self.url)), LIMIT)?
+            .success("curl")?
+            .stdout;
+        serde_json::from_str(&response)
+            .with_context(|| format!("the response to {request} is not JSON: {response}"))
+    }
+}
