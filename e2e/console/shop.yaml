@@ -1,4 +1,4 @@
-# Three brokers with a schema registry, and a standby that a link copies some of their topics to.
+# Three brokers with a schema registry, and a standby that links copy some of their topics to.
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: shop}
@@ -36,3 +36,13 @@ spec:
   target: {cluster: standby}
   mode: OffsetPreserving
   topics: {include: [orders, payments, _schemas]}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaMirrorLink
+metadata: {name: paused}
+spec:
+  source: {cluster: shop}
+  target: {cluster: standby}
+  mode: MirrorMaker2
+  state: Paused
+  topics: {include: [absent]}

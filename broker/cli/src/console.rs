@@ -141,8 +141,14 @@ impl Console {
         };
         let settings = TlsSettings::read(&lookup, ClientAuth::None).map_err(|error| error.reason);
         let reloading = settings.and_then(ReloadingTls::open);
-        let reloading =
-            reloading.map_err(|error| Failure::usage(format!("--tls-certificate: {error}"), ""))?;
+        let reloading = reloading.map_err(|error| {
+            Failure::usage(
+                error
+                    .replace("ssl.keystore.location", "--tls-certificate")
+                    .replace(credentials::KEY_LOCATION, "--tls-key"),
+                "",
+            )
+        })?;
         let tls = reloading.tls();
         tokio::spawn(reloading.follow());
         Ok(Some(tls))

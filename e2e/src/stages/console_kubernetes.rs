@@ -21,6 +21,7 @@ const SCENARIOS: &[Scenario] = &[
     scenario("with writes and one watched namespace, it leaves owned topics alone", writable),
     scenario("it shows a plan and the progress of its rolling restart", rolling_restart),
     scenario("ottla console reaches internal listeners and the registry through kubectl", through_kubectl),
+    scenario("without the resources, it changes no topic of the operator's cluster", without_resources),
 ];
 
 const MANIFEST: &str = "
@@ -39,7 +40,7 @@ kind: KafkaCluster
 metadata: {name: open}
 spec:
   pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi}}]
-  listeners: [{name: plain, port: 9092, type: internal}]
+  listeners: [{name: plain, port: 9092, type: internal}, {name: external, port: 9094, type: nodeport}]
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic
@@ -151,29 +152,52 @@ fn rolling_restart(lab: &Lab) -> Result<()> {
 }
 
 fn through_kubectl(lab: &Lab) -> Result<()> {
-    let (log, kubectl) = (lab.context.scratch("console")?.join("log"), lab.kubernetes.kubectl_path());
-    let mut command = Command::new(lab.context.cli()?);
-    command.args(["console", "main", "--namespace", NAMESPACE, "--listen=127.0.0.1:0", "--output=json"]);
-    command
-        .env("KUBECONFIG", lab.kubernetes.kubeconfig())
-        .env("PATH", kubectl.parent().context("kubectl has no directory")?);
-    let _console = Process::spawn("ottla console", &mut command, &log)?;
-    let printed: Value = process::wait_for_slowly("the console's URL", LIMIT, || {
-        Ok(std::fs::read_to_string(&log)?.lines().find_map(|line| serde_json::from_str(line).ok()))
-    })?;
-    let browser = Browser::new(lab, text(&printed, "/url").to_owned())?;
+    let (_console, browser) = start(lab, &["main", "--namespace", NAMESPACE])?;
     browser.log_in("admin")?;
     browser.expect("records?topic=orders", Some(json!({})), "/records/0/value/text", "hello")?;
     browser.expect("topics", None, "/rows/0/owner/name", "orders")?;
     browser.expect("changes", None, "/nodes/2/pod", "main-nodes-2")?;
     let subjects = browser.call("main", "subjects", None)?;
     ensure!(subjects["count"] == 0, "{subjects}");
-    for pod in ["pod/main-nodes-0", "pod/main-nodes-1", "pod/main-nodes-2"] {
-        lab.kubectl(&["delete", pod])?;
-    }
+    let set_state = |state: &str| {
+        lab.kubectl(&[
+            "patch",
+            CLUSTER,
+            "--type=merge",
+            "--patch",
+            &json!({"spec": {"state": state, "changes": null}}).to_string(),
+        ])
+    };
+    set_state("Stopped")?;
+    process::wait_for_slowly("the operator's view to be shown without brokers", LIMIT * 2, || {
+        Ok(browser.expect("changes", None, "/operator/health", "Stopped").ok())
+    })?;
+    set_state("Running")?;
     process::wait_for_slowly("the record to be read from the new pods", LIMIT * 2, || {
         Ok(browser.expect("records?topic=orders", Some(json!({})), "/records/0/value/text", "hello").ok())
     })
+}
+
+fn without_resources(lab: &Lab) -> Result<()> {
+    let (_console, browser) = start(lab, &["--bootstrap-server", &lab.bootstrap("open")?])?;
+    let response = browser.call("", "create-topic", Some(json!({"name": "scratch"})))?;
+    ensure!(text(&response, "/message").starts_with("The operator runs this cluster"), "{response}");
+    Ok(())
+}
+
+/// Runs `ottla console` on this machine.
+fn start<'a>(lab: &'a Lab, arguments: &[&str]) -> Result<(Process, Browser<'a>)> {
+    let (log, kubectl) = (lab.context.scratch("console")?.join("log"), lab.kubernetes.kubectl_path());
+    let mut command = Command::new(lab.context.cli()?);
+    command.args(["console", "--listen=127.0.0.1:0", "--output=json"]).args(arguments);
+    command
+        .env("KUBECONFIG", lab.kubernetes.kubeconfig())
+        .env("PATH", kubectl.parent().context("kubectl has no directory")?);
+    let console = Process::spawn("ottla console", &mut command, &log)?;
+    let printed: Value = process::wait_for_slowly("the console's URL", LIMIT, || {
+        Ok(std::fs::read_to_string(&log)?.lines().find_map(|line| serde_json::from_str(line).ok()))
+    })?;
+    Ok((console, Browser::new(lab, text(&printed, "/url").to_owned())?))
 }
 
 fn record() -> Value {
@@ -217,15 +241,9 @@ impl<'a> Browser<'a> {
     }
 
     fn call(&self, cluster: &str, request: &str, body: Option<Value>) -> Result<Value> {
+        let key = if cluster.is_empty() { String::new() } else { format!("{NAMESPACE}/{cluster}") };
         let mut curl = Command::new("curl");
-        curl.args([
-            "--silent",
-            "--show-error",
-            "--noproxy",
-            "*",
-            "--url-query",
-            &format!("cluster={NAMESPACE}/{cluster}"),
-        ]);
+        curl.args(["--silent", "--show-error", "--noproxy", "*", "--url-query", &format!("cluster={key}")]);
         curl.arg("--cookie").arg(&self.cookies).arg("--cookie-jar").arg(&self.cookies);
         curl.args(body.into_iter().flat_map(|body| ["--json".to_owned(), body.to_string()]));
         let response = process::run("curl", curl.arg(format!("{}/api/{request}", self.url)), LIMIT)?

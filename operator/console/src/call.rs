@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
-use client::{Client, Topic};
+use client::{Client, ClientError, Topic};
 use env::machine::Machine;
 use process::http::Response;
 use security::acl::Operation;
@@ -13,7 +14,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::Console;
-use crate::error::{Kind, Result, needing};
+use crate::error::{Error, Kind, Result, needing, only};
 use crate::resources::Resources;
 use crate::session::Session;
 use crate::snapshot::Snapshot;
@@ -21,6 +22,7 @@ use crate::target::Target;
 
 /// The rows of one page of a list.
 pub const PAGE_ROWS: usize = 100;
+const RIGHTS_TIME_MAX: Duration = Duration::from_secs(3);
 
 pub struct Call<'a> {
     pub console: &'a Console,
@@ -74,15 +76,22 @@ impl Call<'_> {
 
     /// The topic that the parameter `topic` names.
     pub async fn topic(&self) -> Result<Arc<Topic>> {
-        self.topic_named(self.text("topic")).await
+        let name = self.text("topic");
+        model::validate_topic_name(name).map_err(|error| Kind::Invalid.error(error.to_string()))?;
+        self.client.topic(name).await.map_err(about_topic(name))
     }
 
-    pub async fn topic_named(&self, name: &str) -> Result<Arc<Topic>> {
-        model::validate_topic_name(name).map_err(|error| Kind::Invalid.error(error.to_string()))?;
-        match self.client.topic(name).await.map_err(needing(format!("Describe on topic {name}"))) {
-            Err(error) if error.kind == Kind::NotFound => Err(no_topic(name)),
-            topic => topic,
+    /// [`Call::topic`] as it is now, and not as the client has cached it.
+    pub async fn current_topic(&self) -> Result<Arc<Topic>> {
+        let cached = self.topic().await?;
+        let described = self.client.describe_topics(std::slice::from_ref(&cached.name)).await;
+        let current = only(described).map_err(about_topic(&cached.name))?;
+        let leaders = current.partitions.iter().map(|partition| partition.leader);
+        if current.id == cached.id && leaders.eq(cached.partitions.iter().map(|partition| partition.leader)) {
+            return Ok(cached);
         }
+        self.client.all_topics().await?;
+        self.topic().await
     }
 
     /// The resources and this cluster's `KafkaCluster`, if the console has them.
@@ -90,9 +99,16 @@ impl Call<'_> {
         self.console.resources.as_ref().zip(self.target.object.as_ref())
     }
 
-    /// Whether the user may see the state of the cluster's resources, which the brokers do not guard.
+    /// Whether the user may see the state of the cluster's resources, which the brokers do not guard. While they are
+    /// down, which is when that state matters most, their last response holds.
     pub async fn may_describe_cluster(&self) -> Result<bool> {
-        Ok(self.client.may_on_cluster(Operation::Describe).await?)
+        let asked =
+            tokio::time::timeout(RIGHTS_TIME_MAX, self.client.may_on_cluster(Operation::Describe)).await;
+        let mut known = self.session.may_describe_cluster.lock();
+        *known = asked.ok().and_then(|response| response.ok()).or(*known);
+        known.ok_or_else(|| {
+            Kind::Unavailable.error("No broker confirms your rights. Check them with `ottla status`.")
+        })
     }
 
     /// Logs a change with who made it, and has the next page show it.
@@ -102,7 +118,14 @@ impl Call<'_> {
     }
 }
 
-pub fn no_topic(name: &str) -> crate::error::Error {
+fn about_topic(name: &str) -> impl Fn(ClientError) -> Error {
+    move |error| match needing(format!("Describe on topic {name}"))(error) {
+        error if error.kind == Kind::NotFound => no_topic(name),
+        error => error,
+    }
+}
+
+pub fn no_topic(name: &str) -> Error {
     Kind::NotFound
         .error(format!("There is no topic {name}. It may have been deleted; choose one from the list."))
 }

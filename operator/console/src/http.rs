@@ -101,7 +101,8 @@ async fn route(console: &Console, request: Request<Incoming>) -> Result<Response
             let session = session(console, target, headers)?;
             session.touch(target);
             let body = read(body, BODY_BYTES_MAX).await?;
-            let client = session.client();
+            let client =
+                if name.starts_with("record") { session.reading_client()? } else { session.client() };
             pages::route(is_post, name, &Call { console, target, session, client, query, body }).await
         }
     }

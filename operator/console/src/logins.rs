@@ -36,16 +36,18 @@ pub enum Form {
     Certificate { certificate: String, key: String },
 }
 
+/// The cluster's key and the digest of the cookie, which is empty for a cluster without logins.
+type SessionKey = (String, Vec<u8>);
+
 pub struct Logins {
     env: Machine,
-    /// By the cluster's key and the digest of the cookie, which is empty for a cluster without logins.
-    sessions: Mutex<HashMap<(String, Vec<u8>), Arc<Session>>>,
+    sessions: Mutex<HashMap<SessionKey, Arc<Session>>>,
     /// By the cluster's key and the user name: the time of the first failure, and their number.
     failures: Mutex<HashMap<(String, String), (Instant, u32)>>,
     in_progress: Semaphore,
 }
 
-fn key(target: &Target, cookie: &str) -> (String, Vec<u8>) {
+fn key(target: &Target, cookie: &str) -> SessionKey {
     (target.key.clone(), digest(&SHA256, cookie.as_bytes()).as_ref().to_vec())
 }
 
@@ -114,11 +116,11 @@ impl Logins {
         self.failures.lock().retain(|_, (since, _)| since.elapsed() < FAILURE_WINDOW);
     }
 
-    fn live(&self, key: &(String, Vec<u8>)) -> Option<Arc<Session>> {
+    fn live(&self, key: &SessionKey) -> Option<Arc<Session>> {
         self.sessions.lock().get(key).filter(|session| !session.has_ended()).cloned()
     }
 
-    fn insert(&self, key: (String, Vec<u8>), session: Arc<Session>) {
+    fn insert(&self, key: SessionKey, session: Arc<Session>) {
         let mut sessions = self.sessions.lock();
         if sessions.len() >= SESSIONS_MAX
             && let Some(idlest) =

@@ -3,6 +3,7 @@
 mod access;
 mod brokers;
 mod changes;
+pub mod copies;
 mod groups;
 mod links;
 mod overview;

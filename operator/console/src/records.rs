@@ -6,14 +6,16 @@
 mod cursor;
 mod lane;
 mod scan;
+mod start;
 mod text;
 
 use std::collections::BTreeMap;
 
+use admin::log_range::LogRange;
 use bytes::Bytes;
 use client::{IsolationLevel, OffsetSpec};
 use hyper::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
-use model::{ErrorCode, Offset, PartitionIndex, TimestampMs, TopicPartition};
+use model::{ErrorCode, Offset, PartitionIndex, TopicPartition};
 use process::http::{Response, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -22,7 +24,7 @@ use crate::call::{Call, parse_body, reply};
 use crate::error::{Kind, Result, needing};
 use crate::snapshot;
 use cursor::Cursor;
-use lane::{Direction, Lane};
+use lane::Lane;
 use text::{Filter, Reader};
 
 const RECORDS_MAX: usize = 200;
@@ -31,8 +33,11 @@ const PREVIEW_BYTES: usize = 400;
 const DETAIL_BYTES: usize = 128 << 10;
 
 #[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct Step {
     cursor: Option<String>,
+    /// The id of the topic that the cursor is of.
+    topic_id: Option<String>,
     limit: Option<usize>,
 }
 
@@ -46,11 +51,17 @@ fn isolation(call: &Call<'_>) -> IsolationLevel {
 
 /// One step of a search. `from` is `newest`, `oldest`, `offset`, `time` or `live`.
 pub async fn step(call: &Call<'_>) -> Result<Value> {
-    let Step { cursor, limit } = parse_body(&call.body)?;
-    let cursor: Option<Cursor> =
-        cursor.map(|cursor| cursor.parse()).transpose().map_err(|error| Kind::Invalid.error(error))?;
+    let Step { cursor, topic_id, limit } = parse_body(&call.body)?;
+    let (cursor, limit) =
+        (cursor.map(|cursor| cursor.parse()).transpose(), limit.unwrap_or(50).clamp(1, RECORDS_MAX));
+    let mut cursor: Option<Cursor> = cursor.map_err(|error| Kind::Invalid.error(error))?;
     let filter = Filter::new(call.text("filter"), call.text("in"), !call.text("regex").is_empty())?;
-    let (topic, only, isolation) = (call.topic().await?, call.number::<i32>("partition")?, isolation(call));
+    let (topic, only, isolation) =
+        (call.current_topic().await?, call.number::<i32>("partition")?, isolation(call));
+    let is_recreated = topic_id.is_some_and(|id| id != topic.id.to_string());
+    if is_recreated {
+        cursor = Some(Cursor::default());
+    }
     let partitions = topic.partitions.iter().filter(|it| only.is_none_or(|only| it.index.0 == only));
     let partitions: Vec<_> = partitions.map(|it| TopicPartition::new(&topic.name, it.index)).collect();
     if let ([], Some(only)) = (&partitions[..], only) {
@@ -60,29 +71,14 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
     }
     let _permit = call.console.reads.acquire().await;
     let ranges = snapshot::ranges(&call.client, &partitions, isolation).await;
-    let (direction, starts) = match (call.text("from"), &cursor) {
-        ("" | "newest", _) => {
-            (Direction::Backward, ranges.iter().map(|(at, it)| (at.clone(), it.end)).collect())
-        }
-        // A partition that was added since is read from its start.
-        ("oldest", _) | (_, Some(_)) => {
-            (Direction::Forward, ranges.iter().map(|(at, it)| (at.clone(), it.start)).collect())
-        }
-        (from, None) => (Direction::Forward, starts(call, from, &partitions, &ranges).await?),
+    let (direction, mut cursor) = start::complete(call, cursor, &partitions).await?;
+    let is_whole_tail = call.text("from") == "live" && filter.is_none();
+    let skipped = if is_whole_tail { start::catch_up(&mut cursor, &ranges, limit) } else { 0 };
+    let lane = |(at, range): (&TopicPartition, &LogRange)| {
+        Some(Lane::new(at.clone(), *range, Offset(*cursor.0.get(&at.partition.0)?), direction))
     };
-    let mut cursor = cursor.unwrap_or_default();
-    let lane = |(at, start): (TopicPartition, Offset)| {
-        let position = cursor.0.get(&at.partition.0).map_or(start, |offset| Offset(*offset));
-        Some(Lane::new(at.clone(), *ranges.get(&at)?, position, direction))
-    };
-    let mut lanes: Vec<Lane> = BTreeMap::into_iter(starts).filter_map(lane).collect();
-    if lanes.is_empty() {
-        // Says why, if the topic is gone or the brokers are.
-        call.client.all_topics().await?;
-        call.topic().await?;
-    }
+    let mut lanes: Vec<Lane> = ranges.iter().filter_map(lane).collect();
     let mut reader = Reader::new(call.session.registry(call.target)?, &topic.name, filter);
-    let limit = limit.unwrap_or(50).clamp(1, RECORDS_MAX);
     let found = scan::run(&call.client, isolation, &mut lanes, &mut reader, limit).await?;
     cursor.0.extend(lanes.iter().map(|lane| (lane.at.partition.0, lane.position().0)));
     let unread = partitions.iter().filter(|at| lanes.binary_search_by(|lane| lane.at.cmp(at)).is_err());
@@ -95,12 +91,15 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
     );
     let is_incomplete = !problems.is_empty();
     problems.truncate(10);
-    problems.extend(reader.registry_failure);
+    problems.extend(reader.problem());
     Ok(json!({
         "records": found.records,
         "cursor": cursor.to_string(),
         "scanned": snapshot::total(lanes.iter().map(|lane| Some(lane.scanned()))),
         "remaining": snapshot::total(lanes.iter().filter(|lane| lane.failure.is_none()).map(|lane| Some(lane.remaining()))),
+        "topicId": topic.id.to_string(),
+        "isRecreated": is_recreated,
+        "skipped": skipped,
         "bytes": found.bytes,
         "hasOpenTransaction": has_open_transaction(call, &ranges).await,
         "isIncomplete": is_incomplete,
@@ -109,10 +108,7 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
 }
 
 /// Whether records are hidden behind an open transaction.
-async fn has_open_transaction(
-    call: &Call<'_>,
-    ranges: &BTreeMap<TopicPartition, admin::log_range::LogRange>,
-) -> bool {
+async fn has_open_transaction(call: &Call<'_>, ranges: &BTreeMap<TopicPartition, LogRange>) -> bool {
     if isolation(call) == IsolationLevel::ReadUncommitted {
         return false;
     }
@@ -122,33 +118,6 @@ async fn has_open_transaction(
     let (all, stable) =
         (ends(IsolationLevel::ReadUncommitted).await, ends(IsolationLevel::ReadCommitted).await);
     stable.iter().any(|(at, stable)| all.get(at).is_some_and(|end| end > stable))
-}
-
-/// Where a search that goes forward begins.
-async fn starts(
-    call: &Call<'_>,
-    from: &str,
-    partitions: &[TopicPartition],
-    ranges: &BTreeMap<TopicPartition, admin::log_range::LogRange>,
-) -> Result<BTreeMap<TopicPartition, Offset>> {
-    let at = || {
-        call.number::<i64>("at")?
-            .filter(|at| *at >= 0)
-            .ok_or_else(|| Kind::Invalid.error(format!("Enter the {from} to start at.")))
-    };
-    Ok(match from {
-        "live" => ranges.iter().map(|(at, range)| (at.clone(), range.end)).collect(),
-        "offset" => {
-            let offset = Offset(at()?);
-            partitions.iter().map(|at| (at.clone(), offset)).collect()
-        }
-        "time" => {
-            let spec = OffsetSpec::At(TimestampMs(at()?));
-            let found = snapshot::offsets(&call.client, partitions, spec, isolation(call)).await;
-            found.into_iter().map(|(at, offset)| (at, offset.unwrap_or(Offset(i64::MAX)))).collect()
-        }
-        _ => return Err(Kind::Invalid.error("Start from newest, oldest, offset, time or live.")),
-    })
 }
 
 /// One record. With `download`, all of its key or value: as stored, or with `decoded` as JSON.
@@ -178,7 +147,7 @@ pub async fn one(call: &Call<'_>) -> Result<Response> {
     let (name, part) = match call.text("download") {
         "" => {
             return Ok(reply(
-                &json!({"record": shown.json(partition, DETAIL_BYTES), "problem": reader.registry_failure}),
+                &json!({"record": shown.json(partition, DETAIL_BYTES), "problem": reader.problem()}),
             ));
         }
         "key" => ("key", &shown.key),

@@ -68,7 +68,9 @@ impl ObjectKind {
                 (pick(spec, &["cluster", "clusterNamespace", "topicName"]), pick(status, &["topicId"]))
             }
             Self::User => (pick(spec, &["cluster", "clusterNamespace"]), pick(status, &["username"])),
-            Self::Link => (pick(spec, &["source", "target", "mode", "state"]), status.clone()),
+            Self::Link => {
+                (pick(spec, &["source", "target", "mode", "state", "mirrorMaker2"]), status.clone())
+            }
             Self::Pod => {
                 metadata["labels"] = object["metadata"]["labels"].clone();
                 (pick(spec, &["nodeName"]), status.clone())
@@ -111,10 +113,13 @@ impl Source for Manifest {
     }
 }
 
+/// A list, and when it was read.
+type TimedList = (Instant, Arc<Listed>);
+
 /// A source, and its last list of each kind.
 pub(crate) struct Resources {
     source: Box<dyn Source>,
-    lists: [Mutex<Option<(Instant, Arc<Listed>)>>; 5],
+    lists: [Mutex<Option<TimedList>>; 5],
     /// The last list of clusters that could be read.
     clusters: parking_lot::Mutex<Option<Arc<Listed>>>,
 }

@@ -15,6 +15,7 @@ use security::Secret;
 use security::sasl::Mechanism;
 
 use crate::error::{Kind, Result};
+use crate::pages::copies::Copies;
 use crate::snapshot::Snapshots;
 use crate::target::{Authentication, Keys, Listener, Method, Target};
 
@@ -48,8 +49,10 @@ pub struct Session {
     /// The name in the page's header and in the log.
     pub user: Option<String>,
     pub snapshots: Snapshots,
-    /// The link of each copy in the workers' reports, and when those were read.
-    pub copies: Mutex<Option<(Instant, BTreeMap<String, String>)>>,
+    /// The copies of mirror links, and when they were looked for.
+    pub copies: Mutex<Option<(Instant, Copies)>>,
+    /// What the brokers last said about the user's right to describe the cluster.
+    pub may_describe_cluster: Mutex<Option<bool>>,
     env: Machine,
     credential: Credential,
     clients: Mutex<Clients>,
@@ -61,6 +64,8 @@ pub struct Session {
 struct Clients {
     listener: Listener,
     kafka: Client<Machine>,
+    /// For records. A quota delays a whole connection, which must not be that of the other pages.
+    reading: Option<Client<Machine>>,
     /// With the keys that it was made from.
     registry: Option<(Keys, Arc<Registry>)>,
 }
@@ -99,7 +104,14 @@ impl Credential {
         config.connection.client_id = properties.client_id.unwrap_or_else(|| "ottla-console".to_owned());
         config.connection.sasl = self.sasl(listener).or(properties.sasl);
         config.connection.tunnels = listener.tunnels.clone();
-        let tls = properties.tls.map(ReloadingTls::open).transpose().map_err(|error| invalid(&error))?;
+        let tls = properties.tls.map(ReloadingTls::open).transpose().map_err(|error| match self {
+            Self::Certificate { .. } => invalid(
+                &error
+                    .replace("ssl.keystore.key", "the key")
+                    .replace("ssl.keystore.certificate.chain", "the certificate"),
+            ),
+            _ => invalid(&error),
+        })?;
         Ok(Client::new(tls.map_or_else(|| env.clone(), |tls| env.with_tls(tls.tls())), config)?)
     }
 
@@ -144,9 +156,10 @@ impl Session {
             user,
             snapshots: Snapshots::default(),
             copies: Mutex::default(),
+            may_describe_cluster: Mutex::default(),
             env: env.clone(),
             credential,
-            clients: Mutex::new(Clients { listener, kafka, registry: None }),
+            clients: Mutex::new(Clients { listener, kafka, reading: None, registry: None }),
             started: Instant::now(),
             used: Mutex::new(Instant::now()),
             has_ended: AtomicBool::new(false),
@@ -157,6 +170,16 @@ impl Session {
 
     pub fn client(&self) -> Client<Machine> {
         self.clients.lock().kafka.clone()
+    }
+
+    /// The client for reading records.
+    pub fn reading_client(&self) -> Result<Client<Machine>> {
+        let mut clients = self.clients.lock();
+        let client = clients
+            .reading
+            .clone()
+            .map_or_else(|| self.credential.client(&self.env, &clients.listener), Ok)?;
+        Ok(clients.reading.insert(client).clone())
     }
 
     /// The client of the cluster's schema registry, if it has one.
@@ -198,7 +221,10 @@ impl Session {
         let listener = self.clients.lock().listener.clone();
         let Ok(client) = self.credential.client(&self.env, &listener) else { return };
         match client.refresh().await {
-            Ok(_) => self.clients.lock().kafka = client,
+            Ok(_) => {
+                let mut clients = self.clients.lock();
+                (clients.kafka, clients.reading) = (client, None);
+            }
             Err(error @ ClientError::Authentication { .. }) => {
                 tracing::info!(user = self.user, %error, "ended a session whose credentials the cluster refuses");
                 self.has_ended.store(true, Ordering::Relaxed);

@@ -33,6 +33,7 @@ const THEME_KEY = "ottla-theme";
 const RETRY_MS = 3000;
 
 const main = h("main", { tabindex: -1 });
+const logo = h("img", { src: "icon.svg", alt: "" });
 const side = h("header", { class: "side" });
 /** @type {View | undefined} */
 let current;
@@ -72,7 +73,7 @@ function showSide(view, { clusters, writes, version }, cluster) {
   const logOut = () => view.call("logout", {}, {}).then(() => open(), () => open());
   fill(
     side,
-    h("div", { class: "brand" }, h("img", { src: "icon.svg", alt: "" }), "Ottla", !writes && badge("plain", "Read-only")),
+    h("div", { class: "brand" }, logo, "Ottla", !writes && badge("plain", "Read-only")),
     h("nav", { class: "clusters", "aria-label": "Clusters" }, h("h2", {}, clusters.length > 1 ? "Clusters" : "Cluster"), others),
     h("nav", { class: "pages", "aria-label": "Pages" }, pages),
     h(

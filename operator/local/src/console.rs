@@ -135,7 +135,7 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
         let spec = &resource.spec;
         let [source, target] = [&spec.source, &spec.target]
             .map(|it| json!({"cluster": it.cluster, "bootstrapServers": it.bootstrap_servers}));
-        let spec = json!({"source": source, "target": target, "mode": spec.settings.mode, "state": spec.settings.state});
+        let spec = json!({"source": source, "target": target, "mode": spec.settings.mode, "state": spec.settings.state, "mirrorMaker2": spec.settings.mirror_maker2});
         object(&resource.name, spec, json!({"id": resource.id()}))
     };
     let links: Vec<Value> = links.iter().map(link).collect();

@@ -38,7 +38,13 @@ pub async fn summary(call: &Call<'_>) -> Result<Option<Value>> {
 
 pub async fn get(call: &Call<'_>) -> Result<Value> {
     let (snapshot, operator) = tokio::join!(call.snapshot(), summary(call));
-    let snapshot = snapshot?;
+    let snapshot = match (snapshot, &operator) {
+        (Err(error), Ok(Some(cluster))) => {
+            let nodes = nodes(&BTreeMap::new(), &BTreeMap::new(), cluster);
+            return Ok(json!({"nodes": nodes, "operator": cluster, "reassignmentsFailure": error}));
+        }
+        (snapshot, _) => snapshot?,
+    };
     let reassignments = snapshot.reassignments.as_ref().map(|all| {
         let all: Vec<_> = all.iter().map(|(at, it)| (at, it, progress(&snapshot, at, it))).collect();
         let mut page = call.page(&all, |(at, it, progress)| {

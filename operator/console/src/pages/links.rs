@@ -1,12 +1,10 @@
 //! Mirror links: the workers' reports on this cluster, and the resources that have it as their source or target.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
 
-use admin::link::{Link, is_switched};
+use admin::link::Link;
 use admin::objects::{items, names_cluster, text};
 use api::mirror_worker::STATE_PREFIX;
-use futures::future::join_all;
 use serde_json::{Value, json};
 
 use crate::call::Call;
@@ -14,35 +12,9 @@ use crate::error::{Result, needing};
 use crate::resources::{ObjectKind, Owner};
 use crate::snapshot::Snapshot;
 
-const COPIES_AGE_MAX: Duration = Duration::from_secs(30);
-const COPIES_TIME_MAX: Duration = Duration::from_secs(2);
-
 /// The ids of the links whose workers have stored reports on this cluster.
-fn with_state(snapshot: &Snapshot) -> BTreeSet<&str> {
+pub fn with_state(snapshot: &Snapshot) -> BTreeSet<&str> {
     snapshot.metadata.topics.keys().filter_map(|name| name.strip_prefix(STATE_PREFIX)).collect()
-}
-
-/// The link of each topic that the reports name as a copy. Copies in mode `MirrorMaker2` have no mark.
-pub async fn copies(call: &Call<'_>, snapshot: &Snapshot, is_for_change: bool) -> BTreeMap<String, String> {
-    let known = call.session.copies.lock().clone();
-    if let Some((_, copies)) = known.filter(|(time, _)| !is_for_change && time.elapsed() < COPIES_AGE_MAX) {
-        return copies;
-    }
-    let read = |id| tokio::time::timeout(COPIES_TIME_MAX, Link::read(&call.client, id, true));
-    let mut copies = BTreeMap::new();
-    // The state topic outlives a link that was deleted.
-    for link in join_all(with_state(snapshot).into_iter().map(read))
-        .await
-        .into_iter()
-        .flatten()
-        .flatten()
-        .filter(Link::has_workers)
-    {
-        let topics = link.report.topics.into_values().filter(|topic| !is_switched(topic.state));
-        copies.extend(topics.map(|topic| (topic.target, link.report.link.clone())));
-    }
-    *call.session.copies.lock() = Some((Instant::now(), copies.clone()));
-    copies
 }
 
 pub async fn list(call: &Call<'_>) -> Result<Value> {
@@ -114,11 +86,13 @@ async fn declared(call: &Call<'_>) -> (BTreeMap<String, Value>, Option<String>) 
             "problems": items(&status["problems"]),
             "warnings": items(&status["warnings"]),
         });
-        // The links of a manifest have their ids in their status.
-        let id = status["id"].as_str().map(str::to_owned);
-        let id =
-            id.unwrap_or_else(|| format!("{}.{}", text(&metadata["namespace"]), text(&metadata["name"])));
-        (is_side("source") || is_side("target")).then_some((id, resource))
+        (is_side("source") || is_side("target")).then(|| (id(link), resource))
     };
     (listed.iter().flatten().filter_map(describe).collect(), listed.as_ref().as_ref().err().cloned())
+}
+
+/// The id of a resource's link in Kafka. The links of a manifest have it in their status.
+pub fn id(link: &Value) -> String {
+    let [namespace, name] = ["namespace", "name"].map(|key| text(&link["metadata"][key]));
+    link["status"]["id"].as_str().map_or_else(|| format!("{namespace}.{name}"), str::to_owned)
 }

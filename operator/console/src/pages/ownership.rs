@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use client::ConfigResource;
+use client::{ConfigResource, ConfigSource};
 
-use super::links;
+use super::copies;
 use crate::call::Call;
 use crate::error::{Kind, Result, only};
 use crate::resources::Owner;
@@ -15,7 +15,7 @@ const OPERATOR_KEY: &str = "ottla.peer.domain";
 
 pub struct TopicOwners {
     owners: BTreeMap<String, Owner>,
-    /// Why the `KafkaTopic`s are not among them.
+    /// Why some may be missing.
     pub failure: Option<String>,
 }
 
@@ -25,12 +25,10 @@ impl TopicOwners {
             Some((resources, cluster)) => resources.topic_owners(cluster, is_for_change).await,
             None => Ok(BTreeMap::new()),
         };
-        let failure = declared.as_ref().err().cloned();
+        let copies = copies::read(call, snapshot, is_for_change).await;
+        let failure = declared.as_ref().err().cloned().or(copies.failure);
         let mut owners = declared.unwrap_or_default();
-        let reported = links::copies(call, snapshot, is_for_change).await;
-        owners.extend(
-            reported.iter().chain(&snapshot.copies).map(|(topic, link)| (topic.clone(), Owner::link(link))),
-        );
+        owners.extend(copies.links.into_iter().map(|(topic, link)| (topic, Owner::link(&link))));
         Self { owners, failure }
     }
 
@@ -57,7 +55,8 @@ pub async fn require_unowned(call: &Call<'_>, topic: &str) -> Result<()> {
         );
     }
     if let Some(failure) = owners.failure {
-        let message = format!("A KafkaTopic may own topic {topic}, but the console {failure}. Try again.");
+        let message =
+            format!("A resource may own topic {topic}, but the console {failure}. Nothing was changed.");
         return Err(Kind::Unavailable.error(message));
     }
     if call.resources().is_none() && is_run_by_operator(call, &snapshot).await {
@@ -74,7 +73,6 @@ async fn is_run_by_operator(call: &Call<'_>, snapshot: &Snapshot) -> bool {
     let (resources, keys) = ([ConfigResource::broker(Some(*broker))], [OPERATOR_KEY.to_owned()]);
     let entries =
         only(call.client.describe_configs(&resources, Some(&keys), false).await).unwrap_or_default();
-    entries
-        .iter()
-        .any(|entry| entry.name == OPERATOR_KEY && entry.value.as_ref().is_some_and(|it| !it.is_empty()))
+    // Its value is hidden.
+    entries.iter().any(|entry| entry.name == OPERATOR_KEY && entry.source == ConfigSource::StaticBroker)
 }

@@ -51,12 +51,11 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
     }
     let (bounds, snapshot) =
         (bounds(&call.client, &partitions, &committed, to).await?, call.snapshot().await?);
+    let copies = super::copies::read(call, &snapshot, true).await.links;
     let change = |(at, bounds): (TopicPartition, admin::reset::Bounds)| {
         let position = new_offset(to, bounds)?;
-        let copied = snapshot
-            .copies
-            .get(&at.topic)
-            .map(|link| format!("mirror link {link} may overwrite this offset"));
+        let copied =
+            copies.get(&at.topic).map(|link| format!("mirror link {link} may overwrite this offset"));
         Some(Change {
             from: bounds.committed.map(|offset| offset.to_string()),
             to: position.offset.to_string(),

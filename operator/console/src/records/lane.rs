@@ -153,7 +153,7 @@ impl<T> Lane<T> {
             self.frontier = last.map_or(chunk.next, |(next, _)| next).clamp(self.frontier, self.range.end);
             self.frontier_time =
                 last.map(|(_, time)| time).or(chunk.times.map(|(_, last)| last)).or(self.frontier_time);
-            return self.pending.extend(chunk.matches);
+            return self.enqueue(chunk.matches);
         };
         window.next = chunk.next.max(window.next);
         window.bytes += chunk.bytes;
@@ -180,7 +180,18 @@ impl<T> Lane<T> {
         if !window.has_dropped && (window.first_time.is_none() || window.bytes < WINDOW_BYTES_MIN) {
             self.window_size = self.window_size.map(|size| size.saturating_mul(GROWTH));
         }
-        self.pending.extend(window.matches.into_iter().rev());
+        self.enqueue(window.matches.into_iter().rev().collect());
+    }
+
+    /// A match with a stray timestamp takes that of those behind it, so that it does not hold them back.
+    fn enqueue(&mut self, mut matches: Vec<Match<T>>) {
+        for index in (1..matches.len()).rev() {
+            let behind = matches[index].timestamp;
+            if self.rank(behind) < self.rank(matches[index - 1].timestamp) {
+                matches[index - 1].timestamp = behind;
+            }
+        }
+        self.pending.extend(matches);
     }
 }
 

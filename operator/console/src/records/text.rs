@@ -14,7 +14,8 @@ use crate::error::{Error, Kind, Result};
 
 const FILTER_BYTES_MAX: usize = 1024;
 const HEADERS_MAX: usize = 100;
-/// Other data, such as a number, can also start with a zero byte. One step asks for at most this many ids in vain.
+/// Other data, such as a number, can also start with a zero byte. One step asks for at most this many ids of
+/// keys in vain, and as many of values.
 const UNUSABLE_IDS_MAX: usize = 100;
 
 pub struct Filter {
@@ -49,10 +50,10 @@ pub struct Reader {
     /// The subjects of keys and of values.
     subjects: [String; 2],
     filter: Option<Filter>,
-    /// Why each of these schemas cannot be used.
-    unusable: HashMap<SchemaId, String>,
+    /// Of keys and of values, why each of these schemas cannot be used.
+    unusable: [HashMap<SchemaId, String>; 2],
     /// Why nothing more is decoded.
-    pub registry_failure: Option<String>,
+    registry_failure: Option<String>,
 }
 
 /// A key or a value.
@@ -75,7 +76,22 @@ pub struct Shown {
 impl Reader {
     pub fn new(registry: Option<Arc<Registry>>, topic: &str, filter: Option<Filter>) -> Self {
         let subjects = ["key", "value"].map(|part| format!("{topic}-{part}"));
-        Self { registry, subjects, filter, unusable: HashMap::new(), registry_failure: None }
+        Self { registry, subjects, filter, unusable: Default::default(), registry_failure: None }
+    }
+
+    /// Why some records that name a schema were not decoded.
+    pub fn problem(&self) -> Option<String> {
+        let (part, _) = ["keys", "values"]
+            .iter()
+            .zip(&self.unusable)
+            .rfind(|(_, ids)| ids.len() == UNUSABLE_IDS_MAX)
+            .unzip();
+        let gave_up = part.map(|part| {
+            format!(
+                "Further {part} were not decoded, because {UNUSABLE_IDS_MAX} of them name no existing schema."
+            )
+        });
+        self.registry_failure.clone().or(gave_up)
     }
 
     pub async fn matches(&mut self, record: &Record) -> bool {
@@ -112,8 +128,9 @@ impl Reader {
         let framed = bytes.as_deref().and_then(|data| Framed::new(data, header));
         let registry = self.registry.as_ref().filter(|_| self.registry_failure.is_none());
         let Some((framed, registry)) = framed.zip(registry) else { return part };
-        if self.unusable.contains_key(&framed.id) || self.unusable.len() == UNUSABLE_IDS_MAX {
-            part.problem = self.unusable.get(&framed.id).cloned();
+        let unusable = &mut self.unusable[index];
+        if unusable.contains_key(&framed.id) || unusable.len() == UNUSABLE_IDS_MAX {
+            part.problem = unusable.get(&framed.id).cloned();
             return part;
         }
         match registry.decoder(framed.id, &self.subjects[index]).await.map_err(Error::from) {
@@ -124,7 +141,7 @@ impl Reader {
             Err(error) if matches!(error.kind, Kind::NotFound | Kind::Invalid) => {
                 let problem =
                     format!("It seems to have schema {}, which cannot be used: {}", framed.id, error.message);
-                part.problem = Some(self.unusable.entry(framed.id).or_insert(problem).clone());
+                part.problem = Some(unusable.entry(framed.id).or_insert(problem).clone());
             }
             Err(error) => {
                 self.registry_failure =

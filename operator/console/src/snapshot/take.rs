@@ -66,7 +66,7 @@ async fn within<T>(
     let Ok(result) = tokio::time::timeout(PART_TIME_MAX, call).await else {
         let cause = client.last_retried_error().map(|error| format!(": {error}")).unwrap_or_default();
         return Err(
-            Kind::Unavailable.error(format!("No broker returned {what} within {PART_TIME_MAX:?}{cause}"))
+            Kind::Unavailable.error(format!("No broker returned {what} within {PART_TIME_MAX:?}{cause}. Check the brokers with `ottla status`."))
         );
     };
     result.map_err(convert)

@@ -77,9 +77,12 @@ export function positionField(kind, labels, initial) {
     input.disabled = !label;
   };
   show(initial);
-  kind.addEventListener("change", () => show(""));
+  // A local time can stand for two instants, so one that was not edited keeps its own.
+  let unedited = initial;
+  input.addEventListener("input", () => (unedited = ""));
+  kind.addEventListener("change", () => show((unedited = "")));
   const entered = () => (kind.value === "time" ? String(new Date(input.value).getTime()) : input.value.trim());
-  return { element, value: () => (element.hidden ? "" : entered()) };
+  return { element, value: () => (element.hidden ? "" : unedited || entered()) };
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { h } from "../lib/dom.js";
 import { field, form, readOnlyNotice, select, submit } from "../lib/forms.js";
-import { Failure } from "../lib/view.js";
+import { Failure, asFailure } from "../lib/view.js";
 import { notice } from "../lib/widgets.js";
 
 /** @import { Content } from "../lib/dom.js" */
@@ -57,13 +57,14 @@ function parseHeaders(text) {
  * @param {View} view
  * @param {string} subject
  * @param {HTMLSelectElement} format
- * @returns {Promise<void>}
+ * @returns {Promise<string>} Why it is unknown whether there is one; empty if it is known.
  */
 async function preferSchema(view, subject, format) {
-  const hasSubject = await view.call("subject", { subject }).then(() => true, () => false);
-  if (!hasSubject || format.value !== "text") return;
-  format.value = "schema";
+  const failure = await view.call("subject", { subject }).then(() => undefined, asFailure);
+  if (failure) return failure.kind === "notFound" ? "" : failure.message;
+  if (format.value === "text") format.value = "schema";
   format.dispatchEvent(new Event("change"));
+  return "";
 }
 
 /**
@@ -77,15 +78,19 @@ export function produceTab(view, topic) {
   const [key, value] = [partFields(topic, "Key"), partFields(topic, "Value")];
   const headers = h("textarea", { rows: 2, spellcheck: "false", placeholder: "name=value, one on each line" });
   const partition = h("input", { type: "number", min: 0, max: topic.partitionCount - 1, placeholder: "by key" });
+  const parts = topic.hasRegistry ? Object.entries({ key, value }) : [];
+  const lookups = parts.map(([name, { format }]) => preferSchema(view, `${topic.name}-${name}`, format));
+  let isWarned = false;
   const send = async () => {
+    const unknown = (await Promise.all(lookups)).find(Boolean);
+    if (unknown && !isWarned) {
+      isWarned = true;
+      return notice("warning", `Nothing was written, because the topic may have a schema. ${unknown} To write it anyway, produce again.`);
+    }
     const record = { key: key.value(), value: value.value(), headers: parseHeaders(headers.value), partition: partition.valueAsNumber };
     const place = /** @type {{partition: number, offset: string}} */ (await view.call("produce", { topic: topic.name }, record));
     return notice("good", "Written to ", view.link(`partition ${place.partition}, offset ${place.offset}`, ["topics", topic.name, "record"], place), ".");
   };
-  if (topic.hasRegistry) {
-    preferSchema(view, `${topic.name}-key`, key.format);
-    preferSchema(view, `${topic.name}-value`, value.format);
-  }
   const isCopy = topic.owner?.kind === "KafkaMirrorLink";
   return [
     isCopy && notice("warning", "A mirror link writes this topic. Produce to its source instead."),

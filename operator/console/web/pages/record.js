@@ -54,7 +54,8 @@ export function recordTab(view, { name }) {
   /** @type {(response: {record: KafkaRecord, problem: string | null}) => Content} */
   const render = ({ record, problem }) => {
     const { partition, offset, headers, headerCount } = record;
-    const onward = view.link("Read on from here", ["topics", name, "records"], { from: "offset", at: offset, partition });
+    const position = { from: "offset", at: offset, partition, uncommitted: view.query.uncommitted };
+    const onward = view.link("Read on from here", ["topics", name, "records"], position);
     const headerTable = table(
       [
         { title: "Name", style: "name", cell: ([key]) => inline(key) },

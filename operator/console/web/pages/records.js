@@ -19,6 +19,9 @@ import { badge, empty, failure, muted, notice } from "../lib/widgets.js";
  * @typedef {object} Step
  * @property {KafkaRecord[]} records
  * @property {string} cursor
+ * @property {string} topicId
+ * @property {boolean} isRecreated
+ * @property {number} skipped
  * @property {number} scanned
  * @property {number} remaining
  * @property {number} bytes
@@ -33,8 +36,6 @@ const ROWS_MAX = 500;
 const BYTES_MAX = 1024 ** 3;
 const [SEARCH_MS_MAX, TAIL_MS_MAX] = [30000, 600000];
 const TAIL_INTERVAL_MS = 500;
-/** A tail without a filter that is further behind skips to the end. */
-const TAIL_BEHIND_MAX = 1000;
 
 /**
  * @param {Part | null} part
@@ -64,8 +65,7 @@ const columns = (view, topic) => [
 
 class Search {
   #run = new AbortController();
-  /** @type {string | undefined} */
-  #cursor;
+  #wasRecreated = false;
   /** @type {Step | undefined} */
   #last;
   #totals = { scanned: 0, matches: 0, bytes: 0, skipped: 0 };
@@ -108,7 +108,8 @@ class Search {
     while (!signal.aborted) {
       if (Date.now() > deadline || this.#totals.bytes > bytesMax) return this.#show(false, "Paused at its budget of time or bytes.");
       try {
-        const body = { cursor: this.#cursor, limit: this.isTail ? 2 * PAGE_RECORDS : wanted - this.#totals.matches };
+        const limit = this.isTail ? 2 * PAGE_RECORDS : wanted - this.#totals.matches;
+        const body = { cursor: this.#last?.cursor, topicId: this.#last?.topicId, limit };
         const step = /** @type {Step} */ (await this.view.call("records", this.parameters, body, signal));
         if (signal.aborted) return;
         this.#add(step);
@@ -118,7 +119,7 @@ class Search {
       } catch (thrown) {
         if (signal.aborted) return;
         const error = asFailure(thrown);
-        this.#show(error.isTransient);
+        this.#show(error.isTransient, error.isTransient ? "" : "Stopped.");
         fill(this.#notes, this.#totals.matches > 0 ? notice("warning", error.message) : failure(error));
         if (!error.isTransient) return;
         await pause(4 * TAIL_INTERVAL_MS, signal);
@@ -131,9 +132,9 @@ class Search {
    * @returns {void}
    */
   #add(step) {
-    const isBehind = this.isTail && !this.hasFilter && step.remaining > TAIL_BEHIND_MAX;
-    [this.#last, this.#cursor] = [step, isBehind ? undefined : step.cursor];
-    this.#totals.skipped += isBehind ? step.remaining : 0;
+    this.#last = step;
+    this.#wasRecreated ||= step.isRecreated;
+    this.#totals.skipped += step.skipped;
     this.#totals.scanned += step.scanned;
     this.#totals.matches += step.records.length;
     this.#totals.bytes += step.bytes;
@@ -157,12 +158,12 @@ class Search {
       why,
       last && `Read ${number(scanned)} ${of} offsets (${bytes(read)}), and found ${counted(matches, "record")}.`,
       matches > ROWS_MAX && `The last ${ROWS_MAX} are shown.`,
-      skipped > 0 && `Skipped at least ${number(skipped)} to keep up.`,
+      skipped > 0 && `Skipped ${number(skipped)} to keep up.`,
     ];
     this.#isRunning = isRunning;
     this.#status.textContent = parts.filter(Boolean).join(" ");
     for (const button of this.#buttons) {
-      button.textContent = isRunning ? "Stop" : why ? "Continue" : last ? "More" : "Try again";
+      button.textContent = isRunning ? "Stop" : !last ? "Try again" : why ? "Continue" : "More";
       button.hidden = isDone;
     }
     this.table.hidden = matches === 0;
@@ -182,6 +183,7 @@ class Search {
       : empty("No records here", "Start elsewhere, wait for them with “Live tail”, or write one on the tab “Produce”.");
     return [
       problems.length > 0 && notice("warning", h("strong", {}, "The result may be incomplete. "), problems.join(" ")),
+      this.#wasRecreated && notice("info", "The topic was deleted and created again. The search went on in the new topic."),
       hasOpenTransaction && notice("info", hidden),
       isEmpty && !isIncomplete && problems.length === 0 && nothing,
     ];
