@@ -65,7 +65,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
     Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
     Stage::extra("registry-kubernetes", 120, "the schema registry of a secured cluster on Kubernetes: users' Secrets, a killed pod, removal", &[Kubernetes], super::registry_kubernetes::run),
-    Stage::extra("console-kubernetes", 100, "the chart's console and ottla console CLUSTER: logins, owners, a rolling restart", &[Kubernetes], super::console_kubernetes::run),
+    Stage::extra("console-kubernetes", 120, "the chart's console and ottla console CLUSTER: logins, owners, a rolling restart", &[Kubernetes], super::console_kubernetes::run),
     Stage::extra("pods", 240, "pod templates, quotas, limit ranges and the admission rules of OpenShift", &[Kubernetes], super::pods::run),
     Stage::extra("listeners", 300, "every type of listener with a client outside; changed addresses; network policies", &[Kubernetes, Java, Micromamba], super::listeners::run),
     Stage::extra("gitops", 180, "repeated applies, the chart as a subchart and installed twice, the example fleet", &[Kubernetes], super::gitops::run),

@@ -137,7 +137,7 @@ fn rolling_restart(lab: &Lab) -> Result<()> {
     };
     let planned = wait_for("all nodes to wait for their restart", |states| states == ["waiting"; 3])?;
     ensure!(
-        planned["operator"]["needsApproval"] == true && planned["nodes"][0]["reasons"] != json!([]),
+        planned["operator"]["reason"] == "WaitingForApproval" && planned["nodes"][0]["reasons"] != json!([]),
         "{planned}"
     );
     lab.kubectl(&[

@@ -63,7 +63,7 @@ impl ObjectKind {
             pick(&object["metadata"], &["namespace", "name", "generation", "deletionTimestamp"]);
         let (spec, status) = (&object["spec"], &object["status"]);
         let (spec, status) = match self {
-            Self::Cluster => (pick(spec, &["listeners", "pools", "changes"]), status.clone()),
+            Self::Cluster => (pick(spec, &["listeners"]), status.clone()),
             Self::Topic => {
                 (pick(spec, &["cluster", "clusterNamespace", "topicName"]), pick(status, &["topicId"]))
             }

@@ -31,9 +31,7 @@ pub async fn summary(call: &Call<'_>) -> Result<Option<Value>> {
         links: Ok(Vec::new()),
         lacks_other_namespaces: false,
     };
-    let mut summary = admin::summary::of(cluster, &objects);
-    summary["needsApproval"] = json!(cluster["spec"]["changes"]["mode"] == "Approve");
-    Ok(Some(summary))
+    Ok(Some(admin::summary::of(cluster, &objects)))
 }
 
 pub async fn get(call: &Call<'_>) -> Result<Value> {

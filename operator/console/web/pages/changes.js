@@ -11,7 +11,6 @@ import { badge, card, code, heading, muted, notice, progress } from "../lib/widg
 /** @import { Refusal, Tone } from "../lib/widgets.js" */
 /**
  * @typedef {object} Plan
- * @property {string} hash
  * @property {string[]} [withoutRestart]
  * @property {{partitions: number, names?: string[], bytes?: number, seconds?: number}} [moves]
  * @property {string[]} [unavailable]
@@ -19,12 +18,9 @@ import { badge, card, code, heading, muted, notice, progress } from "../lib/widg
  */
 /**
  * @typedef {object} Operator
- * @property {string} name
- * @property {string} namespace
  * @property {string} health
  * @property {string} reason
  * @property {string} message
- * @property {boolean} needsApproval
  * @property {{type: string, message: string}[]} conditions
  * @property {Plan | null} plan
  * @property {string[]} notShown
@@ -53,7 +49,7 @@ const STATES = {
  * @param {Operator} operator
  * @returns {Content}
  */
-function plan({ name, namespace, health, reason, message, plan, needsApproval, conditions, notShown }) {
+function plan({ health, reason, message, plan, conditions, notShown }) {
   const moves = plan?.moves;
   const eta = moves?.seconds ? `, for at least ${duration(moves.seconds)}` : "";
   const steps = [
@@ -61,16 +57,14 @@ function plan({ name, namespace, health, reason, message, plan, needsApproval, c
     ...(moves ? [`Reassign ${counted(moves.partitions, "partition")}: ${bytes(moves.bytes ?? 0)} to copy${eta}.`] : []),
     ...(plan?.unavailable ?? []).map((partitions) => `Unavailable during a restart: ${partitions}`),
     ...(plan?.clients ?? []).map((effect) => `Clients: ${effect}`),
-    ...conditions.map((condition) => `${condition.type}: ${condition.message}`),
+    ...conditions.filter((condition) => condition.message !== message).map((condition) => `${condition.type}: ${condition.message}`),
     ...notShown.map((what) => `Not shown: ${what}`),
   ];
   const tone = health === "Ready" ? "good" : ["Stalled", "Unavailable"].includes(health) ? "bad" : "info";
-  const approve = `kubectl annotate kafkacluster ${name} -n ${namespace} --overwrite ottla.dev/approved-plan=${plan?.hash}`;
   return card(
     ["The operator's plan", badge(tone, health), reason !== health && badge("plain", reason)],
     h("p", {}, message),
     steps.length > 0 && h("ul", {}, steps.map((step) => h("li", {}, step))),
-    plan && needsApproval && notice("info", "Plans of this cluster need approval: ", code(approve)),
     !plan && h("p", {}, muted("No change is planned.")),
   );
 }
