@@ -22,6 +22,7 @@ pub mod mirror;
 pub mod need;
 pub mod oci;
 pub mod operator_fixture;
+pub mod pipeline;
 pub mod pki;
 pub mod port;
 pub mod probe;

@@ -1,0 +1,47 @@
+//! The stage `pipeline-lint`: the example pipeline compiles without a warning, and passes Checkstyle and ShellCheck.
+
+use std::process::Command;
+
+use anyhow::Result;
+
+use crate::harness::context::Context;
+use crate::harness::kafka::Kafka;
+use crate::harness::pipeline::{self, LIMIT};
+use crate::harness::tally::{Checks, Tally};
+use crate::harness::{process, require};
+
+pub fn run(context: &Context) -> Result<Tally> {
+    let example = pipeline::example(context);
+    let sources = |dir| -> Result<Vec<_>> {
+        Ok(pipeline::files(dir)?
+            .into_iter()
+            .filter(|file| file.extension().is_some_and(|it| it == "java"))
+            .collect())
+    };
+    let finish =
+        |name: &str, command: &mut Command| process::run(name, command, LIMIT)?.success(name).map(drop);
+    let mut checks = Checks::new();
+    let [main, node, flink] = ["src", "opensearch", "flink"].map(|dir| example.join(dir));
+    for (name, pom, dir) in [
+        ("pipeline-jars", &example, &main),
+        ("opensearch-jars", &node, &node),
+        ("flink-jars", &flink, &flink),
+    ] {
+        let mut javac = Command::new("javac");
+        // The libraries' own manifests and annotations are not ours to fix.
+        javac.args(["-Xlint:all,-path,-classfile", "-Werror", "-proc:none", "-encoding", "UTF-8", "-cp"]);
+        javac
+            .arg(Kafka::fetch(name, &pom.join("pom.xml"))?.class_path())
+            .arg("-d")
+            .arg(context.scratch("classes")?);
+        checks.check(format_args!("javac {}", dir.display()), finish("javac", javac.args(sources(dir)?)));
+    }
+    let mut checkstyle =
+        Kafka::fetch("checkstyle-jars", &context.root().join("e2e/checkstyle/pom.xml"))?.java(256);
+    checkstyle.args(["-Dorg.checkstyle.google.severity=error", "com.puppycrawl.tools.checkstyle.Main"]);
+    checkstyle.args(["-c", "/google_checks.xml"]).args(sources(&example)?);
+    checks.check("Checkstyle", finish("checkstyle", &mut checkstyle));
+    require::on_path("shellcheck", "shellcheck")?;
+    checks.check("ShellCheck", finish("shellcheck", Command::new("shellcheck").arg(example.join("run.sh"))));
+    Ok(checks.tally())
+}
