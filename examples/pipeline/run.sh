@@ -7,12 +7,15 @@ for program in ottla java mvn; do
   command -v "$program" >/dev/null || { echo "run.sh: $program is not on the PATH; install it" >&2; exit 1; }
 done
 mkdir -p data/logs
+exec 9>data/lock
+flock --nonblock 9 || { echo "run.sh: the pipeline already runs in $PWD; stop that one first" >&2; exit 1; }
 names=() pids=()
 
 stop() {
   trap '' INT TERM HUP
   for ((index = ${#pids[@]} - 1; index >= 0; index--)); do
-    kill "${pids[index]}" 2>/dev/null && { wait "${pids[index]}" || true; }
+    kill "${pids[index]}" 2>/dev/null || true
+    wait "${pids[index]}" || true
   done
 }
 trap stop EXIT

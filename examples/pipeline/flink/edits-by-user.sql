@@ -1,5 +1,5 @@
 -- Flink SQL: the number of edits of each user, kept current in a compacted topic.
-CREATE TABLE changes (`type` STRING, `user` STRING) WITH (
+CREATE TABLE changes (`type` STRING, `user` STRING, meta ROW<`domain` STRING>) WITH (
   'connector' = 'kafka',
   'topic' = 'wiki.changes',
   'properties.bootstrap.servers' = '127.0.0.1:9092',
@@ -20,4 +20,6 @@ CREATE TABLE edits_by_user (`user` STRING, edits STRING, PRIMARY KEY (`user`) NO
 );
 
 INSERT INTO edits_by_user
-SELECT `user`, CAST(COUNT(*) AS STRING) FROM changes WHERE `type` = 'edit' AND `user` IS NOT NULL GROUP BY `user`;
+SELECT `user`, CAST(COUNT(*) AS STRING) FROM changes
+WHERE `type` = 'edit' AND `user` IS NOT NULL AND meta.`domain` IS DISTINCT FROM 'canary'
+GROUP BY `user`;

@@ -7,7 +7,7 @@ use std::process::Command;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::harness::context::Context;
 use crate::harness::mirror::eventually;
@@ -56,6 +56,8 @@ pub fn run(context: &Context, dir: &Path, checks: &mut Checks) -> Result<()> {
                 pipeline.replay().and_then(|()| pipeline.check_documents(&events, 2)),
             );
     }
+    has_passed = has_passed
+        && checks.check("odd events stop nothing, and a broken index loses none", pipeline.odd_events());
     for part in pipeline.parts.iter().filter(|_| !has_passed) {
         println!("  {}:\n{}", part.name, process::tail(&part.log(), 15));
     }
@@ -219,6 +221,34 @@ impl<'a> Pipeline<'a> {
             );
             Ok(())
         })
+    }
+
+    fn odd_events(&self) -> Result<()> {
+        let (dead, minutes) = (self.table("wiki.dead-letters")?.len(), self.table("wiki.edits-by-minute")?);
+        let event = |id: &str, kind: &str, timestamp: u64, length: Value| json!({"meta": {"id": id}, "type": kind, "timestamp": timestamp, "server_name": "odd", "length": {"new": length}});
+        let events =
+            [event("tiny", "log", 1, json!("1e-99999999")), event("future", "edit", 4_000_000_000, json!(1))];
+        let set_pipeline = |name: &str| {
+            self.search("_settings", &["-X", "PUT", "--json", &json!({"default_pipeline": name}).to_string()])
+        };
+        set_pipeline("missing")?;
+        let mut ottla = Command::new(self.context.cli()?);
+        ottla.args(["produce", "wiki.changes", "--command-config", &self.up.text("/adminProperties")?]);
+        let lines = process::input(&format!("{}\n{}\n", events[0], events[1]))?;
+        process::run_with_input("ottla", &mut ottla, lines, LIMIT)?.success("ottla")?;
+        eventually("the indexer to wait", || {
+            ensure!(self.parts[INDEX].log().contains("[missing]"), "it does not");
+            Ok(())
+        })?;
+        set_pipeline("_none")?;
+        eventually("a document, a dead letter and a count", || {
+            self.search("_doc/future", &[])?;
+            ensure!(self.table("wiki.dead-letters")?.len() == dead + 1, "the dead letters differ");
+            ensure!(self.table("wiki.edits-by-site")?.contains_key("odd"), "the edit is not counted");
+            Ok(())
+        })?;
+        ensure!(self.table("wiki.edits-by-minute")? == minutes, "the edit from the future is in a minute");
+        Ok(())
     }
 
     fn replay(&mut self) -> Result<()> {

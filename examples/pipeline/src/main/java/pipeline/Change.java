@@ -29,8 +29,8 @@ record Change(String id, String site, long timeMs, boolean isEdit, boolean isBot
   /** OpenSearch refuses a whole bulk request for one id of more than 512 bytes. */
   private static String text(JsonNode json, String pointer) throws IOException {
     String text = json.at(pointer).textValue();
-    if (text == null || text.isEmpty() || text.length() > 128) {
-      throw new IOException(pointer + " must be a text of 1 to 128 characters");
+    if (text == null || !text.matches("[!-~]{1,128}")) {
+      throw new IOException(pointer + " must be 1 to 128 printable ASCII characters");
     }
     return text;
   }

@@ -1,5 +1,6 @@
 package pipeline;
 
+import static java.lang.System.currentTimeMillis;
 import static org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse.REPLACE_THREAD;
 
 import java.io.IOException;
@@ -56,7 +57,9 @@ final class Count {
         .mapValues(count -> count.toString())
         .to("wiki.edits-by-site");
     // The grace lets one partition fall behind the others without its edits being dropped.
-    group(edits, "by-minute", edit -> "all")
+    // An edit from the future would close the windows of all others.
+    var plausible = edits.filter((key, edit) -> edit.timeMs() < currentTimeMillis() + 60_000);
+    group(plausible, "by-minute", edit -> "all")
         .windowedBy(TimeWindows.ofSizeAndGrace(Duration.ofMinutes(1), Duration.ofDays(1)))
         .count(Materialized.as("by-minute"))
         .toStream((key, count) -> key.window().startTime().toString())
@@ -74,7 +77,7 @@ final class Count {
         .groupByKey(Grouped.as(name));
   }
 
-  /** An edit's own time, unless that is in the future, which would close all open windows. */
+  /** An edit's own time, unless that is in the future, which brokers may refuse. */
   private static long time(Object value, long writtenMs) {
     return asEdit((byte[]) value).stream().map(Change::timeMs).reduce(writtenMs, Math::min);
   }

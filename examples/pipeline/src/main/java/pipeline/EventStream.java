@@ -25,6 +25,7 @@ final class EventStream {
 
   private final URL url;
   private String lastId;
+  private long delaySeconds = 1;
 
   EventStream(URL url, String lastId) {
     this.url = url;
@@ -38,7 +39,8 @@ final class EventStream {
       } catch (IOException | InterruptedException error) {
         System.err.println("cannot read " + url + "; retrying: " + error);
       }
-      LockSupport.parkNanos(1_000_000_000);
+      LockSupport.parkNanos(delaySeconds * 1_000_000_000);
+      delaySeconds = Math.min(2 * delaySeconds, 30);
     }
   }
 
@@ -51,6 +53,7 @@ final class EventStream {
     if (!lastId.isEmpty()) {
       connection.setRequestProperty("Last-Event-ID", lastId);
     }
+    delaySeconds = Math.max(delaySeconds, connection.getHeaderFieldInt("Retry-After", 0));
     var body = connection.getInputStream();
     try (var lines = new BufferedReader(new InputStreamReader(body, UTF_8))) {
       if (!String.valueOf(connection.getContentType()).startsWith("text/event-stream")) {
@@ -61,13 +64,16 @@ final class EventStream {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         String[] field = line.replaceFirst("^\\x{FEFF}", "").split(": ?", 2);
         String value = field.length == 2 ? field[1] : "";
-        if (field[0].equals("id")) {
+        if (field[0].equals("id") && value.indexOf(0) < 0) {
           id = value;
         } else if (field[0].equals("data")) {
           data.add(value);
-        } else if (line.isEmpty() && !data.isEmpty()) {
-          String text = String.join("\n", data);
-          events.put(new Event(id, text.substring(0, Math.min(text.length(), CHARACTERS_MAX))));
+        } else if (line.isEmpty()) {
+          if (!data.isEmpty()) {
+            String text = String.join("\n", data);
+            events.put(new Event(id, text.substring(0, Math.min(text.length(), CHARACTERS_MAX))));
+            delaySeconds = 1;
+          }
           lastId = id;
           data.clear();
         }

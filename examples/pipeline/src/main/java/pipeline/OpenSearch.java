@@ -17,14 +17,19 @@ import java.util.Map;
 
 /** The index "wiki", through OpenSearch's REST API. An outage is waited for. */
 final class OpenSearch {
-  /** Other fields are stored but not indexed: Wikimedia's log_params has no fixed type. */
+  /**
+   * Other fields are stored but not indexed: Wikimedia's log_params has no fixed type. Without
+   * "coerce", a text such as "1e-99999999" would keep OpenSearch calculating.
+   */
   private static final String TEMPLATE =
       """
       {"index_patterns": ["wiki"], "template": {"mappings": {"dynamic": false, "properties": {
         "timestamp": {"type": "date", "format": "epoch_second"}, "bot": {"type": "boolean"},
-        "type": {"type": "keyword"}, "server_name": {"type": "keyword"},
-        "user": {"type": "keyword"}, "title": {"type": "text"}, "comment": {"type": "text"},
-        "length": {"properties": {"old": {"type": "long"}, "new": {"type": "long"}}}}}}}
+        "type": {"type": "keyword", "ignore_above": 256}, "server_name": {"type": "keyword"},
+        "user": {"type": "keyword", "ignore_above": 256},
+        "title": {"type": "text"}, "comment": {"type": "text"},
+        "length": {"properties": {
+          "old": {"type": "long", "coerce": false}, "new": {"type": "long", "coerce": false}}}}}}}
       """;
 
   private final HttpClient http = HttpClient.newHttpClient();
@@ -48,10 +53,10 @@ final class OpenSearch {
       String failure = null;
       for (int place = 0; place < changes.size(); place++) {
         JsonNode item = items.path(place).path("index");
-        int status = item.path("status").asInt();
-        if (status == 400 && isAboutDocument(item.at("/error/type").asText())) {
+        // Other errors, such as a closed index, are not the event's fault.
+        if (item.at("/error/type").asText().endsWith("_parsing_exception")) {
           refused.put(place, item.at("/error/reason").asText());
-        } else if (status / 100 != 2) {
+        } else if (item.path("status").asInt() / 100 != 2) {
           failure = item.toString();
         }
       }
@@ -61,11 +66,6 @@ final class OpenSearch {
       pause(failure);
     }
     return Map.of();
-  }
-
-  /** A closed index or a limit of shards also has the status 400, but is not the event's fault. */
-  private static boolean isAboutDocument(String error) {
-    return error.contains("pars") || error.equals("illegal_argument_exception");
   }
 
   private JsonNode post(String path, String body) throws InterruptedException {

@@ -1,6 +1,8 @@
 package pipeline;
 
 import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
@@ -21,12 +23,15 @@ final class Settings {
   /** How to connect: a KafkaUser's client.properties, or only an address. */
   static Properties kafka() throws IOException {
     Properties properties = new Properties();
-    properties.put("bootstrap.servers", get("KAFKA_BOOTSTRAP", "127.0.0.1:9092"));
     String file = get("KAFKA_PROPERTIES", null);
-    if (file != null) {
-      try (var input = Files.newInputStream(Path.of(file))) {
-        properties.load(input);
-      }
+    if (file == null) {
+      properties.put("bootstrap.servers", get("KAFKA_BOOTSTRAP", "127.0.0.1:9092"));
+      return properties;
+    }
+    String text = new String(Files.readAllBytes(Path.of(file)), StandardCharsets.UTF_8);
+    properties.load(new StringReader(text.replaceFirst("^\\x{FEFF}", "")));
+    if (!properties.containsKey("bootstrap.servers")) {
+      throw new IOException(file + " has no bootstrap.servers, or is not saved as UTF-8");
     }
     return properties;
   }
