@@ -22,7 +22,7 @@ use std::time::Instant;
 
 use anyhow::{Result, ensure};
 
-use self::cases::CASES;
+use self::cases::{CASES, Case};
 use self::report::{Metric, Report};
 use crate::harness::broker::{Broker, Kind};
 use crate::harness::context::Context;
@@ -52,7 +52,7 @@ struct Reading {
     kind: Option<Kind>,
 }
 
-/// Runs the cases with the given numbers, or all, and prints the results. With `write`, also replaces the blocks of
+/// Runs the cases with the given names or numbers, or all, and prints the results. With `write`, also replaces the blocks of
 /// those cases in `docs/reference/benchmarks.md`.
 pub fn run(context: &Context, names: &[String], scale: Scale, write: bool) -> Result<()> {
     let mut report = Report::new(scale);
@@ -84,12 +84,19 @@ pub fn smoke(context: &Context) -> Result<Tally> {
 
 fn measure(context: &Context, names: &[String], kinds: &[Kind], report: &mut Report) -> Result<()> {
     let scale = report.scale();
-    let known: Vec<&str> = CASES.iter().map(|case| case.number).collect();
+    let is_named = |case: &Case, name: &String| name == case.name || name == case.number;
     for name in names {
-        ensure!(known.contains(&name.as_str()), "no case {name}; there are: {}", known.join(", "));
+        let known: Vec<String> =
+            CASES.iter().map(|case| format!("{} ({})", case.name, case.number)).collect();
+        ensure!(
+            CASES.iter().any(|case| is_named(case, name)),
+            "no case {name}; there are: {}",
+            known.join(", ")
+        );
     }
     build_programs(context)?;
-    for case in CASES.iter().filter(|case| names.is_empty() || names.iter().any(|name| name == case.number)) {
+    for case in CASES.iter().filter(|case| names.is_empty() || names.iter().any(|name| is_named(case, name)))
+    {
         for round in 0..scale.rounds {
             // Alternate the order, so that drift in the machine's speed affects both brokers equally.
             let mut order = kinds.to_vec();
@@ -104,8 +111,8 @@ fn measure(context: &Context, names: &[String], kinds: &[Kind], report: &mut Rep
                     report.add(case, reading.metric, reading.kind.unwrap_or(kind), reading.value);
                 }
                 println!(
-                    "  case {:<3} {kind:<6} round {} of {}: {:.1} s",
-                    case.number,
+                    "  {} {kind:<6} round {} of {}: {:.1} s",
+                    case.name,
                     round + 1,
                     scale.rounds,
                     started.elapsed().as_secs_f64()

@@ -73,7 +73,7 @@ enum Command {
     },
     /// Measure Ottla and Apache Kafka side by side
     Bench {
-        /// Numbers of the cases; all when none is named
+        /// Names or numbers of the cases; all when none is named
         cases: Vec<String>,
         /// How often each case runs on each broker
         #[arg(long, default_value_t = benchmarks::FULL.rounds)]

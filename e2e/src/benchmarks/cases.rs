@@ -21,7 +21,9 @@ use crate::harness::usage::{self, Cpu};
 
 /// One case of the suite.
 pub struct Case {
+    /// Either selects it on the command line.
     pub number: &'static str,
+    pub name: &'static str,
     pub about: &'static str,
     pub run: fn(&Context, Kind, Scale) -> Result<Vec<Reading>>,
 }
@@ -30,11 +32,13 @@ pub struct Case {
 pub const CASES: &[Case] = &[
     Case {
         number: "1",
+        name: "produce-large-batches",
         about: "One broker, bulk produce: 1 partition, `acks=1`, 1 MB batches of 1,024-byte records.",
         run: |context, kind, scale| produce(context, kind, scale, 1, &["-a", "1"], 50, 1_000_000),
     },
     Case {
         number: "2",
+        name: "produce",
         about: "One broker, bulk produce: 16 partitions, `acks=all`, idempotent producer, 128 KiB batches of 1,024-byte records.",
         run: |context, kind, scale| {
             let options = ["-a", "-1", "-X", "enable.idempotence=true"];
@@ -43,66 +47,91 @@ pub const CASES: &[Case] = &[
     },
     Case {
         number: "4",
+        name: "validation",
         about: "One broker, record validation: uncompressed 100-byte records in batches of 16 KiB.",
         run: |context, kind, scale| validation::produce(context, kind, scale, "none"),
     },
     Case {
         number: "5",
+        name: "produce-unbatched",
         about: "One broker, no batching: one 1,024-byte record per request, `acks=1`.",
         run: one_record_requests,
     },
     Case {
         number: "8",
+        name: "validation-lz4",
         about: "Case 4 with LZ4.",
         run: |context, kind, scale| validation::produce(context, kind, scale, "lz4"),
     },
     Case {
         number: "8a",
+        name: "validation-zstd",
         about: "Case 4 with zstd.",
         run: |context, kind, scale| validation::produce(context, kind, scale, "zstd"),
     },
     Case {
         number: "11",
+        name: "catch-up",
         about: "One broker, catch-up read: one consumer reads 4 GB in 1 MiB fetches.",
         run: catch_up,
     },
     Case {
         number: "17",
-        about: "Three brokers, bulk produce: 16 partitions, replication factor 3, `acks=all`.",
-        run: |context, kind, scale| cluster::produce(context, kind, scale, false),
+        name: "replicas",
+        about: "Three brokers, bulk produce: 16 partitions, replication factor 3, `acks=all`, idempotent producer, 128 KiB batches of 1,024-byte records.",
+        run: |context, kind, scale| cluster::produce(context, kind, scale, cluster::LARGE_BATCHES, false),
     },
     Case {
         number: "17a",
-        about: "Case 17 with mutual TLS between the nodes. Clients use plaintext in both cases.",
-        run: |context, kind, scale| cluster::produce(context, kind, scale, true),
+        name: "replicas-tls",
+        about: "Case 17 with TLS for the client, and mutual TLS between the nodes.",
+        run: |context, kind, scale| cluster::produce(context, kind, scale, cluster::LARGE_BATCHES, true),
+    },
+    Case {
+        number: "17b",
+        name: "replicas-small-batches",
+        about: "Case 17 with the batches of Java's defaults: 16 KiB, and `linger.ms=5`.",
+        run: |context, kind, scale| cluster::produce(context, kind, scale, cluster::JAVA_BATCHES, false),
+    },
+    Case {
+        number: "17c",
+        name: "replicas-small-batches-tls",
+        about: "Case 17b with TLS for the client, and mutual TLS between the nodes.",
+        run: |context, kind, scale| cluster::produce(context, kind, scale, cluster::JAVA_BATCHES, true),
     },
     Case {
         number: "18",
+        name: "failover-default-timeouts",
         about: "Three brokers, failover with Kafka's default timeouts: 1,000 partitions that hold 1 GB in total, replication factor 3, 5,000 records per second.",
         run: |context, kind, scale| cluster::failover(context, kind, scale, cluster::KAFKA_TIMEOUTS),
     },
     Case {
         number: "18a",
+        name: "failover",
         about: "Case 18 with the timeouts that `ottla up` and the operator configure: broker session 2 s, quorum fetch 1 s, quorum election 0.5 s.",
         run: |context, kind, scale| cluster::failover(context, kind, scale, SETTINGS),
     },
     Case {
         number: "19",
+        name: "start-and-idle",
         about: "One broker: startup time, idle CPU and memory, and memory after 5 GB produced and 5 GB fetched.",
         run: start_and_idle,
     },
     Case {
         number: "20",
+        name: "many-partitions",
         about: "Three brokers: 10,000 partitions in ten topics, replication factor 3. 1,000 of the partitions hold records.",
         run: cluster::many_partitions,
     },
     Case {
         number: "21",
+        name: "offsets-load",
         about: "One broker: the group coordinator starts with three million uncompacted offset commits in its log.",
         run: offsets::load,
     },
     Case {
         number: "22",
+        name: "large-failover",
         about: "Three brokers with the timeouts of case 18a and 200,000 partitions, replication factor 3: the active controller is killed. Only Ottla runs at full load, because Apache Kafka would keep 600,000 files open.",
         run: |context, kind, scale| match kind {
             Kind::Kafka if scale.divisor == 1 => Ok(Vec::new()),
@@ -111,16 +140,19 @@ pub const CASES: &[Case] = &[
     },
     Case {
         number: "24",
+        name: "transactions",
         about: "One broker, transactions: 16 producers commit four 1,024-byte records at a time, one to each of 4 partitions, while a `read_committed` consumer reads them. A large transaction has 5,000 records.",
         run: transactions::run,
     },
     Case {
         number: "26",
+        name: "produce-tls",
         about: "One broker, bulk produce over TLS: the settings of case 2, 1 GB.",
         run: security::tls,
     },
     Case {
         number: "27",
+        name: "acls",
         about: "One broker, authorization: the requests of case 5 with 50,000 ACLs and without an authorizer. Only Ottla runs at full load.",
         run: |context, kind, scale| match kind {
             Kind::Kafka if scale.divisor == 1 => Ok(Vec::new()),
@@ -129,21 +161,25 @@ pub const CASES: &[Case] = &[
     },
     Case {
         number: "28",
+        name: "mirror",
         about: "A mirror link in each mode, and MirrorMaker 2 in the column of Apache Kafka, between the same two Ottla brokers. CPU and throughput: backlogs of 2 GB in total, 16 partitions, 128 KiB batches of uncompressed 1,024-byte records. Delay: 1,000 records per second.",
         run: mirror::run,
     },
     Case {
         number: "29",
+        name: "rebalances",
         about: "One broker, rebalances: 10 members on 900 partitions and 200 on 2,000 in both group protocols, and 1,000 on 10,000 in the consumer protocol. Members send a heartbeat every 500 ms, unless a row says otherwise.",
         run: rebalances::run,
     },
     Case {
         number: "30",
+        name: "idle-partitions",
         about: "Three brokers: one 1,024-byte record at a time with `acks=all`, alone and beside 10,000 idle partitions, all with replication factor 3.",
         run: |context, kind, scale| isolation::idle(context, kind, scale, 10_000),
     },
     Case {
         number: "30a",
+        name: "many-idle-partitions",
         about: "Case 30 beside 100,000 idle partitions. Only Ottla runs at full load, because Apache Kafka would keep 300,000 files open.",
         run: |context, kind, scale| match kind {
             Kind::Kafka if scale.divisor == 1 => Ok(Vec::new()),
@@ -152,11 +188,13 @@ pub const CASES: &[Case] = &[
     },
     Case {
         number: "31",
+        name: "stalled-write",
         about: "Three brokers: the producer of case 30, while `strace` holds one write to another partition in the same log directory for 6 seconds.",
         run: isolation::stalled,
     },
     Case {
         number: "32",
+        name: "registry",
         about: "The schema registry starts with 100,000 Avro versions in 10,000 subjects, from one broker. Each lookup opens a connection.",
         run: registry::load,
     },

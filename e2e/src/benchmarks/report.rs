@@ -26,8 +26,8 @@ enum Target {
     Is(f64),
     /// At most a multiple of Apache Kafka's figure in the same run.
     TimesKafka(f64),
-    /// At least Apache Kafka's figure in the same run.
-    AtLeastKafka,
+    /// At least a multiple of Apache Kafka's figure in the same run.
+    AtLeastKafka(f64),
 }
 
 use Target::{AtLeastKafka, Is, TimesKafka};
@@ -38,7 +38,12 @@ const TARGETS: &[(&str, &str, Target)] = &[
     ("5", "broker CPU per request", Is(12.0)),
     ("11", "broker user CPU per GB fetched", Is(0.01)),
     ("11", "broker system CPU per GB fetched", Is(0.35)),
-    ("17", "CPU of all brokers per GB", TimesKafka(0.5)),
+    ("17", "CPU of all brokers per GB", TimesKafka(0.1)),
+    ("17", "throughput", AtLeastKafka(3.0)),
+    ("17a", "CPU of all brokers per GB", TimesKafka(0.2)),
+    ("17b", "CPU of all brokers per GB", TimesKafka(0.1)),
+    ("17b", "throughput", AtLeastKafka(3.0)),
+    ("17c", "CPU of all brokers per GB", TimesKafka(0.2)),
     ("18", "max ack latency after kill -9 of a leader", TimesKafka(1.0)),
     ("18", "controller failover", Is(4.0)),
     ("18a", "max ack latency after kill -9 of a leader", Is(3.0)),
@@ -63,8 +68,8 @@ const TARGETS: &[(&str, &str, Target)] = &[
     ("27", "extra CPU with ACLs", Is(5.0)),
     ("28", mirror::CPU[0], TimesKafka(0.2)),
     ("28", mirror::CPU[1], TimesKafka(0.2)),
-    ("28", mirror::THROUGHPUT[0], AtLeastKafka),
-    ("28", mirror::THROUGHPUT[1], AtLeastKafka),
+    ("28", mirror::THROUGHPUT[0], AtLeastKafka(1.0)),
+    ("28", mirror::THROUGHPUT[1], AtLeastKafka(1.0)),
     ("28", mirror::DELAY_P99[0], TimesKafka(1.0)),
     ("28", mirror::DELAY_P99[1], TimesKafka(1.0)),
     ("28", mirror::MEMORY[0], Is(64.0)),
@@ -161,8 +166,8 @@ impl Report {
 
     /// The description of a case, its table, and how it was measured.
     fn block(&self, case: &Case, hardware: &str) -> String {
-        let Case { number, about, .. } = case;
-        let mut text = format!("**Case {number}.** {about}\n\n{COLUMNS}\n{RULE}\n");
+        let Case { number, name, about, .. } = case;
+        let mut text = format!("**Case {number}, `{name}`.** {about}\n\n{COLUMNS}\n{RULE}\n");
         for row in self.rows.iter().filter(|row| row.case == case.number) {
             let _ = writeln!(text, "{}", row.cells());
         }
@@ -171,7 +176,7 @@ impl Report {
         let version = crate::harness::kafka::VERSION;
         let _ = writeln!(
             text,
-            "\n`cargo measure --rounds {rounds}{load} {number}`; Apache Kafka {version}; {hardware}."
+            "\n`cargo measure --rounds {rounds}{load} {name}`; Apache Kafka {version}; {hardware}."
         );
         text
     }
@@ -182,13 +187,15 @@ impl Row {
     fn cells(&self) -> String {
         let Metric { name, unit } = self.metric;
         let target = TARGETS.iter().find(|(case, metric, _)| *case == self.case && *metric == name);
-        let is_minimum = matches!(target, Some((_, _, AtLeastKafka)));
+        let is_minimum = matches!(target, Some((_, _, AtLeastKafka(_))));
         let (target, bound) = match target {
             Some((_, _, Is(most))) => (format!("≤ {most}"), Some(*most)),
             Some((_, _, TimesKafka(factor))) => {
                 (format!("≤ {factor}x"), median(&self.kafka).map(|theirs| theirs * factor))
             }
-            Some((_, _, AtLeastKafka)) => ("≥ 1x".to_owned(), median(&self.kafka)),
+            Some((_, _, AtLeastKafka(factor))) => {
+                (format!("≥ {factor}x"), median(&self.kafka).map(|theirs| theirs * factor))
+            }
             None => (String::new(), None),
         };
         let is_within = |ours: f64, bound: f64, factor: f64| match is_minimum {
@@ -309,7 +316,7 @@ mod tests {
         let new = report.update_page_for(&old, "2 cores").unwrap();
         assert!(new.starts_with(kept) && !new.contains("stale"), "{new}");
         assert!(new.contains("| broker CPU per request | µs | 11.0 | 100 | ≤ 12 | yes |\n"), "{new}");
-        assert!(new.contains("`cargo measure --rounds 1 --divisor 4 5`"), "{new}");
+        assert!(new.contains("`cargo measure --rounds 1 --divisor 4 produce-unbatched`"), "{new}");
         assert!(new.ends_with("; 2 cores.\n\n<!-- end of case 5 -->\n"), "{new}");
     }
 }

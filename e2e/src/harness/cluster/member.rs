@@ -18,6 +18,9 @@ const LIMIT: Duration = Duration::from_secs(180);
 /// Apache Kafka's nodes take minutes to stop with ten thousand partitions.
 const STOP_LIMIT: Duration = Duration::from_secs(300);
 
+/// With TLS between the nodes, each also has a TLS listener for clients.
+pub const TLS_CLIENT_PORT: u16 = 9095;
+
 /// A node's initial directory id. Any ids work, as long as all nodes are formatted with the same list.
 pub fn directory_id(node: u8) -> String {
     format!("b3R{node}bGEtZTJlLWRpci0wMQ")
@@ -55,14 +58,16 @@ impl Member {
         };
         let (mut replication_listener, mut tls_settings) = (String::new(), String::new());
         if has_node_tls {
-            replication_listener = format!(",REPLICATION://{address}:9094");
+            replication_listener =
+                format!(",REPLICATION://{address}:9094,CLIENTS://{address}:{TLS_CLIENT_PORT}");
             tls_settings =
-                "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,REPLICATION:SSL,CONTROLLER:SSL\n\
+                "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,REPLICATION:SSL,CONTROLLER:SSL,CLIENTS:SSL\n\
                      inter.broker.listener.name=REPLICATION\n"
                     .to_owned();
-            for (key, value) in ["replication", "controller"]
+            for (key, value) in ["replication", "controller", "clients"]
                 .iter()
                 .flat_map(|name| certificates::settings(name, certificates))
+                .filter(|(key, _)| key != "listener.name.clients.ssl.client.auth")
             {
                 tls_settings += &format!("{key}={value}\n");
             }
