@@ -37,8 +37,8 @@ pub use tls::{ClientAuth, Tls, TlsAlgorithms, TlsError, TlsIdentity, TlsPolicy};
 /// The maximum number of threads for the blocking calls of one volume.
 pub const BLOCKING_THREADS_MAX: usize = 8;
 
-/// How many computations run at once.
-const COMPUTING_THREADS_MAX: usize = 2;
+/// As many computations as there are workers run at once, but at least this many.
+const COMPUTING_THREADS_MIN: usize = 2;
 
 /// The environment of this process. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -47,6 +47,8 @@ pub struct Machine {
     disk: MachineDisk,
     net: MachineNet,
     runtimes: Arc<Runtimes>,
+    /// One permit for each computation that may run.
+    computations: Arc<tokio::sync::Semaphore>,
     /// The runtime of [`Env::reserved`](crate::Env::reserved).
     reserved: Option<Handle>,
     /// Where tasks are spawned; `None` for the runtime of the spawning task.
@@ -67,6 +69,7 @@ where
         disk: MachineDisk::new(vec![Volume::new(&runtimes, PathBuf::new(), false)?]),
         net: MachineNet::default(),
         runtimes: Arc::clone(&runtimes),
+        computations: Arc::new(tokio::sync::Semaphore::new(worker_threads.max(COMPUTING_THREADS_MIN))),
         reserved: None,
         tasks: None,
     };
@@ -125,9 +128,8 @@ impl crate::Env for Machine {
     }
 
     async fn compute<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
-        static THREADS: tokio::sync::Semaphore = tokio::sync::Semaphore::const_new(COMPUTING_THREADS_MAX);
         // The thread holds the permit, because it goes on if this future is dropped.
-        let permit = THREADS.acquire().await;
+        let permit = Arc::clone(&self.computations).acquire_owned().await;
         let work = move || {
             let _permit = permit;
             Ok(work())

@@ -212,7 +212,7 @@ pub struct NodeConfig {
     pub flush_check_interval: Duration,
     /// `producer.id.expiration.check.interval.ms`.
     pub producer_expiration_check_interval: Duration,
-    /// `num.recovery.threads.per.data.dir`: how many logs are opened at the same time.
+    /// How many logs are opened at the same time, in all log directories together.
     pub recovery_concurrency: usize,
     /// `metadata.log.max.record.bytes.between.snapshots` and `metadata.log.max.snapshot.interval.ms`.
     pub metadata_snapshot: quorum::SnapshotPolicy,

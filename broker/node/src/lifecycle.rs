@@ -126,7 +126,8 @@ impl<E: Env> Node<E> {
         prepare_space(&env, &log_dirs, &mut config).await;
         let log_dir = &log_dirs[0];
         let bootstrap = bootstrap::Bootstrap::read(&env, &config, log_dir).await?;
-        let files = FileCache::new(&env, config.log_file_count_max);
+        let files =
+            FileCache::with_large_batches(&env, config.log_file_count_max, config.memory.large_batch_count);
         let raft = OpenMetadataLog {
             env: env.reserved().protected_as(&config.controller_listener),
             dir: metadata_partition_dir(log_dir.path()),

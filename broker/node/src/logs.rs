@@ -89,4 +89,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     pub(crate) fn open_file_count(&self) -> usize {
         self.files.open_file_count()
     }
+
+    pub(crate) fn file_lock_wait_count(&self) -> u64 {
+        self.files.lock_wait_count()
+    }
 }

@@ -25,6 +25,7 @@ mod security;
 #[cfg(test)]
 mod tests;
 mod unknown_keys;
+mod workers;
 
 pub use self::security::SecuritySources;
 pub use controller::config::{applies_at_run_time, has_effect, topic_key_has_effect};

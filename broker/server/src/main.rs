@@ -32,8 +32,7 @@ struct Arguments {
     stop_on_stdin_eof: bool,
     #[command(flatten)]
     log: LogOptions,
-    /// The number of threads that handle requests. Defaults to the number of CPUs, up to 16, and fewer under a low
-    /// memory limit.
+    /// The number of threads that handle requests. Defaults to the number of CPUs, or fewer under a low memory limit.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     worker_threads: Option<u16>,
 }

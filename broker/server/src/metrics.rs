@@ -553,6 +553,9 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
     ] {
         text.gauge(name, help).sample(&[], value);
     }
+    text.counter("ottla_lock_waits_total", "How often a thread has waited for a lock that partitions share.")
+        .sample(&[("lock", &"open_files")], view.file_lock_wait_count)
+        .sample(&[("lock", &"fetch_sessions")], view.session_lock_wait_count);
     let mut of_pools = |name, help, value: fn(&MemoryPoolView) -> usize| {
         let mut family = text.gauge(name, help);
         for pool in &view.memory_pools {

@@ -27,9 +27,6 @@ const DUPLICATE_SIGNAL_WINDOW: Duration = Duration::from_secs(1);
 /// How long a failed node may take to shut down.
 const FAILED_STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The cap on the default number of worker threads.
-const WORKER_THREADS_DEFAULT_MAX: usize = 16;
-
 /// The command-line options.
 #[derive(Debug)]
 pub struct Options {
@@ -55,16 +52,12 @@ pub fn run(options: Options) -> Result<(), Failure> {
     let mut settings = read_settings(&options)?;
     settings.node.budget_file_descriptors(raise_open_file_limit());
     settings.node.loggers = crate::logging::loggers(options.log_filter.clone(), &settings.node);
-    let mut threads_max = WORKER_THREADS_DEFAULT_MAX;
+    let cpu_count = std::thread::available_parallelism().map_or(1, usize::from);
+    let worker_count = settings.divide_work(cpu_count, options.worker_threads);
     if let Some(budget) = settings.memory {
         crate::memory::apply(budget, &settings.node);
-        threads_max = threads_max.min(budget.worker_threads_max());
     }
-    let cpu_count = std::thread::available_parallelism().map_or(1, usize::from);
-    machine::run(options.worker_threads.unwrap_or(cpu_count.min(threads_max)), |env| {
-        serve(env, settings, options)
-    })
-    .map_err(thread_failure)?
+    machine::run(worker_count, |env| serve(env, settings, options)).map_err(thread_failure)?
 }
 
 fn thread_failure(error: std::io::Error) -> Failure {

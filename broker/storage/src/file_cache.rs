@@ -4,18 +4,22 @@
 //! that are about to be renamed are pinned, so they stay open. A handle in use, such as by a fetch response that is being
 //! sent, keeps its file open after eviction.
 //!
-//! All logs share one lock, so no file is opened or closed while it is held.
+//! The logs are divided among shards, and no file is opened or closed under the lock of one. The limit is that of the
+//! whole cache: the shards take turns to give up their least recently used file.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicU64, AtomicUsize};
 
 use env::{Disk, Env, FileOf, OpenMode};
 use model::Offset;
-use parking_lot::Mutex;
+use tokio::sync::Semaphore;
 
 use crate::error::StorageError;
+use crate::shards::Shards;
 
 /// The default capacity of the cache.
 pub const OPEN_FILE_COUNT_MAX_DEFAULT: usize = 8_000;
@@ -42,9 +46,15 @@ pub(crate) type FileKey = (u64, Offset, FileKind);
 pub struct FileCache<E: Env> {
     disk: E::Disk,
     open_file_count_max: usize,
-    /// Lets the broker process one large batch at a time; see [`crate::large_records`].
-    pub(crate) large_record_lock: Arc<tokio::sync::Mutex<()>>,
-    state: Mutex<State<FileOf<E>>>,
+    /// One permit for each large batch that may be processed at a time; see [`crate::large_records`].
+    pub(crate) large_batches: Arc<Semaphore>,
+    /// By log id.
+    shards: Shards<State<FileOf<E>>>,
+    /// It changes only under the lock of the shard that gains or loses the files.
+    open_file_count: AtomicUsize,
+    next_log: AtomicU64,
+    /// The shard that evicts next.
+    next_eviction: AtomicU64,
 }
 
 struct State<F> {
@@ -52,31 +62,47 @@ struct State<F> {
     /// The unpinned files by last use, oldest first.
     uses: BTreeMap<u64, FileKey>,
     next_use: u64,
-    next_log: u64,
+}
+
+impl<F> Default for State<F> {
+    fn default() -> Self {
+        Self { files: BTreeMap::new(), uses: BTreeMap::new(), next_use: 0 }
+    }
 }
 
 impl<E: Env> FileCache<E> {
-    /// A cache that keeps at most `open_file_count_max` files open (at least one).
+    /// A cache that keeps at most `open_file_count_max` files open (at least one). Its logs process one large batch at
+    /// a time.
     pub fn new(env: &E, open_file_count_max: usize) -> Arc<Self> {
-        let state = State { files: BTreeMap::new(), uses: BTreeMap::new(), next_use: 0, next_log: 0 };
+        Self::with_large_batches(env, open_file_count_max, 1)
+    }
+
+    /// The same for logs that process `large_batch_count` (at least one) large batches at a time.
+    pub fn with_large_batches(env: &E, open_file_count_max: usize, large_batch_count: usize) -> Arc<Self> {
         Arc::new(Self {
             disk: env.disk().clone(),
             open_file_count_max: open_file_count_max.max(1),
-            large_record_lock: Arc::default(),
-            state: Mutex::new(state),
+            large_batches: Arc::new(Semaphore::new(large_batch_count.max(1))),
+            shards: Shards::new(open_file_count_max),
+            open_file_count: AtomicUsize::new(0),
+            next_log: AtomicU64::new(1),
+            next_eviction: AtomicU64::new(0),
         })
     }
 
     /// How many files are open; for metrics.
     pub fn open_file_count(&self) -> usize {
-        self.state.lock().files.len()
+        self.open_file_count.load(Relaxed)
+    }
+
+    /// How often a thread has waited for another; for metrics.
+    pub fn lock_wait_count(&self) -> u64 {
+        self.shards.wait_count()
     }
 
     /// Returns a new log id that is unique within this cache.
     pub(crate) fn register_log(&self) -> u64 {
-        let mut state = self.state.lock();
-        state.next_log += 1;
-        state.next_log
+        self.next_log.fetch_add(1, Relaxed)
     }
 
     /// Returns the cached file of `key`, or opens it at `path`, which must exist.
@@ -85,19 +111,18 @@ impl<E: Env> FileCache<E> {
         key: FileKey,
         path: impl FnOnce() -> PathBuf,
     ) -> Result<Arc<FileOf<E>>, StorageError> {
-        if let Some(file) = self.state.lock().touch(key) {
+        if let Some(file) = self.shards.lock(key.0).touch(key) {
             return Ok(file);
         }
-        let path = path();
-        let file = self.open(&path, OpenMode::Write)?;
-        let mut state = self.state.lock();
+        let file = self.open(&path(), OpenMode::Write)?;
+        let mut state = self.shards.lock(key.0);
         // Another thread may have opened it meanwhile; both handles refer to the same file.
-        let closed = match state.touch(key) {
-            Some(_) => None,
-            None => state.insert(key, Arc::clone(&file), self.open_file_count_max),
-        };
-        drop(state);
-        drop(closed);
+        if state.touch(key).is_none() {
+            state.insert(key, Arc::clone(&file), false);
+            let count = self.open_file_count.fetch_add(1, Relaxed) + 1;
+            drop(state);
+            self.evict_for(key, count);
+        }
         Ok(file)
     }
 
@@ -109,15 +134,33 @@ impl<E: Env> FileCache<E> {
         is_pinned: bool,
     ) -> Result<Arc<FileOf<E>>, StorageError> {
         let file = self.open(path, OpenMode::Create)?;
-        let mut state = self.state.lock();
+        let mut state = self.shards.lock(key.0);
         let replaced = state.close(key);
-        let closed = match is_pinned {
-            true => state.files.insert(key, (Arc::clone(&file), PINNED)).map(|(file, _)| file),
-            false => state.insert(key, Arc::clone(&file), self.open_file_count_max),
-        };
+        state.insert(key, Arc::clone(&file), is_pinned);
+        let added = usize::from(replaced.is_none());
+        let count = self.open_file_count.fetch_add(added, Relaxed) + added;
         drop(state);
-        drop((replaced, closed));
+        if !is_pinned {
+            self.evict_for(key, count);
+        }
         Ok(file)
+    }
+
+    /// Closes another file than `key`, with which the cache has `count` files, if those are too many.
+    fn evict_for(&self, key: FileKey, count: usize) {
+        if count > self.open_file_count_max {
+            self.evict(Some(key));
+        }
+    }
+
+    /// Closes the least recently used file of the next shard that has one. Returns false if none has.
+    fn evict(&self, spared: Option<FileKey>) -> bool {
+        let closed = self.shards.lock_each(self.next_eviction.fetch_add(1, Relaxed)).find_map(|mut state| {
+            let oldest = *state.uses.values().find(|key| Some(**key) != spared)?;
+            self.open_file_count.fetch_sub(1, Relaxed);
+            state.close(oldest)
+        });
+        closed.is_some()
     }
 
     /// Opens a file. If the process is out of file handles, the least recently used files are closed first.
@@ -133,21 +176,23 @@ impl<E: Env> FileCache<E> {
 
     /// Closes the least recently used files. Returns false if there were none.
     fn close_oldest(&self) -> bool {
-        let mut state = self.state.lock();
-        let keys: Vec<_> = state.uses.values().take(EVICTION_COUNT).copied().collect();
-        let closed: Vec<_> = keys.into_iter().filter_map(|key| state.close(key)).collect();
-        drop(state);
-        !closed.is_empty()
+        (0..EVICTION_COUNT).take_while(|_| self.evict(None)).count() > 0
     }
 
     /// Transfers the pinned files of a segment to another log. They stay pinned.
     pub(crate) fn move_pinned(&self, base: Offset, from_log: u64, to_log: u64) {
-        let mut state = self.state.lock();
-        for key in state.keys_of(segment_files(from_log, base)) {
-            if let Some(file) = state.files.remove(&key) {
-                state.files.insert((to_log, key.1, key.2), file);
-            }
+        let mut from = self.shards.lock(from_log);
+        let keys = from.keys_of(segment_files(from_log, base));
+        let moved: Vec<_> = keys.into_iter().filter_map(|key| Some((key, from.close(key)?))).collect();
+        drop(from);
+        let mut to = self.shards.lock(to_log);
+        let mut replaced = Vec::new();
+        for ((_, base, kind), file) in moved {
+            replaced.extend(to.close((to_log, base, kind)));
+            to.insert((to_log, base, kind), file, true);
         }
+        self.open_file_count.fetch_sub(replaced.len(), Relaxed);
+        drop(to);
     }
 
     /// Closes the files of a segment.
@@ -162,9 +207,10 @@ impl<E: Env> FileCache<E> {
     }
 
     fn close(&self, keys: RangeInclusive<FileKey>) {
-        let mut state = self.state.lock();
+        let mut state = self.shards.lock(keys.start().0);
         let keys = state.keys_of(keys);
         let closed: Vec<_> = keys.into_iter().filter_map(|key| state.close(key)).collect();
+        self.open_file_count.fetch_sub(closed.len(), Relaxed);
         drop(state);
         drop(closed);
     }
@@ -192,13 +238,12 @@ impl<F> State<F> {
         Some(file)
     }
 
-    /// Inserts a new file. Returns the evicted file, which the caller drops after releasing the lock.
-    fn insert(&mut self, key: FileKey, file: Arc<F>, open_file_count_max: usize) -> Option<Arc<F>> {
-        let oldest = if self.files.len() >= open_file_count_max { self.uses.first_key_value() } else { None };
-        let closed = oldest.map(|(_, key)| *key).and_then(|key| self.close(key));
-        self.files.insert(key, (file, self.next_use));
-        self.mark_used(key);
-        closed
+    /// Inserts a file that is not open.
+    fn insert(&mut self, key: FileKey, file: Arc<F>, is_pinned: bool) {
+        self.files.insert(key, (file, if is_pinned { PINNED } else { self.next_use }));
+        if !is_pinned {
+            self.mark_used(key);
+        }
     }
 
     fn mark_used(&mut self, key: FileKey) {
@@ -212,3 +257,6 @@ impl<F> State<F> {
         Some(file)
     }
 }
+
+#[cfg(test)]
+mod tests;

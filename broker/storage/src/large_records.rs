@@ -1,7 +1,7 @@
 //! Reads the records of compressed batches, however large they are when decompressed.
 //!
-//! Small batches are processed inline. Large ones are processed one at a time per broker, which bounds the memory of the
-//! codecs, and in steps that yield to other tasks. A task that waits for the lock holds no decompression buffers.
+//! Small batches are processed inline. Large ones need one of the broker's permits, which bounds the memory of the codecs,
+//! and are processed in steps that yield to other tasks. A task that waits for a permit holds no decompression buffers.
 
 use bytes::Bytes;
 use env::{Env, File, FileOf};
@@ -18,7 +18,7 @@ use crate::produced_batch::{INLINE_WINDOW_BYTES_MAX, ProducedBatch};
 /// The largest zstd window for large records, that of level 20. The decoder allocates this much.
 pub(crate) const LARGE_WINDOW_BYTES_MAX: usize = 32 << 20;
 
-/// [`ProducedBatch::validate`] for a batch that is too large to validate inline. Waits for other large batches.
+/// [`ProducedBatch::validate`] for a batch that is too large to validate inline. May wait for other large batches.
 pub async fn validate_large<E: Env>(
     log: &impl LogAccess<E>,
     records: &Bytes,
@@ -26,8 +26,7 @@ pub async fn validate_large<E: Env>(
     config: &LogConfig,
     now: TimestampMs,
 ) -> Result<ProducedBatch, AppendError> {
-    let lock = log.with(|log| log.large_record_lock());
-    let _guard = lock.lock().await;
+    let _permit = log.with(|log| log.large_batches()).acquire_owned().await;
     let window_bytes_max = LARGE_WINDOW_BYTES_MAX.min(config.memory.buffer_bytes_max);
     ProducedBatch::check(records, produce_version, config, now, window_bytes_max).await
 }
@@ -52,8 +51,7 @@ pub(crate) async fn first_record<E: Env>(
     let found = match inline {
         Some(found) => found,
         None => {
-            let lock = log.with(|log| log.large_record_lock());
-            let _guard = lock.lock().await;
+            let _permit = log.with(|log| log.large_batches()).acquire_owned().await;
             first_of(&read(batch).await?, LARGE_WINDOW_BYTES_MAX, &predicate).await
         }
     };

@@ -37,6 +37,7 @@ mod read_only;
 mod repair;
 mod salvage;
 mod segment;
+mod shards;
 mod small_file;
 mod snapshot_file;
 #[cfg(test)]
@@ -82,6 +83,7 @@ pub use producer_state::{PRODUCER_COUNT_MAX, ProducedRange, ProducerEntry, Produ
 pub use quorum_state_file::{read_quorum_state, write_quorum_state};
 pub use read_only::ReadOnly;
 pub use repair::{RepairError, Unrecoverable, repair_segment};
+pub use shards::Shards;
 pub use small_file::FileError;
 pub use snapshot_file::{
     PartialSnapshot, SnapshotHead, SnapshotId, SnapshotReader, SnapshotWriter, list_snapshots,

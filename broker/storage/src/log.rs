@@ -225,9 +225,9 @@ impl<E: Env> Log<E> {
         self.recovery_point
     }
 
-    /// The broker-wide lock for processing large batches.
-    pub(crate) fn large_record_lock(&self) -> Arc<tokio::sync::Mutex<()>> {
-        Arc::clone(&self.location.files.large_record_lock)
+    /// The broker-wide permits for processing large batches.
+    pub(crate) fn large_batches(&self) -> Arc<tokio::sync::Semaphore> {
+        Arc::clone(&self.location.files.large_batches)
     }
 
     /// The values to write to the broker's checkpoint files.

@@ -43,8 +43,7 @@ impl MirroredBatches {
                 match check_records(batch, INLINE_WINDOW_BYTES_MAX).now_or_never() {
                     Some(verified) => verified?,
                     None => {
-                        let lock = log.with(|log| log.large_record_lock());
-                        let _guard = lock.lock().await;
+                        let _permit = log.with(|log| log.large_batches()).acquire_owned().await;
                         check_records(batch, LARGE_WINDOW_BYTES_MAX.min(buffer_bytes_max)).await?;
                     }
                 }

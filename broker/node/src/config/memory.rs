@@ -34,6 +34,8 @@ pub struct MemoryConfig {
     pub replica_responses_bytes_max: usize,
     /// Decompression and verification of stored batches.
     pub logs: storage::LogMemory,
+    /// How many batches that are large when decompressed are processed at a time.
+    pub large_batch_count: usize,
 }
 
 impl Default for MemoryConfig {
@@ -53,6 +55,7 @@ impl Default for MemoryConfig {
             replica_response_bytes_max: 10 << 20,
             replica_responses_bytes_max: usize::MAX,
             logs: storage::LogMemory::default(),
+            large_batch_count: 1,
         }
     }
 }

@@ -104,6 +104,10 @@ pub struct NodeView {
     pub memory_pools: Vec<MemoryPoolView>,
     /// Open files of logs.
     pub open_file_count: usize,
+    /// How often a thread has waited for a lock of the open files.
+    pub file_lock_wait_count: u64,
+    /// How often a thread has waited for a lock of the fetch sessions.
+    pub session_lock_wait_count: u64,
     /// Groups by state.
     pub groups: coordinator::GroupCounts,
     /// Groups with members or committed offsets.
@@ -254,6 +258,11 @@ impl<E: Env> Node<E> {
             request_memory_free_bytes: self.server.free_request_memory_bytes(),
             memory_pools: self.server.memory_pools(),
             open_file_count: self.logs.open_file_count(),
+            file_lock_wait_count: self.logs.file_lock_wait_count(),
+            session_lock_wait_count: self
+                .broker
+                .as_ref()
+                .map_or(0, |broker| broker.replicas.fetch_sessions.lock_wait_count()),
             groups: groups.map(Groups::counts).unwrap_or_default(),
             group_offsets: groups.map(Groups::offsets).unwrap_or_default(),
             metadata_version: image.features.metadata_version(),

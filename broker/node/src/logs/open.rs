@@ -124,7 +124,11 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             high_watermark: offset(|of| &of.high_watermarks),
             first_dirty_offset: offset(|of| &of.first_dirty_offsets),
         };
-        let mut log = log.open().await?;
+        // In a task of its own, so that other logs are recovered on other threads.
+        let mut log = match is_known && !log.is_clean {
+            true => spawn_detached(&self.node.env, "recover-log", log.open()).await?,
+            false => log.open().await?,
+        };
         // Consumers can go on reading and committing when all brokers are full.
         let access =
             if model::is_internal_topic(&at.topic) { ReserveAccess::Half } else { ReserveAccess::None };

@@ -9,11 +9,14 @@
 //! again when the client names it or its [watch](super::watch) reports a change.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use model::{BrokerEpoch, ErrorCode, Instant, NodeId, Uuid};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
+use storage::Shards;
 
 use super::purgatory::FetchWaiter;
 use super::watch::Changes;
@@ -164,47 +167,53 @@ pub(crate) struct SessionRequest<'a> {
     pub(crate) conditions: &'a ReadConditions,
 }
 
-/// All sessions of a node.
+/// All sessions of a node. A fetch in a session locks only that session's shard.
 #[derive(Debug)]
 pub(crate) struct FetchSessions {
     slot_count_max: usize,
     /// The memory limit for all sessions together.
     size_bytes_max: usize,
-    state: Mutex<State>,
-}
-
-#[derive(Debug, Default)]
-struct State {
-    sessions: HashMap<i32, Session>,
-    size_bytes: usize,
+    /// By id.
+    shards: Shards<HashMap<i32, Session>>,
+    /// These two change only under the lock of the session's shard.
+    count: AtomicUsize,
+    size_bytes: AtomicUsize,
+    /// Held, before any shard's lock, to open a session or to evict some.
+    admission: Mutex<()>,
 }
 
 impl FetchSessions {
     pub(crate) fn new(slot_count_max: usize, size_bytes_max: usize) -> Self {
-        Self { slot_count_max, size_bytes_max, state: Mutex::default() }
+        let (shards, [count, size_bytes]) = (Shards::new(slot_count_max), Default::default());
+        Self { slot_count_max, size_bytes_max, shards, count, size_bytes, admission: Mutex::default() }
     }
 
     /// How many sessions there are.
     pub(crate) fn len(&self) -> usize {
-        self.state.lock().sessions.len()
+        self.count.load(Relaxed)
+    }
+
+    /// How often a thread has waited for another; for metrics.
+    pub(crate) fn lock_wait_count(&self) -> u64 {
+        self.shards.wait_count()
     }
 
     /// Removes a session, if it exists.
     pub(crate) fn forget(&self, id: i32) {
-        self.state.lock().remove(id);
+        self.remove(id);
     }
 
     /// Finds or prepares the session of a request. An error is the response's top-level error.
     pub(crate) fn begin(&self, request: SessionRequest<'_>, now: Instant) -> Result<FetchContext, ErrorCode> {
         if request.epoch == FINAL_EPOCH || request.epoch == INITIAL_EPOCH {
             if request.id != 0 {
-                self.state.lock().remove(request.id);
+                self.remove(request.id);
             }
             let kind = if request.epoch == FINAL_EPOCH { FetchKind::Sessionless } else { FetchKind::Full };
             return Ok(FetchContext { partitions: request.partitions, kind });
         }
-        let mut state = self.state.lock();
-        let Some(session) = state.sessions.get_mut(&request.id) else {
+        let mut shard = self.shard(request.id);
+        let Some(session) = shard.get_mut(&request.id) else {
             return Err(ErrorCode::FetchSessionIdNotFound);
         };
         if session.epoch != request.epoch {
@@ -231,9 +240,14 @@ impl FetchSessions {
         let partitions = positions.iter().map(|position| session.order[position].0.clone()).collect();
         let (changes, has_idle) = (Arc::clone(&session.changes), positions.len() < session.order.len());
         let incremental = Incremental { id: request.id, epoch: session.epoch, positions, changes, has_idle };
-        state.size_bytes = state.size_bytes + size_now - size_before;
-        if size_now == 0 || !state.make_space(0, self.size_bytes_max, request.conditions, now) {
-            let closed = state.remove(request.id).into_iter().flat_map(|session| session.order.into_values());
+        if size_now != size_before {
+            // The difference wraps if the session has shrunk.
+            self.size_bytes.fetch_add(size_now.wrapping_sub(size_before), Relaxed);
+        }
+        drop(shard);
+        let fits = || self.make_space(&self.admission.lock(), 0, request.conditions, now);
+        if size_now == 0 || size_now > size_before && !fits() {
+            let closed = self.remove(request.id).into_iter().flat_map(|session| session.order.into_values());
             return Ok(FetchContext {
                 partitions: closed.map(|(fetch, _)| fetch).collect(),
                 kind: FetchKind::Sessionless,
@@ -245,8 +259,8 @@ impl FetchSessions {
     /// Appends the idle partitions that have changed to those of `context`. The next change wakes `waiter`.
     pub(super) fn add_changed(&self, context: &mut FetchContext, waiter: &Arc<FetchWaiter>, now: Instant) {
         let FetchKind::Incremental(incremental) = &mut context.kind else { return };
-        let mut state = self.state.lock();
-        let session = state.sessions.get_mut(&incremental.id);
+        let mut shard = self.shard(incremental.id);
+        let session = shard.get_mut(&incremental.id);
         let Some(session) = session.filter(|session| session.epoch == incremental.epoch) else { return };
         for position in session.activate_changed(Arc::downgrade(waiter), now) {
             context.partitions.push(session.order[&position].0.clone());
@@ -273,19 +287,11 @@ impl FetchSessions {
                     session.put(partition.clone());
                     session.update_cached(&partition.key(), result);
                 }
-                let id = self.state.lock().open(
-                    session,
-                    self.slot_count_max,
-                    self.size_bytes_max,
-                    now,
-                    random_u64,
-                );
-                (id, vec![true; partitions.len()])
+                (self.open(session, now, random_u64), vec![true; partitions.len()])
             }
             FetchKind::Incremental(Incremental { id, epoch, positions, .. }) => {
-                let mut state = self.state.lock();
-                let Some(session) = state.sessions.get_mut(id).filter(|session| session.epoch == *epoch)
-                else {
+                let mut shard = self.shard(*id);
+                let Some(session) = shard.get_mut(id).filter(|session| session.epoch == *epoch) else {
                     // Evicted or overtaken while the fetch waited. After an eviction, the next request gets the error.
                     return (*id, vec![true; partitions.len()]);
                 };
@@ -394,63 +400,69 @@ impl Session {
     }
 }
 
-impl State {
-    fn remove(&mut self, id: i32) -> Option<Session> {
-        self.sessions.remove(&id).inspect(|session| self.size_bytes -= session.size_bytes)
+impl FetchSessions {
+    fn shard(&self, id: i32) -> MutexGuard<'_, HashMap<i32, Session>> {
+        self.shards.lock(id.cast_unsigned().into())
+    }
+
+    fn remove(&self, id: i32) -> Option<Session> {
+        let mut shard = self.shard(id);
+        let session = shard.remove(&id)?;
+        self.count.fetch_sub(1, Relaxed);
+        self.size_bytes.fetch_sub(session.size_bytes, Relaxed);
+        Some(session)
     }
 
     /// The sessions that yield to one under `conditions`, least recently used first, with their sizes. Ties are broken by
     /// the id, so that the choice does not depend on the map's order.
     fn evictable(&self, conditions: &ReadConditions, now: Instant) -> Vec<(Instant, i32, usize)> {
-        let yielding = self.sessions.iter().filter(|(_, held)| held.yields_to(conditions, now));
-        let mut evictable: Vec<_> =
-            yielding.map(|(id, held)| (held.last_used, *id, held.size_bytes)).collect();
+        let mut evictable = Vec::new();
+        for shard in self.shards.lock_each(0) {
+            let yielding = shard.iter().filter(|(_, held)| held.yields_to(conditions, now));
+            evictable.extend(yielding.map(|(id, held)| (held.last_used, *id, held.size_bytes)));
+        }
         evictable.sort_unstable();
         evictable
     }
 
     /// Whether `size_bytes` more fit. Evicts sessions if that is enough.
     fn make_space(
-        &mut self,
+        &self,
+        _admission: &MutexGuard<'_, ()>,
         size_bytes: usize,
-        size_bytes_max: usize,
         conditions: &ReadConditions,
         now: Instant,
     ) -> bool {
-        let fits = |held_bytes: usize| held_bytes + size_bytes <= size_bytes_max;
-        if fits(self.size_bytes) {
+        let fits = |freed: usize| {
+            self.size_bytes.load(Relaxed).saturating_sub(freed) + size_bytes <= self.size_bytes_max
+        };
+        if fits(0) {
             return true;
         }
         let evictable = self.evictable(conditions, now);
-        if !fits(self.size_bytes - evictable.iter().map(|(.., size_bytes)| size_bytes).sum::<usize>()) {
-            return false;
-        }
-        evictable.into_iter().any(|(_, id, _)| self.remove(id).is_some() && fits(self.size_bytes))
+        fits(evictable.iter().map(|(.., size_bytes)| size_bytes).sum())
+            && evictable.into_iter().any(|(_, id, _)| self.remove(id).is_some() && fits(0))
     }
 
     /// Opens a session and returns its id, or 0 if the cache is full.
-    fn open(
-        &mut self,
-        session: Session,
-        slot_count_max: usize,
-        size_bytes_max: usize,
-        now: Instant,
-        mut random_u64: impl FnMut() -> u64,
-    ) -> i32 {
+    fn open(&self, session: Session, now: Instant, mut random_u64: impl FnMut() -> u64) -> i32 {
+        let admission = self.admission.lock();
         if session.order.is_empty()
-            || !self.make_space(session.size_bytes, size_bytes_max, &session.conditions, now)
+            || !self.make_space(&admission, session.size_bytes, &session.conditions, now)
         {
             return 0;
         }
-        if self.sessions.len() >= slot_count_max {
+        if self.len() >= self.slot_count_max {
             let Some(&(_, oldest, _)) = self.evictable(&session.conditions, now).first() else { return 0 };
             self.remove(oldest);
         }
         loop {
             let id = (random_u64() & 0x7fff_ffff) as i32;
-            if id != 0 && !self.sessions.contains_key(&id) {
-                self.size_bytes += session.size_bytes;
-                self.sessions.insert(id, session);
+            let mut shard = self.shard(id);
+            if id != 0 && !shard.contains_key(&id) {
+                self.count.fetch_add(1, Relaxed);
+                self.size_bytes.fetch_add(session.size_bytes, Relaxed);
+                shard.insert(id, session);
                 return id;
             }
         }

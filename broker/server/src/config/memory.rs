@@ -86,6 +86,11 @@ impl MemoryBudget {
         self.share(16).min(LogMemory::BUFFER_BYTES_MAX)
     }
 
+    /// How many decompression buffers may be in use at a time.
+    pub fn large_batch_count(self) -> usize {
+        self.share(16) / self.decompression_bytes()
+    }
+
     /// How many reads may verify stored batches at a time.
     pub fn scan_count(self) -> usize {
         self.share(16) / LogMemory::SCAN_BYTES
@@ -139,7 +144,7 @@ impl MemoryBudget {
             node.memory.login_request_bytes,
             node.memory.response_building_bytes,
             node.memory.unsent_response_bytes,
-            self.decompression_bytes(),
+            self.decompression_bytes() * self.large_batch_count(),
             self.scan_count() * LogMemory::SCAN_BYTES,
         ];
         let needed = pools.into_iter().fold(0, usize::saturating_add);
@@ -186,6 +191,7 @@ pub(super) fn node_limits(entries: &Entries<'_>, budget: Option<MemoryBudget>) -
         replica_response_bytes_max,
         replica_responses_bytes_max: unless_given(REPLICA_RESPONSE, budget.share(32)),
         logs: LogMemory::new(budget.decompression_bytes(), budget.scan_count()),
+        large_batch_count: unlimited.large_batch_count,
     }
 }
 

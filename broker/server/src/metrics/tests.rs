@@ -135,6 +135,8 @@ fn view() -> NodeView {
             waiting_count: 7,
         }],
         open_file_count: 6,
+        file_lock_wait_count: 0,
+        session_lock_wait_count: 0,
         transactions: transactions::TransactionCounts { ids: 3, open: 1, oldest_start: None },
         oldest_transaction_age_ms: 1500,
         groups: GroupCounts { total: 2, stable: 1, empty: 1, offsets: 3, ..GroupCounts::default() },

@@ -64,7 +64,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("metadata.max.retention.bytes", Long, value("104857600")).doc("Maximum combined size of the metadata log and its snapshots. Above it, old snapshots and the log that precedes them are deleted."),
     key("metadata.max.retention.ms", Long, value("604800000")).doc("Metadata snapshots and log segments older than this are deleted once a newer snapshot exists."),
     key("min.insync.replicas", Int, value("1")).min(1).cluster_wide().doc("Default for the topic config `min.insync.replicas`."),
-    key("num.recovery.threads.per.data.dir", Int, value("2")).min(1).cluster_wide().doc("Number of logs that are recovered concurrently in each log directory."),
+    key("num.recovery.threads.per.data.dir", Int, value("2")).min(1).cluster_wide().doc("Number of logs that are recovered concurrently, for each log directory. Unless it is set, there is at least one for each worker thread."),
     key("num.replica.alter.log.dirs.threads", Int, NULL),
     key("producer.id.expiration.check.interval.ms", Int, value("600000")).min(1).internal(),
     key("producer.id.expiration.ms", Int, value("86400000")).min(1).cluster_wide().doc("Time after which the sequence numbers of an idle producer expire."),

@@ -80,7 +80,7 @@ fn forgetting_all_partitions_closes_the_session() {
         matches!(sessions.begin(forget, now), Ok(FetchContext { partitions, kind: FetchKind::Sessionless }) if partitions.is_empty())
     );
     assert_eq!(sessions.len(), 0);
-    assert_eq!(sessions.state.lock().size_bytes, 0);
+    assert_eq!(sessions.size_bytes.load(Relaxed), 0);
 }
 
 /// Unknown topics with the longest possible names must not make sessions grow without bound.
@@ -98,7 +98,7 @@ fn sessions_hold_a_bounded_count_of_bytes() {
         let context = sessions.begin(request(0, 0, partitions), now).unwrap();
         let results = vec![result(0, false); 400];
         opened.push(sessions.finish(&context, false, &CONSUMER, &results, now, || id).0);
-        assert!(sessions.state.lock().size_bytes <= SIZE_BYTES_MAX);
+        assert!(sessions.size_bytes.load(Relaxed) <= SIZE_BYTES_MAX);
     }
     assert_eq!(opened, [1, 2, 3, 4, 5, 0, 0, 0, 0, 0]);
     // A session that grows beyond the limit is closed, and its memory is freed.
@@ -117,7 +117,7 @@ fn sessions_hold_a_bounded_count_of_bytes() {
     for id in 3..=5 {
         sessions.begin(request(id, -1, vec![]), now).unwrap();
     }
-    assert_eq!((sessions.len(), sessions.state.lock().size_bytes), (0, 0));
+    assert_eq!((sessions.len(), sessions.size_bytes.load(Relaxed)), (0, 0));
 }
 
 #[test]
@@ -185,4 +185,23 @@ fn a_follower_gets_the_memory_of_consumers_and_of_its_previous_process() {
             sessions.finish(&context, false, &follower, &vec![result(0, false); count as usize], now, || 4);
         assert_eq!((id, sessions.len()), expected);
     }
+}
+
+#[test]
+fn the_limits_hold_across_shards_and_threads() {
+    let (sessions, now) = (FetchSessions::new(100, SIZE_BYTES_MAX), Instant::default());
+    std::thread::scope(|scope| {
+        for thread in 0..32 {
+            let sessions = &sessions;
+            scope.spawn(move || {
+                let ids = (1..=10).map(|index| open(sessions, 2, now, thread * 10 + index));
+                for id in ids.filter(|id| *id != 0) {
+                    sessions.begin(request(id, 1, vec![fetch(2, 0)]), now).unwrap();
+                }
+            });
+        }
+    });
+    assert_eq!((sessions.len(), sessions.size_bytes.load(Relaxed)), (100, 300 * fetch(0, 0).size_bytes()));
+    (1..=320).for_each(|id| sessions.forget(id));
+    assert_eq!((sessions.len(), sessions.size_bytes.load(Relaxed)), (0, 0));
 }

@@ -1,0 +1,49 @@
+use env::machine::{self, Machine};
+
+use super::*;
+
+const CAPACITY: usize = 64;
+
+fn with_cache(test: impl FnOnce(&FileCache<Machine>, &Path) + Send + 'static) {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("file");
+    machine::run(1, |env| async move { test(&FileCache::new(&env, CAPACITY), &path) }).unwrap();
+}
+
+fn held(cache: &FileCache<Machine>) -> usize {
+    cache.shards.lock_each(0).map(|state| state.files.len()).sum()
+}
+
+#[test]
+fn one_log_may_fill_the_cache_and_pinned_files_stay() {
+    with_cache(|cache, path| {
+        cache.create((2, Offset(0), FileKind::Log), path, true).unwrap();
+        cache.move_pinned(Offset(0), 2, 3);
+        for base in 0..200 {
+            cache.create((1, Offset(base), FileKind::Log), path, false).unwrap();
+        }
+        assert_eq!([cache.open_file_count(), held(cache)], [CAPACITY; 2]);
+        cache.get((3, Offset(0), FileKind::Log), || panic!("the pinned file was closed")).unwrap();
+    });
+}
+
+#[test]
+fn the_limit_holds_for_many_threads_and_one_shard_does_not_stop_another() {
+    with_cache(|cache, path| {
+        cache.create((1, Offset(0), FileKind::Log), path, true).unwrap();
+        let locked = cache.shards.lock(0);
+        cache.get((1, Offset(0), FileKind::Log), || path.to_owned()).unwrap();
+        drop(locked);
+        std::thread::scope(|scope| {
+            for log in 2..34 {
+                scope.spawn(move || {
+                    for step in 0..500 {
+                        cache.get((log, Offset(step % 7), FileKind::Log), || path.to_owned()).unwrap();
+                        cache.close_segment(log, Offset(step % 11));
+                    }
+                });
+            }
+        });
+        assert!(cache.open_file_count() == held(cache) && held(cache) <= CAPACITY, "{}", held(cache));
+    });
+}
