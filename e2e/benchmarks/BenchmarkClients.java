@@ -10,7 +10,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * The load of the transaction and rebalance benchmarks, against one broker. Reads one JSON object a line, with `command`,
+ * The load of the transaction, rebalance and event benchmarks, against one broker. Reads one JSON object a line, with `command`,
  * `bootstrap` and the command's arguments, and prints `{"ok": result}` or `{"error": text}` for each.
  */
 public class BenchmarkClients {
@@ -49,6 +49,8 @@ public class BenchmarkClients {
                 return null;
             case "transact":
                 return transactions.run(JSON.treeToValue(request.path("plan"), TransactionLoad.Plan.class));
+            case "send-events":
+                return EventLoad.run(bootstrap, awaitPartitions(request), JSON.treeToValue(request.path("plan"), EventLoad.Plan.class));
             case "unthrottle-assignments":
                 ConfigResource resource = new ConfigResource(ConfigResource.Type.GROUP, request.path("group").asText());
                 AlterConfigOp change = new AlterConfigOp(new ConfigEntry("consumer.assignment.interval.ms", "0"), AlterConfigOp.OpType.SET);

@@ -4,23 +4,33 @@
 //! it says more than throughput. Nothing here is asserted; the stage `bench-smoke` only checks that every case runs.
 
 mod cases;
+mod chart;
 mod cluster;
+mod connections;
+mod events;
 pub mod fleet;
+mod headlines;
 mod isolation;
 mod load;
+mod logs;
 mod mirror;
 mod offsets;
 mod page;
+mod partitions;
+mod parts;
+mod publish;
 mod rebalances;
 mod registry;
 mod report;
 mod security;
+mod targets;
 mod transactions;
 mod validation;
+mod workers;
 
 use std::time::Instant;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 
 use self::cases::{CASES, Case};
 use self::report::{Metric, Report};
@@ -32,16 +42,22 @@ use crate::harness::tally::{Checks, Tally};
 /// The size of the load and the number of rounds.
 #[derive(Clone, Copy, Debug)]
 pub struct Scale {
-    /// Rounds of each case; one round runs it on both brokers.
-    pub rounds: usize,
+    /// Rounds of each case, instead of the default; one round runs it on both brokers.
+    pub rounds: Option<usize>,
     /// Record counts and durations are divided by this.
     pub divisor: u64,
 }
 
-/// The full measurement.
-pub const FULL: Scale = Scale { rounds: 5, divisor: 1 };
+impl Scale {
+    /// By default, three for the README's headlines, and otherwise one.
+    fn rounds_of(self, case: &Case) -> usize {
+        let is_headline = headlines::HEADLINES.iter().any(|headline| headline.case == case.number);
+        self.rounds.unwrap_or(if is_headline { 3 } else { 1 })
+    }
+}
+
 /// Just enough to check that every case runs and yields its figures.
-const SMOKE: Scale = Scale { rounds: 1, divisor: 100 };
+const SMOKE: Scale = Scale { rounds: Some(1), divisor: 100 };
 
 /// One measured value.
 #[derive(Debug)]
@@ -52,19 +68,19 @@ struct Reading {
     kind: Option<Kind>,
 }
 
-/// Runs the cases with the given names or numbers, or all, and prints the results. With `write`, also replaces the blocks of
-/// those cases in `docs/reference/benchmarks.md`.
-pub fn run(context: &Context, names: &[String], scale: Scale, write: bool) -> Result<()> {
+/// Runs the cases that `names` select, on both brokers or on `only` one, and prints the results. With `write`, also
+/// replaces their results in the docs.
+pub fn run(context: &Context, names: &[String], only: Option<Kind>, scale: Scale, write: bool) -> Result<()> {
+    let (cases, kinds) =
+        (parts::select(names)?, only.map_or(vec![Kind::Ottla, Kind::Kafka], |kind| vec![kind]));
     let mut report = Report::new(scale);
-    let measured = measure(context, names, &[Kind::Ottla, Kind::Kafka], &mut report);
-    // Print partial results after a failure too: they may have taken an hour.
+    let measured = cases.into_iter().try_for_each(|case| {
+        measure(context, case, &kinds, &mut report)?;
+        // Each case is written at once, so that a later failure does not lose it.
+        if write { publish::write(context, &report, case) } else { Ok(()) }
+    });
     println!("{}", report.table());
-    measured?;
-    if write {
-        let path = context.root().join("docs/reference/benchmarks.md");
-        std::fs::write(&path, report.update_page(&std::fs::read_to_string(&path)?)?)?;
-    }
-    Ok(())
+    measured
 }
 
 /// Runs every case once at a small scale, and checks that it yields all its figures.
@@ -73,7 +89,7 @@ pub fn smoke(context: &Context) -> Result<Tally> {
     let kind = context.broker_kind();
     for case in CASES {
         let mut report = Report::new(SMOKE);
-        let measured = measure(context, &[case.number.to_owned()], &[kind], &mut report);
+        let measured = measure(context, case, &[kind], &mut report);
         let complete = measured.and_then(|()| report.complete(kind));
         checks.check(format_args!("case {} runs", case.number), complete);
     }
@@ -82,44 +98,27 @@ pub fn smoke(context: &Context) -> Result<Tally> {
     Ok(checks.tally())
 }
 
-fn measure(context: &Context, names: &[String], kinds: &[Kind], report: &mut Report) -> Result<()> {
+fn measure(context: &Context, case: &Case, kinds: &[Kind], report: &mut Report) -> Result<()> {
     let scale = report.scale();
-    let is_named = |case: &Case, name: &String| name == case.name || name == case.number;
-    for name in names {
-        let known: Vec<String> =
-            CASES.iter().map(|case| format!("{} ({})", case.name, case.number)).collect();
-        ensure!(
-            CASES.iter().any(|case| is_named(case, name)),
-            "no case {name}; there are: {}",
-            known.join(", ")
-        );
-    }
+    let rounds = scale.rounds_of(case);
     build_programs(context)?;
-    for case in CASES.iter().filter(|case| names.is_empty() || names.iter().any(|name| is_named(case, name)))
-    {
-        for round in 0..scale.rounds {
-            // Alternate the order, so that drift in the machine's speed affects both brokers equally.
-            let mut order = kinds.to_vec();
-            if round % 2 == 1 {
-                order.reverse();
+    for round in 0..rounds {
+        // Alternate the order, so that drift in the machine's speed affects both brokers equally.
+        let mut order = kinds.to_vec();
+        if round % 2 == 1 {
+            order.reverse();
+        }
+        for kind in order {
+            let started = Instant::now();
+            let readings = (case.run)(context, kind, scale)?;
+            let has_both = readings.iter().any(|reading| reading.kind.is_some());
+            for reading in readings {
+                report.add(case, reading.metric, reading.kind.unwrap_or(kind), reading.value);
             }
-            for kind in order {
-                let started = Instant::now();
-                let readings = (case.run)(context, kind, scale)?;
-                let has_both = readings.iter().any(|reading| reading.kind.is_some());
-                for reading in readings {
-                    report.add(case, reading.metric, reading.kind.unwrap_or(kind), reading.value);
-                }
-                println!(
-                    "  {} {kind:<6} round {} of {}: {:.1} s",
-                    case.name,
-                    round + 1,
-                    scale.rounds,
-                    started.elapsed().as_secs_f64()
-                );
-                if has_both {
-                    break;
-                }
+            let seconds = started.elapsed().as_secs_f64();
+            println!("  {} {kind:<6} round {} of {rounds}: {seconds:.1} s", case.name, round + 1);
+            if has_both {
+                break;
             }
         }
     }

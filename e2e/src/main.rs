@@ -73,15 +73,18 @@ enum Command {
     },
     /// Measure Ottla and Apache Kafka side by side
     Bench {
-        /// Names or numbers of the cases; all when none is named
+        /// Names or numbers of cases, or names of parts; all when none is named
         cases: Vec<String>,
-        /// How often each case runs on each broker
-        #[arg(long, default_value_t = benchmarks::FULL.rounds)]
-        rounds: usize,
+        /// How often each case runs on each broker [default: 3 for the README's headlines, otherwise 1]
+        #[arg(long)]
+        rounds: Option<usize>,
+        /// Measure only this broker
+        #[arg(long, value_enum, conflicts_with_all = ["write", "stage"])]
+        only: Option<Kind>,
         /// Divide the load by this, for a quick run
-        #[arg(long, default_value_t = benchmarks::FULL.divisor)]
+        #[arg(long, default_value_t = 1)]
         divisor: u64,
-        /// Write the results to `docs/reference/benchmarks.md`
+        /// Write the results to `docs/reference/benchmarks.md`, its charts and the README
         #[arg(long)]
         write: bool,
         /// Measure the broker of `cargo profiling`, which is quick to build again after an edit
@@ -203,10 +206,17 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             println!("\n{}", timing::table());
             Ok(passed)
         }
-        Command::Bench { cases, rounds, divisor, write, profiling, .. } => {
-            let scale = benchmarks::Scale { rounds: rounds.max(1), divisor: divisor.max(1) };
+        Command::Bench { cases, rounds, only, divisor, write, profiling, .. } => {
+            let scale =
+                benchmarks::Scale { rounds: rounds.map(|rounds| rounds.max(1)), divisor: divisor.max(1) };
             let build = if profiling { Build::Profiling } else { Build::Release };
-            benchmarks::run(&Context::new(build, programs)?.with_depth(Depth::Full), &cases, scale, write)?;
+            benchmarks::run(
+                &Context::new(build, programs)?.with_depth(Depth::Full),
+                &cases,
+                only,
+                scale,
+                write,
+            )?;
             Ok(true)
         }
         Command::Fleet(size) => {

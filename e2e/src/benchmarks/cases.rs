@@ -8,8 +8,8 @@ use anyhow::{Context as _, Result, ensure};
 use super::load::{self, Load};
 use super::report::Metric;
 use super::{
-    Reading, Scale, cluster, isolation, mirror, offsets, rebalances, registry, security, transactions,
-    validation, warm_broker,
+    Reading, Scale, cluster, connections, events, isolation, logs, mirror, offsets, partitions, rebalances,
+    registry, security, transactions, validation, warm_broker, workers,
 };
 use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
@@ -70,10 +70,34 @@ pub const CASES: &[Case] = &[
         run: |context, kind, scale| validation::produce(context, kind, scale, "zstd"),
     },
     Case {
+        number: "8b",
+        name: "events-lz4",
+        about: "One broker: a Java producer writes 2 GB of 1,024-byte JSON events to 16 partitions, in LZ4 batches of 128 KiB.",
+        run: |context, kind, scale| events::compressed(context, kind, scale, "lz4"),
+    },
+    Case {
+        number: "8c",
+        name: "events-zstd",
+        about: "Case 8b with zstd.",
+        run: |context, kind, scale| events::compressed(context, kind, scale, "zstd"),
+    },
+    Case {
         number: "11",
         name: "catch-up",
         about: "One broker, catch-up read: one consumer reads 4 GB in 1 MiB fetches.",
         run: catch_up,
+    },
+    Case {
+        number: "12",
+        name: "cold-reader",
+        about: "One broker: a Java producer writes 10,000 records a second, while a consumer reads 2 GB from the disk.",
+        run: events::cold_reader,
+    },
+    Case {
+        number: "14",
+        name: "latency",
+        about: "One broker: from a Java producer with `linger.ms=0` to a consumer, 1,024-byte records in 16 partitions, open loop at half of Apache Kafka's highest rate.",
+        run: events::latency,
     },
     Case {
         number: "17",
@@ -130,6 +154,12 @@ pub const CASES: &[Case] = &[
         run: offsets::load,
     },
     Case {
+        number: "21a",
+        name: "recovery",
+        about: "One broker starts after `kill -9`, with 2 GB in 16 partitions that were never flushed.",
+        run: logs::recovery,
+    },
+    Case {
         number: "22",
         name: "large-failover",
         about: "Three brokers with the timeouts of case 18a and 200,000 partitions, replication factor 3: the active controller is killed. Only Ottla runs at full load, because Apache Kafka would keep 600,000 files open.",
@@ -139,10 +169,22 @@ pub const CASES: &[Case] = &[
         },
     },
     Case {
+        number: "23",
+        name: "compaction",
+        about: "One broker starts and compacts 2 GB: a million keys with ten 200-byte records each.",
+        run: logs::compaction,
+    },
+    Case {
         number: "24",
         name: "transactions",
         about: "One broker, transactions: 16 producers commit four 1,024-byte records at a time, one to each of 4 partitions, while a `read_committed` consumer reads them. A large transaction has 5,000 records.",
         run: transactions::run,
+    },
+    Case {
+        number: "25",
+        name: "connections",
+        about: "One broker: 5,000 connections are opened, send ApiVersions and Metadata, and stay open.",
+        run: connections::connections,
     },
     Case {
         number: "26",
@@ -198,6 +240,18 @@ pub const CASES: &[Case] = &[
         about: "The schema registry starts with 100,000 Avro versions in 10,000 subjects, from one broker. Each lookup opens a connection.",
         run: registry::load,
     },
+    Case {
+        number: "33",
+        name: "workers",
+        about: "One broker with 32 worker threads: 32 clients each write a record to their own partition and fetch it in a session, for 20 seconds.",
+        run: workers::lock_waits,
+    },
+    Case {
+        number: "34",
+        name: "partition-counts",
+        about: "One broker: a Java producer spreads 5,000 keyed 1,024-byte records a second over a topic's partitions, and a consumer reads them. Both have default settings.",
+        run: partitions::cost,
+    },
 ];
 
 pub const RECORD_BYTES: u64 = 1024;
@@ -215,7 +269,7 @@ fn produce(
     let broker = warm_broker(context, kind, scale)?;
     broker.create_topic(TOPIC, partitions, &[])?;
     let records = 2_000_000 / scale.divisor;
-    load::touch_memory(scale)?;
+    load::touch_memory(records * RECORD_BYTES)?;
     let (linger, batch) = (format!("linger.ms={linger_ms}"), format!("batch.size={batch_bytes}"));
     let mut load = Load::produce(&broker, TOPIC, records, RECORD_BYTES);
     load.options(options).options(&["-X", &linger, "-X", &batch]);
@@ -261,7 +315,7 @@ fn one_record_requests(context: &Context, kind: Kind, scale: Scale) -> Result<Ve
     let broker = warm_broker(context, kind, scale)?;
     broker.create_topic(TOPIC, 1, &[])?;
     let records = 300_000 / scale.divisor;
-    load::touch_memory(scale)?;
+    load::touch_memory(records * RECORD_BYTES)?;
     let mut load = Load::produce(&broker, TOPIC, records, RECORD_BYTES);
     load.options(&["-p", "0", "-a", "1", "-X", "linger.ms=0", "-X", "batch.num.messages=1"]);
     load.options(&["-X", "max.in.flight=5"]);
@@ -280,7 +334,7 @@ fn catch_up(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
     let broker = warm_broker(context, kind, scale)?;
     broker.create_topic(TOPIC, 1, &[])?;
     let records = 4_000_000 / scale.divisor;
-    load::touch_memory(scale)?;
+    load::touch_memory(records * RECORD_BYTES)?;
     let mut fill = Load::produce(&broker, TOPIC, records, RECORD_BYTES);
     fill.options(&["-p", "0", "-a", "1", "-X", "linger.ms=50", "-X", "batch.size=1000000"]);
     measure(&broker, fill)?;

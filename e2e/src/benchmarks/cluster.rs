@@ -23,6 +23,8 @@ use crate::harness::probe::Probe;
 use crate::harness::usage::{self, Cpu};
 use crate::harness::{batch, process};
 
+pub const CPU: &str = "CPU of all brokers per GB";
+pub const MEMORY: &str = "peak VmRSS of the largest broker";
 /// The size of each host's sparse disk image.
 const DISK_BYTES: u64 = 16 << 30;
 /// The settings of a cluster with Kafka's default timeouts.
@@ -64,17 +66,16 @@ pub fn produce(
     }
     cluster.create_topic(TOPIC, 16)?;
     cluster.wait_until_in_sync()?;
-    load::touch_memory(scale)?;
+    load::touch_memory(records * RECORD_BYTES * u64::from(COUNT))?;
     let (measured, load) = fill_by(context, &cluster, (&bootstrap, &options), TOPIC, records)?;
     let mut readings = measured.per_gigabyte(records * RECORD_BYTES, "produced");
     let gigabytes = (records * RECORD_BYTES) as f64 / 1e9;
-    readings.push(reading(
-        "CPU of all brokers per GB",
-        "s",
-        measured.broker.total().as_secs_f64() / gigabytes,
-    ));
+    readings.push(reading(CPU, "s", measured.broker.total().as_secs_f64() / gigabytes));
     let round_trip_ms = load.round_trip_p99()?.as_secs_f64() * 1e3;
     readings.push(reading("p99 request round trip, worst interval", "ms", round_trip_ms));
+    let peaks = cluster.members.iter().map(|member| Ok(usage::memory(member.id()?)?.resident_peak));
+    let peak = peaks.collect::<Result<Vec<_>>>()?.into_iter().max().unwrap_or(0);
+    readings.push(reading(MEMORY, "MiB", mebibytes(peak)));
     Ok(readings)
 }
 

@@ -140,11 +140,9 @@ pub fn finish(load: &Load) -> Result<()> {
     load.check(&mut process)
 }
 
-/// Touches most of the free memory, so that the machine's host backs it with pages before a run and not within it.
-pub fn touch_memory(scale: Scale) -> Result<()> {
-    if scale.divisor > 1 {
-        return Ok(());
-    }
+/// Touches free memory for a run that writes `size_bytes`, so that a virtual machine's host backs it with pages before the
+/// run and not within it. The kernel reuses the pages that were freed last.
+pub fn touch_memory(size_bytes: u64) -> Result<()> {
     let info = std::fs::read_to_string("/proc/meminfo")?;
     let free_kib: usize = info
         .lines()
@@ -152,7 +150,7 @@ pub fn touch_memory(scale: Scale) -> Result<()> {
         .and_then(|rest| rest.split_whitespace().next())
         .and_then(|kib| kib.parse().ok())
         .unwrap_or(0);
-    let mut pages = vec![0u8; free_kib * 1024 / 4 * 3];
+    let mut pages = vec![0u8; (free_kib * 1024 / 4 * 3).min(usize::try_from(size_bytes)? * 2)];
     for page in pages.chunks_mut(4096) {
         page[0] = 1;
     }

@@ -36,8 +36,13 @@ macro_rules! figures {
     };
 }
 
-pub const LARGE_GROUP: [&str; 5] = figures!("1,000 members, consumer");
 pub const LARGE_GROUP_AT_DEFAULTS: [&str; 5] = figures!("1,000 members, consumer, default heartbeat");
+
+/// Whether the brokers differ in this figure by less than a heartbeat interval, which is chance.
+pub fn is_chance(name: &str) -> bool {
+    name != LARGE_GROUP_AT_DEFAULTS[0]
+        && GROUPS.iter().any(|(_, [times @ .., _cpu], _)| times.contains(&name))
+}
 
 /// A protocol and the size of a group.
 #[derive(Clone, Copy, Debug)]
@@ -60,7 +65,7 @@ const GROUPS: [(Shape, [&str; 5], u64); 6] = [
     (MEDIUM.classic(), figures!("200 members, classic"), FAST_HEARTBEAT_MS),
     (MEDIUM, figures!("200 members, consumer"), FAST_HEARTBEAT_MS),
     (LARGE, LARGE_GROUP_AT_DEFAULTS, DEFAULT_HEARTBEAT_MS),
-    (LARGE, LARGE_GROUP, FAST_HEARTBEAT_MS),
+    (LARGE, figures!("1,000 members, consumer"), FAST_HEARTBEAT_MS),
 ];
 
 impl Shape {

@@ -1,11 +1,13 @@
-//! The results of a run: medians and their targets, as a table and as the blocks of `docs/reference/benchmarks.md`.
+//! The results of a run: medians and their targets, as tables.
 
 use std::fmt::Write;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 
-use super::cases::{CASES, Case};
-use super::{Scale, isolation, mirror, page, rebalances, registry, transactions};
+use super::cases::Case;
+use super::targets::TARGETS;
+use super::targets::Target::{AtLeastKafka, Is, TimesKafka};
+use super::{Scale, rebalances};
 use crate::harness::broker::Kind;
 
 /// The header of a table of results, and the line below it.
@@ -18,82 +20,6 @@ pub struct Metric {
     pub name: &'static str,
     pub unit: &'static str,
 }
-
-/// The bound for one of Ottla's figures.
-#[derive(Clone, Copy, Debug)]
-enum Target {
-    /// At most an absolute value.
-    Is(f64),
-    /// At most a multiple of Apache Kafka's figure in the same run.
-    TimesKafka(f64),
-    /// At least a multiple of Apache Kafka's figure in the same run.
-    AtLeastKafka(f64),
-}
-
-use Target::{AtLeastKafka, Is, TimesKafka};
-
-/// The targets, by case number and metric name.
-const TARGETS: &[(&str, &str, Target)] = &[
-    ("2", "broker user CPU per GB produced", Is(0.10)),
-    ("5", "broker CPU per request", Is(12.0)),
-    ("11", "broker user CPU per GB fetched", Is(0.01)),
-    ("11", "broker system CPU per GB fetched", Is(0.35)),
-    ("17", "CPU of all brokers per GB", TimesKafka(0.1)),
-    ("17", "throughput", AtLeastKafka(3.0)),
-    ("17a", "CPU of all brokers per GB", TimesKafka(0.2)),
-    ("17b", "CPU of all brokers per GB", TimesKafka(0.1)),
-    ("17b", "throughput", AtLeastKafka(3.0)),
-    ("17c", "CPU of all brokers per GB", TimesKafka(0.2)),
-    ("18", "max ack latency after kill -9 of a leader", TimesKafka(1.0)),
-    ("18", "controller failover", Is(4.0)),
-    ("18a", "max ack latency after kill -9 of a leader", Is(3.0)),
-    ("18a", "controller failover", Is(2.0)),
-    ("18a", "max ack latency after SIGTERM of a leader", Is(0.5)),
-    ("18a", "SIGTERM to process exit", TimesKafka(1.0)),
-    ("18a", "restart to full ISR", Is(10.0)),
-    ("19", "start to first Metadata response", Is(30.0)),
-    ("19", "start to first ack", Is(60.0)),
-    ("19", "idle CPU", Is(0.2)),
-    ("19", "idle RssAnon", Is(4.0)),
-    ("19", "idle VmRSS", Is(20.0)),
-    ("19", "VmRSS after 10 GB", Is(40.0)),
-    ("20", "topic creation to full ISR", Is(20.0)),
-    ("20", "VmRSS per replica", Is(8.0)),
-    ("20", "node restart to first ack", Is(3.0)),
-    ("21", "load time per million committed offsets", Is(1.0)),
-    ("24", transactions::CPU, TimesKafka(0.5)),
-    ("24", transactions::COMMIT_P99, TimesKafka(1.0)),
-    ("24", transactions::TRANSACTION_P99, TimesKafka(1.0)),
-    ("26", "broker CPU per GB produced", TimesKafka(0.5)),
-    ("27", "extra CPU with ACLs", Is(5.0)),
-    ("28", mirror::CPU[0], TimesKafka(0.2)),
-    ("28", mirror::CPU[1], TimesKafka(0.2)),
-    ("28", mirror::THROUGHPUT[0], AtLeastKafka(1.0)),
-    ("28", mirror::THROUGHPUT[1], AtLeastKafka(1.0)),
-    ("28", mirror::DELAY_P99[0], TimesKafka(1.0)),
-    ("28", mirror::DELAY_P99[1], TimesKafka(1.0)),
-    ("28", mirror::MEMORY[0], Is(64.0)),
-    ("28", mirror::MEMORY[1], Is(64.0)),
-    ("28", mirror::MEMORY_TARGET_DOWN[0], Is(64.0)),
-    ("28", mirror::MEMORY_TARGET_DOWN[1], Is(64.0)),
-    ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[0], TimesKafka(1.0)),
-    ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[1], TimesKafka(1.0)),
-    ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[2], TimesKafka(1.0)),
-    ("29", rebalances::LARGE_GROUP[0], TimesKafka(1.0)),
-    ("29", rebalances::LARGE_GROUP[1], TimesKafka(1.0)),
-    ("29", rebalances::LARGE_GROUP[2], TimesKafka(1.0)),
-    ("30", isolation::LATENCY_RATIO, Is(1.5)),
-    ("30", isolation::CPU_RATIO, Is(1.5)),
-    ("30", isolation::MEMORY, Is(4.0)),
-    ("30a", isolation::LATENCY_RATIO, Is(3.0)),
-    ("30a", isolation::CPU_RATIO, Is(3.0)),
-    ("30a", isolation::MEMORY, Is(4.0)),
-    ("31", isolation::STALLED[0], Is(100.0)),
-    ("31", isolation::STALLED[1], Is(100.0)),
-    ("32", registry::LOAD, Is(2.0)),
-    ("32", registry::MEMORY, Is(128.0)),
-    ("32", registry::LOOKUP_RATIO, Is(1.5)),
-];
 
 /// Readings of one metric of one case.
 #[derive(Debug)]
@@ -151,34 +77,18 @@ impl Report {
         text
     }
 
-    /// Updates `docs/reference/benchmarks.md`, given as `text`: replaces the block of each measured case and keeps the rest.
-    pub fn update_page(&self, text: &str) -> Result<String> {
-        self.update_page_for(text, &hardware()?)
+    /// The table of one case, without the rows whose differences are chance.
+    pub fn table_of(&self, case: &Case) -> String {
+        let rows =
+            self.rows.iter().filter(|row| row.case == case.number && !rebalances::is_chance(row.metric.name));
+        rows.fold(format!("{COLUMNS}\n{RULE}\n"), |text, row| text + &row.cells() + "\n")
     }
 
-    fn update_page_for(&self, text: &str, hardware: &str) -> Result<String> {
-        let mut text = text.to_owned();
-        for case in CASES.iter().filter(|case| self.rows.iter().any(|row| row.case == case.number)) {
-            text = page::set_block(&text, case.number, &self.block(case, hardware))?;
-        }
-        Ok(text)
-    }
-
-    /// The description of a case, its table, and how it was measured.
-    fn block(&self, case: &Case, hardware: &str) -> String {
-        let Case { number, name, about, .. } = case;
-        let mut text = format!("**Case {number}, `{name}`.** {about}\n\n{COLUMNS}\n{RULE}\n");
-        for row in self.rows.iter().filter(|row| row.case == case.number) {
-            let _ = writeln!(text, "{}", row.cells());
-        }
-        let Scale { rounds, divisor } = self.scale;
-        let load = if divisor == 1 { String::new() } else { format!(" --divisor {divisor}") };
-        let version = crate::harness::kafka::VERSION;
-        let _ = writeln!(
-            text,
-            "\n`cargo measure --rounds {rounds}{load} {name}`; Apache Kafka {version}; {hardware}."
-        );
-        text
+    /// The medians of Ottla and of Apache Kafka for one figure, and its unit.
+    pub fn medians(&self, case: &Case, name: &str) -> Result<([f64; 2], &'static str)> {
+        let row = self.rows.iter().find(|row| row.case == case.number && row.metric.name == name);
+        row.and_then(|row| Some(([median(&row.ottla)?, median(&row.kafka)?], row.metric.unit)))
+            .with_context(|| format!("case {} has not measured \"{name}\" on both brokers", case.name))
     }
 }
 
@@ -243,7 +153,7 @@ fn summary(values: &[f64]) -> String {
 }
 
 /// Formats a value with about three significant digits.
-fn figure(value: f64) -> String {
+pub fn figure(value: f64) -> String {
     let digits = match value.abs() {
         size if size >= 100.0 => 0,
         size if size >= 10.0 => 1,
@@ -253,33 +163,10 @@ fn figure(value: f64) -> String {
     format!("{value:.digits$}")
 }
 
-/// Describes this machine's CPUs, memory and kernel.
-fn hardware() -> Result<String> {
-    let cpus = std::fs::read_to_string("/proc/cpuinfo")?;
-    let model = cpus
-        .lines()
-        .find_map(|line| line.strip_prefix("model name"))
-        .and_then(|rest| rest.split_once(':'))
-        .map_or("unknown", |(_, model)| model.trim());
-    let memory = std::fs::read_to_string("/proc/meminfo")?;
-    let kib: f64 = memory
-        .lines()
-        .find_map(|line| line.strip_prefix("MemTotal:"))
-        .and_then(|rest| rest.split_whitespace().next())
-        .and_then(|kib| kib.parse().ok())
-        .unwrap_or(0.0);
-    let kernel = std::fs::read_to_string("/proc/sys/kernel/osrelease")?;
-    let count = std::thread::available_parallelism()?;
-    Ok(format!(
-        "{count} cores ({model}), {:.0} GiB of memory, Linux {}",
-        kib / f64::from(1 << 20),
-        kernel.trim()
-    ))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::benchmarks::mirror;
 
     #[test]
     fn medians() {
@@ -302,21 +189,5 @@ mod tests {
             let cells = Row { case: "28", metric, ottla: vec![ours], kafka: vec![100.0] }.cells();
             assert!(cells.ends_with(&format!("| ≥ 1x | {met} |")), "{cells}");
         }
-    }
-
-    #[test]
-    fn only_the_blocks_of_measured_cases_are_written() {
-        let case = CASES.iter().find(|case| case.number == "5").unwrap();
-        let metric = Metric { name: "broker CPU per request", unit: "µs" };
-        let mut report = Report::new(Scale { rounds: 1, divisor: 4 });
-        report.add(case, metric, Kind::Ottla, 11.0);
-        report.add(case, metric, Kind::Kafka, 100.0);
-        let kept = "Method\n\n<!-- case 2 -->\nkept\n<!-- end of case 2 -->\n";
-        let old = format!("{kept}<!-- case 5 -->\nstale\n<!-- end of case 5 -->\n");
-        let new = report.update_page_for(&old, "2 cores").unwrap();
-        assert!(new.starts_with(kept) && !new.contains("stale"), "{new}");
-        assert!(new.contains("| broker CPU per request | µs | 11.0 | 100 | ≤ 12 | yes |\n"), "{new}");
-        assert!(new.contains("`cargo measure --rounds 1 --divisor 4 produce-unbatched`"), "{new}");
-        assert!(new.ends_with("; 2 cores.\n\n<!-- end of case 5 -->\n"), "{new}");
     }
 }

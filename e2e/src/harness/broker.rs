@@ -58,6 +58,8 @@ pub struct Volume {
     http_port: Port,
     /// JVM options for Apache Kafka.
     java_options: Vec<String>,
+    /// Command line options for Ottla.
+    ottla_options: Vec<String>,
 }
 
 /// A running broker.
@@ -77,6 +79,7 @@ impl Volume {
             controller_port: Port::reserve()?,
             http_port: Port::reserve()?,
             java_options: Vec::new(),
+            ottla_options: Vec::new(),
         };
         volume.configure(overrides)?;
         Ok(volume)
@@ -110,6 +113,11 @@ impl Volume {
         let text: String = properties.iter().map(|(key, value)| format!("{key}={value}\n")).collect();
         std::fs::write(self.properties(), text)?;
         Ok(())
+    }
+
+    /// Adds a command line option for Ottla.
+    pub fn add_ottla_option(&mut self, option: &str) {
+        self.ottla_options.push(option.to_owned());
     }
 
     /// Adds a JVM option for Apache Kafka.
@@ -204,6 +212,9 @@ impl Volume {
             Kind::Ottla => Command::new(context.broker()?),
         };
         command.arg(self.properties());
+        if kind == Kind::Ottla {
+            command.args(&self.ottla_options);
+        }
         Ok(command)
     }
 

@@ -1,0 +1,133 @@
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/** One producer of JSON events, and perhaps a consumer that times them. */
+final class EventLoad {
+  /**
+   * Records are due at {@code perSecond} by the clock, or back to back if that is 0. They have
+   * {@code keys} distinct keys, or none if that is 0.
+   */
+  record Plan(
+      int records,
+      int recordBytes,
+      int keys,
+      int perSecond,
+      boolean consumes,
+      Map<String, String> producer) {}
+
+  /** Latencies run from the time at which a record was due, for each of the quantiles. */
+  record Result(double seconds, double[] ackMs, double[] endToEndMs) {}
+
+  private static final double[] QUANTILES = {0.5, 0.9, 0.99, 0.999};
+  private static final int EVENT_COUNT = 8192;
+  private static final String[] KINDS = {"view", "click", "search", "cart", "order", "refund"};
+
+  private EventLoad() {}
+
+  static Result run(String bootstrap, List<TopicPartition> partitions, Plan plan) throws Exception {
+    Map<String, Object> settings = new HashMap<>(plan.producer());
+    settings.putAll(Map.of("bootstrap.servers", bootstrap, "enable.metrics.push", false));
+    byte[][] events = events(plan.recordBytes());
+    long[] acks = new long[plan.records()];
+    var failure = new AtomicReference<Exception>();
+    var received = plan.consumes() ? consume(bootstrap, partitions, plan.records()) : null;
+    String topic = partitions.get(0).topic();
+    var bytes = new ByteArraySerializer();
+    try (var producer = new KafkaProducer<>(settings, bytes, bytes)) {
+      producer.partitionsFor(topic);
+      long start = System.nanoTime();
+      for (int index = 0; index < plan.records(); index++) {
+        long due =
+            plan.perSecond() == 0
+                ? System.nanoTime()
+                : start + index * 1_000_000_000L / plan.perSecond();
+        while (System.nanoTime() < due) {
+          LockSupport.parkNanos(due - System.nanoTime());
+        }
+        byte[] value = events[index % EVENT_COUNT];
+        if (plan.consumes()) {
+          value = ByteBuffer.wrap(value.clone()).putLong(due).array();
+        }
+        byte[] key =
+            plan.keys() == 0 ? null : ByteBuffer.allocate(4).putInt(index % plan.keys()).array();
+        int slot = index;
+        producer.send(
+            new ProducerRecord<>(topic, key, value),
+            (place, error) -> {
+              acks[slot] = System.nanoTime() - due;
+              failure.compareAndSet(null, error);
+            });
+      }
+      producer.flush();
+      if (failure.get() != null) {
+        throw failure.get();
+      }
+      long[] delays = received == null ? acks : received.get();
+      return new Result((System.nanoTime() - start) / 1e9, quantiles(acks), quantiles(delays));
+    }
+  }
+
+  /** Returns once the consumer is at the ends of the partitions. */
+  private static CompletableFuture<long[]> consume(
+      String bootstrap, List<TopicPartition> partitions, int count) {
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", bootstrap, "enable.metrics.push", false);
+    var bytes = new ByteArrayDeserializer();
+    var consumer = new KafkaConsumer<>(settings, bytes, bytes);
+    consumer.assign(partitions);
+    partitions.forEach(consumer::position);
+    return CompletableFuture.supplyAsync(
+        () -> {
+          long[] delays = new long[count];
+          long deadline = System.nanoTime() + BenchmarkClients.LIMIT.toNanos();
+          try (consumer) {
+            for (int index = 0; index < count; ) {
+              if (System.nanoTime() > deadline) {
+                throw new IllegalStateException("received " + index + " of " + count + " records");
+              }
+              for (var record : consumer.poll(Duration.ofMillis(100))) {
+                delays[index++] = System.nanoTime() - ByteBuffer.wrap(record.value()).getLong();
+              }
+            }
+          }
+          return delays;
+        });
+  }
+
+  private static double[] quantiles(long[] nanos) {
+    Arrays.sort(nanos);
+    return Arrays.stream(QUANTILES).map(share -> nanos[(int) (nanos.length * share)] / 1e6).toArray();
+  }
+
+  /** Fixed field names, and values of which some repeat and some are random. */
+  private static byte[][] events(int size) {
+    var random = new SplittableRandom(0);
+    byte[][] events = new byte[EVENT_COUNT][];
+    for (int index = 0; index < EVENT_COUNT; index++) {
+      var text = new StringBuilder("{\"items\":[");
+      while (text.length() < size) {
+        text.append(
+            "{\"id\":\"%x\",\"kind\":\"%s\",\"price\":%d,\"currency\":\"EUR\",\"status\":\"accepted\"},"
+                .formatted(
+                    random.nextLong(), KINDS[random.nextInt(KINDS.length)], random.nextInt(10_000)));
+      }
+      events[index] = text.substring(0, size).getBytes(StandardCharsets.UTF_8);
+    }
+    return events;
+  }
+}

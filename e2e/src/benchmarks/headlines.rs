@@ -1,0 +1,50 @@
+//! The figures that the README repeats. Each is a row of its table, found by its label.
+
+use anyhow::{Result, bail};
+
+use super::{cluster, events, logs};
+
+pub struct Headline {
+    pub label: &'static str,
+    pub case: &'static str,
+    pub metric: &'static str,
+}
+
+pub const HEADLINES: [Headline; 5] = [
+    Headline { label: "Produce throughput of three brokers with TLS", case: "17c", metric: "throughput" },
+    Headline { label: "Their CPU time per GB", case: "17c", metric: cluster::CPU },
+    Headline { label: "Their peak memory, each", case: "17c", metric: cluster::MEMORY },
+    Headline {
+        label: "p99 latency from producer to consumer, one broker",
+        case: "14",
+        metric: events::END_TO_END[2],
+    },
+    Headline { label: "Restart after `kill -9`, with 2 GB to recover", case: "21a", metric: logs::TIME },
+];
+
+impl Headline {
+    /// Returns `readme` with these figures in the headline's row.
+    pub fn set(&self, readme: &str, [ottla, kafka]: [String; 2]) -> Result<String> {
+        let start = format!("| {} |", self.label);
+        let Some(row) = readme.lines().find(|line| line.starts_with(&start)) else {
+            bail!("README.md must have a table row that starts with `{start}`");
+        };
+        Ok(readme.replacen(row, &format!("{start} {ottla} | {kafka} |"), 1))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_headline_replaces_one_row_of_the_readme() {
+        let readme = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../README.md")).unwrap();
+        for headline in HEADLINES {
+            let new = headline.set(&readme, ["1 s", "2 s"].map(str::to_owned)).unwrap();
+            let changed: Vec<_> = new.lines().zip(readme.lines()).filter(|(new, old)| new != old).collect();
+            assert_eq!(changed.len(), 1);
+            assert_eq!(changed[0].0, format!("| {} | 1 s | 2 s |", headline.label));
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! Writes the results of a case to the benchmarks page, its charts, and the README.
+
+use std::fmt::Write;
+use std::fs;
+use std::path::Path;
+
+use anyhow::Result;
+
+use super::cases::Case;
+use super::chart::CHARTS;
+use super::headlines::HEADLINES;
+use super::page;
+use super::report::{Report, figure};
+use crate::harness::context::Context;
+use crate::harness::kafka::VERSION;
+use crate::harness::oci::sha256;
+
+/// Replaces what the docs say of `case`, and keeps the rest.
+pub fn write(context: &Context, report: &Report, case: &Case) -> Result<()> {
+    let build = sha256(&fs::read(context.broker()?)?);
+    let setup = format!("build {}; Apache Kafka {VERSION}; {}", &build[..8], hardware()?);
+    write_to(context.root(), report, case, &setup)
+}
+
+fn write_to(root: &Path, report: &Report, case: &Case, setup: &str) -> Result<()> {
+    let (Case { number, name, about, .. }, docs) = (case, root.join("docs/reference"));
+    let mut block = format!("**Case {number}, `{name}`.** {about}\n\n");
+    for chart in CHARTS.iter().filter(|chart| chart.case == *number) {
+        let medians =
+            chart.metrics.iter().map(|metric| report.medians(case, metric).map(|([a, b], _)| (a, b)));
+        let (ottla, kafka): (Vec<_>, Vec<_>) = medians.collect::<Result<_>>()?;
+        fs::write(docs.join(chart.file), chart.svg(&ottla, &kafka))?;
+        writeln!(block, "![{}]({})\n", chart.title, chart.file)?;
+    }
+    let scale = report.scale();
+    let load = if scale.divisor == 1 { String::new() } else { format!(" --divisor {}", scale.divisor) };
+    let (table, rounds) = (report.table_of(case), scale.rounds_of(case));
+    writeln!(block, "{table}\n`cargo measure --rounds {rounds}{load} {name}`; {setup}.")?;
+    edit(&docs.join("benchmarks.md"), |text| page::set_block(text, number, &block))?;
+    // The README does not state the load, so it takes only the full one.
+    for headline in HEADLINES.iter().filter(|headline| headline.case == *number && scale.divisor == 1) {
+        let (medians, unit) = report.medians(case, headline.metric)?;
+        let cells = medians.map(|value| format!("{} {unit}", figure(value)));
+        edit(&root.join("README.md"), |text| headline.set(text, cells))?;
+    }
+    Ok(())
+}
+
+fn edit(path: &Path, change: impl FnOnce(&str) -> Result<String>) -> Result<()> {
+    Ok(fs::write(path, change(&fs::read_to_string(path)?)?)?)
+}
+
+/// Describes this machine's CPUs, memory and kernel.
+fn hardware() -> Result<String> {
+    let cpus = fs::read_to_string("/proc/cpuinfo")?;
+    let model = cpus
+        .lines()
+        .find_map(|line| line.strip_prefix("model name"))
+        .and_then(|rest| rest.split_once(':'))
+        .map_or("unknown", |(_, model)| model.trim());
+    let memory = fs::read_to_string("/proc/meminfo")?;
+    let kib: f64 = memory
+        .lines()
+        .find_map(|line| line.strip_prefix("MemTotal:"))
+        .and_then(|rest| rest.split_whitespace().next())
+        .and_then(|kib| kib.parse().ok())
+        .unwrap_or(0.0);
+    let kernel = fs::read_to_string("/proc/sys/kernel/osrelease")?;
+    let count = std::thread::available_parallelism()?;
+    Ok(format!(
+        "{count} cores ({model}), {:.0} GiB of memory, Linux {}",
+        kib / f64::from(1 << 20),
+        kernel.trim()
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::benchmarks::report::Metric;
+    use crate::benchmarks::{Scale, events, parts};
+    use crate::harness::broker::Kind;
+
+    #[test]
+    fn a_case_replaces_its_block_chart_and_headline() {
+        let root = tempfile::tempdir().unwrap();
+        let (docs, readme) = (root.path().join("docs/reference"), root.path().join("README.md"));
+        let kept = "Method\n\n<!-- case 2 -->\nkept\n<!-- end of case 2 -->\n";
+        fs::create_dir_all(&docs).unwrap();
+        fs::write(
+            docs.join("benchmarks.md"),
+            format!("{kept}<!-- case 14 -->\nstale\n<!-- end of case 14 -->\n"),
+        )
+        .unwrap();
+        fs::write(&readme, format!("| {} | old | old |\n", HEADLINES[3].label)).unwrap();
+        let case = parts::select(&["latency".to_owned()]).unwrap()[0];
+        for (divisor, headline) in [(4, "| old | old |"), (1, "| 2.00 ms | 20.0 ms |")] {
+            let mut report = Report::new(Scale { rounds: None, divisor });
+            for metric in events::END_TO_END.map(|name| Metric { name, unit: "ms" }) {
+                report.add(case, metric, Kind::Ottla, 2.0);
+                report.add(case, metric, Kind::Kafka, 20.0);
+            }
+            write_to(root.path(), &report, case, "2 cores").unwrap();
+            assert!(fs::read_to_string(&readme).unwrap().contains(headline));
+        }
+        let new = fs::read_to_string(docs.join("benchmarks.md")).unwrap();
+        assert!(new.starts_with(kept) && !new.contains("stale"), "{new}");
+        assert!(new.contains("| p99 end to end | ms | 2.00 | 20.0 | ≤ 0.2x | yes |\n"), "{new}");
+        assert!(
+            new.ends_with("`cargo measure --rounds 3 latency`; 2 cores.\n\n<!-- end of case 14 -->\n"),
+            "{new}"
+        );
+        assert!(new.contains("](benchmarks-latency.svg)") && docs.join("benchmarks-latency.svg").exists());
+    }
+}
