@@ -120,6 +120,8 @@ impl<E: Env> NodeContext<E> {
         task: impl Future<Output = ()> + Send + 'static,
     ) {
         let mut stopping = self.stopping.subscribe();
+        // Unboxed, the block below would have room for it twice: as captured, and as polled.
+        let task = Box::pin(task);
         env.spawn(name, async move {
             tokio::select! {
                 biased;

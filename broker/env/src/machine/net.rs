@@ -2,8 +2,8 @@
 //!
 //! In-memory parts are sent by vectored `sendmsg`. A small file range is read into memory and sent with its neighbours. A
 //! large one is sent by `sendfile` in chunks, without a copy through user space. Each chunk is first loaded into the page
-//! cache, because `sendfile` would otherwise block the worker on the disk. With TLS, all data is copied through user
-//! space.
+//! cache, because `sendfile` would otherwise block the worker on the disk. With TLS, every range is read into memory,
+//! in pieces.
 
 use std::collections::BTreeMap;
 use std::io::{self, IoSlice};
@@ -31,8 +31,10 @@ const SENDFILE_BYTES_MIN: u64 = 32 * 1024;
 /// How much of a file is loaded into the page cache and sent at a time.
 const SENDFILE_CHUNK_BYTES: u64 = 1024 * 1024;
 
-/// How many bytes of small file ranges are held in memory before they are sent.
+/// How many bytes of file ranges are held in memory before they are sent.
 pub(super) const GATHERED_BYTES_MAX: usize = 256 * 1024;
+/// The same with TLS, which holds an encrypted copy too.
+pub(super) const TLS_GATHERED_BYTES_MAX: usize = GATHERED_BYTES_MAX / 2;
 
 /// The maximum number of buffers in one system call.
 const BUFFERS_MAX: usize = 64;
@@ -234,20 +236,32 @@ enum Writer {
 impl ConnWriter<MachineFile> for MachineWriter {
     async fn write(&mut self, parts: Vec<Part<MachineFile>>) -> io::Result<()> {
         let mut gathered: Vec<Bytes> = Vec::with_capacity(parts.len());
+        let is_tls = matches!(self.0, Writer::Tls(_));
+        let gathered_bytes_max =
+            copy_bytes(if is_tls { TLS_GATHERED_BYTES_MAX } else { GATHERED_BYTES_MAX }) as u64;
         let mut gathered_from_files = 0;
         let mut parts = parts.into_iter().peekable();
         while let Some(part) = parts.next() {
-            // `MSG_MORE` makes the kernel hold the data until more follows, so the last part must not have it.
-            let flags = if parts.peek().is_some() { SendFlags::MORE } else { SendFlags::empty() };
             match part {
                 Part::Bytes(bytes) => gathered.push(bytes),
-                Part::File { file, position, size_bytes } if size_bytes < SENDFILE_BYTES_MIN => {
-                    gathered.push(read_range(&file, position, size_bytes as usize).await?);
-                    gathered_from_files += size_bytes as usize;
-                    if gathered_from_files >= copy_bytes(GATHERED_BYTES_MAX) {
-                        self.send_bytes(&gathered, flags).await?;
-                        gathered.clear();
-                        gathered_from_files = 0;
+                Part::File { file, position, size_bytes } if size_bytes < SENDFILE_BYTES_MIN || is_tls => {
+                    let (mut at, end) = (position, position + size_bytes);
+                    while at < end {
+                        let size_bytes = (end - at).min(gathered_bytes_max - gathered_from_files);
+                        gathered.push(read_range(&file, at, size_bytes as usize).await?);
+                        at += size_bytes;
+                        gathered_from_files += size_bytes;
+                        if gathered_from_files == gathered_bytes_max {
+                            // `MSG_MORE` makes the kernel hold the data until more follows, so the end must not have it.
+                            let is_end = at == end && parts.peek().is_none();
+                            self.send_bytes(
+                                &gathered,
+                                if is_end { SendFlags::empty() } else { SendFlags::MORE },
+                            )
+                            .await?;
+                            gathered.clear();
+                            gathered_from_files = 0;
+                        }
                     }
                 }
                 Part::File { file, position, size_bytes } => {
@@ -290,22 +304,12 @@ impl MachineWriter {
         Ok(())
     }
 
-    /// Sends the range, without a copy through user space unless it must be encrypted.
+    /// Sends the range without a copy through user space.
     async fn send_file(&mut self, file: &MachineFile, position: u64, size_bytes: u64) -> io::Result<()> {
         let end = position + size_bytes;
         let mut at = position;
-        let stream: &TcpStream = match &mut self.0 {
-            Writer::Plain(half) => OwnedWriteHalf::as_ref(half),
-            Writer::Tls(writer) => {
-                while at < end {
-                    let size_bytes = (end - at).min(copy_bytes(GATHERED_BYTES_MAX) as u64);
-                    let bytes = read_range(file, at, size_bytes as usize).await?;
-                    writer.send(&mut [IoSlice::new(&bytes)], false).await?;
-                    at += size_bytes;
-                }
-                return Ok(());
-            }
-        };
+        let Writer::Plain(half) = &self.0 else { unreachable!("with TLS, file ranges are read into memory") };
+        let stream: &TcpStream = half.as_ref();
         while at < end {
             let chunk_end = end.min(at + SENDFILE_CHUNK_BYTES);
             if !file.is_cached(at, chunk_end - at)? {
@@ -334,7 +338,7 @@ impl MachineWriter {
     }
 }
 
-/// Reads a small file range into memory.
+/// Reads a file range into memory.
 async fn read_range(file: &MachineFile, position: u64, size_bytes: usize) -> io::Result<Bytes> {
     let mut buffer = BytesMut::zeroed(size_bytes);
     let read = match file.read_cached_at(&mut buffer, position)? {

@@ -25,6 +25,8 @@ use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::{ClientConfig, ServerConfig};
 use tokio_rustls::{FallibleAccept, TlsAcceptor, TlsConnector, TlsStream};
 
+use super::net::TLS_GATHERED_BYTES_MAX;
+use super::socket_buffers::copy_bytes;
 pub use algorithms::TlsAlgorithms;
 use explain::explain;
 use socket::Socket;
@@ -33,6 +35,8 @@ use verify::Verifier;
 
 /// How long a handshake may take.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(30);
+/// Room for the protocol's headers beside the records that a server encrypts for one system call.
+const HEADER_BYTES: usize = 8 << 10;
 
 /// A key store and a trust store, in PEM.
 #[derive(Clone, Copy, Debug)]
@@ -133,7 +137,10 @@ impl Tls {
 
     /// The server's end of a connection. The first read performs the handshake.
     pub(super) fn accept(&self, stream: TcpStream) -> io::Result<(TlsReader, TlsWriter)> {
-        let accept = TlsAcceptor::from(self.server_config()?).accept(Socket::new(stream)).into_fallible();
+        let limit = Some(copy_bytes(TLS_GATHERED_BYTES_MAX) + HEADER_BYTES);
+        let accept = TlsAcceptor::from(self.server_config()?)
+            .accept_with(Socket::new(stream), |connection| connection.set_buffer_limit(limit))
+            .into_fallible();
         let (sender, receiver) = oneshot::channel();
         let deadline = Instant::now() + HANDSHAKE_LIMIT;
         let handshake = Handshake { accept: Box::new(accept), deadline, writer: sender };
@@ -291,6 +298,14 @@ impl TlsReader {
 
     /// As [`ConnReader::handshake`](crate::ConnReader::handshake).
     pub(super) async fn handshake(&mut self) -> io::Result<()> {
+        match self.0 {
+            Reading::Open(..) => Ok(()),
+            // Unboxed, its kilobytes would be part of every read of every connection.
+            Reading::Handshake(_) => Box::pin(self.complete_handshake()).await,
+        }
+    }
+
+    async fn complete_handshake(&mut self) -> io::Result<()> {
         let Reading::Handshake(slot) = &mut self.0 else { return Ok(()) };
         let failed = || io::Error::other("the TLS handshake has failed");
         let handshake = slot.as_mut().ok_or_else(failed)?;

@@ -57,7 +57,7 @@ pub(crate) async fn accept<E: Env>(
                 if is_for_nodes { None } else { server.client_quotas.charge_connection(address.ip()) };
             // Where no broker is expected, the connection costs no TLS handshake.
             let is_admitted = match excess.take_if(|_| !expects_brokers(server, &listener)) {
-                Some(excess) => connection::wait_for_admission(server, address, excess).await,
+                Some(excess) => Box::pin(connection::wait_for_admission(server, address, excess)).await,
                 None => true,
             };
             if is_admitted {

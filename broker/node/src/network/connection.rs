@@ -51,6 +51,8 @@ pub(crate) type PendingResponse<E> = Pin<Box<dyn Future<Output = Option<EncodedR
 
 /// Serves the connection until either side closes it. On a listener with TLS or SASL, it holds `slot` until it has
 /// authenticated. With `excess`, it is delayed or closed unless it is another broker's.
+///
+/// Rare steps are boxed, because every connection pays for the size of this future.
 pub(crate) async fn serve<E: Env>(
     server: Arc<SocketServer<E>>,
     listener: Arc<BoundListener>,
@@ -67,7 +69,7 @@ pub(crate) async fn serve<E: Env>(
             let opened = Connection::open(&server, &peer, conn, authenticated).await?;
             let connection = connection.insert(opened);
             if let Some(excess) = excess
-                && !connection.admit_excess(excess).await?
+                && !Box::pin(connection.admit_excess(excess)).await?
             {
                 return Ok(());
             }
@@ -84,13 +86,13 @@ pub(crate) async fn serve<E: Env>(
             tokio::select! {
                 biased;
                 _ = limit => {}
-                () = connection.linger() => {}
+                () = Box::pin(connection.linger()) => {}
             }
         }
     }
     let other = *peer.broker.lock();
     if let Some((node, epoch)) = other {
-        server.controller.probe_liveness(node, epoch).await;
+        Box::pin(server.controller.probe_liveness(node, epoch)).await;
     }
 }
 
