@@ -10,7 +10,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * The load of the transaction, rebalance and event benchmarks, against one broker. Reads one JSON object a line, with `command`,
+ * The load of the transaction, rebalance and event benchmarks. Reads one JSON object a line, with `command`,
  * `bootstrap` and the command's arguments, and prints `{"ok": result}` or `{"error": text}` for each.
  */
 public class BenchmarkClients {

@@ -36,12 +36,15 @@ final class EventLoad {
   private static final double[] QUANTILES = {0.5, 0.9, 0.99, 0.999};
   private static final int EVENT_COUNT = 8192;
   private static final String[] KINDS = {"view", "click", "search", "cart", "order", "refund"};
+  private static final String ITEM =
+      "{\"id\":\"%x\",\"kind\":\"%s\",\"price\":%d,\"currency\":\"EUR\",\"status\":\"accepted\"},";
 
   private EventLoad() {}
 
   static Result run(String bootstrap, List<TopicPartition> partitions, Plan plan) throws Exception {
-    Map<String, Object> settings = new HashMap<>(plan.producer());
-    settings.putAll(Map.of("bootstrap.servers", bootstrap, "enable.metrics.push", false));
+    Map<String, Object> settings =
+        new HashMap<>(Map.of("bootstrap.servers", bootstrap, "enable.metrics.push", false));
+    settings.putAll(plan.producer());
     byte[][] events = events(plan.recordBytes());
     long[] acks = new long[plan.records()];
     var failure = new AtomicReference<Exception>();
@@ -111,7 +114,9 @@ final class EventLoad {
 
   private static double[] quantiles(long[] nanos) {
     Arrays.sort(nanos);
-    return Arrays.stream(QUANTILES).map(share -> nanos[(int) (nanos.length * share)] / 1e6).toArray();
+    return Arrays.stream(QUANTILES)
+        .map(share -> nanos[(int) (nanos.length * share)] / 1e6)
+        .toArray();
   }
 
   /** Fixed field names, and values of which some repeat and some are random. */
@@ -122,9 +127,8 @@ final class EventLoad {
       var text = new StringBuilder("{\"items\":[");
       while (text.length() < size) {
         text.append(
-            "{\"id\":\"%x\",\"kind\":\"%s\",\"price\":%d,\"currency\":\"EUR\",\"status\":\"accepted\"},"
-                .formatted(
-                    random.nextLong(), KINDS[random.nextInt(KINDS.length)], random.nextInt(10_000)));
+            ITEM.formatted(
+                random.nextLong(), KINDS[random.nextInt(KINDS.length)], random.nextInt(10_000)));
       }
       events[index] = text.substring(0, size).getBytes(StandardCharsets.UTF_8);
     }

@@ -21,6 +21,7 @@ mod parts;
 mod publish;
 mod rebalances;
 mod registry;
+mod replication;
 mod report;
 mod security;
 mod targets;

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 
 use super::load::{self, Load};
+use super::replication::{self, Batches};
 use super::report::Metric;
 use super::{
     Reading, Scale, cluster, connections, events, isolation, logs, mirror, offsets, partitions, rebalances,
@@ -16,7 +17,7 @@ use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::cluster::SETTINGS;
 use crate::harness::context::Context;
 use crate::harness::probe::Probe;
-use crate::harness::process::{self, Process};
+use crate::harness::process;
 use crate::harness::usage::{self, Cpu};
 
 /// One case of the suite.
@@ -102,26 +103,26 @@ pub const CASES: &[Case] = &[
     Case {
         number: "17",
         name: "replicas",
-        about: "Three brokers, bulk produce: 16 partitions, replication factor 3, `acks=all`, idempotent producer, 128 KiB batches of 1,024-byte records.",
-        run: |context, kind, scale| cluster::produce(context, kind, scale, cluster::LARGE_BATCHES, false),
+        about: "Three brokers: an idempotent Java producer writes 1 GB of 1,024-byte records to 16 partitions with replication factor 3 and `acks=all`, in uncompressed batches of 128 KiB.",
+        run: |context, kind, scale| replication::produce(context, kind, scale, Batches::Large, false),
     },
     Case {
         number: "17a",
         name: "replicas-tls",
         about: "Case 17 with TLS for the client, and mutual TLS between the nodes.",
-        run: |context, kind, scale| cluster::produce(context, kind, scale, cluster::LARGE_BATCHES, true),
+        run: |context, kind, scale| replication::produce(context, kind, scale, Batches::Large, true),
     },
     Case {
         number: "17b",
         name: "replicas-small-batches",
-        about: "Case 17 with the batches of Java's defaults: 16 KiB, and `linger.ms=5`.",
-        run: |context, kind, scale| cluster::produce(context, kind, scale, cluster::JAVA_BATCHES, false),
+        about: "Case 17 with the producer's defaults: batches of 16 KiB, and `linger.ms=5`.",
+        run: |context, kind, scale| replication::produce(context, kind, scale, Batches::Default, false),
     },
     Case {
         number: "17c",
         name: "replicas-small-batches-tls",
         about: "Case 17b with TLS for the client, and mutual TLS between the nodes.",
-        run: |context, kind, scale| cluster::produce(context, kind, scale, cluster::JAVA_BATCHES, true),
+        run: |context, kind, scale| replication::produce(context, kind, scale, Batches::Default, true),
     },
     Case {
         number: "18",
@@ -425,7 +426,6 @@ fn timed_start(context: &Context, kind: Kind, volume: Volume) -> Result<(Broker,
 /// The time and CPU that one load took.
 pub struct Measured {
     took: Duration,
-    /// The sum over all brokers.
     pub broker: Cpu,
     client: Cpu,
 }
@@ -449,18 +449,9 @@ impl Measured {
 
 /// Runs a load to completion and measures the CPU time of the broker and the client.
 pub fn measure(broker: &Broker, load: Load) -> Result<Measured> {
-    measure_by(|| broker.cpu(), &load, || load.start())
-}
-
-/// Like [`measure`], with functions that read the brokers' CPU time and start the load.
-pub fn measure_by(
-    broker_cpu: impl Fn() -> Result<Cpu>,
-    load: &Load,
-    start: impl FnOnce() -> Result<Process>,
-) -> Result<Measured> {
-    let before = broker_cpu()?;
+    let before = broker.cpu()?;
     let started = Instant::now();
-    let mut client = start()?;
+    let mut client = load.start()?;
     let mut client_cpu = Cpu::default();
     process::wait_for("the load to end", Duration::from_secs(600), || {
         // Keep the last reading before the client exits.
@@ -470,7 +461,7 @@ pub fn measure_by(
         client.status()
     })?;
     let took = started.elapsed();
-    let broker = broker_cpu()?.since(before);
+    let broker = broker.cpu()?.since(before);
     load.check(&mut client)?;
     Ok(Measured { took, broker, client: client_cpu })
 }

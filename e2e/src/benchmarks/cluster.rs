@@ -9,11 +9,10 @@ use client::{CreateTopic, ProducerConfig, ProducerRecord};
 use model::{NodeId, PartitionIndex};
 use records::Batches;
 
-use super::cases::{self, RECORD_BYTES, TOPIC, mebibytes, reading};
-use super::load::{self, Load};
+use super::cases::{RECORD_BYTES, TOPIC, mebibytes, reading};
+use super::load::Load;
 use super::{Reading, Scale};
 use crate::harness::broker::Kind;
-use crate::harness::cluster::member::TLS_CLIENT_PORT;
 use crate::harness::cluster::nodes::{COUNT, Cluster, Plan, Voters};
 use crate::harness::cluster::now_ms;
 use crate::harness::cluster::workload::{self, Producer};
@@ -23,86 +22,30 @@ use crate::harness::probe::Probe;
 use crate::harness::usage::{self, Cpu};
 use crate::harness::{batch, process};
 
-pub const CPU: &str = "CPU of all brokers per GB";
-pub const MEMORY: &str = "peak VmRSS of the largest broker";
 /// The size of each host's sparse disk image.
 const DISK_BYTES: u64 = 16 << 30;
 /// The settings of a cluster with Kafka's default timeouts.
 pub const KAFKA_TIMEOUTS: &str = "min.insync.replicas=2\noffsets.topic.replication.factor=3\n";
-pub const LARGE_BATCHES: &[&str] = &["-X", "batch.size=131072", "-X", "linger.ms=10"];
-pub const JAVA_BATCHES: &[&str] = &["-X", "batch.size=16384", "-X", "linger.ms=5"];
 
 pub fn start(context: &Context, kind: Kind, settings: &str) -> Result<Cluster> {
     start_cluster(context, kind, settings, false)
 }
 
-fn start_cluster(context: &Context, kind: Kind, settings: &str, has_node_tls: bool) -> Result<Cluster> {
+pub fn start_cluster(context: &Context, kind: Kind, settings: &str, has_node_tls: bool) -> Result<Cluster> {
     // Build it now, not during a measurement.
     Librdkafka::prepare()?;
     let voters = Voters::Dynamic;
     Cluster::start(context, &Plan { kind, settings, voters, has_node_tls, disk_bytes: DISK_BYTES })
 }
 
-/// Bulk produce to 16 partitions with these options of the producer. With `has_tls`, every connection has TLS.
-pub fn produce(
-    context: &Context,
-    kind: Kind,
-    scale: Scale,
-    batches: &[&str],
-    has_tls: bool,
-) -> Result<Vec<Reading>> {
-    let mut cluster = start_cluster(context, kind, KAFKA_TIMEOUTS, has_tls)?;
-    let records = 1_000_000 / scale.divisor;
-    let (mut bootstrap, mut options) =
-        (cluster.bootstrap(), [batches, &["-X", "enable.idempotence=true"]].concat());
-    if has_tls {
-        bootstrap = bootstrap.replace(":9092", &format!(":{TLS_CLIENT_PORT}"));
-        options.extend(["-X", "security.protocol=ssl", "-X", "enable.ssl.certificate.verification=false"]);
-    }
-    if kind == Kind::Kafka {
-        // Warm up the JIT compilers.
-        cluster.create_topic("warm-up", 16)?;
-        fill_by(context, &cluster, (&bootstrap, &options), "warm-up", records)?;
-    }
-    cluster.create_topic(TOPIC, 16)?;
-    cluster.wait_until_in_sync()?;
-    load::touch_memory(records * RECORD_BYTES * u64::from(COUNT))?;
-    let (measured, load) = fill_by(context, &cluster, (&bootstrap, &options), TOPIC, records)?;
-    let mut readings = measured.per_gigabyte(records * RECORD_BYTES, "produced");
-    let gigabytes = (records * RECORD_BYTES) as f64 / 1e9;
-    readings.push(reading(CPU, "s", measured.broker.total().as_secs_f64() / gigabytes));
-    let round_trip_ms = load.round_trip_p99()?.as_secs_f64() * 1e3;
-    readings.push(reading("p99 request round trip, worst interval", "ms", round_trip_ms));
-    let peaks = cluster.members.iter().map(|member| Ok(usage::memory(member.id()?)?.resident_peak));
-    let peak = peaks.collect::<Result<Vec<_>>>()?.into_iter().max().unwrap_or(0);
-    readings.push(reading(MEMORY, "MiB", mebibytes(peak)));
-    Ok(readings)
-}
-
 /// Writes records, acknowledged by all in-sync replicas.
-fn fill(context: &Context, cluster: &Cluster, topic: &str, records: u64) -> Result<(cases::Measured, Load)> {
-    fill_by(context, cluster, (&cluster.bootstrap(), &["-X", "linger.ms=10"]), topic, records)
-}
-
-/// [`fill`] by a producer with these bootstrap servers and options.
-fn fill_by(
-    context: &Context,
-    cluster: &Cluster,
-    (bootstrap, options): (&str, &[&str]),
-    topic: &str,
-    records: u64,
-) -> Result<(cases::Measured, Load)> {
+fn fill(context: &Context, cluster: &Cluster, topic: &str, records: u64) -> Result<()> {
     let log = context.scratch("load")?.join("log");
-    let mut load = Load::produce_to(bootstrap, topic, records, RECORD_BYTES, log);
-    load.options(&["-a", "-1"]).options(options);
-    // Statistics every 500 ms for a million records, and more often for a smaller load, which ends sooner.
-    load.options(&["-T", &(records / 2000).max(1).to_string()]);
-    let measured = cases::measure_by(
-        || cpu(cluster),
-        &load,
-        || load.start_by(|program| cluster.network.command(program)),
-    )?;
-    Ok((measured, load))
+    let mut load = Load::produce_to(&cluster.bootstrap(), topic, records, RECORD_BYTES, log);
+    load.options(&["-a", "-1", "-X", "linger.ms=10"]);
+    let mut process = load.start_by(|program| cluster.network.command(program))?;
+    process.wait(Duration::from_secs(600))?;
+    load.check(&mut process)
 }
 
 /// Kills a leader, kills the active controller, and stops a node gracefully, under a steady load on many partitions.

@@ -1,6 +1,7 @@
 //! The cases whose load is JSON events from Kafka's Java clients (`e2e/benchmarks/EventLoad.java`).
 
 use std::collections::BTreeMap;
+use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context as _, Result};
@@ -39,26 +40,31 @@ pub struct Plan {
     /// Records per second by the clock, or 0 for as many as possible.
     pub per_second: u64,
     pub consumes: bool,
-    pub producer: BTreeMap<&'static str, &'static str>,
+    pub producer: BTreeMap<&'static str, String>,
 }
 
 /// The latencies are p50, p90, p99 and p99.9.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Sent {
-    seconds: f64,
+    pub seconds: f64,
     ack_ms: [f64; 4],
     end_to_end_ms: [f64; 4],
 }
 
 impl Plan {
     pub fn bulk(records: u64) -> Self {
-        Self { records, record_bytes: RECORD_BYTES, producer: BULK.into(), ..Default::default() }
+        Self {
+            records,
+            record_bytes: RECORD_BYTES,
+            producer: BULK.map(|(key, value)| (key, value.to_owned())).into(),
+            ..Default::default()
+        }
     }
 
     pub fn paced(per_second: u64, seconds: u64, scale: Scale) -> Self {
         let records = (per_second * seconds / scale.divisor).max(1);
-        Self { per_second, producer: [("linger.ms", "0")].into(), ..Self::bulk(records) }
+        Self { per_second, producer: [("linger.ms", "0".to_owned())].into(), ..Self::bulk(records) }
     }
 
     pub fn send(
@@ -68,8 +74,19 @@ impl Plan {
         topic: &str,
         partitions: i32,
     ) -> Result<Sent> {
+        self.send_to(clients, &broker.bootstrap(), topic, partitions)
+    }
+
+    /// Like [`Plan::send`], for the cluster at `bootstrap`.
+    pub fn send_to(
+        &self,
+        clients: &mut JavaDriver,
+        bootstrap: &str,
+        topic: &str,
+        partitions: i32,
+    ) -> Result<Sent> {
         let request = json!({"topics": [topic], "partitionsEach": partitions, "plan": self});
-        clients.call("send-events", &broker.bootstrap(), request)
+        clients.call("send-events", bootstrap, request)
     }
 }
 
@@ -79,14 +96,14 @@ fn start(context: &Context, kind: Kind) -> Result<(Broker, JavaDriver)> {
     KAFKA_HEAP.iter().for_each(|option| volume.add_java_option(option));
     let broker = volume.start(context, kind)?;
     broker.create_topic(TOPIC, PARTITION_COUNT, &[])?;
-    Ok((broker, load::java_clients(context)?))
+    Ok((broker, load::fast_java_clients(context, |java| Command::new(java))?))
 }
 
 /// Bulk produce with `codec`.
-pub fn compressed(context: &Context, kind: Kind, scale: Scale, codec: &'static str) -> Result<Vec<Reading>> {
+pub fn compressed(context: &Context, kind: Kind, scale: Scale, codec: &str) -> Result<Vec<Reading>> {
     let (broker, mut clients) = start(context, kind)?;
     let mut plan = Plan::bulk(2_000_000 / scale.divisor);
-    plan.producer.insert("compression.type", codec);
+    plan.producer.insert("compression.type", codec.to_owned());
     broker.create_topic("warm-up", PARTITION_COUNT, &[])?;
     let warm_up = Plan { records: (2_000_000 / load::warm_up_divisor(kind, scale)).max(1), ..plan.clone() };
     warm_up.send(&mut clients, &broker, "warm-up", PARTITION_COUNT)?;

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, bail};
 
-use super::{cluster, events, logs};
+use super::{events, logs, replication};
 
 pub struct Headline {
     pub label: &'static str,
@@ -12,8 +12,8 @@ pub struct Headline {
 
 pub const HEADLINES: [Headline; 5] = [
     Headline { label: "Produce throughput of three brokers with TLS", case: "17c", metric: "throughput" },
-    Headline { label: "Their CPU time per GB", case: "17c", metric: cluster::CPU },
-    Headline { label: "Their peak memory, each", case: "17c", metric: cluster::MEMORY },
+    Headline { label: "Their CPU time per GB", case: "17c", metric: replication::CPU },
+    Headline { label: "Their peak memory, each", case: "17c", metric: replication::MEMORY },
     Headline {
         label: "p99 latency from producer to consumer, one broker",
         case: "14",

@@ -4,8 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
-use serde_json::Value;
+use anyhow::{Result, ensure};
 
 use super::Scale;
 use crate::harness::broker::{Broker, Kind};
@@ -84,17 +83,6 @@ impl Load {
         );
         Ok(())
     }
-
-    /// The highest 99th percentile of a broker's round trips in the statistics that the program printed (`-T`). An
-    /// error if there are none.
-    pub fn round_trip_p99(&self) -> Result<Duration> {
-        let log = std::fs::read_to_string(&self.log)?;
-        let statistics = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-        let highest_us = statistics.filter_map(|interval| {
-            interval["brokers"].as_object()?.values().filter_map(|broker| broker["rtt"]["p99"].as_u64()).max()
-        });
-        highest_us.max().map(Duration::from_micros).context("rdkafka_performance printed no statistics")
-    }
 }
 
 /// The last number that precedes `word` in a log.
@@ -109,8 +97,16 @@ pub fn java_clients(context: &Context) -> Result<JavaDriver> {
     JavaDriver::start(context, "BenchmarkClients", &mut java)
 }
 
-/// What the warm-up time of a Java load is divided by. With Ottla only the clients need it, and they use the quick JIT
-/// compiler alone.
+/// Like [`java_clients`] for a heavy load, with the optimising JIT compiler. `run` builds the command from its program.
+pub fn fast_java_clients(context: &Context, run: impl FnOnce(&Path) -> Command) -> Result<JavaDriver> {
+    let java = context.kafka()?.program("BenchmarkClients", &context.root().join("e2e/benchmarks"))?;
+    let mut command = run(java.get_program().as_ref());
+    command.args(["-Xms256m", "-XX:+AlwaysPreTouch"]);
+    command.args(java.get_args().filter(|argument| *argument != "-XX:TieredStopAtLevel=1"));
+    JavaDriver::start(context, "BenchmarkClients", &mut command)
+}
+
+/// What the warm-up time of a Java load is divided by. With Ottla only the clients need it.
 pub fn warm_up_divisor(kind: Kind, scale: Scale) -> u64 {
     match kind {
         Kind::Kafka => scale.divisor,

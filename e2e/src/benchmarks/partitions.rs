@@ -1,5 +1,7 @@
 //! What the same load costs a broker as it spreads over more partitions.
 
+use std::process::Command;
+
 use anyhow::Result;
 
 use super::cases::{TOPIC, mebibytes, reading};
@@ -27,7 +29,8 @@ pub const MEMORY: [&str; 4] = at_each_count!("VmRSS, ", " partitions");
 
 /// Keyed records at a fixed rate, and a consumer of all partitions. Each count has a topic of its own on the same broker.
 pub fn cost(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
-    let (broker, mut clients) = (Broker::start(context, kind, &[])?, load::java_clients(context)?);
+    let (broker, mut clients) =
+        (Broker::start(context, kind, &[])?, load::fast_java_clients(context, |java| Command::new(java))?);
     let plan = |seconds| {
         let paced = Plan::paced(5000, seconds, scale);
         Plan { keys: paced.records, consumes: true, producer: [].into(), ..paced }

@@ -1,6 +1,6 @@
 //! The targets of the benchmarks. No test asserts them.
 
-use super::{cluster, connections, events, isolation, logs, mirror, rebalances, registry, transactions};
+use super::{connections, events, isolation, logs, mirror, rebalances, registry, replication, transactions};
 
 /// The bound for one of Ottla's figures.
 #[derive(Clone, Copy, Debug)]
@@ -26,12 +26,12 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("12", events::ACK_P99, TimesKafka(0.25)),
     ("14", events::END_TO_END[2], TimesKafka(0.2)),
     ("14", events::END_TO_END[3], TimesKafka(0.1)),
-    ("17", cluster::CPU, TimesKafka(0.1)),
+    ("17", replication::CPU, TimesKafka(0.1)),
     ("17", "throughput", AtLeastKafka(3.0)),
-    ("17a", cluster::CPU, TimesKafka(0.2)),
-    ("17b", cluster::CPU, TimesKafka(0.1)),
+    ("17a", replication::CPU, TimesKafka(0.2)),
+    ("17b", replication::CPU, TimesKafka(0.1)),
     ("17b", "throughput", AtLeastKafka(3.0)),
-    ("17c", cluster::CPU, TimesKafka(0.2)),
+    ("17c", replication::CPU, TimesKafka(0.2)),
     ("18", "max ack latency after kill -9 of a leader", TimesKafka(1.0)),
     ("18", "controller failover", Is(4.0)),
     ("18a", "max ack latency after kill -9 of a leader", Is(3.0)),

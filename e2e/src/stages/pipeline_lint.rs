@@ -40,6 +40,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         Kafka::fetch("checkstyle-jars", &context.root().join("e2e/checkstyle/pom.xml"))?.java(256);
     checkstyle.args(["-Dorg.checkstyle.google.severity=error", "com.puppycrawl.tools.checkstyle.Main"]);
     checkstyle.args(["-c", "/google_checks.xml"]).args(sources(&example)?);
+    checkstyle.arg(context.root().join("e2e/benchmarks/EventLoad.java"));
     checks.check("Checkstyle", finish("checkstyle", &mut checkstyle));
     require::on_path("shellcheck", "shellcheck")?;
     checks.check("ShellCheck", finish("shellcheck", Command::new("shellcheck").arg(example.join("run.sh"))));

@@ -24,6 +24,8 @@ const RECOVERY_LIMIT: Duration = Duration::from_secs(180);
 pub struct Cluster {
     pub members: Vec<Member>,
     pub network: Network,
+    /// The directory of the [`Certificates`], if the nodes use TLS.
+    pub certificates: std::path::PathBuf,
 }
 
 /// The configuration of a cluster.
@@ -60,7 +62,7 @@ impl Cluster {
             let host = Host::new(context, &network, number, plan.disk_bytes)?;
             members.push(Member::new(context, host, COUNT, plan, &certificates)?);
         }
-        let mut cluster = Cluster { members, network };
+        let mut cluster = Cluster { members, network, certificates };
         cluster.members.iter_mut().try_for_each(|member| member.start(context))?;
         process::wait_for_slowly("all nodes to join", RECOVERY_LIMIT, || {
             cluster.members.iter_mut().try_for_each(Member::alive)?;
