@@ -26,7 +26,7 @@ use model::{Instant, Offset};
 use records::{BatchError, BatchHeader, DECOMPRESSED_BYTES_MAX, PAUSE_BYTES, RecordStream};
 
 use self::batch_filter::{BatchFilter, Retained};
-use self::offset_map::OffsetMap;
+use self::offset_map::{GROUP_SIZE, OffsetMap};
 use self::transactions::CleanedTransactions;
 use crate::access::{LogAccess, attempt, flush};
 use crate::batch_scanner::{BatchScanner, Scanned};
@@ -116,6 +116,7 @@ async fn build_offset_map<E: Env>(
     let clean_count = round.segments.partition_point(|source| source.end <= round.first_dirty);
     let dirty = &round.segments[clean_count..];
     let mut transactions = CleanedTransactions::new(&round.aborted, dirty[0].base);
+    let mut group = Vec::with_capacity(GROUP_SIZE);
     for source in dirty {
         let Some(file) = log.with(|log| log.source(source.base, round.generation))? else { return Ok(None) };
         let mut batches = SourceBatches::new(round, source, &*file);
@@ -132,15 +133,21 @@ async fn build_offset_map<E: Env>(
                 RecordStream::new(&batch, &body, round.config.memory.buffer_bytes_max).and_then(|records| {
                     records.visit(|record| {
                         read_bytes += record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
-                        match record.key.filter(|_| record.offset >= round.first_dirty) {
-                            Some(key) if !keys.put(key, record.offset) => Err(record.offset),
-                            _ => Ok(()),
+                        if group.len() == GROUP_SIZE {
+                            keys.put_all(&group)?;
+                            group.clear();
                         }
+                        let key = record.key.filter(|_| record.offset >= round.first_dirty);
+                        group.extend(key.map(|key| keys.entry(key, record.offset)));
+                        Ok(())
                     })
                 });
-            if let Err(end) = mapped.map_err(|error| batches.unreadable(error))? {
+            if let Err(end) =
+                mapped.map_err(|error| batches.unreadable(error))?.and_then(|()| keys.put_all(&group))
+            {
                 return Ok(Some((keys, end)));
             }
+            group.clear();
             throttler.throttle(read_bytes.saturating_sub(body.len())).await;
         }
     }

@@ -18,7 +18,7 @@ use bytes::Bytes;
 use model::{Offset, ProducerId, TimestampMs};
 use records::{BatchBuilder, BatchError, BatchHeader, RecordStream, StreamingBuilder};
 
-use super::offset_map::OffsetMap;
+use super::offset_map::{Entry, GROUP_SIZE, OffsetMap};
 use super::transactions::{CleanedTransactions, Marker};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::log::LastBatch;
@@ -31,6 +31,58 @@ pub(crate) enum Retained {
     All,
     /// A rewritten batch.
     Rewritten(Bytes),
+}
+
+/// The retained records of one batch.
+#[derive(Default)]
+struct Selection {
+    /// One bit for each record.
+    retained: Vec<u64>,
+    retained_count: i32,
+    has_tombstones: bool,
+    /// The records that are still to be looked up.
+    entries: Vec<Entry>,
+    candidates: Vec<Candidate>,
+}
+
+#[derive(Clone, Copy)]
+struct Candidate {
+    /// Its position in the batch.
+    index: usize,
+    is_tombstone: bool,
+}
+
+impl Selection {
+    fn retain(&mut self, Candidate { index, is_tombstone }: Candidate) {
+        self.retained.resize(self.retained.len().max(index / 64 + 1), 0);
+        self.retained[index / 64] |= 1 << (index % 64);
+        self.retained_count += 1;
+        self.has_tombstones |= is_tombstone;
+    }
+
+    /// Takes effect at the latest with the next [`Selection::look_up`].
+    fn retain_if_newest(&mut self, keys: &OffsetMap, entry: Entry, candidate: Candidate) {
+        self.entries.push(entry);
+        self.candidates.push(candidate);
+        if self.entries.len() == GROUP_SIZE {
+            self.look_up(keys);
+        }
+    }
+
+    fn look_up(&mut self, keys: &OffsetMap) {
+        let mut entries = std::mem::take(&mut self.entries);
+        for (position, newest) in keys.get_all(&entries).enumerate() {
+            let offset = entries[position].offset;
+            let is_newest = newest.is_none_or(|newest| offset >= newest);
+            mistakes::inject!(CleanerDropsTheNewestRecord if newest == Some(offset) => let is_newest = false);
+            if is_newest {
+                self.retain(self.candidates[position]);
+            }
+        }
+        entries.clear();
+        self.entries = entries;
+        self.candidates.clear();
+    }
 }
 
 /// Filters batches, which must be passed in offset order.
@@ -93,26 +145,19 @@ impl BatchFilter<'_> {
         is_past_horizon: bool,
     ) -> Result<Option<Retained>, BatchError> {
         let records = RecordStream::new(batch, body, self.buffer_bytes_max)?;
-        // One bit for each record.
-        let mut retained: Vec<u64> = Vec::new();
-        let (mut index, mut retained_count, mut has_tombstones) = (0_usize, 0, false);
+        let (mut selection, mut index) = (Selection::default(), 0_usize);
         let Ok(()) = records.visit(|record| {
-            let is_retained = batch.attributes.is_control()
-                || record.offset >= self.keys_end
-                || record.key.is_some_and(|key| {
-                    let is_newest = self.keys.get(key).is_none_or(|newest| record.offset >= newest);
-                    mistakes::inject!(CleanerDropsTheNewestRecord if self.keys.get(key) == Some(record.offset) => let is_newest = false);
-                    is_newest && (record.value.is_some() || !is_past_horizon)
-                });
-            retained.resize(index / 64 + 1, 0);
-            if is_retained {
-                has_tombstones |= record.value.is_none();
-                retained[index / 64] |= 1 << (index % 64);
-                retained_count += 1;
+            let candidate = Candidate { index, is_tombstone: record.value.is_none() };
+            if batch.attributes.is_control() || record.offset >= self.keys_end {
+                selection.retain(candidate);
+            } else if let Some(key) = record.key.filter(|_| !(candidate.is_tombstone && is_past_horizon)) {
+                selection.retain_if_newest(self.keys, self.keys.entry(key, record.offset), candidate);
             }
             index += 1;
             Ok::<(), Infallible>(())
         })?;
+        selection.look_up(self.keys);
+        let Selection { retained, retained_count, has_tombstones, .. } = selection;
         if retained_count == 0 {
             return Ok(None);
         }
@@ -129,7 +174,7 @@ impl BatchFilter<'_> {
         let mut builder = StreamingBuilder::new(BatchBuilder::remainder_of(batch, horizon)?);
         let mut index = 0_usize;
         let Ok(()) = records.visit(|record| {
-            if retained[index / 64] & (1 << (index % 64)) != 0 {
+            if retained.get(index / 64).is_some_and(|bits| bits & (1 << (index % 64)) != 0) {
                 builder.push_view(&record);
             }
             index += 1;

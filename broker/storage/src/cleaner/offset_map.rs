@@ -18,6 +18,16 @@ const SHARD_SLOT_COUNT: usize = 4096;
 type Slot = [u64; 3];
 const FREE: Slot = [0; 3];
 
+/// How many entries to put or get at a time. One at a time, most of a pass would be spent waiting for memory.
+pub(crate) const GROUP_SIZE: usize = 64;
+
+/// A record, by the hashes of its key.
+#[derive(Clone, Copy)]
+pub(crate) struct Entry {
+    hashes: [u64; 2],
+    pub offset: Offset,
+}
+
 /// A hash table from keys to their newest offsets. It grows with the keys, which are usually far fewer than the records.
 /// Its shards grow one at a time, so that growing needs little extra memory and no long pause.
 pub(crate) struct OffsetMap {
@@ -50,9 +60,15 @@ impl OffsetMap {
         Self { shards, shard_slot_count_max, free_count: key_count_max(slot_count), seeds }
     }
 
-    /// Records that the newest record of `key` is at `offset`. Returns false if the map is full.
-    pub fn put(&mut self, key: &[u8], offset: Offset) -> bool {
-        let (shard, hashes) = self.hash(key);
+    /// Records that these are the newest records of their keys, in order. Fails with the offset of the first for which the
+    /// map has no room.
+    pub fn put_all(&mut self, entries: &[Entry]) -> Result<(), Offset> {
+        self.prefetch(entries);
+        entries.iter().try_for_each(|entry| if self.put(*entry) { Ok(()) } else { Err(entry.offset) })
+    }
+
+    fn put(&mut self, Entry { hashes, offset }: Entry) -> bool {
+        let shard = scale(hashes[1], self.shards.len());
         let shard = &mut self.shards[shard];
         let mut index = shard.find(hashes);
         if shard.slots[index][2] == 0 {
@@ -72,22 +88,37 @@ impl OffsetMap {
         true
     }
 
-    /// The newest record of `key`.
-    pub fn get(&self, key: &[u8]) -> Option<Offset> {
-        let (shard, hashes) = self.hash(key);
-        let shard = &self.shards[shard];
-        shard.slots[shard.find(hashes)][2].checked_sub(1).map(|offset| Offset(offset as i64))
+    /// The newest record of each entry's key.
+    pub fn get_all(&self, entries: &[Entry]) -> impl Iterator<Item = Option<Offset>> {
+        self.prefetch(entries);
+        entries.iter().map(|entry| {
+            let shard = self.shard(entry);
+            shard.slots[shard.find(entry.hashes)][2].checked_sub(1).map(|offset| Offset(offset as i64))
+        })
     }
 
-    /// The shard and the hashes of a key.
-    fn hash(&self, key: &[u8]) -> (usize, [u64; 2]) {
+    /// Loads the entries' slots into the processor's cache. Nothing depends on a single load, so they all overlap.
+    fn prefetch(&self, entries: &[Entry]) {
+        std::hint::black_box(entries.iter().fold(0, |all, entry| {
+            let slots = &self.shard(entry).slots;
+            let index = scale(entry.hashes[0], slots.len());
+            all | slots[index][0] | slots.get(index + 1).map_or(0, |next| next[2])
+        }));
+    }
+
+    fn shard(&self, entry: &Entry) -> &Shard {
+        &self.shards[scale(entry.hashes[1], self.shards.len())]
+    }
+
+    /// The entry of the record with `key` at `offset`.
+    pub fn entry(&self, key: &[u8], offset: Offset) -> Entry {
         let hashes = self.seeds.map(|seed| {
             let mut hasher = DefaultHasher::new();
             hasher.write_u64(seed);
             hasher.write(key);
             hasher.finish()
         });
-        (scale(hashes[1], self.shards.len()), hashes)
+        Entry { hashes, offset }
     }
 }
 
@@ -123,23 +154,41 @@ fn scale(hash: u64, count: usize) -> usize {
 mod tests {
     use super::*;
 
+    fn put(map: &mut OffsetMap, key: &[u8], offset: Offset) -> bool {
+        map.put_all(&[map.entry(key, offset)]).is_ok()
+    }
+
+    fn get(map: &OffsetMap, key: &[u8]) -> Option<Offset> {
+        map.get_all(&[map.entry(key, Offset(0))]).next().unwrap()
+    }
+
+    #[test]
+    fn a_group_is_put_up_to_the_first_key_without_room() {
+        let mut map = OffsetMap::new(1_000, 5 * SLOT_BYTES, [1, 2]);
+        let entries: Vec<_> = (0..).zip(b"abacdea").map(|(at, key)| map.entry(&[*key], Offset(at))).collect();
+        assert_eq!(map.put_all(&entries), Err(Offset(5)));
+        let newest: Vec<_> = map.get_all(&entries).map(|offset| offset.map_or(-1, |it| it.0)).collect();
+        assert_eq!(newest, [2, 1, 2, 3, 4, -1, 2]);
+    }
+
     #[test]
     fn the_newest_offset_of_each_key_is_found_until_the_map_is_full() {
         let mut map = OffsetMap::new(1_000, u64::MAX, [1, 2]);
         for offset in 0..2_000_i64 {
-            assert!(map.put(&(offset % 1_000).to_be_bytes(), Offset(offset)));
+            assert!(put(&mut map, &(offset % 1_000).to_be_bytes(), Offset(offset)));
         }
         for key in 0..1_000_i64 {
-            assert_eq!(map.get(&key.to_be_bytes()), Some(Offset(1_000 + key)));
+            assert_eq!(get(&map, &key.to_be_bytes()), Some(Offset(1_000 + key)));
         }
-        assert_eq!(map.get(b"other"), None);
+        assert_eq!(get(&map, b"other"), None);
 
         let mut small = OffsetMap::new(1_000, 100 * SLOT_BYTES, [1, 2]);
-        let taken = (0..1_000_i64).take_while(|key| small.put(&key.to_be_bytes(), Offset(*key))).count();
+        let taken =
+            (0..1_000_i64).take_while(|key| put(&mut small, &key.to_be_bytes(), Offset(*key))).count();
         assert_eq!(taken, 80);
-        assert!(small.put(&0_i64.to_be_bytes(), Offset(5_000)), "an existing key needs no new slot");
-        assert_eq!(small.get(&0_i64.to_be_bytes()), Some(Offset(5_000)));
-        assert!(OffsetMap::new(1_000, 0, [1, 2]).put(b"key", Offset(0)), "one key always fits");
+        assert!(put(&mut small, &0_i64.to_be_bytes(), Offset(5_000)), "an existing key needs no new slot");
+        assert_eq!(get(&small, &0_i64.to_be_bytes()), Some(Offset(5_000)));
+        assert!(put(&mut OffsetMap::new(1_000, 0, [1, 2]), b"key", Offset(0)), "one key always fits");
     }
 
     #[test]
@@ -148,15 +197,15 @@ mod tests {
             |map: &OffsetMap| map.shards.iter().map(|it| it.slots.len() as u64).sum::<u64>() * SLOT_BYTES;
         let mut map = OffsetMap::new(u64::MAX, 200_000 * SLOT_BYTES, [1, 2]);
         for offset in 0..100_000_i64 {
-            assert!(map.put(&(offset % 10_000).to_be_bytes(), Offset(offset)));
+            assert!(put(&mut map, &(offset % 10_000).to_be_bytes(), Offset(offset)));
         }
         assert!(size_bytes(&map) <= 3 * 10_000 * SLOT_BYTES, "{}", size_bytes(&map));
-        let taken = (10_000_i64..).take_while(|key| map.put(&key.to_be_bytes(), Offset(*key))).count();
+        let taken = (10_000_i64..).take_while(|key| put(&mut map, &key.to_be_bytes(), Offset(*key))).count();
         assert_eq!(10_000 + taken, 160_000);
         assert!(size_bytes(&map) <= 200_000 * SLOT_BYTES);
         for key in 0..160_000_i64 {
             let newest = if key < 10_000 { 90_000 + key } else { key };
-            assert_eq!(map.get(&key.to_be_bytes()), Some(Offset(newest)));
+            assert_eq!(get(&map, &key.to_be_bytes()), Some(Offset(newest)));
         }
     }
 }
