@@ -5,9 +5,10 @@
 //! sent, keeps its file open after eviction.
 //!
 //! The logs are divided among shards, and no file is opened or closed under the lock of one. The limit is that of the
-//! whole cache: the shards take turns to give up their least recently used file.
+//! whole cache, and so is the order of eviction. Its clock counts the files opened so far, so that using an open file writes
+//! nothing that shards share.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -53,20 +54,23 @@ pub struct FileCache<E: Env> {
     /// It changes only under the lock of the shard that gains or loses the files.
     open_file_count: AtomicUsize,
     next_log: AtomicU64,
-    /// The shard that evicts next.
-    next_eviction: AtomicU64,
+    /// Advances before and after a file is opened, so that the file's use ties with no other.
+    clock: AtomicU64,
+    /// The `oldest_use` of each shard.
+    oldest_uses: Vec<Arc<AtomicU64>>,
 }
 
 struct State<F> {
     files: BTreeMap<FileKey, (Arc<F>, u64)>,
     /// The unpinned files by last use, oldest first.
-    uses: BTreeMap<u64, FileKey>,
-    next_use: u64,
+    uses: BTreeSet<(u64, FileKey)>,
+    /// The first of `uses`, or [`PINNED`]. It is read without the lock.
+    oldest_use: Arc<AtomicU64>,
 }
 
 impl<F> Default for State<F> {
     fn default() -> Self {
-        Self { files: BTreeMap::new(), uses: BTreeMap::new(), next_use: 0 }
+        Self { files: BTreeMap::new(), uses: BTreeSet::new(), oldest_use: Arc::new(PINNED.into()) }
     }
 }
 
@@ -79,20 +83,28 @@ impl<E: Env> FileCache<E> {
 
     /// The same for logs that process `large_batch_count` (at least one) large batches at a time.
     pub fn with_large_batches(env: &E, open_file_count_max: usize, large_batch_count: usize) -> Arc<Self> {
+        let shards = Shards::<State<_>>::new(open_file_count_max);
+        let oldest_uses = shards.lock_each(0).map(|state| Arc::clone(&state.oldest_use)).collect();
         Arc::new(Self {
             disk: env.disk().clone(),
             open_file_count_max: open_file_count_max.max(1),
             large_batches: Arc::new(Semaphore::new(large_batch_count.max(1))),
-            shards: Shards::new(open_file_count_max),
+            shards,
             open_file_count: AtomicUsize::new(0),
             next_log: AtomicU64::new(1),
-            next_eviction: AtomicU64::new(0),
+            clock: AtomicU64::new(0),
+            oldest_uses,
         })
     }
 
     /// How many files are open; for metrics.
     pub fn open_file_count(&self) -> usize {
         self.open_file_count.load(Relaxed)
+    }
+
+    /// How many files may be open.
+    pub fn open_file_count_max(&self) -> usize {
+        self.open_file_count_max
     }
 
     /// How often a thread has waited for another; for metrics.
@@ -111,14 +123,14 @@ impl<E: Env> FileCache<E> {
         key: FileKey,
         path: impl FnOnce() -> PathBuf,
     ) -> Result<Arc<FileOf<E>>, StorageError> {
-        if let Some(file) = self.shards.lock(key.0).touch(key) {
+        if let Some(file) = self.shards.lock(key.0).touch(key, self.clock.load(Relaxed)) {
             return Ok(file);
         }
         let file = self.open(&path(), OpenMode::Write)?;
         let mut state = self.shards.lock(key.0);
         // Another thread may have opened it meanwhile; both handles refer to the same file.
-        if state.touch(key).is_none() {
-            state.insert(key, Arc::clone(&file), false);
+        if !state.files.contains_key(&key) {
+            state.insert(key, Arc::clone(&file), self.tick());
             let count = self.open_file_count.fetch_add(1, Relaxed) + 1;
             drop(state);
             self.evict_for(key, count);
@@ -136,7 +148,7 @@ impl<E: Env> FileCache<E> {
         let file = self.open(path, OpenMode::Create)?;
         let mut state = self.shards.lock(key.0);
         let replaced = state.close(key);
-        state.insert(key, Arc::clone(&file), is_pinned);
+        state.insert(key, Arc::clone(&file), if is_pinned { PINNED } else { self.tick() });
         let added = usize::from(replaced.is_none());
         let count = self.open_file_count.fetch_add(added, Relaxed) + added;
         drop(state);
@@ -153,10 +165,17 @@ impl<E: Env> FileCache<E> {
         }
     }
 
-    /// Closes the least recently used file of the next shard that has one. Returns false if none has.
+    /// The time of use of a file that was just opened.
+    fn tick(&self) -> u64 {
+        self.clock.fetch_add(2, Relaxed) + 1
+    }
+
+    /// Closes the least recently used file. Returns false if there is none.
     fn evict(&self, spared: Option<FileKey>) -> bool {
-        let closed = self.shards.lock_each(self.next_eviction.fetch_add(1, Relaxed)).find_map(|mut state| {
-            let oldest = *state.uses.values().find(|key| Some(**key) != spared)?;
+        let shard = (0..).zip(&self.oldest_uses).min_by_key(|(_, oldest)| oldest.load(Relaxed));
+        // Another thread may have emptied that shard meanwhile.
+        let closed = self.shards.lock_each(shard.map_or(0, |(shard, _)| shard)).find_map(|mut state| {
+            let (_, oldest) = *state.uses.iter().find(|(_, key)| Some(*key) != spared)?;
             self.open_file_count.fetch_sub(1, Relaxed);
             state.close(oldest)
         });
@@ -189,7 +208,7 @@ impl<E: Env> FileCache<E> {
         let mut replaced = Vec::new();
         for ((_, base, kind), file) in moved {
             replaced.extend(to.close((to_log, base, kind)));
-            to.insert((to_log, base, kind), file, true);
+            to.insert((to_log, base, kind), file, PINNED);
         }
         self.open_file_count.fetch_sub(replaced.len(), Relaxed);
         drop(to);
@@ -225,36 +244,36 @@ impl<F> State<F> {
         self.files.range(keys).map(|(key, _)| *key).collect()
     }
 
-    /// Returns the file if it is open, and marks it as used.
-    fn touch(&mut self, key: FileKey) -> Option<Arc<F>> {
+    /// Returns the file if it is open, and marks it as used at `now`.
+    fn touch(&mut self, key: FileKey, now: u64) -> Option<Arc<F>> {
         let (file, last_use) = self.files.get_mut(&key)?;
         let file = Arc::clone(file);
-        // It is usually the most recently used file already.
-        if *last_use != PINNED && *last_use + 1 != self.next_use {
-            let last_use = std::mem::replace(last_use, self.next_use);
-            self.uses.remove(&last_use);
-            self.mark_used(key);
+        if *last_use < now {
+            self.uses.remove(&(std::mem::replace(last_use, now), key));
+            self.uses.insert((now, key));
+            self.publish_oldest();
         }
         Some(file)
     }
 
     /// Inserts a file that is not open.
-    fn insert(&mut self, key: FileKey, file: Arc<F>, is_pinned: bool) {
-        self.files.insert(key, (file, if is_pinned { PINNED } else { self.next_use }));
-        if !is_pinned {
-            self.mark_used(key);
+    fn insert(&mut self, key: FileKey, file: Arc<F>, last_use: u64) {
+        self.files.insert(key, (file, last_use));
+        if last_use != PINNED {
+            self.uses.insert((last_use, key));
+            self.publish_oldest();
         }
-    }
-
-    fn mark_used(&mut self, key: FileKey) {
-        self.uses.insert(self.next_use, key);
-        self.next_use += 1;
     }
 
     fn close(&mut self, key: FileKey) -> Option<Arc<F>> {
         let (file, last_use) = self.files.remove(&key)?;
-        self.uses.remove(&last_use);
+        self.uses.remove(&(last_use, key));
+        self.publish_oldest();
         Some(file)
+    }
+
+    fn publish_oldest(&self) {
+        self.oldest_use.store(self.uses.first().map_or(PINNED, |(last_use, _)| *last_use), Relaxed);
     }
 }
 

@@ -47,3 +47,17 @@ fn the_limit_holds_for_many_threads_and_one_shard_does_not_stop_another() {
         assert!(cache.open_file_count() == held(cache) && held(cache) <= CAPACITY, "{}", held(cache));
     });
 }
+
+#[test]
+fn a_reader_of_many_segments_does_not_evict_the_files_of_busy_logs() {
+    with_cache(|cache, path| {
+        let busy = || (2..12).map(|log| (log, Offset(0), FileKind::Log));
+        busy().for_each(|key| drop(cache.create(key, path, false).unwrap()));
+        for base in 0..300 {
+            cache.get((1, Offset(base), FileKind::Log), || path.to_owned()).unwrap();
+            for key in busy() {
+                cache.get(key, || panic!("{key:?} was closed for segment {base}")).unwrap();
+            }
+        }
+    });
+}
