@@ -112,6 +112,10 @@ fn measure(context: &Context, case: &Case, kinds: &[Kind], report: &mut Report) 
         for kind in order {
             let started = Instant::now();
             let readings = (case.run)(context, kind, scale)?;
+            if readings.is_empty() {
+                println!("  {} does not run on {kind} at this load", case.name);
+                continue;
+            }
             let has_both = readings.iter().any(|reading| reading.kind.is_some());
             for reading in readings {
                 report.add(case, reading.metric, reading.kind.unwrap_or(kind), reading.value);

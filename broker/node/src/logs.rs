@@ -90,6 +90,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         self.files.open_file_count()
     }
 
+    pub(crate) fn open_file_count_max(&self) -> usize {
+        self.files.open_file_count_max()
+    }
+
     pub(crate) fn file_lock_wait_count(&self) -> u64 {
         self.files.lock_wait_count()
     }

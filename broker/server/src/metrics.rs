@@ -10,7 +10,6 @@ use std::time::Instant;
 
 use model::{NodeId, TopicPartition};
 use node::{Counter, MemoryPoolView, Metrics, NodeConfig, NodeView, PartitionView, Traffic, TrafficCounts};
-use storage::OPEN_FILE_COUNT_MAX_DEFAULT;
 use wire::ApiKey;
 
 use ::process::metrics::Text;
@@ -546,7 +545,7 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
             "Unused memory within the limit for clients' requests.",
             view.request_memory_free_bytes,
         ),
-        ("ottla_log_open_files_max", "The limit on open log files.", OPEN_FILE_COUNT_MAX_DEFAULT),
+        ("ottla_log_open_files_max", "The limit on open log files.", view.open_file_count_max),
         ("ottla_log_open_files", "Open log files.", view.open_file_count),
         ("ottla_connections_max", "The limit on open connections.", limits.connection_count),
         ("ottla_fetch_sessions_max", "The limit on fetch sessions.", limits.fetch_session_count),

@@ -55,7 +55,7 @@ pub struct Sent {
 impl Plan {
     pub fn bulk(records: u64) -> Self {
         Self {
-            records,
+            records: records.max(1),
             record_bytes: RECORD_BYTES,
             producer: BULK.map(|(key, value)| (key, value.to_owned())).into(),
             ..Default::default()

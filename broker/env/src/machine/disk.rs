@@ -8,6 +8,7 @@ use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use bytes::Bytes;
 use model::TimestampMs;
@@ -23,6 +24,10 @@ const BUFFERS_MAX: usize = 1024;
 
 /// The maximum number of early write-backs in flight; further ones are left to the kernel.
 const WRITE_BACKS_MAX: u32 = 4;
+
+/// Together a minute, within which the connection of a client that does not read a small response is closed.
+const DESCRIPTOR_RETRY_COUNT: u32 = 6_000;
+const DESCRIPTOR_RETRY_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The file system of this machine.
 #[derive(Clone, Debug)]
@@ -47,11 +52,29 @@ impl MachineDisk {
     async fn blocking<T: Send + 'static>(
         &self,
         path: &Path,
-        work: impl FnOnce(PathBuf) -> io::Result<T> + Send + 'static,
+        work: impl FnOnce(PathBuf) -> io::Result<T> + Clone + Send + 'static,
     ) -> io::Result<T> {
-        let owned = path.to_path_buf();
-        self.volume(path).blocking(move || work(owned)).await
+        let attempt = move || {
+            let (owned, work) = (path.to_path_buf(), work.clone());
+            self.volume(path).blocking(move || work(owned))
+        };
+        wait_for_descriptors(attempt).await
     }
+}
+
+/// Repeats `attempt` while the process is out of file descriptors. Responses hold some until they are sent, and a step
+/// such as the fsync of a directory cannot fail without stopping the node.
+pub(super) async fn wait_for_descriptors<T, F: Future<Output = io::Result<T>>>(
+    mut attempt: impl FnMut() -> F,
+) -> io::Result<T> {
+    for _ in 0..DESCRIPTOR_RETRY_COUNT {
+        match attempt().await {
+            Err(error) if crate::is_out_of_file_descriptors(&error) => {}
+            outcome => return outcome,
+        }
+        tokio::time::sleep(DESCRIPTOR_RETRY_INTERVAL).await;
+    }
+    attempt().await
 }
 
 /// The lock file of a directory. It holds an `flock`, which excludes other Ottla processes and a second lock in this

@@ -1,7 +1,7 @@
 //! The machine on loopback sockets and scratch directories.
 
 use std::cell::Cell;
-use std::io::IoSlice;
+use std::io::{self, IoSlice};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -311,5 +311,17 @@ fn listening_on_a_used_port_fails() {
         let error = machine.net().listen("", port).await.err().unwrap();
         assert_eq!(error.kind(), std::io::ErrorKind::AddrInUse);
         assert!(machine.net().connect("127.0.0.1", port).await.is_ok());
+    });
+}
+
+#[test]
+fn only_a_lack_of_file_descriptors_is_waited_out() {
+    check(|_, _| async move {
+        for (errors, expected) in [(vec![24, 23, 24], Ok(())), (vec![24, 5], Err(Some(5)))] {
+            let mut errors = errors.into_iter().map(io::Error::from_raw_os_error);
+            let outcome =
+                super::disk::wait_for_descriptors(|| std::future::ready(errors.next().map_or(Ok(()), Err)));
+            assert_eq!(outcome.await.map_err(|error| error.raw_os_error()), expected);
+        }
     });
 }

@@ -104,6 +104,8 @@ pub struct NodeView {
     pub memory_pools: Vec<MemoryPoolView>,
     /// Open files of logs.
     pub open_file_count: usize,
+    /// How many may be open.
+    pub open_file_count_max: usize,
     /// How often a thread has waited for a lock of the open files.
     pub file_lock_wait_count: u64,
     /// How often a thread has waited for a lock of the fetch sessions.
@@ -258,6 +260,7 @@ impl<E: Env> Node<E> {
             request_memory_free_bytes: self.server.free_request_memory_bytes(),
             memory_pools: self.server.memory_pools(),
             open_file_count: self.logs.open_file_count(),
+            open_file_count_max: self.logs.open_file_count_max(),
             file_lock_wait_count: self.logs.file_lock_wait_count(),
             session_lock_wait_count: self
                 .broker

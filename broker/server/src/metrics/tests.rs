@@ -135,6 +135,7 @@ fn view() -> NodeView {
             waiting_count: 7,
         }],
         open_file_count: 6,
+        open_file_count_max: 448,
         file_lock_wait_count: 0,
         session_lock_wait_count: 0,
         transactions: transactions::TransactionCounts { ids: 3, open: 1, oldest_start: None },
@@ -194,6 +195,7 @@ fn a_busy_node() {
     metrics.api(ApiKey::Fetch).requests[4].add(1);
     let page = page(&view(), &metrics);
 
+    page.check("ottla_log_open_files_max", 448.0);
     page.check("kafka_server_brokertopicmetrics_messagesin_total", 12.0);
     page.check("kafka_server_brokertopicmetrics_totalfetchrequests_total", 6.0);
     page.check("kafka_server_brokertopicmetrics_messagesin_total{topic=\"orders\"}", 9.0);
