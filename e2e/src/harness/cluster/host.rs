@@ -173,6 +173,14 @@ impl Host {
     }
 }
 
+impl Drop for Host {
+    /// A run starts many clusters, and their images together would fill the machine's disk.
+    fn drop(&mut self) {
+        // Whatever remains is removed with the scratch directory.
+        let _ = std::fs::remove_file(&self.image);
+    }
+}
+
 /// Starts an idle process that holds new namespaces.
 fn hold(context: &Context, what: &str) -> Result<Process> {
     let mut command = Command::new("unshare");
