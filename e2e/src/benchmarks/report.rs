@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 use super::cases::Case;
 use super::targets::TARGETS;
 use super::targets::Target::{AtLeastKafka, Is, TimesKafka};
-use super::{Scale, rebalances};
+use super::{Scale, rebalances, transactions, validation};
 use crate::harness::broker::Kind;
 
 /// The header of a table of results, and the line below it.
@@ -79,8 +79,7 @@ impl Report {
 
     /// The table of one case, without the rows whose differences are chance.
     pub fn table_of(&self, case: &Case) -> String {
-        let rows =
-            self.rows.iter().filter(|row| row.case == case.number && !rebalances::is_chance(row.metric.name));
+        let rows = self.rows.iter().filter(|row| row.case == case.number && !row.is_chance());
         rows.fold(format!("{COLUMNS}\n{RULE}\n"), |text, row| text + &row.cells() + "\n")
     }
 
@@ -93,6 +92,15 @@ impl Report {
 }
 
 impl Row {
+    fn is_chance(&self) -> bool {
+        match self.case {
+            // Without compression, the two validation modes differ by less than two runs do.
+            "4" => self.metric.name == validation::HEADER_ONLY,
+            "24" => transactions::COMMIT_MEDIANS.contains(&self.metric.name),
+            _ => rebalances::is_chance(self.metric.name),
+        }
+    }
+
     /// The row of a Markdown table with the header [`COLUMNS`].
     fn cells(&self) -> String {
         let Metric { name, unit } = self.metric;

@@ -13,6 +13,8 @@ use crate::harness::context::Context;
 use crate::harness::usage::{self, Cpu};
 
 pub const CPU: &str = "broker CPU per commit";
+pub const COMMIT_MEDIANS: [&str; 2] =
+    ["median commit time at 200/s", "median commit time of large transactions"];
 pub const COMMIT_P99: &str = "p99 commit time at 200/s";
 pub const TRANSACTION_P99: &str = "p99 transaction time at 200/s";
 
@@ -97,12 +99,12 @@ pub fn run(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> 
         reading("client CPU per commit", "µs", micros(client_cpu.total(), &small)),
         reading("commit rate", "1/s", small.commits / small.seconds),
         reading("broker CPU per commit at 200/s", "µs", micros(paced_cpu.total(), &paced)),
-        reading("median commit time at 200/s", "ms", paced.commit_ms.p50),
+        reading(COMMIT_MEDIANS[0], "ms", paced.commit_ms.p50),
         reading(COMMIT_P99, "ms", paced.commit_ms.p99),
         reading("median transaction time at 200/s", "ms", paced.transaction_ms.p50),
         reading(TRANSACTION_P99, "ms", paced.transaction_ms.p99),
         reading("broker CPU per large transaction", "ms", micros(large_cpu.total(), &large) / 1e3),
         reading("rate of large transactions", "1/s", large.commits / large.seconds),
-        reading("median commit time of large transactions", "ms", large.commit_ms.p50),
+        reading(COMMIT_MEDIANS[1], "ms", large.commit_ms.p50),
     ])
 }

@@ -8,6 +8,8 @@ use super::{Reading, Scale};
 use crate::harness::broker::{Broker, Kind};
 use crate::harness::context::Context;
 
+pub const HEADER_ONLY: &str = "broker CPU per record, header only";
+
 /// Small records, because validation costs time for each record.
 const RECORD_BYTES: u64 = 100;
 
@@ -18,7 +20,7 @@ pub fn produce(context: &Context, kind: Kind, scale: Scale, codec: &str) -> Resu
     if kind == Kind::Ottla {
         let broker = Broker::start(context, kind, &[("ottla.produce.validation", "header")])?;
         let (header_only, _) = per_record(broker, scale, codec)?;
-        readings.push(reading("broker CPU per record, header only", "ns", header_only));
+        readings.push(reading(HEADER_ONLY, "ns", header_only));
     }
     readings.push(reading("stored size per record", "bytes", stored_bytes));
     Ok(readings)
