@@ -191,6 +191,24 @@ mod tests {
     }
 
     #[test]
+    fn chance_rows_are_printed_but_not_published() {
+        let mut report = Report::new(Scale { rounds: None, divisor: 1 });
+        for (number, name, is_published) in [
+            ("4", validation::HEADER_ONLY, false),
+            ("8", validation::HEADER_ONLY, true),
+            ("24", transactions::COMMIT_MEDIANS[0], false),
+            ("24", transactions::COMMIT_P99, true),
+            ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[0], true),
+            ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[1], false),
+        ] {
+            let case = crate::benchmarks::parts::select(&[number.to_owned()]).unwrap()[0];
+            report.add(case, Metric { name, unit: "ms" }, Kind::Ottla, 1.0);
+            assert!(report.table().contains(&format!("| {number} | {name} |")));
+            assert_eq!(report.table_of(case).contains(name), is_published, "{number}: {name}");
+        }
+    }
+
+    #[test]
     fn a_throughput_has_a_lower_bound() {
         let metric = Metric { name: mirror::THROUGHPUT[0], unit: "MB/s" };
         for (ours, met) in [(100.0, "yes"), (60.0, "no"), (40.0, "**no**")] {
