@@ -12,10 +12,10 @@ use ottla_fuzz::seeds;
 #[path = "../../../operator/console/src/records/cursor.rs"]
 mod cursor;
 #[allow(dead_code)]
-#[path = "../../../broker/cli/src/reassign/format.rs"]
+#[path = "../../../operator/cli/src/reassign/format.rs"]
 mod format;
 #[allow(dead_code)]
-#[path = "../../../broker/cli/src/produce/lines.rs"]
+#[path = "../../../operator/cli/src/produce/lines.rs"]
 mod lines;
 #[allow(dead_code)]
 #[path = "../../../broker/credentials/src/text.rs"]
