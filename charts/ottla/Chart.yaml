@@ -2,8 +2,8 @@ apiVersion: v2
 name: ottla
 description: Kafka for Kubernetes without the JVM. Installs the Ottla operator and the CRDs for KafkaCluster, KafkaTopic, KafkaUser and KafkaMirrorLink resources.
 type: application
-version: 0.2.0
-appVersion: 0.2.0
+version: 0.3.0
+appVersion: 0.3.0
 kubeVersion: ">=1.31.0-0"
 keywords: [kafka, streaming, operator]
 annotations:
