@@ -1325,10 +1325,10 @@ spec:
                             rule: self.all(name, name in ['cpu', 'memory'])
                           - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
                             reason: FieldValueForbidden
-                            rule: self.all(name, string(self[name]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
+                            rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
                           - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
                             reason: FieldValueForbidden
-                            rule: '!(''memory'' in self) || !isQuantity(string(self[''memory''])) || quantity(string(self[''memory''])).compareTo(quantity(''32Mi'')) >= 0'
+                            rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
                         requests:
                           additionalProperties:
                             anyOf:
@@ -1354,16 +1354,16 @@ spec:
                             rule: self.all(name, name in ['cpu', 'memory'])
                           - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
                             reason: FieldValueForbidden
-                            rule: self.all(name, string(self[name]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
+                            rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
                           - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
                             reason: FieldValueForbidden
-                            rule: '!(''memory'' in self) || !isQuantity(string(self[''memory''])) || quantity(string(self[''memory''])).compareTo(quantity(''32Mi'')) >= 0'
+                            rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
                       type: object
                       x-kubernetes-validations:
                       - fieldPath: .requests
                         message: 'a request is larger than its limit: raise the limit'
                         reason: FieldValueForbidden
-                        rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string(self.requests[name])) || !isQuantity(string(self.limits[name])) || quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)'
+                        rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)'
                     roles:
                       description: Roles of the pool's nodes (`process.roles`).
                       items:
@@ -1392,7 +1392,7 @@ spec:
                               x-kubernetes-validations:
                               - message: not a quantity of bytes, such as 10Gi, 500M or 1073741824
                                 reason: FieldValueForbidden
-                                rule: string(self).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
+                                rule: matches(string(self), '^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
                           required:
                           - maxSize
                           type: object
@@ -1429,7 +1429,7 @@ spec:
                           x-kubernetes-validations:
                           - message: not a quantity of bytes, such as 10Gi, 500M or 1073741824
                             reason: FieldValueForbidden
-                            rule: string(self).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
+                            rule: matches(string(self), '^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
                         volumes:
                           description: |-
                             Number of PVCs per node (JBOD). Each is a separate log directory, and the node's partitions are
@@ -1444,11 +1444,11 @@ spec:
                       - fieldPath: .size
                         message: 'a volume must be at least 64Mi: is the unit missing, as in 10Gi?'
                         reason: FieldValueForbidden
-                        rule: '!isQuantity(string(self.size)) || quantity(string(self.size)).compareTo(quantity(''64Mi'')) >= 0'
+                        rule: '!isQuantity(string([self.size].map(q, q)[0])) || quantity(string([self.size].map(q, q)[0])).compareTo(quantity(''64Mi'')) >= 0'
                       - fieldPath: .autoExpand.maxSize
                         message: 'the maximum is smaller than storage.size: raise it'
                         reason: FieldValueForbidden
-                        rule: '!has(self.autoExpand) || !isQuantity(string(self.size)) || !isQuantity(string(self.autoExpand.maxSize)) || quantity(string(self.autoExpand.maxSize)).compareTo(quantity(string(self.size))) >= 0'
+                        rule: '!has(self.autoExpand) || !isQuantity(string([self.autoExpand.maxSize].map(q, q)[0])) || !isQuantity(string([self.size].map(q, q)[0])) || quantity(string([self.autoExpand.maxSize].map(q, q)[0])).compareTo(quantity(string([self.size].map(q, q)[0]))) >= 0'
                       - fieldPath: .volumes
                         message: 'the number of volumes is immutable: add a pool with the new number, then remove this pool'
                         reason: FieldValueForbidden
@@ -1571,7 +1571,7 @@ spec:
                     x-kubernetes-validations:
                     - message: not a quantity of bytes, such as 10Gi, 500M or 1073741824
                       reason: FieldValueForbidden
-                      rule: string(self).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
+                      rule: matches(string(self), '^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
                   mode:
                     default: OnScale
                     description: |-
@@ -1659,10 +1659,10 @@ spec:
                           rule: self.all(name, name in ['cpu', 'memory'])
                         - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
                           reason: FieldValueForbidden
-                          rule: self.all(name, string(self[name]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
+                          rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
                         - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
                           reason: FieldValueForbidden
-                          rule: '!(''memory'' in self) || !isQuantity(string(self[''memory''])) || quantity(string(self[''memory''])).compareTo(quantity(''32Mi'')) >= 0'
+                          rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
                       requests:
                         additionalProperties:
                           anyOf:
@@ -1688,16 +1688,16 @@ spec:
                           rule: self.all(name, name in ['cpu', 'memory'])
                         - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
                           reason: FieldValueForbidden
-                          rule: self.all(name, string(self[name]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
+                          rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
                         - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
                           reason: FieldValueForbidden
-                          rule: '!(''memory'' in self) || !isQuantity(string(self[''memory''])) || quantity(string(self[''memory''])).compareTo(quantity(''32Mi'')) >= 0'
+                          rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
                     type: object
                     x-kubernetes-validations:
                     - fieldPath: .requests
                       message: 'a request is larger than its limit: raise the limit'
                       reason: FieldValueForbidden
-                      rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string(self.requests[name])) || !isQuantity(string(self.limits[name])) || quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)'
+                      rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)'
                   template:
                     description: Additions to the registry's pods, such as tolerations or a node selector.
                     properties:
@@ -2474,7 +2474,7 @@ spec:
         - fieldPath: .spec.pools
           message: 'volumes cannot shrink: use the previous storage.size, or at least the size that the pool''s PVCs have (status.pools[].boundSize)'
           reason: FieldValueForbidden
-          rule: self.spec.pools.all(pool, oldSelf.spec.pools.all(old, old.name != pool.name || !isQuantity(string(pool.storage.size)) || !isQuantity(string(old.storage.size)) || quantity(string(pool.storage.size)).compareTo(quantity(string(old.storage.size))) >= 0 || has(oldSelf.status) && has(oldSelf.status.pools) && oldSelf.status.pools.exists(live, live.name == pool.name && has(live.boundSize) && isQuantity(live.boundSize) && quantity(string(pool.storage.size)).compareTo(quantity(live.boundSize)) >= 0)))
+          rule: self.spec.pools.all(pool, oldSelf.spec.pools.all(old, old.name != pool.name || !isQuantity(string([pool.storage.size].map(q, q)[0])) || !isQuantity(string([old.storage.size].map(q, q)[0])) || quantity(string([pool.storage.size].map(q, q)[0])).compareTo(quantity(string([old.storage.size].map(q, q)[0]))) >= 0 || has(oldSelf.status) && has(oldSelf.status.pools) && oldSelf.status.pools.exists(live, live.name == pool.name && has(live.boundSize) && isQuantity(live.boundSize) && quantity(string([pool.storage.size].map(q, q)[0])).compareTo(quantity(live.boundSize)) >= 0)))
         - fieldPath: .spec.pools
           message: 'the storage class is immutable once a PVC of the pool is bound: restore the previous storage.class, and add a pool with the new class to move the data'
           reason: FieldValueForbidden

@@ -676,7 +676,7 @@ spec:
                     x-kubernetes-validations:
                     - message: not a quantity of bytes, such as 10Gi, 500M or 1073741824
                       reason: FieldValueForbidden
-                      rule: string(self).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
+                      rule: matches(string(self), '^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
                   nodeSelector:
                     description: 'Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector.'
                     type: object
@@ -725,10 +725,10 @@ spec:
                           rule: self.all(name, name in ['cpu', 'memory'])
                         - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
                           reason: FieldValueForbidden
-                          rule: self.all(name, string(self[name]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
+                          rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
                         - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
                           reason: FieldValueForbidden
-                          rule: '!(''memory'' in self) || !isQuantity(string(self[''memory''])) || quantity(string(self[''memory''])).compareTo(quantity(''32Mi'')) >= 0'
+                          rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
                       requests:
                         additionalProperties:
                           anyOf:
@@ -754,16 +754,16 @@ spec:
                           rule: self.all(name, name in ['cpu', 'memory'])
                         - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
                           reason: FieldValueForbidden
-                          rule: self.all(name, string(self[name]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
+                          rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
                         - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
                           reason: FieldValueForbidden
-                          rule: '!(''memory'' in self) || !isQuantity(string(self[''memory''])) || quantity(string(self[''memory''])).compareTo(quantity(''32Mi'')) >= 0'
+                          rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
                     type: object
                     x-kubernetes-validations:
                     - fieldPath: .requests
                       message: 'a request is larger than its limit: raise the limit'
                       reason: FieldValueForbidden
-                      rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string(self.requests[name])) || !isQuantity(string(self.limits[name])) || quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)'
+                      rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)'
                   template:
                     description: Additions to the workers' pods, such as tolerations or a node selector.
                     properties:

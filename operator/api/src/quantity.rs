@@ -16,6 +16,47 @@ pub(crate) const QUANTITY_PATTERN: &str = "^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]
 /// The message of the rule that marks a schema as a quantity's.
 pub(crate) const NOT_A_QUANTITY: &str = "not a quantity of bytes, such as 10Gi, 500M or 1073741824";
 
+/// CEL for the text of an int-or-string field, for rules that run once for each item of a list.
+///
+/// Kubernetes before 1.34 ignores the `maxLength` of such a field, estimates the cost of `string(field)` for 3 MiB, and
+/// refuses the CRD. It does not follow the value through `map`. See `docs/decisions/0024-quantities-in-cel.md` before
+/// you simplify this: shorter forms fail on other versions.
+macro_rules! cel_text {
+    ($field:literal) => {
+        concat!("string([", $field, "].map(q, q)[0])")
+    };
+}
+
+/// CEL that holds if a field is at least a constant, or another field. It also holds if a field is not a quantity, which
+/// another rule reports.
+macro_rules! cel_at_least {
+    ($field:literal, constant $minimum:literal) => {
+        concat!(
+            "!isQuantity(",
+            cel_text!($field),
+            ") || quantity(",
+            cel_text!($field),
+            ").compareTo(quantity('",
+            $minimum,
+            "')) >= 0"
+        )
+    };
+    ($field:literal, $other:literal) => {
+        concat!(
+            "!isQuantity(",
+            cel_text!($field),
+            ") || !isQuantity(",
+            cel_text!($other),
+            ") || quantity(",
+            cel_text!($field),
+            ").compareTo(quantity(",
+            cel_text!($other),
+            ")) >= 0"
+        )
+    };
+}
+pub(crate) use {cel_at_least, cel_text};
+
 /// Each suffix with its factor in thousandths, so that `m` is an integer too.
 const SUFFIXES: &[(&str, u128)] = &[
     ("Ki", 1000 << 10),
@@ -103,7 +144,8 @@ impl JsonSchema for Quantity {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        let cel = format!("string(self).matches('{QUANTITY_PATTERN}')");
+        // Kubernetes before 1.34 estimates the method `.matches()` for 3 MiB, and `cel_text!` does not help with `self`.
+        let cel = format!("matches(string(self), '{QUANTITY_PATTERN}')");
         json_schema!({
             "x-kubernetes-int-or-string": true,
             "maxLength": 32,

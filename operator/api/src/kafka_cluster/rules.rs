@@ -10,7 +10,7 @@ use super::{
     KafkaClusterSpec, ListenerType, Pool, Rack, Rebalance, Resources, Role, Window, listener_rules,
     schema_registry, security_rules, storage,
 };
-use crate::quantity::thousandths;
+use crate::quantity::{cel_at_least, cel_text, thousandths};
 use crate::rule::{Rule, Transition, check, unsupported, validation, validations};
 use crate::schema::{schema_of, schema_violations};
 use crate::{ConfigValue, KafkaCluster, Violation};
@@ -199,9 +199,11 @@ pub(super) const POOL_CHANGES: &[Transition] = &[
 pub(super) const RESOURCES: &[Rule<Resources>] = &[Rule {
     field: "requests",
     message: "a request is larger than its limit: raise the limit",
-    cel: "!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || \
-          !isQuantity(string(self.requests[name])) || !isQuantity(string(self.limits[name])) || \
-          quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)",
+    cel: concat!(
+        "!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || ",
+        cel_at_least!("self.limits[name]", "self.requests[name]"),
+        ")"
+    ),
     holds: |resources| {
         resources.requests.iter().all(|(name, request)| {
             let limit = resources.limits.get(name).and_then(|limit| thousandths(&limit.to_string()));
@@ -229,14 +231,17 @@ pub(super) const AMOUNTS: &[Rule<Amounts>] = &[
     Rule {
         field: "",
         message: "use quantities, as in {cpu: 500m, memory: 2Gi}",
-        cel: "self.all(name, string(self[name]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))",
+        cel: concat!(
+            "self.all(name, ",
+            cel_text!("self[name]"),
+            ".matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))"
+        ),
         holds: |amounts| amounts.values().all(|amount| thousandths(&amount.to_string()).is_some()),
     },
     Rule {
         field: "",
         message: "less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?",
-        cel: "!('memory' in self) || !isQuantity(string(self['memory'])) || \
-              quantity(string(self['memory'])).compareTo(quantity('32Mi')) >= 0",
+        cel: concat!("!('memory' in self) || ", cel_at_least!("self['memory']", constant "32Mi")),
         holds: |amounts| {
             let memory = amounts.get("memory").and_then(|memory| thousandths(&memory.to_string()));
             memory.is_none_or(|memory| memory >= (32 << 20) * 1000)

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::quantity::{cel_at_least, cel_text};
 use crate::rule::{Rule, Transition, check, validations};
 use crate::{ExtraMetadata, Quantity, Violation};
 
@@ -54,14 +55,13 @@ const STORAGE: &[Rule<Storage>] = &[
     Rule {
         field: "size",
         message: "a volume must be at least 64Mi: is the unit missing, as in 10Gi?",
-        cel: "!isQuantity(string(self.size)) || quantity(string(self.size)).compareTo(quantity('64Mi')) >= 0",
+        cel: cel_at_least!("self.size", constant "64Mi"),
         holds: |storage| storage.size.bytes() >= 64 << 20,
     },
     Rule {
         field: "autoExpand.maxSize",
         message: "the maximum is smaller than storage.size: raise it",
-        cel: "!has(self.autoExpand) || !isQuantity(string(self.size)) || !isQuantity(string(self.autoExpand.maxSize)) || \
-              quantity(string(self.autoExpand.maxSize)).compareTo(quantity(string(self.size))) >= 0",
+        cel: concat!("!has(self.autoExpand) || ", cel_at_least!("self.autoExpand.maxSize", "self.size")),
         holds: |storage| {
             storage.auto_expand.as_ref().is_none_or(|limit| limit.max_size.bytes() >= storage.size.bytes())
         },
@@ -74,12 +74,14 @@ pub(crate) const BOUND_STORAGE_CHANGES: &[Transition] = &[
         field: "spec.pools",
         message: "volumes cannot shrink: use the previous storage.size, or at least the size that the pool's PVCs have \
                   (status.pools[].boundSize)",
-        cel: "self.spec.pools.all(pool, oldSelf.spec.pools.all(old, old.name != pool.name || \
-              !isQuantity(string(pool.storage.size)) || !isQuantity(string(old.storage.size)) || \
-              quantity(string(pool.storage.size)).compareTo(quantity(string(old.storage.size))) >= 0 || \
-              has(oldSelf.status) && has(oldSelf.status.pools) && oldSelf.status.pools.exists(live, \
-              live.name == pool.name && has(live.boundSize) && isQuantity(live.boundSize) && \
-              quantity(string(pool.storage.size)).compareTo(quantity(live.boundSize)) >= 0)))",
+        cel: concat!(
+            "self.spec.pools.all(pool, oldSelf.spec.pools.all(old, old.name != pool.name || ",
+            cel_at_least!("pool.storage.size", "old.storage.size"),
+            " || has(oldSelf.status) && has(oldSelf.status.pools) && oldSelf.status.pools.exists(live, \
+             live.name == pool.name && has(live.boundSize) && isQuantity(live.boundSize) && quantity(",
+            cel_text!("pool.storage.size"),
+            ").compareTo(quantity(live.boundSize)) >= 0)))"
+        ),
     },
     Transition {
         field: "spec.pools",
