@@ -1,4 +1,4 @@
-# refused: spec.listeners[0].name: may not be more than 11
+# refused: spec.listeners[0].name: than 11
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

@@ -1,4 +1,4 @@
-# refused: spec.topicName: may not be more than 249
+# refused: spec.topicName: than 249
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic
 metadata: {name: orders}

@@ -19,6 +19,7 @@ mod pki;
 pub mod removal;
 mod supervisor;
 mod tools;
+mod version;
 mod volumes;
 
 use std::fs::File;
@@ -37,6 +38,7 @@ use super::process::{self, Output};
 use super::require;
 
 pub use self::tools::{helm, kubectl};
+pub use self::version::Version;
 
 const DEFAULT_NAME: &str = "e2e";
 const NODES_MAX: u8 = 40;
@@ -47,6 +49,8 @@ const KUBECTL_LIMIT: Duration = Duration::from_secs(180);
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Boot a Kubernetes cluster and print its KUBECONFIG
+    ///
+    /// It has the oldest supported version, unless OTTLA_KUBERNETES names another, such as 1.34.
     Up {
         #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=i64::from(NODES_MAX)))]
         nodes: u8,
@@ -127,7 +131,7 @@ pub fn command(command: Command, context: impl FnOnce() -> Result<Context>) -> R
         }
         Command::Tools => {
             let context = context()?;
-            println!("{}", tools::prepare(&context)?.kubectl().display());
+            println!("{}", tools::prepare(&context, Version::selected()?)?.kubectl().display());
             println!("{}", tools::helm(&context)?.display());
             Ok(())
         }
@@ -157,10 +161,16 @@ pub struct Kubernetes {
 }
 
 impl Kubernetes {
-    /// Removes what killed runs have left, boots a cluster, and waits until its nodes are Ready.
+    /// Removes what killed runs have left, boots a cluster, and waits until its nodes are Ready. It has the
+    /// [selected](Version::selected) version.
     pub fn up(context: &Context, options: Options) -> Result<Kubernetes> {
+        Kubernetes::up_with_version(context, options, Version::selected()?)
+    }
+
+    /// Like [`Kubernetes::up`], whichever version is selected.
+    pub fn up_with_version(context: &Context, options: Options, version: Version) -> Result<Kubernetes> {
         require::root().context("cannot boot Kubernetes on this machine")?;
-        let tools = tools::prepare(context)?;
+        let tools = tools::prepare(context, version)?;
         let pause = image::pause(context)?;
         let started = Instant::now();
 
@@ -185,6 +195,10 @@ impl Kubernetes {
         Ok(kubernetes)
     }
 
+    pub fn version(&self) -> Version {
+        self.instance.record.tools.version
+    }
+
     /// The administrator's kubeconfig.
     pub fn kubeconfig(&self) -> PathBuf {
         self.instance.kubeconfig()
@@ -204,11 +218,18 @@ impl Kubernetes {
         self.instance.apply(manifest)
     }
 
+    /// Runs `kubectl apply` and returns its output. Fails on a warning.
+    pub fn apply_without_warning(&self, arguments: &[&str]) -> Result<String> {
+        let output = self.kubectl(&[&["apply"], arguments].concat())?.success("kubectl apply")?.text();
+        let is_warning = |line: &str| line.contains("Warning") && !self.version().is_false_warning(line);
+        ensure!(!output.lines().any(is_warning), "{output}");
+        Ok(output)
+    }
+
     /// Applies Ottla's CRDs and waits until they are established. Fails on a warning.
     pub fn install_crds(&self, context: &Context) -> Result<()> {
         let crds = context.root().join("crds").display().to_string();
-        let output = self.kubectl(&["apply", "-f", &crds])?.success("kubectl apply")?;
-        ensure!(!output.text().contains("Warning"), "{}", output.text());
+        self.apply_without_warning(&["-f", &crds])?;
         let established = ["wait", "--for=condition=Established", "crd", "--all", "--timeout=120s"];
         self.kubectl(&established)?.success("kubectl wait").map(drop)
     }

@@ -1,38 +1,55 @@
-//! The stage `crds`: the custom resources against a real API server. The CRDs are accepted without a warning, valid
-//! manifests get their defaults, and each manifest in `e2e/invalid` is rejected with a message that names its field.
+//! The stage `crds`: the custom resources against a real API server of each Kubernetes version. The CRDs and the chart
+//! are accepted without a warning, valid manifests get their defaults, and each manifest in `e2e/invalid` is rejected
+//! with a message that names its field.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use crate::harness::context::Context;
-use crate::harness::kubernetes::{Kubernetes, Options};
+use crate::harness::kubernetes::{self, Kubernetes, Options, Version};
+use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
+
+const HELM_LIMIT: Duration = Duration::from_secs(120);
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    let kubernetes = Kubernetes::up(context, Options::default())?;
-    let api = Api(&kubernetes);
-    if !checks.check("the CRDs are accepted", api.install_crds(context)) {
-        return Ok(checks.tally());
+    for version in Version::ALL {
+        println!("  Kubernetes {}", version.release());
+        let kubernetes = Kubernetes::up_with_version(context, Options::default(), version)?;
+        check_all(context, &Api(&kubernetes), |name, result| {
+            checks.check(format_args!("{version}: {name}"), result)
+        })?;
+        kubernetes.down()?;
+    }
+    Ok(checks.tally())
+}
+
+fn check_all(context: &Context, api: &Api, mut check: impl FnMut(&str, Result<()>) -> bool) -> Result<()> {
+    // First, because an API server does not limit the cost of rules that it has already stored.
+    check("the chart is accepted", api.accepts_chart(context));
+    if !check("the CRDs are accepted", api.install_crds(context)) {
+        return Ok(());
     }
     let invalid = manifests(&context.root().join("e2e/invalid"))?;
     for (file, rejected) in invalid.iter().zip(api.rejects_all(&invalid)) {
-        checks.check(format_args!("rejected: {}", name(file)), rejected);
+        check(&format!("rejected: {}", name(file)), rejected);
     }
     let valid = manifests(&context.root().join("e2e/valid"))?;
     for file in valid.into_iter().chain(manifests(&context.root().join("examples"))?) {
-        checks.check(format_args!("accepted: {}", name(&file)), api.accepts(&file));
+        check(&format!("accepted: {}", name(&file)), api.accepts(&file));
     }
-    checks.check("defaults are filled in", api.defaults());
-    checks.check("config values are stored as the operator reads them", api.config_values(context));
+    check("defaults are filled in", api.defaults());
+    check("config values are stored as the operator reads them", api.config_values(context));
     for change in CHANGES {
-        checks.check(format_args!("a change: {}", change.patch), api.changes(change));
+        check(&format!("a change: {}", change.patch), api.changes(change));
     }
-    checks.check("kubectl get shows the printer columns", api.columns());
-    kubernetes.down()?;
-    Ok(checks.tally())
+    check("kubectl get shows the printer columns", api.columns());
+    Ok(())
 }
 
 /// A patch of a resource from `e2e/valid`. The patches are applied in order.
@@ -121,6 +138,17 @@ const CHANGES: &[Change] = &[
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/size", "value": "199Mi"}]"#,
         error: "spec.pools: Forbidden: volumes cannot shrink",
     },
+    // The same two sizes as integers.
+    Change {
+        resource: "okc/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/size", "value": 209715200}]"#,
+        error: "",
+    },
+    Change {
+        resource: "okc/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/size", "value": 208666624}]"#,
+        error: "spec.pools: Forbidden: volumes cannot shrink",
+    },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "add", "path": "/spec/pools/0/storage/volumes", "value": 3}]"#,
@@ -207,6 +235,21 @@ const CHANGES: &[Change] = &[
 struct Api<'a>(&'a Kubernetes);
 
 impl Api<'_> {
+    /// A server-side dry run of the chart's objects, with its copies of the CRDs.
+    fn accepts_chart(&self, context: &Context) -> Result<()> {
+        let home = tempfile::tempdir()?;
+        let mut helm = Command::new(kubernetes::helm(context)?);
+        helm.args(["template", "ottla"]).arg(context.root().join("charts/ottla"));
+        helm.args(["--kube-version", &self.0.version().release()]);
+        helm.env("KUBECONFIG", self.0.kubeconfig()).env("HOME", home.path());
+        let file = home.path().join("chart.yaml");
+        std::fs::write(&file, process::run("helm", &mut helm, HELM_LIMIT)?.success("helm template")?.stdout)?;
+        let output = self.0.apply_without_warning(&["--dry-run=server", "-f", &file.to_string_lossy()])?;
+        let expected = manifests(&context.root().join("crds"))?.len();
+        ensure!(output.matches("customresourcedefinition").count() == expected, "a CRD is missing: {output}");
+        Ok(())
+    }
+
     fn install_crds(&self, context: &Context) -> Result<()> {
         self.0.install_crds(context)?;
         let all = self.0.get(&["crd"])?.context("no CRDs")?;

@@ -303,7 +303,7 @@ impl Node {
 
     fn kubelet_config(&self, resolv: &Path) -> serde_json::Value {
         let pki = self.instance.dir().join("pki");
-        json!({
+        let mut config = json!({
             "apiVersion": "kubelet.config.k8s.io/v1beta1",
             "kind": "KubeletConfiguration",
             "authentication": {
@@ -336,16 +336,19 @@ impl Node {
                 "nodefs.inodesFree": "1%",
                 "imagefs.available": "1%",
             },
-            // Checks kill containers more often than users see them crash.
-            "featureGates": {"KubeletCrashLoopBackOffMax": true},
-            "crashLoopBackOff": {"maxContainerRestartPeriod": "1s"},
             "nodeLeaseDurationSeconds": NODE_GRACE_SECONDS,
             "nodeStatusUpdateFrequency": "4s",
             "clusterDNS": [self.instance.record.slot.host()],
             "clusterDomain": "cluster.local",
             "resolvConf": resolv,
             "volumePluginDir": self.dir.join("plugins"),
-        })
+        });
+        // Checks kill containers more often than users see them crash.
+        if self.instance.record.tools.version.can_limit_restart_backoff() {
+            config["featureGates"] = json!({"KubeletCrashLoopBackOffMax": true});
+            config["crashLoopBackOff"] = json!({"maxContainerRestartPeriod": "1s"});
+        }
+        config
     }
 
     fn proxy_config(&self) -> serde_json::Value {

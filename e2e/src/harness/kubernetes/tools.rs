@@ -1,29 +1,31 @@
-//! The Kubernetes binaries, built once from the Go modules that `e2e/kubernetes/<group>` pins. The container runtime
-//! comes from Debian. If `micromamba` is available, the two groups that are slow to build come from conda-forge.
+//! The Kubernetes binaries. With `micromamba` they come from conda-forge. Without it they are built once from the Go
+//! modules in `e2e/kubernetes/<group>`, which pin the oldest Kubernetes. The container runtime comes from Debian.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use serde::{Deserialize, Serialize};
 
+use super::Version;
 use crate::harness::context::Context;
 use crate::harness::{cache, conda, process, require};
 
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 const MODULES: &str = "e2e/kubernetes";
 
-/// The groups that conda-forge has, and their packages.
-const PACKAGED: [(&str, &[&str]); 2] = [
-    ("kube", &["kubernetes-server=1.34.3", "kubernetes-client=1.34.3"]),
-    ("helm", &["kubernetes-helm=4.2.0"]),
-];
+/// The packages of conda-forge, besides Kubernetes' own.
+const ETCD: &str = "etcd=3.4.16";
+const COREDNS: &str = "coredns=1.8.4";
+const HELM: &str = "kubernetes-helm=4.2.0";
 
 /// Where the programs are.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Tools {
+    #[serde(default)]
+    pub version: Version,
     kube: PathBuf,
     etcd: PathBuf,
     coredns: PathBuf,
@@ -40,7 +42,9 @@ impl Tools {
     }
 
     pub fn etcd(&self) -> PathBuf {
-        self.etcd.join("server") // named after its Go module
+        let packaged = self.etcd.join("etcd");
+        // Go names the program after its module.
+        if packaged.exists() { packaged } else { self.etcd.join("server") }
     }
 
     pub fn coredns(&self) -> PathBuf {
@@ -49,30 +53,42 @@ impl Tools {
 }
 
 /// Prepares all binaries that a boot needs. Building all of them takes about 10 minutes on two cores.
-pub fn prepare(context: &Context) -> Result<Tools> {
+pub fn prepare(context: &Context, version: Version) -> Result<Tools> {
     require::container_runtime()?;
     Ok(Tools {
-        kube: group(context, "kube")?,
-        etcd: group(context, "etcd")?,
-        coredns: group(context, "coredns")?,
+        version,
+        kube: kube(context, version)?,
+        etcd: group(context, "etcd", &[ETCD])?,
+        coredns: group(context, "coredns", &[COREDNS])?,
     })
 }
 
 /// `kubectl` alone.
 pub fn kubectl(context: &Context) -> Result<PathBuf> {
-    Ok(group(context, "kube")?.join("kubectl"))
+    Ok(kube(context, Version::selected()?)?.join("kubectl"))
 }
 
 /// `helm`; about 5 minutes when it has to be built.
 pub fn helm(context: &Context) -> Result<PathBuf> {
-    Ok(group(context, "helm")?.join("helm"))
+    Ok(group(context, "helm", &[HELM])?.join("helm"))
+}
+
+/// The directory of Kubernetes' own programs.
+fn kube(context: &Context, version: Version) -> Result<PathBuf> {
+    ensure!(
+        version == Version::OLDEST || require::find("micromamba").is_some(),
+        "install micromamba, which fetches Kubernetes {version} from conda-forge: only {} is built from source",
+        Version::OLDEST
+    );
+    let [server, client] =
+        ["server", "client"].map(|part| format!("kubernetes-{part}={}", version.release()));
+    group(context, "kube", &[&server, &client])
 }
 
 /// The directory of a group's programs.
-fn group(context: &Context, name: &str) -> Result<PathBuf> {
-    let packaged = PACKAGED.iter().find(|(group, _)| *group == name);
-    match packaged.zip(require::find("micromamba")) {
-        Some(((_, packages), _)) => conda::install(&format!("kubernetes-{name}"), packages),
+fn group(context: &Context, name: &str, packages: &[&str]) -> Result<PathBuf> {
+    match require::find("micromamba") {
+        Some(_) => conda::install(&format!("kubernetes-{name}"), packages),
         None => built(context, name),
     }
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::lab::{LIMIT, Lab, status, text};
+use super::lab::{LIMIT, Lab, NAMESPACE, status, text};
 use super::replicated::{self, ROLL_LIMIT, pods};
 use super::writer::while_writing;
 use super::{CLUSTER, POD, difference, manifest, topic};
@@ -174,11 +174,34 @@ fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, counts: Counts, left: &
         // This sleep randomises the moment of the kill; it waits for nothing.
         std::thread::sleep(Duration::from_millis(u64::from(random) % life_max_ms));
         // A process that has already exited does not count as a kill.
-        if lab.kill(&pod, "operator").is_ok() && counts(lab)? {
+        if lab.kill(&pod, "operator").is_err() {
+            continue;
+        }
+        if counts(lab)? {
             left.update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(1));
+        }
+        if !lab.kubernetes.version().can_limit_restart_backoff() && restarts(&pod, "operator") > 0 {
+            replace_operator(&lab.in_namespace(NAMESPACE), text(&pod, "/metadata/name"))?;
         }
     }
     Ok(())
+}
+
+/// Deletes the pod of a killed operator, whose restarts the kubelet would delay by up to five minutes. Also releases its
+/// Lease: the next pod has another name, and would always be killed before the Lease expires.
+fn replace_operator(lab: &Lab, pod: &str) -> Result<()> {
+    let release = json!([
+        {"op": "test", "path": "/spec/holderIdentity", "value": pod},
+        {"op": "remove", "path": "/spec/holderIdentity"},
+    ]);
+    let held = format!(r#"jsonpath={{.items[?(@.spec.holderIdentity=="{pod}")].metadata.name}}"#);
+    lab.kubectl(&["delete", "pod", pod])?;
+    process::wait_for_slowly("the release of the killed operator's Lease", LIMIT, || {
+        let lease = lab.kubectl(&["get", "leases", "-o", &held])?;
+        // The patch fails if the next pod has just acquired the Lease.
+        let patch = ["patch", "lease", lease.trim(), "--type=json", "-p", &release.to_string()];
+        Ok((lease.trim().is_empty() || lab.kubectl(&patch).is_ok()).then_some(()))
+    })
 }
 
 /// Creates, changes and deletes a cluster with `deletionPolicy: Delete`.
