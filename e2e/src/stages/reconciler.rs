@@ -42,6 +42,7 @@ const SCENARIOS: &[Scenario] = &[
     ("a field of another field manager is left alone, and reported", conflict),
     ("an external listener is added and removed", listener),
     ("a PVC that cannot be expanded is reported with the API server's error", expansion_rejected),
+    ("a pod field that this Kubernetes lacks is reported, and restarts nothing", newer_pod_field),
     ("a failing pod is reported with its cause, and restarts with a corrected config", failing),
     ("an object of another owner is left alone, and reported", foreign),
     ("a new image is rolled out to one cluster after the other", upgrade),
@@ -56,6 +57,7 @@ const SCENARIOS: &[Scenario] = &[
     ("PVCs that a StatefulSet owns are migrated without a restart", volumes::migrated),
     ("a cluster leaves the PVCs of a cluster with the same generated names alone", volumes::name_collision),
     ("a cluster that is recreated with a renamed pool stalls and names its PVCs", volumes::renamed_pool),
+    ("an expansion that has not happened can be taken back", volumes::expansion_lowered),
     ("only one voter can be evicted where combined and dedicated controllers mix", volumes::mixed_voters),
 ];
 
@@ -69,7 +71,9 @@ pub fn run(context: &Context) -> Result<Tally> {
         checks.check(name, scenario(&mut lab));
         println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
     }
-    checks.check("nothing unexpected in the operator's log", lab.fixture.check_log(&[]));
+    // The Kubernetes client logs the API server's response to the unknown field.
+    let expected = lacks_newer_pod_field(&lab).then_some("failed with status 500");
+    checks.check("nothing unexpected in the operator's log", lab.fixture.check_log(expected.as_slice()));
     Ok(checks.tally())
 }
 
@@ -405,6 +409,30 @@ fn expansion_rejected(lab: &mut Lab) -> Result<()> {
     lab.apply("")?;
     lab.fixture.start_pod()?;
     lab.fixture.wait_cluster("Ready").map(drop)
+}
+
+/// Pods have `seLinuxChangePolicy` since Kubernetes 1.32.
+fn lacks_newer_pod_field(lab: &Lab) -> bool {
+    lab.fixture.kubernetes().version().minor < 32
+}
+
+fn newer_pod_field(lab: &mut Lab) -> Result<()> {
+    const ADD: &str = r#"[{"op": "add", "path": "/spec/pools/0/template",
+        "value": {"spec": {"securityContext": {"seLinuxChangePolicy": "Recursive"}}}}]"#;
+    const REMOVE: &str = r#"[{"op": "remove", "path": "/spec/pools/0/template"}]"#;
+    if !lacks_newer_pod_field(lab) {
+        println!("  the next check is not tried: it needs Kubernetes 1.31");
+        return Ok(());
+    }
+    let uid = lab.pod_uid()?;
+    lab.kubectl(&["patch", "kafkacluster", CLUSTER, "--type=json", "-p", ADD])?;
+    let stalled = lab.fixture.wait_cluster("Stalled");
+    lab.kubectl(&["patch", "kafkacluster", CLUSTER, "--type=json", "-p", REMOVE])?;
+    let (reason, message) = stalled?;
+    ensure!(reason == "Refused" && message.contains("seLinuxChangePolicy"), "{reason}: {message}");
+    lab.fixture.wait_cluster("Ready")?;
+    ensure!(lab.pod_uid()? == uid, "the pod was restarted");
+    Ok(())
 }
 
 fn failing(lab: &mut Lab) -> Result<()> {

@@ -220,6 +220,57 @@ pub fn renamed_pool(lab: &mut Lab) -> Result<()> {
     lab.delete_in_foreground("renamed")
 }
 
+/// The volume has no driver, so it is never expanded. Kubernetes 1.31 refuses any lower request.
+pub fn expansion_lowered(lab: &mut Lab) -> Result<()> {
+    const CLAIM: &str = "data-lowered-nodes-0";
+    const VOLUME: &str = "
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: lowered}
+provisioner: kubernetes.io/no-provisioner
+allowVolumeExpansion: true
+---
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: lowered}
+spec:
+  storageClassName: lowered
+  capacity: {storage: 1Gi}
+  accessModes: [ReadWriteOnce]
+  csi: {driver: absent.ottla.dev, volumeHandle: lowered}
+";
+    let apply = |size: &str| {
+        let mut pool = combined("nodes", 1);
+        pool["storage"] = json!({"size": size, "class": "lowered"});
+        lab.apply_cluster("lowered", "Delete", &[pool])
+    };
+    let wait_request =
+        |size: &str| lab.wait(PVC, CLAIM, |claim| claim["spec"]["resources"]["requests"]["storage"] == size);
+    lab.fixture.kubernetes().apply(VOLUME)?;
+    apply("1Gi")?;
+    let pod = lab.run_pod("lowered-nodes-0")?;
+    lab.wait("kafkacluster", "lowered", |cluster| cluster["status"]["pools"][0]["boundSize"] == "1Gi")?;
+    apply("3Gi")?;
+    wait_request("3Gi")?;
+
+    apply("2Gi")?;
+    if lab.fixture.kubernetes().version().minor >= 32 {
+        wait_request("2Gi")?;
+    } else {
+        let message = lab.wait_stalled("lowered", "Refused")?;
+        ensure!(message.contains(CLAIM) && message.contains("Kubernetes 1.32"), "{message}");
+    }
+
+    apply("1Gi")?;
+    lab.wait("kafkacluster", "lowered", |cluster| {
+        let mut conditions = cluster["status"]["conditions"].as_array().into_iter().flatten();
+        cluster["status"]["observedGeneration"] == cluster["metadata"]["generation"]
+            && conditions.all(|one| one["reason"] != "Refused" && one["reason"] != "Resizing")
+    })?;
+    ensure!(uid(&lab.object("pod", "lowered-nodes-0")?) == uid(&pod), "the pod was restarted");
+    lab.delete_in_foreground("lowered")
+}
+
 pub fn mixed_voters(lab: &mut Lab) -> Result<()> {
     let mut pools = vec![pool("quorum", &["controller"], 100, 1), pool("brokers", &["broker"], 200, 1)];
     lab.apply_cluster("mixed", "Retain", &pools)?;

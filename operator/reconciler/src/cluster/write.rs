@@ -113,6 +113,18 @@ pub(super) fn problem(what: &str, error: &kube::Error) -> Problem {
                     ": revert the change with that field manager, or leave the field to the operator",
                 ),
                 403 if cause.contains("being terminated") => (false, Reason::NamespaceTerminating, ""),
+                422 if cause.contains("storage: Forbidden: field can not be less than previous value") => (
+                    true,
+                    Reason::Refused,
+                    "; lowering a PVC's request needs Kubernetes 1.32 or later: restore the previous storage.size, \
+                     or set it to the PVC's capacity",
+                ),
+                // Server-side apply reports an unknown field as an internal error.
+                500 if cause.contains("field not declared in schema") => (
+                    true,
+                    Reason::Refused,
+                    "; the API server does not know this field: remove it from the spec, or upgrade Kubernetes",
+                ),
                 403 | 422 | 400 => (true, Reason::Refused, ""),
                 _ => (false, Reason::ApiServer, ""),
             };
