@@ -14,7 +14,7 @@ mod stages;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use clap::{Parser, Subcommand};
 
 use crate::benchmarks::fleet;
@@ -43,6 +43,9 @@ enum Command {
         /// Run every stage, not only the gate
         #[arg(long, conflicts_with = "stages")]
         all: bool,
+        /// Leave out this stage; may be repeated
+        #[arg(long, value_name = "STAGE")]
+        skip: Vec<String>,
         /// All scenarios and larger counts, up to about 20 minutes a stage; every stage when none is named
         #[arg(long)]
         full: bool,
@@ -167,8 +170,7 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             Ok(true)
         }
         Command::Demo { keep, kubernetes, image } => {
-            // The image needs all programs. With the tests' build, `cargo verify` need not build them again.
-            let context = Context::new(if kubernetes { Build::Dev } else { Build::Demo }, programs)?;
+            let context = Context::new(Build::Dev, programs)?;
             match kubernetes {
                 true => demo::kubernetes::run(&context, image.as_deref(), keep)?,
                 false => demo::run(&context, keep)?,
@@ -179,16 +181,12 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             kubernetes::command(command, || Context::new(Build::Dev, programs))?;
             Ok(true)
         }
-        // The compiler then generates no code for the stages and benchmarks.
-        _ if cfg!(feature = "demo") => {
-            bail!("this build has only the demo: build it without the feature `demo`")
-        }
         Command::Verify { list: true, .. } => {
             stages::list();
             Ok(true)
         }
-        Command::Verify { stages, all, full, soak, release, broker, .. } => {
-            let stages = stages::select(&stages, all || full || soak)?;
+        Command::Verify { stages, all, skip, full, soak, release, broker, .. } => {
+            let stages = stages::select(&stages, all || full || soak, &skip)?;
             let depth = match (soak, full) {
                 (true, _) => Depth::Soak,
                 (false, true) => Depth::Full,
@@ -200,7 +198,7 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             Ok(stages::verify(&context, &stages))
         }
         Command::Bench { stage, .. } if !stage.is_empty() => {
-            let stages = stages::select(&stage, false)?;
+            let stages = stages::select(&stage, false, &[])?;
             let passed =
                 stages::verify(&Context::new(Build::Release, programs)?.with_depth(Depth::Full), &stages);
             println!("\n{}", timing::table());

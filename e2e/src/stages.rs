@@ -122,9 +122,9 @@ impl Stage {
     }
 }
 
-/// The named stages in their usual order. Without names: every stage if `all`, else the gate.
-pub fn select(names: &[String], all: bool) -> Result<Vec<&'static Stage>> {
-    if let Some(name) = names.iter().find(|name| STAGES.iter().all(|stage| stage.name != *name)) {
+/// The named stages in their usual order. Without names: every stage if `all`, else the gate. Those in `skip` are left out.
+pub fn select(names: &[String], all: bool, skip: &[String]) -> Result<Vec<&'static Stage>> {
+    if let Some(name) = names.iter().chain(skip).find(|name| STAGES.iter().all(|stage| stage.name != *name)) {
         let known: Vec<&str> = STAGES.iter().map(|stage| stage.name).collect();
         bail!("no stage {name}; there are: {}", known.join(", "));
     }
@@ -132,7 +132,7 @@ pub fn select(names: &[String], all: bool) -> Result<Vec<&'static Stage>> {
         [] => all || stage.is_in_gate,
         names => names.iter().any(|name| name == stage.name),
     };
-    Ok(STAGES.iter().filter(is_selected).collect())
+    Ok(STAGES.iter().filter(is_selected).filter(|stage| skip.iter().all(|name| name != stage.name)).collect())
 }
 
 /// Runs the stages and prints their results, with the sum as the last line. True when they pass.
@@ -210,12 +210,17 @@ mod tests {
     fn the_gate_is_the_default_and_other_stages_run_by_name() {
         let selected = |names: &[&str], all| -> Vec<&str> {
             let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
-            select(&names, all).unwrap().iter().map(|stage| stage.name).collect()
+            select(&names, all, &[]).unwrap().iter().map(|stage| stage.name).collect()
         };
         assert!(selected(&[], false).contains(&"sim") && !selected(&[], false).contains(&"fuzz"));
         assert_eq!(selected(&[], true).len(), STAGES.len());
         assert_eq!(selected(&["fuzz", "fmt"], false), ["fmt", "fuzz"]);
         assert_eq!(selected(&["fmt"], true), ["fmt"]);
-        assert!(select(&["fzz".to_owned()], false).is_err());
+        assert!(select(&["fzz".to_owned()], false, &[]).is_err());
+        assert!(select(&[], false, &["tset".to_owned()]).is_err());
+        let rest = select(&[], false, &["test".to_owned()]).unwrap();
+        assert!(
+            rest.len() == selected(&[], false).len() - 1 && rest.iter().all(|stage| stage.name != "test")
+        );
     }
 }

@@ -10,6 +10,7 @@ pub mod config;
 pub mod error;
 pub mod http;
 pub mod log;
+pub mod program;
 pub mod rules;
 pub mod store;
 pub mod subject;

@@ -10,6 +10,7 @@ mod logging;
 mod memory;
 pub mod metrics;
 pub mod observer;
+pub mod program;
 pub mod run;
 
 pub use model::properties;

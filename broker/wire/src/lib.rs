@@ -17,8 +17,6 @@ mod generated;
 mod message;
 mod mirror;
 mod records;
-#[cfg(feature = "testing")]
-pub mod testing;
 
 pub use decoder::{Decoder, ELEMENTS_MAX, Limits, Shape, TAGGED_FIELDS_MAX};
 pub use encoder::{Chunk, Encoder};

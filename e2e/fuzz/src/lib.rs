@@ -6,8 +6,8 @@ pub mod seeds;
 
 use bytes::{Bytes, BytesMut};
 use wire::frame::{self, SIZE_PREFIX_BYTES};
-use wire::testing::{BoxedMessage, Kind, MESSAGES, MessageType};
 use wire::{Chunk, Decoder, Encoder, Limits, Request};
+use wire_views::{BoxedMessage, Kind, MESSAGES, MessageType};
 
 #[global_allocator]
 static ALLOCATOR: counting::Counting = counting::Counting;

@@ -16,12 +16,12 @@ use wire::broker_registration_request::{Feature, Listener};
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::group_metadata_value::{GroupMetadataValue, MemberMetadata};
 use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendRequest, MirrorAppendTopic};
-use wire::testing::{Kind, MESSAGES, MessageType, Random};
 use wire::{
     AddRaftVoterRequest, AlterPartitionReassignmentsRequest, AlterPartitionRequest, ApiKey,
     BrokerHeartbeatRequest, BrokerRegistrationRequest, Encoder, FetchRequest, OffsetCommitKey,
     OffsetCommitValue, RemoveRaftVoterRequest,
 };
+use wire_views::{Kind, MESSAGES, MessageType, Random};
 
 use crate::encode_request;
 

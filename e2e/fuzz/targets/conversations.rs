@@ -153,7 +153,7 @@ async fn format(host: &Host) {
         feature_levels: [("eligible.leader.replicas.version", 1), ("metadata.version", 30)]
             .map(|(name, level)| (name.to_owned(), level))
             .into(),
-        controllers: InitialControllers::Alone(ControllerEndpoint {
+        controllers: InitialControllers::Standalone(ControllerEndpoint {
             listener: "CONTROLLER".to_owned(),
             host: HOST.to_owned(),
             port: CONTROLLER_PORT,

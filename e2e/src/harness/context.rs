@@ -188,7 +188,7 @@ impl Context {
             println!("waiting: another run uses {}", target.display());
         }
         lock.lock().with_context(|| format!("cannot lock {}", target.display()))?;
-        // This run invalidates the state that .ci/keep-times recorded.
+        // This run invalidates the modification times of the copy that .ci/copy-sources made.
         match std::fs::remove_file(target.join(".ottla-sources")) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
             _ => {}

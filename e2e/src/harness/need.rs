@@ -20,11 +20,15 @@ pub enum Need {
     Git,
     /// To write PKCS#12 files.
     Openssl,
+    /// To run the health checks for Argo CD.
+    Lua,
+    ShellCheck,
+    Curl,
     /// To test alerts and dashboards.
     Prometheus,
     /// Node.js, npm and Chromium, to check and test the console's pages.
     Browser,
-    /// To install Traefik from conda-forge.
+    /// To install Traefik, or another Kubernetes than the oldest, from conda-forge.
     Micromamba,
     /// To give nodes network namespaces and disks of their own.
     Root,
@@ -45,6 +49,9 @@ impl Need {
             Need::Cxx => "g++",
             Need::Git => "git",
             Need::Openssl => "openssl",
+            Need::Lua => "Lua",
+            Need::ShellCheck => "ShellCheck",
+            Need::Curl => "curl",
             Need::Prometheus => "Prometheus",
             Need::Browser => "Node.js, Chromium",
             Need::Micromamba => "micromamba",
@@ -65,6 +72,9 @@ impl Need {
             Need::Cxx => vec![require::on_path("g++", "g++")],
             Need::Git => vec![require::on_path("git", "git")],
             Need::Openssl => vec![require::on_path("openssl", "openssl")],
+            Need::Lua => vec![require::on_path("lua5.4", "lua5.4")],
+            Need::ShellCheck => vec![require::on_path("shellcheck", "shellcheck")],
+            Need::Curl => vec![require::on_path("curl", "curl")],
             Need::Prometheus => vec![require::prometheus()],
             Need::Browser => vec![require::node(), require::on_path("chromium", "chromium")],
             Need::Micromamba => vec![require::find("micromamba").map(drop).context("install micromamba")],

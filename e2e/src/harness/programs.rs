@@ -20,13 +20,14 @@ pub const PROGRAMS: [(&str, &str); 6] = [
     ("ottla-registry", "ottla-registry"),
 ];
 
+/// A release has each program as a file of its own, so its `ottla` does not contain them again.
+pub const RELEASE_FEATURES: &str = "ottla-cli/commands,ottla-mirror/program";
+
 /// How programs are built. The profiles are defined in the workspace's `Cargo.toml`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Build {
     /// The incremental build that the unit tests and the harness share, with assertions: what the stages test.
     Dev,
-    /// Shares its dependencies with the harness that `cargo demo` has just built.
-    Demo,
     /// Optimised and incremental, with line numbers.
     Profiling,
     /// Fully optimised and statically linked: what is released and measured.
@@ -38,7 +39,6 @@ impl Build {
         match self {
             Build::Dev => "dev",
             Build::Profiling => "profiling",
-            Build::Demo => "demo",
             Build::Release => "release",
         }
     }
@@ -49,15 +49,10 @@ impl Build {
         // The selected packages decide the features of all dependencies. With a selection that does not depend on
         // `names`, nothing is compiled twice.
         match self {
-            Build::Release => cargo.args(PROGRAMS.iter().flat_map(|(_, package)| ["--package", package])),
+            Build::Release => cargo
+                .args(PROGRAMS.iter().flat_map(|(_, package)| ["--package", package]))
+                .args(["--no-default-features", "--features", RELEASE_FEATURES]),
             Build::Dev | Build::Profiling => cargo.arg("--workspace"),
-            // With the selection of the `demo` alias.
-            Build::Demo => cargo.args(["--package", "ottla-e2e", "--features", "ottla-e2e/demo"]).args([
-                "--package",
-                "ottla-cli",
-                "--package",
-                "ottla-server",
-            ]),
         };
         cargo.args(names.iter().flat_map(|name| ["--bin", name]));
         let mut dir = context.target_directory()?;

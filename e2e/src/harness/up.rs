@@ -90,12 +90,6 @@ impl Up {
         })
     }
 
-    /// Waits until it exits by itself, and returns the end of its output.
-    pub fn wait(mut self) -> Result<String> {
-        self.process.wait(Duration::MAX)?;
-        Ok(process::tail(&std::fs::read_to_string(self.process.log())?, 20))
-    }
-
     /// Stops it with `signal`, and waits until its broker has exited too.
     pub fn stop(mut self, signal: Signal) -> Result<()> {
         let broker = PathBuf::from(format!("/proc/{}", self.text("/nodes/0/pid")?));

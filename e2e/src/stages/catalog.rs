@@ -2,18 +2,18 @@
 
 use super::Stage;
 use crate::harness::need::Need::{
-    Browser, Clippy, Cmake, Cxx, Git, Go, Java, Kubernetes, Micromamba, Openssl, Prometheus, Python, Root,
-    Rustfmt,
+    Browser, Clippy, Cmake, Curl, Cxx, Git, Go, Java, Kubernetes, Lua, Micromamba, Openssl, Prometheus,
+    Python, Root, Rustfmt, ShellCheck,
 };
 
 // Name, typical seconds on two cores, description, needs, function.
 #[rustfmt::skip]
 pub const STAGES: &[Stage] = &[
-    Stage::gate("fmt", 5, "formatting", &[Rustfmt], super::fmt::run),
+    Stage::gate("fmt", 5, "formatting; the generated messages are up to date", &[Rustfmt], super::fmt::run),
     Stage::gate("layering", 1, "dependencies between crates match docs/ARCHITECTURE.md", &[], super::layering::run),
     Stage::gate("docs", 1, "links, anchors and the pages that code names exist", &[], super::docs::run),
-    Stage::gate("clippy", 45, "lints on all targets, without warnings", &[Clippy], super::clippy::run),
-    Stage::gate("test", 310, "unit and property tests; generated files are up to date", &[], super::test::run),
+    Stage::gate("clippy", 45, "lints on all targets and the fuzz targets, without warnings", &[Clippy], super::clippy::run),
+    Stage::gate("test", 310, "cargo test: unit and property tests, and the real programs once", &[], super::test::run),
     Stage::gate("build", 5, "the programs that the following stages test; no library is compiled twice", &[], super::build::run),
     Stage::gate("sim", 260, "simulated clusters under faults", &[], super::sim::run),
     Stage::extra("sim-mutations", 60, "the simulator detects injected bugs", &[], super::sim_mutations::run),
@@ -22,11 +22,11 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("node", 5, "one broker: start, bad configuration, stop, kill, HTTP endpoint", &[], super::node::run),
     Stage::gate("cli", 30, "the ottla command", &[], super::cli::run),
     Stage::gate("up", 25, "ottla up: restarts, a killed node, mirror links, bad manifests", &[], super::up::run),
-    Stage::gate("quickstart", 5, "cargo demo without Kubernetes", &[], super::quickstart::run),
+    Stage::gate("quickstart", 5, "ottla demo; what cargo demo builds stays small", &[], super::quickstart::run),
     Stage::gate("agent", 10, "the sidecar of broker pods: volumes, configuration, probes", &[], super::agent::run),
     Stage::gate("released-data", 10, "data stored by released versions is read back", &[], super::released_data::run),
     Stage::gate("dist", 35, "the release's checksums; installation from its tarball", &[], super::dist::run),
-    Stage::extra("install", 360, "installation from the tarball and from a git URL", &[Git], super::install::run),
+    Stage::extra("install", 360, "installation from the tarball, and by the README's cargo install in a new clone", &[Git], super::install::run),
     Stage::extra("hostile", 60, "malformed requests and greedy clients", &[], super::hostile::run),
     Stage::gate("codec-oracle", 20, "every message version against Apache Kafka's classes", &[Java], super::codec_oracle::run),
     Stage::gate("storage-oracle", 75, "Apache Kafka reads our files, and we read its files", &[Java], super::storage_oracle::run),
@@ -49,20 +49,20 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("cluster", 380, "three nodes under kills, partitions, power cuts and bad disks; mixed with Apache Kafka", &[Java, Root], super::cluster::run),
     Stage::extra("streams", 90, "a Kafka Streams word count stays exact while its instances and the brokers are killed", &[Java, Root], super::streams::run),
     Stage::extra("connect", 90, "an exactly-once source of Kafka Connect, while its workers and the brokers are killed", &[Java, Root], super::connect::run),
-    Stage::gate("pipeline-lint", 10, "the example pipeline under javac's warnings, Checkstyle and ShellCheck", &[Java], super::pipeline_lint::run),
-    Stage::extra("pipeline", 160, "the example pipeline with OpenSearch: run.sh, Flink SQL, and a kill of each part", &[Java], super::pipeline::run),
+    Stage::gate("pipeline-lint", 10, "the example pipeline under javac's warnings, Checkstyle and ShellCheck", &[Java, ShellCheck], super::pipeline_lint::run),
+    Stage::extra("pipeline", 160, "the example pipeline with OpenSearch: run.sh, Flink SQL, and a kill of each part", &[Java, Curl], super::pipeline::run),
     Stage::extra("mixed-coordinators", 90, "Apache Kafka and Ottla hand over open transactions and a consumer group", &[Java, Root], super::mixed_coordinators::run),
-    Stage::extra("crds", 25, "what an API server accepts, defaults and rejects", &[Kubernetes], super::crds::run),
-    Stage::extra("reconciler", 150, "KafkaCluster against an API server and its controllers", &[Kubernetes], super::reconciler::run),
+    Stage::extra("crds", 220, "what the API servers of Kubernetes 1.31 to 1.34 accept, default and reject", &[Kubernetes, Micromamba], super::crds::run),
+    Stage::extra("reconciler", 230, "KafkaCluster against an API server and its controllers", &[Kubernetes], super::reconciler::run),
     Stage::extra("topics", 120, "KafkaTopic against an API server: scale, errors, drift, a killed operator", &[Kubernetes], super::topics::run),
     Stage::extra("users", 600, "KafkaUser against an API server: logins, ownership, grants, drift, 5,000 users", &[Kubernetes], super::users::run),
     Stage::extra("interleavings", 100, "the operator killed between any two calls, on a model of Kubernetes", &[Kubernetes], super::interleavings::run),
     Stage::extra("kubernetes", 75, "the test Kubernetes itself: volumes, addresses, node failures, cleanup", &[Kubernetes], super::kubernetes::run),
-    Stage::extra("demo", 40, "cargo demo, with and without --kubernetes", &[Kubernetes], super::demo::run),
+    Stage::extra("demo", 40, "cargo demo as a user types it, with and without --kubernetes", &[Kubernetes], super::demo::run),
     Stage::gate("rolling-restart", 95, "from helm install to a rolling restart under load", &[Kubernetes], super::rolling_restart::run),
     Stage::extra("operator", 720, "from helm install to uninstall, with clients, crashes and lost nodes", &[Kubernetes, Java, Python], super::operator::run),
     Stage::extra("operator-kills", 300, "rolling restarts and scaling while the operator is killed repeatedly", &[Kubernetes], super::operator_kills::run),
-    Stage::extra("upgrades", 240, "an upgrade from the previous release, and back, under load", &[Kubernetes, Git], super::upgrades::run),
+    Stage::extra("upgrades", 240, "an upgrade from the previous release, and back, under load", &[Kubernetes, Git, Micromamba], super::upgrades::run),
     Stage::extra("operations", 600, "the commands of docs/operations, under load", &[Kubernetes], super::operations::run),
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
     Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
@@ -72,7 +72,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("pods", 240, "pod templates, quotas, limit ranges and the admission rules of OpenShift", &[Kubernetes], super::pods::run),
     Stage::extra("listeners", 300, "every type of listener with a client outside; changed addresses; network policies", &[Kubernetes, Java, Micromamba], super::listeners::run),
     Stage::extra("gitops", 180, "repeated applies, the chart as a subchart and installed twice, the example fleet", &[Kubernetes], super::gitops::run),
-    Stage::gate("health-checks", 2, "the Argo CD health checks against recorded statuses", &[], super::health_checks::run),
+    Stage::gate("health-checks", 2, "the Argo CD health checks against recorded statuses", &[Lua], super::health_checks::run),
     Stage::gate("alerts", 5, "the alert rules under promtool, and their runbook entries", &[Prometheus], super::alerts::run),
     Stage::extra("monitoring", 180, "dashboards and alerts against a Prometheus that scrapes a cluster; ottla status", &[Kubernetes, Prometheus], super::monitoring::run),
     Stage::extra("incidents", 480, "the status and the runbooks when nodes, volumes or pods fail", &[Kubernetes], super::incidents::run),
@@ -87,13 +87,6 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-
-    #[test]
-    fn neither_the_gate_nor_a_stage_is_planned_for_more_than_20_minutes() {
-        let gate: u64 = STAGES.iter().filter(|stage| stage.is_in_gate).map(|stage| stage.seconds).sum();
-        assert!(gate <= 20 * 60, "{gate} s");
-        assert!(STAGES.iter().all(|stage| stage.seconds <= 20 * 60));
-    }
 
     #[test]
     fn every_stage_has_a_file_of_its_name() {

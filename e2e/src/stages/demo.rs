@@ -1,15 +1,34 @@
-//! The stage `demo`: `cargo demo`, with and without Kubernetes.
+//! The stage `demo`: `cargo demo` with its own build, and the demo on Kubernetes.
 
-use anyhow::Result;
+use std::process::Command;
+
+use anyhow::{Result, ensure};
 
 use super::quickstart;
 use crate::demo;
+use crate::harness::cargo::LIMIT;
 use crate::harness::context::Context;
+use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    checks.add(quickstart::run(context)?);
+    if checks.check("cargo demo", quickstart::round_trip(&mut context.cargo(&["demo"]), 1_000_000)) {
+        checks.check("the demo's ottla refuses what it omits", refuses_what_it_omits(context));
+    }
     checks.check("the demo runs on Kubernetes too", demo::kubernetes::run_on_own(context, false));
     Ok(checks.tally())
+}
+
+fn refuses_what_it_omits(context: &Context) -> Result<()> {
+    let registry = context.root().join("examples/schema-registry.yaml");
+    let up = ["up", "-f", &registry.to_string_lossy()];
+    for arguments in [&["console"][..], &["schemas", "list"], &["consume", "orders", "--decode"], &up] {
+        let mut ottla = Command::new(context.target_directory()?.join("demo/ottla"));
+        ottla.args(arguments).current_dir(context.scratch("demo")?).env_clear();
+        let output = process::run("ottla", &mut ottla, LIMIT)?;
+        let is_refused = !output.status.success() && output.stderr.contains("not part of this build");
+        ensure!(is_refused, "ottla {}: {}", arguments.join(" "), output.text());
+    }
+    Ok(())
 }

@@ -1,4 +1,4 @@
-//! The stage `fmt`: `cargo fmt --check`.
+//! The stage `fmt`: `cargo fmt --check`, and the generated code, whose generator needs rustfmt too.
 
 use anyhow::Result;
 
@@ -7,5 +7,8 @@ use crate::harness::context::Context;
 use crate::harness::tally::Tally;
 
 pub fn run(context: &Context) -> Result<Tally> {
-    check(context, "cargo fmt", &["fmt", "--all", "--check"])
+    let mut tally = check(context, "cargo fmt", &["fmt", "--all", "--check"])?;
+    let generate = ["run", "--quiet", "--example", "generate", "--", "--check"];
+    tally += check(context, "the generated messages match their schemas", &generate)?;
+    Ok(tally)
 }

@@ -65,18 +65,16 @@ pub fn run(context: &Context) -> Result<Tally> {
 
 /// Builds all targets and returns their directory.
 fn build(context: &Context) -> Result<PathBuf> {
-    let target_directory = context.target_directory()?.join("fuzz");
     let host = programs::host()?;
     // With an explicit target, build scripts get no counters, which nothing there would link.
-    let mut cargo = context.cargo(&["build", "--release", "--quiet", "--target", &host]);
+    let mut cargo = context.cargo(&["build", "--profile", "fuzz", "--target", &host]);
+    cargo.args(["--package", "ottla-fuzz", "--features", "link"]);
     if context.full() {
         cargo.args(["--features", CONVERSATIONS]);
     }
-    cargo.current_dir(context.root().join("e2e/fuzz"));
     cargo.env("RUSTFLAGS", RUSTFLAGS).env_remove("CARGO_ENCODED_RUSTFLAGS");
-    cargo.env("CARGO_TARGET_DIR", &target_directory);
-    process::run("cargo build of e2e/fuzz", &mut cargo, BUILD_LIMIT)?.success("cargo build of e2e/fuzz")?;
-    Ok(target_directory.join(host).join("release"))
+    process::run_visibly("cargo build of e2e/fuzz", &mut cargo, BUILD_LIMIT)?;
+    Ok(context.target_directory()?.join(host).join("fuzz"))
 }
 
 /// Runs one target and returns its statistics. An error contains the failing input.

@@ -83,7 +83,7 @@ fn outages(context: &Context, checks: &mut Checks) -> Result<()> {
 
 /// Fails unless the health check of the object's kind returns `expected`.
 pub fn expect(context: &Context, object: &Value, expected: &str) -> Result<()> {
-    require::debian_packages(&[("lua5.4", "/usr/bin/lua5.4")])?;
+    require::on_path("lua5.4", "lua5.4")?;
     let patch: Value = serde_yaml::from_slice(&fs::read(context.root().join(CHECKS))?)?;
     let key =
         format!("resource.customizations.health.ottla.dev_{}", object["kind"].as_str().unwrap_or_default());

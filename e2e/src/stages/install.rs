@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
 
 use crate::harness::context::Context;
@@ -20,7 +20,7 @@ const LIMIT: Duration = Duration::from_secs(120);
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     checks.add(super::dist::run(context)?);
-    checks.check("the programs of `cargo install --git` run the quickstart", from_git(context));
+    checks.check("the README's `cargo install` gives an ottla that runs the examples", from_clone(context));
     Ok(checks.tally())
 }
 
@@ -56,16 +56,19 @@ fn chart_names_its_own_image(context: &Context, release: &dist::Release) -> Resu
     Ok(())
 }
 
-/// Installs the checkout's last commit; uncommitted changes are not part of it.
-fn from_git(context: &Context) -> Result<()> {
-    let installed = context.scratch("installed")?;
-    let url = format!("file://{}", context.root().display());
-    let mut cargo = context.cargo(&["install", "--locked", "--git", &url]);
-    cargo.args(["ottla-cli", "ottla-server", "ottla-mirror", "ottla-registry"]);
-    cargo.current_dir(&installed).arg("--root").arg(&installed);
-    // Keeps the compiled dependencies for the next run.
-    cargo.arg("--target-dir").arg(context.target_directory()?.join("install"));
-    process::run_visibly("cargo install", &mut cargo, BUILD_LIMIT)?;
+/// Runs the README's command in a new clone, from nothing. Uncommitted changes are not part of it.
+fn from_clone(context: &Context) -> Result<()> {
+    let (clone, installed) = (context.scratch("clone")?, context.scratch("installed")?);
+    let mut git = Command::new("git");
+    process::run("git clone", git.arg("clone").arg(context.root()).arg(&clone), LIMIT)?
+        .success("git clone")?;
+    let readme = std::fs::read_to_string(clone.join("README.md"))?;
+    let line = readme.lines().find(|line| line.starts_with("cargo install "));
+    let line = line.context("README.md has no line that starts with `cargo install`")?;
+    let mut shell = Command::new("sh");
+    shell.args(["-c", line]).current_dir(&clone).env("CARGO_INSTALL_ROOT", &installed);
+    process::run_visibly(line, shell.env_remove("CARGO_TARGET_DIR"), BUILD_LIMIT)?;
+    std::fs::remove_dir_all(&clone)?;
     use_programs(context, &installed.join("bin"))
 }
 

@@ -2,6 +2,7 @@
 
 mod injected_bugs;
 mod node;
+mod unrun_tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -13,7 +14,9 @@ use crate::harness::tally::{Checks, Tally};
 
 const PREFIX: &str = "ottla-";
 /// The crates that may name `wire::frame`, besides `wire` itself.
-const FRAME_USERS: [&str; 3] = ["wire", "client", "node"];
+const FRAME_USERS: [&str; 4] = ["wire", "client", "node", "fuzz"];
+/// The test of the node's framing, which is in `server` to share its compiled node.
+const FRAME_TEST: &str = "server/tests/start/in_process.rs";
 /// The crates that may use `env`'s feature `machine`: the programs and their shared code. The others are given an `Env`.
 const MACHINE_USERS: [&str; 12] = [
     "console",
@@ -88,6 +91,15 @@ pub fn run(context: &Context) -> Result<Tally> {
             forbidden.is_empty(),
             format_args!("it also uses {forbidden:?}"),
         );
+        if krate.folder == "broker" {
+            let is_outside = |used: &&String| crates.get(*used).is_some_and(|used| used.folder != "broker");
+            let outside: Vec<&String> = krate.uses.iter().filter(is_outside).collect();
+            checks.that(
+                format_args!("{name} uses only crates of broker/"),
+                outside.is_empty(),
+                format_args!("it uses {outside:?}"),
+            );
+        }
     }
     for name in rows.keys() {
         checks.that(format_args!("row {name}"), crates.contains_key(name), "there is no such crate");
@@ -98,6 +110,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         "injected bugs stand on lines of their own",
         injected_bugs::check(&context.root().join("broker")),
     );
+    checks.check("`cargo test` runs every test", unrun_tests::check(context));
     for (call, files) in DESTRUCTIVE_CALLS {
         checks.check(
             format_args!("the callers of {call}"),
@@ -118,6 +131,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         for part in ["src", "tests"].map(|part| dir.join(part)).iter().filter(|part| part.exists()) {
             users.extend(files_matching(part, &names_frame)?);
         }
+        users.retain(|file| !file.ends_with(FRAME_TEST));
         checks.that(
             format_args!("{name} does not use wire::frame"),
             users.is_empty(),
@@ -197,6 +211,10 @@ fn is_called_only_in(operator: &Path, call: &str, files: &[&str]) -> Result<()> 
     let mut found = Vec::new();
     for krate in std::fs::read_dir(operator)? {
         let sources = krate?.path().join("src");
+        // The command line acts at its user's request, not by itself.
+        if sources.ends_with("cli/src") {
+            continue;
+        }
         found.extend(files_matching(&sources, &|text| text.contains(call))?);
     }
     found.sort();

@@ -14,11 +14,10 @@ use crate::harness::context::Context;
 use crate::harness::kafka::Kafka;
 use crate::harness::mirror::eventually;
 use crate::harness::pipeline::{self, LIMIT, Part, count_edits, curl, records};
+use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::{process, require};
 
 pub fn run(context: &Context) -> Result<Tally> {
-    require::on_path("curl", "curl")?;
     context.broker()?;
     let (dir, mut checks) = (pipeline::copy(context)?, Checks::new());
     let mut script = Command::new(dir.join("run.sh"));

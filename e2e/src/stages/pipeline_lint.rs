@@ -1,4 +1,5 @@
-//! The stage `pipeline-lint`: the example pipeline compiles without a warning, and passes Checkstyle and ShellCheck.
+//! The stage `pipeline-lint`: the example pipeline compiles without a warning, and passes Checkstyle and ShellCheck,
+//! as the scripts of CI do.
 
 use std::process::Command;
 
@@ -7,8 +8,8 @@ use anyhow::Result;
 use crate::harness::context::Context;
 use crate::harness::kafka::Kafka;
 use crate::harness::pipeline::{self, LIMIT};
+use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::{process, require};
 
 pub fn run(context: &Context) -> Result<Tally> {
     let example = pipeline::example(context);
@@ -42,7 +43,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     checkstyle.args(["-c", "/google_checks.xml"]).args(sources(&example)?);
     checkstyle.arg(context.root().join("e2e/benchmarks/EventLoad.java"));
     checks.check("Checkstyle", finish("checkstyle", &mut checkstyle));
-    require::on_path("shellcheck", "shellcheck")?;
-    checks.check("ShellCheck", finish("shellcheck", Command::new("shellcheck").arg(example.join("run.sh"))));
+    let scripts =
+        [example.join("run.sh"), context.root().join(".ci/run"), context.root().join(".ci/copy-sources")];
+    checks.check("ShellCheck", finish("shellcheck", Command::new("shellcheck").args(scripts)));
     Ok(checks.tally())
 }

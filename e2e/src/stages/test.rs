@@ -4,12 +4,8 @@ use anyhow::Result;
 
 use crate::harness::cargo::{LIMIT, count_tests};
 use crate::harness::context::Context;
-use crate::harness::need::Need;
 use crate::harness::process;
 use crate::harness::tally::Tally;
-
-/// The only test that runs rustfmt.
-const RUSTFMT_TEST: &str = "generated_code_is_fresh";
 
 /// `cargo test`, its tests counted one by one; an ignored test is a failure. With `--full`, `OTTLA_FULL` is set: some
 /// tests are larger then.
@@ -17,11 +13,6 @@ pub fn run(context: &Context) -> Result<Tally> {
     let mut compile = context.cargo(&["test", "--workspace", "--no-run"]);
     process::run_visibly("cargo test --no-run", &mut compile, LIMIT)?;
     let mut cargo = context.cargo(&["test", "--workspace", "--no-fail-fast"]);
-    // The stage `fmt` has the same need, so the gate lists it at the end, and fails for it in CI.
-    if !Need::Rustfmt.missing().is_empty() {
-        println!("  the test {RUSTFMT_TEST} is not run: it needs rustfmt");
-        cargo.args(["--", "--skip", RUSTFMT_TEST]);
-    }
     cargo.envs(context.full().then_some(("OTTLA_FULL", "1")));
     count_tests(&mut cargo)
 }

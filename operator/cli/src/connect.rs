@@ -97,6 +97,7 @@ impl Connect {
     }
 
     /// The timeout of each call.
+    #[cfg(feature = "schemas")]
     pub fn request_timeout(&self) -> Duration {
         self.request_timeout
     }

@@ -1,5 +1,6 @@
 //! `ottla consume`: prints records as they arrive.
 
+#[cfg(feature = "schemas")]
 mod decoding;
 mod start;
 mod watchdog;
@@ -23,10 +24,12 @@ use serde_json::{Map, Value, json};
 use crate::base64;
 use crate::connect::Connect;
 use crate::failure::{self, Failure, Outcome, note};
+#[cfg(feature = "schemas")]
 use crate::registry::RegistryUrl;
 use crate::time::{self, format_time, parse_duration};
 use crate::{escapes, log_range, output, shell};
-use decoding::{Decoded, Decoding};
+#[cfg(feature = "schemas")]
+use decoding::Decoding;
 
 /// The longest poll before timeouts are checked again.
 const POLL_LIMIT: Duration = Duration::from_millis(500);
@@ -98,8 +101,10 @@ pub struct Consume {
     output: RecordFormat,
     /// Print keys and values that name a schema as JSON, with the schemas from the registry
     #[arg(short, long)]
+    #[cfg(feature = "schemas")]
     decode: bool,
     #[command(flatten)]
+    #[cfg(feature = "schemas")]
     registry: RegistryUrl,
 }
 
@@ -148,7 +153,9 @@ pub async fn run(env: Machine, args: Consume) -> Outcome {
 async fn consume(env: Machine, args: &Consume) -> Outcome {
     let read_time = |text| time::read_option("ottla consume", "--from-time", text, env.wall_clock());
     let from_time = args.from_time.as_deref().map(read_time).transpose()?;
+    #[cfg(feature = "schemas")]
     let registry = args.decode.then(|| args.registry.client(&args.connect)).transpose()?;
+    #[cfg(feature = "schemas")]
     let decoding =
         registry.map(|registry| Decoding::new(registry, args.keys || args.output != RecordFormat::Text));
     let client = args.connect.client(env.clone())?;
@@ -167,6 +174,7 @@ async fn consume(env: Machine, args: &Consume) -> Outcome {
         ends,
         finished: BTreeSet::new(),
         has_printed: false,
+        #[cfg(feature = "schemas")]
         decoding,
         args,
     };
@@ -236,6 +244,7 @@ struct ConsumeLoop<'a> {
     finished: BTreeSet<TopicPartition>,
     has_printed: bool,
     /// Set with `--decode`.
+    #[cfg(feature = "schemas")]
     decoding: Option<Decoding>,
     args: &'a Consume,
 }
@@ -347,12 +356,9 @@ impl ConsumeLoop<'_> {
                 next = record.offset;
                 break;
             }
-            match self.decode(&fetched.partition, &mut record, signals).await {
-                Ok(decoded) => self.args.format(&fetched.partition, &record, decoded, &mut text),
-                Err(failure) => {
-                    (next, outcome) = (record.offset, Err(failure));
-                    break;
-                }
+            if let Err(failure) = self.format(&fetched.partition, &mut record, signals, &mut text).await {
+                (next, outcome) = (record.offset, Err(failure));
+                break;
             }
             if text.len() >= OUTPUT_BUFFER_BYTES {
                 output::write_bytes(&text)?;
@@ -366,18 +372,32 @@ impl ConsumeLoop<'_> {
         outcome
     }
 
-    async fn decode(
+    /// Appends the printed form of a record to `out`, decoded if that was requested.
+    #[cfg_attr(not(feature = "schemas"), expect(unused_variables))]
+    async fn format(
         &mut self,
         partition: &TopicPartition,
         record: &mut Record,
         signals: &mut Signals,
-    ) -> Result<Decoded, Failure> {
-        let Some(decoding) = &mut self.decoding else { return Ok(Decoded::default()) };
-        tokio::select! {
-            biased;
-            decoded = decoding.decode(partition, record) => decoded,
-            () = signals.next() => Err(Failure::new("interrupted while waiting for the schema registry", "")),
+        out: &mut Vec<u8>,
+    ) -> Result<(), Failure> {
+        #[cfg(feature = "schemas")]
+        if let Some(decoding) = &mut self.decoding {
+            let decoded = tokio::select! {
+                biased;
+                decoded = decoding.decode(partition, record) => decoded?,
+                () = signals.next() => return Err(Failure::new("interrupted while waiting for the schema registry", "")),
+            };
+            if self.args.output != RecordFormat::Text
+                && let Some(json) = decoded.json(partition, record, self.args.output == RecordFormat::Json)
+            {
+                out.extend_from_slice(json.as_bytes());
+                out.push(b'\n');
+                return Ok(());
+            }
         }
+        self.args.format(partition, record, out);
+        Ok(())
     }
 }
 
@@ -403,15 +423,11 @@ impl Consume {
     }
 
     /// Appends the printed form of a record to `out`.
-    fn format(&self, partition: &TopicPartition, record: &Record, decoded: Decoded, out: &mut Vec<u8>) {
+    fn format(&self, partition: &TopicPartition, record: &Record, out: &mut Vec<u8>) {
         let text = match self.output {
             RecordFormat::Text => return self.format_text(partition, record, out),
-            RecordFormat::Json => decoded
-                .json(partition, record, true)
-                .unwrap_or_else(|| format!("{:#}", record_json(partition, record))),
-            RecordFormat::Jsonl => decoded
-                .json(partition, record, false)
-                .unwrap_or_else(|| record_json(partition, record).to_string()),
+            RecordFormat::Json => format!("{:#}", record_json(partition, record)),
+            RecordFormat::Jsonl => record_json(partition, record).to_string(),
         };
         out.extend_from_slice(text.as_bytes());
         out.push(b'\n');

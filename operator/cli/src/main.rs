@@ -10,8 +10,11 @@ mod commands_page;
 mod configs;
 mod confirm;
 mod connect;
+#[cfg(feature = "console")]
 mod console;
 mod consume;
+mod demo;
+#[cfg(feature = "dump-log")]
 mod dump_log;
 mod elect;
 mod escapes;
@@ -22,20 +25,24 @@ mod features;
 mod foreign;
 mod groups;
 mod hints;
+#[cfg(feature = "import")]
 mod import;
 mod invocation;
 mod kubectl;
 mod log_range;
 mod mirror;
 mod nodes;
+mod omitted;
 mod output;
 mod partition_health;
 mod plan;
 mod precheck;
 mod produce;
+mod programs;
 mod quorum;
 mod quotas;
 mod reassign;
+#[cfg(feature = "schemas")]
 mod registry;
 mod reset_offsets;
 mod restart;
@@ -44,6 +51,7 @@ mod shell;
 mod size;
 mod status;
 mod storage_command;
+#[cfg(feature = "schemas")]
 mod subjects;
 mod time;
 mod topics;
@@ -89,6 +97,7 @@ enum Command {
     Produce(produce::Produce),
     Consume(consume::Consume),
     #[command(subcommand)]
+    #[cfg(feature = "schemas")]
     Schemas(subjects::Schemas),
     #[command(subcommand)]
     Groups(groups::Groups),
@@ -115,14 +124,18 @@ enum Command {
     Mirror(mirror::Mirror),
     #[command(subcommand)]
     Storage(storage_command::Storage),
+    #[cfg(feature = "dump-log")]
     DumpLog(dump_log::DumpLog),
     Up(up::Up),
+    Demo(demo::Demo),
+    #[cfg(feature = "console")]
     Console(console::Console),
     Example(example::Example),
     Status(status::Status),
     Plan(plan::Plan),
     Restart(restart::Restart),
     #[command(subcommand)]
+    #[cfg(feature = "import")]
     Import(import::Import),
     InstallScripts(scripts::install::InstallScripts),
     Completion(Completion),
@@ -140,6 +153,9 @@ struct Completion {
 }
 
 fn main() -> ExitCode {
+    if let Some(code) = programs::run_if_invoked() {
+        return code;
+    }
     // Otherwise a panic would end only its task.
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
@@ -173,6 +189,7 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Topics(command) => topics::run(env, command).await,
         Command::Produce(command) => produce::run(env, command).await,
         Command::Consume(command) => consume::run(env, command).await,
+        #[cfg(feature = "schemas")]
         Command::Schemas(command) => subjects::run(command).await,
         Command::Groups(command) => groups::run(env, command).await,
         Command::Transactions(command) => transactions::run(env, command).await,
@@ -187,13 +204,17 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Features(command) => features::run(env, command).await,
         Command::Mirror(command) => mirror::run(env, command).await,
         Command::Storage(command) => storage_command::run(env, command).await,
+        #[cfg(feature = "dump-log")]
         Command::DumpLog(command) => dump_log::run(env, command).await,
+        Command::Demo(command) => demo::run(env, command).await,
         Command::Up(command) => up::run(env, command).await,
+        #[cfg(feature = "console")]
         Command::Console(command) => console::run(env, command).await,
         Command::Example(command) => example::run(&command),
         Command::Status(command) => status::run(env, command).await,
         Command::Plan(command) => plan::run(command).await,
         Command::Restart(command) => restart::run(command).await,
+        #[cfg(feature = "import")]
         Command::Import(command) => import::run(&command),
         Command::InstallScripts(command) => scripts::install::run(&command),
         Command::Completion(Completion { shell }) => {
@@ -222,7 +243,7 @@ fn usage(error: &clap::Error) -> ExitCode {
         _ => {
             let arguments: Vec<String> =
                 std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
-            let failure = foreign::explain(&arguments);
+            let failure = omitted::explain(error).or_else(|| foreign::explain(&arguments));
             failure::print(
                 &failure.unwrap_or_else(|| failure::from_usage(&text, &invoked_command(&arguments))),
             );

@@ -3,6 +3,7 @@
 //! A dedicated thread reads a bounded number of lines ahead. The records of a partition keep the order of the lines. The
 //! command fails if any record was not acknowledged, and stops reading at the first timeout.
 
+#[cfg_attr(not(feature = "schemas"), path = "produce/no_encoding.rs")]
 mod encoding;
 pub mod lines;
 mod sent;

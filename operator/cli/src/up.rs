@@ -55,14 +55,27 @@ pub enum SummaryFormat {
     Json,
 }
 
+/// The options that run the built-in quickstart.
+pub fn quickstart(ready_timeout: Duration) -> UpOptions {
+    UpOptions {
+        input: Input::Text { name: "built-in quickstart", text: Manifest::Quickstart.text() },
+        data_dir: None,
+        free_ports: false,
+        ready_timeout,
+        verbose: false,
+        built_in: crate::programs::built_in(),
+        has_console: cfg!(feature = "console"),
+    }
+}
+
 pub async fn run(env: Machine, args: Up) -> Outcome {
-    let quickstart = Input::Text { name: "built-in quickstart", text: Manifest::Quickstart.text() };
+    let quickstart = quickstart(args.ready_timeout);
     let options = UpOptions {
-        input: args.file.map_or(quickstart, Input::File),
+        input: args.file.map_or(quickstart.input, Input::File),
         data_dir: args.data_dir,
         free_ports: args.free_ports,
-        ready_timeout: args.ready_timeout,
         verbose: args.verbose,
+        ..quickstart
     };
     let format = args.output;
     let on_event = move |event| match event {
@@ -76,7 +89,7 @@ pub async fn run(env: Machine, args: Up) -> Outcome {
             }
         }
     };
-    local::up(env, options, &on_event).await.map(|()| 0).map_err(failed)
+    local::up(env, options, Box::pin(std::future::pending()), &on_event).await.map(|()| 0).map_err(failed)
 }
 
 fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
@@ -181,7 +194,8 @@ pub fn manifest_failure(errors: &[FileError]) -> Failure {
     Failure::new(message, format!("ottla import strimzi -f {}", quote(file)))
 }
 
-fn failed(error: UpError) -> Failure {
+/// Converts an error of `up`, and prints the last log lines of a broker that has exited.
+pub fn failed(error: UpError) -> Failure {
     let message = error.to_string();
     match error {
         UpError::File(errors) => manifest_failure(&errors),

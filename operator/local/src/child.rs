@@ -18,8 +18,8 @@ use model::Instant;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, ChildStdin, Command};
 
-use crate::UpError;
 use crate::data_dir::NodeDir;
+use crate::{Program, UpError};
 
 /// How long a broker may take to stop before it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(30);
@@ -40,13 +40,17 @@ pub(crate) struct ChildProcess {
 
 impl ChildProcess {
     /// Starts a node's broker with its log in the node's directory.
-    pub(crate) fn start(program: &Path, node: &NodeDir, properties: &Path) -> Result<Self, UpError> {
+    pub(crate) fn start(program: &Program, node: &NodeDir, properties: &Path) -> Result<Self, UpError> {
         Self::spawn(program, &[properties.as_os_str()], node.new_log()?)
     }
 
     /// Starts one of Ottla's long-running programs with its output in a log file.
-    pub(crate) fn spawn(program: &Path, arguments: &[&OsStr], log: (PathBuf, File)) -> Result<Self, UpError> {
-        Self::spawn_command(Command::new(program), arguments, None, log)
+    pub(crate) fn spawn(
+        program: &Program,
+        arguments: &[&OsStr],
+        log: (PathBuf, File),
+    ) -> Result<Self, UpError> {
+        Self::spawn_command(program.command().into(), arguments, None, log)
     }
 
     /// [`Self::spawn`] for a command that has its first arguments, and perhaps another standard output than its log.

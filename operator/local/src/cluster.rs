@@ -44,7 +44,7 @@ pub(crate) struct LocalCluster {
     pub(crate) resources: Resources,
     /// The spec of the first node. Those of the other nodes differ only in what depends on their roles.
     spec: NodeSpec,
-    binaries: Binaries,
+    pub(crate) binaries: Binaries,
     security: Security,
     /// The port of its schema registry, if that is enabled.
     registry_port: Option<u16>,
@@ -77,13 +77,13 @@ impl LocalCluster {
     pub(crate) async fn prepare(
         env: &Machine,
         options: &UpOptions,
+        binaries: Binaries,
         resources: Resources,
         path: &Path,
         held: &mut Vec<TcpListener>,
         emit: &(dyn Fn(Event) + Send + Sync),
     ) -> Result<(Self, DataDir), UpError> {
         let cluster = &resources.cluster;
-        let binaries = Binaries::find()?;
         let mut data_dir = DataDir::open(env, path, &cluster.metadata.name).await?;
         let pools = cluster.spec.pools.iter().map(|pool| (pool, node_spec(cluster, pool)));
         let specs: Vec<NodeSpec> =

@@ -14,7 +14,6 @@ use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio::process::Command;
 
-use crate::binaries::Binaries;
 use crate::child::ChildProcess;
 use crate::cluster::LocalCluster;
 use crate::links::Link;
@@ -50,6 +49,7 @@ pub(crate) struct Console {
     pub(crate) ready: ReadyConsole,
     listener: TcpListener,
     objects: PathBuf,
+    cli: PathBuf,
 }
 
 impl Console {
@@ -64,7 +64,12 @@ impl Console {
             bound.map_err(|error| UpError::other(format!("no free port: {error}"), ""))?;
         let [objects, log] = [OBJECTS_FILE, LOG_FILE].map(|name| clusters[0].path.join(name));
         write_private(&objects, describe(clusters, links).to_string())?;
-        Ok(Self { ready: ReadyConsole { url: format!("http://{address}"), log }, listener, objects })
+        Ok(Self {
+            ready: ReadyConsole { url: format!("http://{address}"), log },
+            listener,
+            objects,
+            cli: clusters[0].binaries.cli.clone(),
+        })
     }
 
     /// Runs the console whenever a connection waits. Dropping the future kills it; it has nothing to save.
@@ -96,7 +101,7 @@ impl Console {
             socket.into_std().map(OwnedFd::from)
         };
         let socket = wait.await.map_err(|error| UpError::other(error.to_string(), ""))?;
-        let mut command = Command::new(Binaries::find()?.cli);
+        let mut command = Command::new(&self.cli);
         command.args(["console", "--listen-on-stdout", "--objects"]).arg(&self.objects);
         ChildProcess::spawn_command(command, &[], Some(socket), data_dir::new_log(self.ready.log.clone())?)
     }

@@ -26,7 +26,7 @@ mod up;
 mod users;
 mod worker;
 
-pub use binaries::find_broker;
+pub use binaries::{BROKER, MIRROR, Program, REGISTRY};
 pub use console::{ReadyConsole, bind_console};
 pub use error::UpError;
 pub use links::{ReadyLink, ReadyWorker};

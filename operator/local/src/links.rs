@@ -20,7 +20,7 @@ use serde::Serialize;
 use crate::cluster::LocalCluster;
 use crate::security::{failed, write_private};
 use crate::worker::Worker;
-use crate::{UpError, binaries, users};
+use crate::{UpError, users};
 pub(crate) use copies::wait_for_copies;
 pub(crate) use declared::{Link, declared};
 
@@ -85,6 +85,7 @@ pub(crate) async fn start(
     mut note: impl FnMut(String),
 ) -> Result<(Vec<ReadyLink>, Vec<Worker>), UpError> {
     remove_obsolete(links, clusters)?;
+    let program = || clusters[0].binaries.mirror.clone().expect("it was found because a link has workers");
     let (mut ready, mut all) = (Vec::new(), Vec::new());
     for link in links {
         let (name, spec) = (&link.resource.name, &link.resource.spec);
@@ -107,8 +108,7 @@ pub(crate) async fn start(
         if link.has_workers() {
             let config = link.write_files(clusters)?;
             for log in link.logs(clusters) {
-                workers
-                    .push(Worker::start(env, binaries::find_mirror()?, log, config.clone(), deadline).await?);
+                workers.push(Worker::start(env, program(), log, config.clone(), deadline).await?);
             }
         }
         let [source, target] = [&spec.source, &spec.target]

@@ -10,12 +10,12 @@ use env::machine::Machine;
 use model::Instant;
 use serde::Serialize;
 
+use crate::UpError;
 use crate::cluster::LocalCluster;
 use crate::ports::HOST;
 use crate::resources::Resources;
 use crate::security::write_private;
 use crate::worker::Worker;
-use crate::{UpError, binaries};
 
 const CONFIG_FILE: &str = "schema-registry.properties";
 const LOG_FILE: &str = "schema-registry.log";
@@ -84,7 +84,8 @@ pub(crate) async fn start(
     };
     let config = cluster.path.join(CONFIG_FILE);
     write_private(&config, render::registry_properties(&cluster.resources.cluster.spec, &facts))?;
-    let mut worker = Worker::start(env, binaries::find_registry()?, log, config.clone(), deadline).await?;
+    let program = cluster.binaries.registry.clone().expect("it was found because the registry is enabled");
+    let mut worker = Worker::start(env, program, log, config.clone(), deadline).await?;
     worker.wait_until(env, is_ready, deadline).await?;
     let ready = ReadyRegistry {
         url,

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use env::{Env, machine::Machine};
 use futures::FutureExt;
-use futures::future::{Fuse, join_all, select_all};
+use futures::future::{BoxFuture, Fuse, join_all, select_all};
 use serde::Serialize;
 
+use crate::binaries::{self, BROKER, Binaries, MIRROR, Program, REGISTRY};
 use crate::child::{self, ChildProcess};
 use crate::cluster::{LocalCluster, Node, Times};
 use crate::console::{Console, ReadyConsole};
@@ -37,6 +38,10 @@ pub struct UpOptions {
     pub ready_timeout: Duration,
     /// Also emit the logs of the brokers and workers.
     pub verbose: bool,
+    /// The programs that the running program can act as.
+    pub built_in: Vec<&'static str>,
+    /// Whether the running program has the command `console`.
+    pub has_console: bool,
 }
 
 /// Progress to show to the user.
@@ -136,7 +141,7 @@ pub struct ReadyTopic {
     pub partitions: i32,
 }
 
-/// Starts the clusters and links of a manifest, runs them until SIGINT, SIGTERM or SIGHUP, then stops them and returns.
+/// Starts the clusters and links of a manifest, runs them until SIGINT, SIGTERM, SIGHUP or `stop`, then stops them.
 /// Another signal, at least a second later, kills the processes that have not stopped yet. `emit` receives the progress.
 ///
 /// Once everything is ready, a worker or schema registry that exits is restarted, as on Kubernetes. So is a broker,
@@ -147,6 +152,7 @@ pub struct ReadyTopic {
 pub async fn up(
     env: Machine,
     options: UpOptions,
+    mut stop: BoxFuture<'_, ()>,
     emit: &(dyn Fn(Event) + Send + Sync),
 ) -> Result<(), UpError> {
     let called = env.now();
@@ -179,6 +185,7 @@ pub async fn up(
             tokio::select! {
                 biased;
                 () = signals.next() => break Ok(()),
+                () = &mut stop => break Ok(()),
                 (index, exit) = first_exit(brokers.iter_mut().collect()) => {
                     let (cluster, node) = nodes[index];
                     if !is_ready || nodes.len() == 1 {
@@ -201,12 +208,13 @@ pub async fn up(
                 reconciled = &mut reconciling, if !is_ready => match reconciled {
                     Ok((mut ready, started)) => {
                         (is_ready, workers) = (true, started);
-                        match Console::prepare(&clusters, &links, options.free_ports) {
-                            Ok(console) => {
+                        match options.has_console.then(|| Console::prepare(&clusters, &links, options.free_ports)) {
+                            Some(Ok(console)) => {
                                 ready.console = Some(console.ready.clone());
                                 serving.set(console.run(&env, note).fuse());
                             }
-                            Err(error) => note(format!("there is no console: {error}")),
+                            Some(Err(error)) => note(format!("there is no console: {error}")),
+                            None => {}
                         }
                         copying.set(with_copies(&env, ready, times).fuse());
                     }
@@ -267,12 +275,14 @@ async fn prepare(
     let names: Vec<&str> =
         declared.iter().map(|resources| resources.cluster.metadata.name.as_str()).collect();
     let paths = layout::data_dirs(options.data_dir.as_deref(), &names)?;
-    if links.iter().any(Link::has_workers) {
-        crate::binaries::find_mirror()?;
-    }
-    if declared.iter().any(|resources| resources.cluster.spec.enabled_registry().is_some()) {
-        crate::binaries::find_registry()?;
-    }
+    let find = |name| Program::find(name, &options.built_in, &|text| emit(Event::Note(text)));
+    let has_registry = declared.iter().any(|resources| resources.cluster.spec.enabled_registry().is_some());
+    let binaries = Binaries {
+        cli: binaries::own_path()?,
+        broker: find(BROKER)?,
+        mirror: links.iter().any(Link::has_workers).then(|| find(MIRROR)).transpose()?,
+        registry: has_registry.then(|| find(REGISTRY)).transpose()?,
+    };
     // Checked first, so that a port conflict leaves no directory behind. Clusters with existing data are skipped, because
     // a broker of an earlier run may still hold their ports.
     let mut held = Vec::new();
@@ -285,7 +295,7 @@ async fn prepare(
     for (resources, path) in declared.into_iter().zip(&paths) {
         let emit = with_cluster_prefix(resources.cluster.metadata.name.clone(), paths.len(), emit);
         let (cluster, data_dir) =
-            LocalCluster::prepare(env, options, resources, path, &mut held, &emit).await?;
+            LocalCluster::prepare(env, options, binaries.clone(), resources, path, &mut held, &emit).await?;
         clusters.push(cluster);
         data_dirs.push(data_dir);
     }

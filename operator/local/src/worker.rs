@@ -8,7 +8,7 @@ use env::{Env, machine::Machine};
 use model::Instant;
 
 use crate::child::ChildProcess;
-use crate::{UpError, data_dir};
+use crate::{Program, UpError, data_dir};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -17,7 +17,7 @@ pub(crate) struct Worker {
     pub(crate) process: ChildProcess,
     /// Its label in messages.
     label: String,
-    program: PathBuf,
+    program: Program,
     config: PathBuf,
     pub(crate) log: PathBuf,
     pub(crate) http: SocketAddr,
@@ -27,7 +27,7 @@ impl Worker {
     /// Starts a worker with its HTTP endpoint on any free port, and waits until that accepts connections.
     pub(crate) async fn start(
         env: &Machine,
-        program: PathBuf,
+        program: Program,
         (label, log): (String, PathBuf),
         config: PathBuf,
         deadline: Instant,
@@ -75,7 +75,7 @@ impl Worker {
     }
 }
 
-fn spawn(program: &Path, config: &Path, http: SocketAddr, log: &Path) -> Result<ChildProcess, UpError> {
+fn spawn(program: &Program, config: &Path, http: SocketAddr, log: &Path) -> Result<ChildProcess, UpError> {
     let http = http.to_string();
     let arguments = ["--config".as_ref(), config.as_os_str(), "--http".as_ref(), http.as_ref()];
     ChildProcess::spawn(program, &arguments, data_dir::new_log(log.to_owned())?)

@@ -26,6 +26,8 @@ mod offset_map;
 mod partition;
 mod peers;
 mod problem;
+#[cfg(feature = "program")]
+pub mod program;
 mod promotion;
 mod returning;
 mod scope;

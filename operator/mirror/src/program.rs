@@ -1,5 +1,6 @@
-//! The process around [`ottla_mirror::run`]: files, signals and the HTTP endpoint.
+//! The process around [`crate::run`]: files, signals and the HTTP endpoint.
 
+mod command_line;
 mod endpoint;
 mod files;
 mod link;
@@ -16,7 +17,8 @@ use env::machine::Machine;
 use futures::future::join_all;
 use tokio::sync::oneshot;
 
-pub use endpoint::HttpAddress;
+pub use command_line::main;
+use endpoint::HttpAddress;
 use files::Files;
 use link::Link;
 use process::Signals;
@@ -25,7 +27,7 @@ use status::Status;
 
 /// The exit codes of a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Exit {
+enum Exit {
     Other = 1,
     Invalid = 2,
     Listen = 11,
@@ -33,13 +35,13 @@ pub enum Exit {
 
 /// Why the process exits.
 #[derive(Debug)]
-pub struct Failure {
-    pub exit: Exit,
-    pub lines: Vec<String>,
+struct Failure {
+    exit: Exit,
+    lines: Vec<String>,
 }
 
 impl Failure {
-    pub fn new(exit: Exit, line: String) -> Self {
+    fn new(exit: Exit, line: String) -> Self {
         Self { exit, lines: vec![line] }
     }
 
@@ -49,14 +51,14 @@ impl Failure {
 }
 
 /// Validates the file, and prints it with its defaults.
-pub fn check(env: &Machine, path: &Path) -> Result<(), Failure> {
+fn check(env: &Machine, path: &Path) -> Result<(), Failure> {
     let link = Link::load(env, path, &mut Files::default()).map_err(Failure::invalid)?;
     writeln!(std::io::stdout(), "{:#}", serde_json::json!(link.config))
         .map_err(|error| Failure::new(Exit::Other, format!("cannot write to standard output: {error}")))
 }
 
 /// Runs the worker until a signal stops it, and restarts it whenever its files change.
-pub async fn run(
+async fn run(
     env: Machine,
     path: PathBuf,
     http: Option<HttpAddress>,
@@ -85,8 +87,8 @@ pub async fn run(
             tokio::spawn(endpoint::serve(listener, Arc::clone(&status)));
         }
         let (stop, stopped) = oneshot::channel::<()>();
-        let buffers = ottla_mirror::Buffers::within(process::memory_limit_bytes());
-        let mut worker = pin!(ottla_mirror::run_with(buffers, source, target, config, monitor, async {
+        let buffers = crate::Buffers::within(process::memory_limit_bytes());
+        let mut worker = pin!(crate::run_with(buffers, source, target, config, monitor, async {
             let _ = stopped.await;
         }));
         let follow_certificates = async {

@@ -13,7 +13,7 @@ const BLOCKING_THREAD_KEEP_ALIVE: Duration = Duration::from_secs(5);
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(100);
 /// The virtual size of a thread's stack; only touched pages use memory. Code that is not optimised keeps a copy of every
 /// future that it awaits in its frame.
-pub(super) const STACK_BYTES: usize = if cfg!(debug_assertions) { 8 << 20 } else { 2 << 20 };
+pub(super) const STACK_BYTES: usize = if cfg!(large_frames) { 8 << 20 } else { 2 << 20 };
 
 /// A runtime with its own sockets and timers.
 pub(super) fn workers(name: &str, thread_count: usize) -> io::Result<Runtime> {

@@ -8,33 +8,34 @@ use anyhow::{Context, Result, ensure};
 
 use super::{lists, names, schema, types, views};
 
-/// The contents of files, by path relative to `src`.
+/// The contents of files, by path relative to the folder `broker`.
 pub type Files = BTreeMap<PathBuf, String>;
 
 /// Generates and formats every file from the schemas below the crate's `root`.
 pub fn generate(root: &Path) -> Result<Files> {
     let schemas = schema::read_all(&root.join("schemas"))?;
     let mut files = Files::new();
-    files.insert("generated.rs".into(), lists::modules(&schemas));
-    files.insert("generated/api_key.rs".into(), lists::api_keys(&schemas));
-    files.insert("generated/record_families.rs".into(), lists::record_families(&schemas));
-    files.insert("testing/generated.rs".into(), views::registry(&schemas));
+    files.insert("wire/src/generated.rs".into(), lists::modules(&schemas));
+    files.insert("wire/src/generated/api_key.rs".into(), lists::api_keys(&schemas));
+    files.insert("wire/src/generated/record_families.rs".into(), lists::record_families(&schemas));
+    files.insert("wire-views/src/generated.rs".into(), views::registry(&schemas));
     for schema in &schemas {
         let file_name = format!("{}.rs", names::snake(&schema.name));
-        let twice = files.insert(Path::new("generated").join(&file_name), types::file(schema)).is_some();
+        let twice =
+            files.insert(Path::new("wire/src/generated").join(&file_name), types::file(schema)).is_some();
         ensure!(!twice, "{} is defined twice", schema.name);
-        files.insert(Path::new("testing/generated").join(&file_name), views::file(schema));
+        files.insert(Path::new("wire-views/src/generated").join(&file_name), views::file(schema));
     }
     format(root, files)
 }
 
-/// Replaces the generated files below `src`, and removes stale ones.
-pub fn write(files: &Files, src: &Path) -> Result<()> {
-    for stale in existing(src)?.into_iter().filter(|path| !files.contains_key(path)) {
-        std::fs::remove_file(src.join(stale))?;
+/// Replaces the generated files below `broker`, and removes stale ones.
+pub fn write(files: &Files, broker: &Path) -> Result<()> {
+    for stale in existing(broker)?.into_iter().filter(|path| !files.contains_key(path)) {
+        std::fs::remove_file(broker.join(stale))?;
     }
     for (path, text) in files {
-        let path = src.join(path);
+        let path = broker.join(path);
         std::fs::create_dir_all(path.parent().context("no folder")?)?;
         if std::fs::read_to_string(&path).ok().as_ref() != Some(text) {
             std::fs::write(&path, text)?;
@@ -43,14 +44,27 @@ pub fn write(files: &Files, src: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The existing generated files, relative to `src`.
-pub fn existing(src: &Path) -> Result<Vec<PathBuf>> {
+/// Fails unless the generated files below `broker` are exactly `files`.
+pub fn check(files: &Files, broker: &Path) -> Result<()> {
+    for path in existing(broker)?.iter().chain(files.keys()) {
+        let is_fresh = std::fs::read_to_string(broker.join(path)).ok().as_ref() == files.get(path);
+        ensure!(
+            is_fresh,
+            "broker/{} does not match the schemas; run: cargo run --example generate",
+            path.display()
+        );
+    }
+    Ok(())
+}
+
+/// The existing generated files, relative to the folder `broker`.
+fn existing(broker: &Path) -> Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
-    for root in ["generated", "testing/generated"] {
-        if src.join(root).with_extension("rs").exists() {
+    for root in ["wire/src/generated", "wire-views/src/generated"] {
+        if broker.join(root).with_extension("rs").exists() {
             paths.push(PathBuf::from(root).with_extension("rs"));
         }
-        let Ok(entries) = std::fs::read_dir(src.join(root)) else { continue };
+        let Ok(entries) = std::fs::read_dir(broker.join(root)) else { continue };
         for entry in entries {
             paths.push(Path::new(root).join(entry?.file_name()));
         }

@@ -1,4 +1,5 @@
-//! Generates `src/generated` from `schemas`: `cargo run --example generate`.
+//! Generates `src/generated` of `wire` and `wire-views` from `schemas`: `cargo run --example generate`. With `--check`
+//! it only compares.
 
 mod files;
 mod lists;
@@ -7,7 +8,16 @@ mod schema;
 mod types;
 mod views;
 
-fn main() -> anyhow::Result<()> {
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
-    files::write(&files::generate(root)?, &root.join("src"))
+use std::path::PathBuf;
+
+use anyhow::{Context, Result, bail};
+
+fn main() -> Result<()> {
+    let root = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").context("run this with cargo")?);
+    let action = match std::env::args().nth(1).as_deref() {
+        None => files::write,
+        Some("--check") => files::check,
+        Some(other) => bail!("unknown argument '{other}'; the only one is --check"),
+    };
+    action(&files::generate(&root)?, &root.join(".."))
 }

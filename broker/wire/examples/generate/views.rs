@@ -10,7 +10,7 @@ use super::types::{self, BANNER};
 pub fn file(schema: &Schema) -> String {
     let mut out = String::from(BANNER);
     let module = names::snake(&schema.name);
-    let _ = writeln!(out, "\nuse crate::generated::{module}::*;\nuse crate::testing::view_code::*;\n");
+    let _ = writeln!(out, "\nuse wire::{module}::*;\nuse crate::view_code::*;\n");
     write_struct(&mut out, &schema.name, &schema.fields);
     for inner in &schema.structs {
         write_struct(&mut out, &inner.name, &inner.fields);
@@ -65,7 +65,7 @@ fn write_struct(out: &mut String, name: &str, fields: &[Field]) {
 
 /// `generated.rs`: the modules, and a table of all messages.
 pub fn registry(schemas: &[Schema]) -> String {
-    let mut out = format!("{BANNER}\nuse crate::testing::{{Kind, MessageType}};\n\n");
+    let mut out = format!("{BANNER}\nuse crate::{{Kind, MessageType}};\n\n");
     let mut sorted: Vec<_> = schemas.iter().collect();
     sorted.sort_by_key(|schema| names::snake(&schema.name));
     for schema in &sorted {
@@ -81,7 +81,7 @@ pub fn registry(schemas: &[Schema]) -> String {
             Kind::Key(_, number) => format!("Kind::Key({number})"),
             Kind::Value(_, number) => format!("Kind::Value({number})"),
         };
-        let _ = writeln!(out, "    MessageType::of::<crate::{}>({kind}),", schema.name);
+        let _ = writeln!(out, "    MessageType::of::<wire::{}>({kind}),", schema.name);
     }
     out.push_str("];\n");
     out

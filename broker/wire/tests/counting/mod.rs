@@ -7,32 +7,45 @@ use std::cell::Cell;
 
 pub struct Counting;
 
+struct Counts {
+    held: Cell<isize>,
+    peak: Cell<isize>,
+    calls: Cell<usize>,
+}
+
 thread_local! {
-    static HELD: Cell<isize> = const { Cell::new(0) };
-    static PEAK: Cell<isize> = const { Cell::new(0) };
-    static CALLS: Cell<usize> = const { Cell::new(0) };
+    // One variable, because each access is several calls in an unoptimised build.
+    static COUNTS: Counts = const { Counts { held: Cell::new(0), peak: Cell::new(0), calls: Cell::new(0) } };
 }
 
 /// Runs `work` and returns the most bytes that it held at once beyond what was held before.
 pub fn peak<T>(work: impl FnOnce() -> T) -> (T, usize) {
-    let before = HELD.get();
-    PEAK.set(before);
-    let result = work();
-    (result, usize::try_from(PEAK.get() - before).unwrap_or_default())
+    COUNTS.with(|Counts { held, peak, .. }| {
+        let before = held.get();
+        peak.set(before);
+        let result = work();
+        (result, usize::try_from(peak.get() - before).unwrap_or_default())
+    })
 }
 
 /// Runs `work` and returns how often it allocated.
 pub fn allocations<T>(work: impl FnOnce() -> T) -> (T, usize) {
-    let before = CALLS.get();
-    let result = work();
-    (result, CALLS.get() - before)
+    COUNTS.with(|Counts { calls, .. }| {
+        let before = calls.get();
+        let result = work();
+        (result, calls.get() - before)
+    })
 }
 
 fn count(bytes: isize) {
-    CALLS.set(CALLS.get() + usize::from(bytes > 0));
-    let held = HELD.get() + bytes;
-    HELD.set(held);
-    PEAK.set(PEAK.get().max(held));
+    COUNTS.with(|Counts { held, peak, calls }| {
+        let now = held.get() + bytes;
+        held.set(now);
+        if bytes > 0 {
+            calls.set(calls.get() + 1);
+            peak.set(peak.get().max(now));
+        }
+    });
 }
 
 // SAFETY: every call is passed on to the system's allocator unchanged; counting touches only thread-local cells that

@@ -6,8 +6,8 @@ use bytes::Bytes;
 use clap::ValueEnum;
 use records::{ControlRecordType, EndTxnMarker, Record};
 use serde_json::{Map, Value, json};
-use wire::testing::{BoxedMessage, Kind, MESSAGES};
 use wire::{DecodeError, Limits, Message};
+use wire_views::{BoxedMessage, Kind, MESSAGES};
 
 use crate::consume::put_bytes;
 
@@ -165,7 +165,7 @@ fn control(record: &Record) -> Result<Value, DecodeError> {
 }
 
 /// A message whose first field is its own version.
-fn versioned<M: Message + wire::testing::Json>(value: Bytes) -> Result<Value, DecodeError> {
+fn versioned<M: Message + wire_views::Json>(value: Bytes) -> Result<Value, DecodeError> {
     let version = value.first_chunk().map_or(0, |bytes| i16::from_be_bytes(*bytes));
     let version = version.clamp(*M::VERSIONS.start(), *M::VERSIONS.end());
     M::from_bytes(value, version).map(|message| message.json(version))

@@ -3,14 +3,16 @@
 use std::ffi::OsString;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use clap::Parser;
+use local::{BROKER, Program};
 
 use super::Error;
 use crate::failure::note;
+use crate::programs;
 
-/// Run a broker or controller. It needs ottla-broker beside this program or on the PATH.
+/// Run a broker or controller.
 #[derive(Debug, Parser)]
 pub struct Options {
     /// Run in the background, with the output in $LOG_DIR/kafkaServer.out; LOG_DIR defaults to ./logs
@@ -25,10 +27,11 @@ pub struct Options {
 }
 
 pub fn run(name: &str, options: Options) -> Result<(), Error> {
-    let broker = local::find_broker().map_err(|error| Error::failed(error.to_string()))?;
-    let mut command = Command::new(&broker);
-    // By this name the broker knows to exit 1 for every error.
-    command.arg0(name);
+    let broker = Program::find(BROKER, &programs::built_in(), &|text| note(&text));
+    let mut command = broker.map_err(|error| Error::failed(error.to_string()))?.command();
+    let broker = PathBuf::from(command.get_program());
+    // By the first part the broker knows to exit 1 for every error, and by the second `ottla` knows to be the broker.
+    command.arg0(format!("{name}/{BROKER}"));
     for pair in &options.overrides {
         command.arg(format!("--override={pair}{}", if pair.contains('=') { "" } else { "=" }));
     }

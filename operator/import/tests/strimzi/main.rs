@@ -75,7 +75,7 @@ fn mirror_maker(mirror: &str, spec: &str) -> String {
 #[test]
 fn all_five_kinds_become_valid_resources() {
     let result = import(INPUT);
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/converted.yaml");
+    let path = "tests/converted.yaml";
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         std::fs::write(path, &result.manifest).unwrap();
     }

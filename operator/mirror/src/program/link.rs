@@ -31,7 +31,7 @@ impl Link {
         let (config, place) = ManifestFile { name: path.display().to_string(), bytes }
             .parse_worker_config()
             .map_err(|errors| errors.iter().map(ToString::to_string).collect::<Vec<_>>())?;
-        let mut errors: Vec<String> = ottla_mirror::check_filters(&config.settings)
+        let mut errors: Vec<String> = crate::check_filters(&config.settings)
             .into_iter()
             .map(|violation| place.error_at(&violation.path, violation.message).to_string())
             .collect();
@@ -70,7 +70,7 @@ impl Loader<'_> {
         };
         check_protocols(&endpoint.bootstrap_servers, &properties)
             .map_err(|error| ("bootstrapServers", error))?;
-        let mut config = ottla_mirror::client_config(endpoint, link);
+        let mut config = crate::client_config(endpoint, link);
         config.connection.sasl = properties.sasl;
         if let Some(client_id) = properties.client_id {
             config.connection.client_id = client_id;

@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::{CheckpointStats, PartitionStats, Summary};
 use api::mirror_worker::{Problem, Report};
-use ottla_mirror::{CheckpointStats, PartitionStats, Summary};
 use process::metrics::{Family, Labels, Text};
 
 const SOURCE_CONNECTOR: &str = "kafka_connect_mirror_mirrorsourceconnector";

@@ -1,7 +1,7 @@
 //! What the HTTP endpoint shows: the running worker's monitor, and why newer files are not in use.
 
+use crate::Monitor;
 use api::mirror_worker::{PROBLEMS_MAX, Problem, Reason, Report, WorkerConfig};
-use ottla_mirror::Monitor;
 use parking_lot::Mutex;
 
 use super::metrics::{self, Snapshot};

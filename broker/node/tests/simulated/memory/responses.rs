@@ -158,8 +158,8 @@ fn offset_fetch(partition_indexes: Vec<i32>) -> OffsetFetchRequest {
 fn every_api_stays_within_the_limit() {
     let schemas = schema::read_all(Path::new("../wire/schemas")).unwrap();
     let memory = MemoryConfig { response_bytes_max: RESPONSE_BYTES_MAX, ..MemoryConfig::default() };
-    let (mut excesses, mut accepted_count) = (Vec::new(), 0);
-    for (port, denies) in [(9092, false), (9092, true), (9093, false)] {
+    let count_accepted = &|port, denies| {
+        let (mut excesses, mut accepted_count) = (Vec::new(), 0);
         let fixture = Fixture::new(memory.clone(), denies);
         let request = async { fixture.connect(port).await.request(&ApiVersionsRequest::default(), 0).await };
         for api in fixture.world.block_on(request).unwrap().api_keys {
@@ -179,8 +179,15 @@ fn every_api_stays_within_the_limit() {
                 }
             }
         }
-    }
-    assert!(excesses.is_empty(), "{excesses:#?}");
+        assert!(excesses.is_empty(), "{excesses:#?}");
+        accepted_count
+    };
+    // This is the longest test. Allocations are counted for each thread.
+    let accepted_count: usize = std::thread::scope(|scope| {
+        let runs = [(9092, false), (9092, true), (9093, false)]
+            .map(|(port, denies)| scope.spawn(move || count_accepted(port, denies)));
+        runs.into_iter().map(|run| run.join().unwrap()).sum()
+    });
     assert!(accepted_count > 900, "only {accepted_count} requests were accepted");
 }
 

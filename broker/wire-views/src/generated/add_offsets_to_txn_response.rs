@@ -1,0 +1,22 @@
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
+
+use crate::view_code::*;
+use wire::add_offsets_to_txn_response::*;
+
+impl Json for AddOffsetsToTxnResponse {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("throttleTimeMs".to_owned(), self.throttle_time_ms.json(version));
+        object.insert("errorCode".to_owned(), self.error_code.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for AddOffsetsToTxnResponse {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            throttle_time_ms: Sample::sample(random, version),
+            error_code: Sample::sample(random, version),
+        }
+    }
+}

@@ -1,0 +1,39 @@
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
+
+use crate::view_code::*;
+use wire::create_partitions_response::*;
+
+impl Json for CreatePartitionsResponse {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("throttleTimeMs".to_owned(), self.throttle_time_ms.json(version));
+        object.insert("results".to_owned(), self.results.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for CreatePartitionsResponse {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self { throttle_time_ms: Sample::sample(random, version), results: Sample::sample(random, version) }
+    }
+}
+
+impl Json for CreatePartitionsTopicResult {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("name".to_owned(), self.name.json(version));
+        object.insert("errorCode".to_owned(), self.error_code.json(version));
+        object.insert("errorMessage".to_owned(), self.error_message.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for CreatePartitionsTopicResult {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            name: Sample::sample(random, version),
+            error_code: Sample::sample(random, version),
+            error_message: Sample::sample(random, version),
+        }
+    }
+}

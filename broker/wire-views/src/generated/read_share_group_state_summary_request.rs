@@ -1,0 +1,49 @@
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
+
+use crate::view_code::*;
+use wire::read_share_group_state_summary_request::*;
+
+impl Json for ReadShareGroupStateSummaryRequest {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("groupId".to_owned(), self.group_id.json(version));
+        object.insert("topics".to_owned(), self.topics.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for ReadShareGroupStateSummaryRequest {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self { group_id: Sample::sample(random, version), topics: Sample::sample(random, version) }
+    }
+}
+
+impl Json for ReadStateSummaryData {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("topicId".to_owned(), self.topic_id.json(version));
+        object.insert("partitions".to_owned(), self.partitions.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for ReadStateSummaryData {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self { topic_id: Sample::sample(random, version), partitions: Sample::sample(random, version) }
+    }
+}
+
+impl Json for PartitionData {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("partition".to_owned(), self.partition.json(version));
+        object.insert("leaderEpoch".to_owned(), self.leader_epoch.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for PartitionData {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self { partition: Sample::sample(random, version), leader_epoch: Sample::sample(random, version) }
+    }
+}

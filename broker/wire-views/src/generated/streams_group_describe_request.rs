@@ -1,0 +1,32 @@
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
+
+use crate::view_code::*;
+use wire::streams_group_describe_request::*;
+
+impl Json for StreamsGroupDescribeRequest {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("groupIds".to_owned(), self.group_ids.json(version));
+        object.insert(
+            "includeAuthorizedOperations".to_owned(),
+            self.include_authorized_operations.json(version),
+        );
+        if version == 1 {
+            object.insert(
+                "includeTopologyDescription".to_owned(),
+                self.include_topology_description.json(version),
+            );
+        }
+        Value::Object(object)
+    }
+}
+
+impl Sample for StreamsGroupDescribeRequest {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            group_ids: Sample::sample(random, version),
+            include_authorized_operations: Sample::sample(random, version),
+            include_topology_description: if version == 1 { Sample::sample(random, version) } else { false },
+        }
+    }
+}

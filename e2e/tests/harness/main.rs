@@ -1,0 +1,4 @@
+//! The program `ottla-e2e` itself.
+
+mod guard;
+mod not_run;

@@ -1,0 +1,7 @@
+//! The program `ottla`, as a user runs it.
+
+mod command_line;
+mod first_run;
+mod manifests;
+mod storage_format;
+mod timeouts;
