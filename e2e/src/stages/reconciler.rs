@@ -31,6 +31,8 @@ const KINDS: &str = "kafkacluster,secret,serviceaccount,service,poddisruptionbud
 /// The name of a scenario, and the scenario.
 type Scenario = (&'static str, fn(&mut Lab) -> Result<()>);
 
+const NEWER_POD_FIELD: &str = "a pod field that this Kubernetes lacks is reported, and restarts nothing";
+
 const SCENARIOS: &[Scenario] = &[
     ("all objects exist, and the cluster owns them", objects),
     ("an idle or restarted operator writes nothing", still),
@@ -42,7 +44,7 @@ const SCENARIOS: &[Scenario] = &[
     ("a field of another field manager is left alone, and reported", conflict),
     ("an external listener is added and removed", listener),
     ("a PVC that cannot be expanded is reported with the API server's error", expansion_rejected),
-    ("a pod field that this Kubernetes lacks is reported, and restarts nothing", newer_pod_field),
+    (NEWER_POD_FIELD, newer_pod_field),
     ("a failing pod is reported with its cause, and restarts with a corrected config", failing),
     ("an object of another owner is left alone, and reported", foreign),
     ("a new image is rolled out to one cluster after the other", upgrade),
@@ -67,6 +69,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     let mut lab = Lab { fixture: Fixture::up(context)? };
     println!("  {:5.1} s  a cluster is ready", started.elapsed().as_secs_f64());
     for (name, scenario) in SCENARIOS {
+        if *name == NEWER_POD_FIELD && !lacks_newer_pod_field(&lab) {
+            println!("  not run, because it needs Kubernetes 1.31: {name}");
+            continue;
+        }
         let started = Instant::now();
         checks.check(name, scenario(&mut lab));
         println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
@@ -420,10 +426,6 @@ fn newer_pod_field(lab: &mut Lab) -> Result<()> {
     const ADD: &str = r#"[{"op": "add", "path": "/spec/pools/0/template",
         "value": {"spec": {"securityContext": {"seLinuxChangePolicy": "Recursive"}}}}]"#;
     const REMOVE: &str = r#"[{"op": "remove", "path": "/spec/pools/0/template"}]"#;
-    if !lacks_newer_pod_field(lab) {
-        println!("  the next check is not tried: it needs Kubernetes 1.31");
-        return Ok(());
-    }
     let uid = lab.pod_uid()?;
     lab.kubectl(&["patch", "kafkacluster", CLUSTER, "--type=json", "-p", ADD])?;
     let stalled = lab.fixture.wait_cluster("Stalled");

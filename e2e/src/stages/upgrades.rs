@@ -5,6 +5,7 @@ use anyhow::Result;
 use super::scenarios::runner::{self, LARGE_CLUSTER, scenario};
 use super::scenarios::upgrades;
 use crate::harness::context::Context;
+use crate::harness::kubernetes::Version;
 use crate::harness::tally::Tally;
 
 pub fn run(context: &Context) -> Result<Tally> {
@@ -20,5 +21,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             upgrades::downgraded,
         ),
     ];
-    runner::run(context, &scenarios)
+    let [.., newest] = Version::ALL;
+    println!("  on Kubernetes {newest}, because versions before 1.34 refuse the previous release's CRDs");
+    runner::run_on(context, newest, &scenarios)
 }

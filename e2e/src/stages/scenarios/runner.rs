@@ -11,7 +11,7 @@ use super::lab::Lab;
 use super::neighbours::beside_quickstart;
 use super::{replicated, upgrades};
 use crate::harness::context::Context;
-use crate::harness::kubernetes::{Kubernetes, Options};
+use crate::harness::kubernetes::{Kubernetes, Options, Version};
 use crate::harness::tally::{Checks, Tally};
 use crate::packaging::image;
 use crate::stages::kubernetes::down;
@@ -69,10 +69,15 @@ pub const OPERATOR_UPGRADE: Scenario =
     scenario("an operator upgrade restarts no pod", upgrades::operator_upgraded);
 
 pub fn run(context: &Context, scenarios: &[Scenario]) -> Result<Tally> {
+    run_on(context, Version::selected()?, scenarios)
+}
+
+pub fn run_on(context: &Context, version: Version, scenarios: &[Scenario]) -> Result<Tally> {
     let tar = context.scratch("operator")?.join("ottla.tar");
     let image = image::write(context, &image::reference(), &tar)?;
     println!("  the image has {:.1} MB compressed", image.compressed_bytes as f64 / 1e6);
-    let kubernetes = Kubernetes::up(context, Options { nodes: 3, ..Options::default() })?;
+    let kubernetes =
+        Kubernetes::up_with_version(context, Options { nodes: 3, ..Options::default() }, version)?;
     kubernetes.load_image(&tar)?;
     let lab = Lab::new(context, &kubernetes)?;
 
