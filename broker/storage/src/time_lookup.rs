@@ -120,6 +120,8 @@ mod tests {
             builder.push(timestamp, None, Some(&value), &[]);
             let batch = ProducedBatch::validate(&builder.build(), 9, &config, timestamp).unwrap();
             crate::append_as_leader(&log, &batch, || Some(LeaderEpoch(0))).await.unwrap();
+            // One flush of all segments would exceed the usual limit of 1,024 open files.
+            crate::flush_all(&log).await.unwrap();
         }
         let recovery_point = log.into_inner().close().await.unwrap().recovery_point;
         let log = Mutex::new(open(recovery_point).await.unwrap());
