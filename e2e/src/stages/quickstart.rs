@@ -57,13 +57,13 @@ fn packages(context: &Context) -> Result<()> {
     Ok(())
 }
 
-/// The packages that a profile names.
+/// The packages for which a profile names a level.
 fn overrides<'a>(manifest: &'a str, profile: &str) -> BTreeSet<&'a str> {
     let header = format!("[profile.{profile}.package]");
     let table =
         manifest.lines().skip_while(|line| *line != header).skip(1).take_while(|line| !line.starts_with('['));
     table
-        .filter(|line| !line.starts_with('#'))
+        .filter(|line| line.contains("opt-level"))
         .filter_map(|line| Some(line.split_once(['.', ' '])?.0))
         .collect()
 }
@@ -72,8 +72,7 @@ fn overrides<'a>(manifest: &'a str, profile: &str) -> BTreeSet<&'a str> {
 mod tests {
     #[test]
     fn the_packages_of_one_profile_are_found() {
-        let manifest =
-            "[profile.dev.package]\n# A note.\na.opt-level = 1\nb = { opt-level = 2 }\n\n[profile.x]\nc = 1";
+        let manifest = "[profile.dev.package]\n# A note.\nd.debug = true\na.opt-level = 1\nb = { opt-level = 2 }\n\n[profile.x]\nc = 1";
         assert_eq!(super::overrides(manifest, "dev"), ["a", "b"].into());
     }
 }
