@@ -12,6 +12,7 @@ Usage: cargo demo [OPTIONS]
 
 Options:
       --keep                       Keep the cluster running until Ctrl-C
+      --records <N>                How many records, without the options below [default: 1000000]
       --kubernetes                 Run on the Kubernetes cluster of the current kubeconfig, or boot one
       --image <REGISTRY/NAME:TAG>  With --kubernetes: Ottla's image, in a registry that the cluster can reach
       --programs <DIR>             Take Ottla's programs from this directory instead of building them
@@ -31,6 +32,8 @@ fn main() -> ExitCode {
                 return ExitCode::SUCCESS;
             }
             "--keep" | "--" => {}
+            "--records" if words.next().is_some() => {}
+            word if word.starts_with("--records=") => {}
             "--kubernetes" => command = HARNESS,
             "--image" | "--programs" if words.next().is_some() => command = HARNESS,
             word if word.starts_with("--image=") || word.starts_with("--programs=") => command = HARNESS,

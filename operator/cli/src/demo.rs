@@ -101,21 +101,13 @@ fn memory(pid: u32) -> Option<String> {
 
 fn next_steps(ready: &Ready, keep: bool) -> String {
     let program = std::env::args_os().next().unwrap_or_default();
-    let (ottla, topic) = (quote(&program.to_string_lossy()).to_string(), &ready.topics[0].name);
+    let (ottla, topic) = (quote(&program.to_string_lossy()), &ready.topics[0].name);
     let is_cargo_demo = !cfg!(feature = "commands");
     let mut text = String::new();
     if is_cargo_demo {
         text += "\nThis build is not optimised; docs/reference/benchmarks.md has the figures of a release.\n";
     }
-    let connection = if keep { format!(" -b {}", ready.bootstrap) } else { String::new() };
-    text += &match keep {
-        true => "\nTry next, in another terminal, any Kafka client or:\n".to_owned(),
-        false => format!(
-            "\nTry next a broker that keeps its data:\n  {ottla} up\nThen, in another terminal, any Kafka client or:\n"
-        ),
-    };
-    text += &format!("  echo hello | {ottla} produce {topic}{connection}\n");
-    text += &format!("  {ottla} consume {topic}{connection} --from-beginning --max-messages 1\n");
+    text += &commands(&ottla, topic, &ready.bootstrap, keep);
     if is_cargo_demo {
         text += &format!(
             "Install it, optimised and with the console, the schema registry and mirror links:\n  {INSTALL}\n"
@@ -127,4 +119,34 @@ fn next_steps(ready: &Ready, keep: bool) -> String {
         text += "\nserving until Ctrl-C\n";
     }
     text
+}
+
+/// Commands that write a record and show it. They never reach another broker that has the default port.
+fn commands(ottla: &str, topic: &str, bootstrap: &str, keep: bool) -> String {
+    let up = |options: &str| format!("Try next a broker that keeps its data:\n  {ottla} up{options}\nThen");
+    let (start, connection, filter) = if keep {
+        ("Try next".to_owned(), format!(" -b {bootstrap}"), " | grep hello")
+    } else if bootstrap.ends_with(&format!(":{}", PORTS.start())) {
+        (up(""), String::new(), "")
+    } else {
+        (up(" --free-ports    # prints its ADDRESS"), " -b ADDRESS".to_owned(), "")
+    };
+    format!(
+        "\n{start}, in another terminal, any Kafka client or:\n  echo hello | {ottla} produce {topic}{connection}\n  \
+         {ottla} consume {topic}{connection} --from-beginning --exit-at-end{filter}\n"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_commands_use_the_default_port_only_if_it_was_free() {
+        assert!(commands("ottla", "t", "127.0.0.1:9092", false).contains("produce t\n"));
+        let busy = commands("ottla", "t", "127.0.0.1:39092", false);
+        assert!(busy.contains("up --free-ports") && busy.contains("produce t -b ADDRESS\n"), "{busy}");
+        let kept = commands("ottla", "t", "127.0.0.1:1", true);
+        assert!(kept.ends_with("t -b 127.0.0.1:1 --from-beginning --exit-at-end | grep hello\n"), "{kept}");
+    }
 }

@@ -47,7 +47,6 @@ mod registry;
 mod reset_offsets;
 mod restart;
 mod scripts;
-mod shell;
 mod size;
 mod status;
 mod storage_command;
@@ -64,6 +63,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use env::machine::Machine;
+use local::shell;
 
 use failure::{Failure, Outcome};
 

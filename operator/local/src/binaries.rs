@@ -1,6 +1,7 @@
 //! Finds the programs that run as child processes: in the directory of this program, on the `PATH`, or built into this
 //! program, which acts as the one by whose name it is called.
 
+use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -78,7 +79,8 @@ fn find(
     own: Option<PathBuf>,
     note: &dyn Fn(String),
 ) -> Result<Program, UpError> {
-    let separate = dirs.iter().map(|dir| dir.join(name)).find(|file| file.is_file());
+    let is_program = |file: &PathBuf| file.metadata().is_ok_and(|it| it.is_file() && it.mode() & 0o111 != 0);
+    let separate = dirs.iter().map(|dir| dir.join(name)).find(is_program);
     match (separate, own) {
         // Installing a newer `ottla` alone leaves the other programs of the old release in place.
         (Some(file), Some(own)) if is_of_older_release(&file) => {
@@ -131,7 +133,14 @@ fn version_numbers(text: &str) -> Option<Vec<u32>> {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
     use super::*;
+
+    fn create(dir: &Path, mode: u32) {
+        let file = std::fs::File::create(dir.join("a")).unwrap();
+        file.set_permissions(std::fs::Permissions::from_mode(mode)).unwrap();
+    }
 
     #[test]
     fn the_first_directory_wins_then_the_built_in_program_and_a_missing_one_is_named() {
@@ -140,9 +149,10 @@ mod tests {
         let find =
             |name, own: Option<&str>| find(name, &dirs, own.map(PathBuf::from), &|note| panic!("{note}"));
         assert_eq!(find("a", Some("/ottla")).unwrap(), Program::BuiltIn("/ottla".into(), "a"));
-        std::fs::write(far.path().join("a"), "").unwrap();
+        create(far.path(), 0o755);
+        create(near.path(), 0o644);
         assert_eq!(find("a", Some("/ottla")).unwrap(), Program::Separate(far.path().join("a")));
-        std::fs::write(near.path().join("a"), "").unwrap();
+        create(near.path(), 0o755);
         assert_eq!(find("a", None).unwrap(), Program::Separate(near.path().join("a")));
         assert!(find("b", None).unwrap_err().to_string().contains("'b'"));
     }

@@ -64,7 +64,7 @@ impl ChildProcess {
         let spawn_error = |error: &io::Error| {
             UpError::other(
                 format!("cannot start {}: {error}", program.display()),
-                format!("ls -l {}", program.display()),
+                format!("ls -l {}", crate::shell::path(&program)),
             )
         };
         let stdout = stdout.map_or_else(|| output.try_clone().map(OwnedFd::from), Ok);

@@ -100,7 +100,8 @@ impl LocalCluster {
         }
         let ports = Ports::take(&resources, options.free_ports, held)?;
         let registry_port = registry::take_port(&resources, options.free_ports, held)?;
-        let render_error = |error: String| UpError::other(error, format!("ls -la {}", path.display()));
+        let render_error =
+            |error: String| UpError::other(error, format!("ls -la {}", crate::shell::path(&path)));
         let is = |spec: &NodeSpec, role| spec.roles.contains(&role);
         let controllers = ids.iter().zip(&specs).zip(&ports).zip(&directory_ids);
         let controllers = controllers.filter(|(((_, spec), _), _)| is(spec, NodeRole::Controller));
@@ -374,7 +375,7 @@ async fn format(
     command.arg("--config").arg(&node.properties).args(["--cluster-id", &data_dir.state.cluster_id]);
     let output = command.stdin(Stdio::null()).kill_on_drop(true).output().await;
     let failed = |reason: &str| {
-        let next = format!("ottla storage info --config {}", node.properties.display());
+        let next = format!("ottla storage info --config {}", crate::shell::path(&node.properties));
         UpError::other(format!("cannot format the volume of node {}: {reason}", node.id), next)
     };
     let output = output.map_err(|error| failed(&error.to_string()))?;

@@ -60,7 +60,7 @@ impl DataDir {
     /// It is in use, belongs to another cluster, or contains unrelated files.
     pub(crate) async fn open(env: &Machine, path: &Path, cluster: &str) -> Result<Self, UpError> {
         let path = std::path::absolute(path).map_err(|error| failed("find", path, &error))?;
-        let next = format!("ls -la {}", path.display());
+        let next = format!("ls -la {}", crate::shell::path(&path));
         // Checked before anything is written, so that a directory with unrelated files is left untouched.
         if !Self::is_known(&path)
             && path.exists()
@@ -124,7 +124,10 @@ impl DataDir {
         }
         let text = fs::read_to_string(&file).map_err(|error| failed("read", &file, &error))?;
         let state = read_state(&text).map_err(|reason| {
-            UpError::other(format!("{}: {reason}", file.display()), format!("ls -la {}", path.display()))
+            UpError::other(
+                format!("{}: {reason}", file.display()),
+                format!("ls -la {}", crate::shell::path(&path)),
+            )
         })?;
         Ok(Some(state.cluster))
     }
@@ -150,7 +153,7 @@ impl DataDir {
                 list(&known),
                 list(&desired)
             );
-            return Err(UpError::other(message, format!("ls -la {}", self.path.display())));
+            return Err(UpError::other(message, format!("ls -la {}", crate::shell::path(&self.path))));
         }
         let generate = |_: &NodeId| Uuid::from_random(|| env.random_u64()).to_string();
         let ids = nodes
@@ -173,7 +176,7 @@ impl DataDir {
                 node.volume().display(),
                 self.path.display()
             );
-            return Err(UpError::other(message, format!("ls -la {}", node.path.display())));
+            return Err(UpError::other(message, format!("ls -la {}", crate::shell::path(&node.path))));
         }
         fs::create_dir_all(&node.path).map_err(|error| failed("create", &node.path, &error))?;
         Ok(node)
@@ -310,7 +313,7 @@ fn is_empty(path: &Path) -> io::Result<bool> {
 fn failed(what: &str, path: &Path, error: &io::Error) -> UpError {
     UpError::other(
         format!("cannot {what} {}: {error}", path.display()),
-        format!("ls -lad {}", path.display()),
+        format!("ls -lad {}", crate::shell::path(&path)),
     )
 }
 

@@ -31,7 +31,7 @@ pub(crate) fn data_dirs(given: Option<&Path>, names: &[&str]) -> Result<Vec<Path
         .is_ok_and(|mut entries| entries.any(|entry| entry.is_ok_and(|entry| entry.file_name() != CLUSTERS)));
     if has_other_files && !has_own && !has_nested {
         let message = format!("{} has files, but no cluster's data: name another --data-dir", dir.display());
-        return Err(UpError::other(message, format!("ls -la {}", dir.display())));
+        return Err(UpError::other(message, format!("ls -la {}", crate::shell::path(&dir))));
     }
     let owner = DataDir::cluster_name(dir)?;
     Ok(names

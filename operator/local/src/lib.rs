@@ -20,6 +20,7 @@ mod ports;
 mod registry;
 mod resources;
 mod security;
+pub mod shell;
 mod signals;
 mod topics;
 mod up;

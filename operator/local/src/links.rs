@@ -172,7 +172,7 @@ impl Link {
                 self.resource.name,
                 cluster.name()
             );
-            UpError::other(message, format!("ls -laR {}", cluster.path.join("users").display()))
+            UpError::other(message, format!("ls -laR {}", crate::shell::path(&cluster.path.join("users"))))
         })
     }
 

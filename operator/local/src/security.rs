@@ -216,7 +216,7 @@ fn ca(dir: &Path, role: CaRole, cluster: &KafkaCluster, now: Timestamp) -> Resul
             "{} holds no usable CA: {reason}: restore the file, or remove it to create a new CA",
             path.display()
         );
-        UpError::other(message, format!("ls -la {}", dir.display()))
+        UpError::other(message, format!("ls -la {}", crate::shell::path(&dir)))
     };
     let stored = match fs::read(&path) {
         Ok(bytes) => {
@@ -275,7 +275,7 @@ pub(crate) fn failed(action: &str, path: &Path, error: &dyn std::fmt::Display) -
     let dir = path.parent().unwrap_or(path);
     UpError::other(
         format!("cannot {action} {}: {error}", path.display()),
-        format!("ls -la {}", dir.display()),
+        format!("ls -la {}", crate::shell::path(&dir)),
     )
 }
 

@@ -50,7 +50,10 @@ impl Worker {
     ) -> Result<(), UpError> {
         while !probe(self.http) {
             if let Some(exit) = env::timeout(env, POLL_INTERVAL, self.process.wait_for_exit()).await {
-                return Err(UpError::other(self.exited(&exit), format!("less {}", self.log.display())));
+                return Err(UpError::other(
+                    self.exited(&exit),
+                    format!("less {}", crate::shell::path(&self.log)),
+                ));
             }
             if env.now() >= deadline {
                 return Err(UpError::Timeout(format!("{} did not start in time", self.label)));

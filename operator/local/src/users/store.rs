@@ -159,6 +159,6 @@ fn write(path: &Path, bytes: &[u8]) -> Result<(), UpError> {
 }
 
 fn failed(action: &str, path: &Path, error: &io::Error) -> UpError {
-    let directory = path.parent().unwrap_or(path).display();
+    let directory = crate::shell::path(path.parent().unwrap_or(path));
     UpError::other(format!("cannot {action} {}: {error}", path.display()), format!("ls -la {directory}"))
 }

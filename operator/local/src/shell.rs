@@ -26,8 +26,8 @@ pub fn join<T: AsRef<str>>(words: impl IntoIterator<Item = T>) -> String {
 }
 
 /// A path as one word.
-pub fn path(path: &std::path::Path) -> String {
-    quote(&path.to_string_lossy())
+pub fn path(path: &(impl AsRef<std::path::Path> + ?Sized)) -> String {
+    quote(&path.as_ref().to_string_lossy())
 }
 
 #[cfg(test)]
