@@ -93,7 +93,7 @@ pub struct Stage {
     name: &'static str,
     /// Whether `cargo verify` runs it when no stage is named.
     is_in_gate: bool,
-    /// How long it usually takes on two cores with warm caches. This is information, not a limit.
+    /// How long it took on two cores. This is information, not a limit.
     seconds: u64,
     about: &'static str,
     needs: &'static [Need],
@@ -142,7 +142,7 @@ pub fn verify(context: &Context, stages: &[&Stage]) -> bool {
     let mut sum = Tally::default();
     let (mut failed, mut not_run, mut times) = (Vec::new(), Vec::new(), Vec::new());
     for stage in stages {
-        println!("\n== {} ({}; usually {} s)", stage.name, stage.about, stage.seconds);
+        println!("\n== {} ({}; about {} s)", stage.name, stage.about, stage.seconds);
         let started = Instant::now();
         let missing: Vec<String> = stage.needs.iter().flat_map(|need| need.missing()).collect();
         let missing = missing.join("; ");
