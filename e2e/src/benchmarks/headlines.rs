@@ -2,7 +2,7 @@
 
 use anyhow::{Result, bail};
 
-use super::{events, logs, replication};
+use super::{logs, replication};
 
 pub struct Headline {
     pub label: &'static str,
@@ -10,15 +10,10 @@ pub struct Headline {
     pub metric: &'static str,
 }
 
-pub const HEADLINES: [Headline; 5] = [
+pub const HEADLINES: [Headline; 4] = [
     Headline { label: "Produce throughput of three brokers with TLS", case: "17c", metric: "throughput" },
     Headline { label: "Their CPU time per GB", case: "17c", metric: replication::CPU },
     Headline { label: "Their peak memory, each", case: "17c", metric: replication::MEMORY },
-    Headline {
-        label: "p99 latency from producer to consumer, one broker",
-        case: "14",
-        metric: events::END_TO_END[2],
-    },
     Headline { label: "Restart after `kill -9`, with 2 GB to recover", case: "21a", metric: logs::TIME },
 ];
 
@@ -39,7 +34,7 @@ mod tests {
 
     #[test]
     fn each_headline_replaces_one_row_of_the_readme() {
-        let readme = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../README.md")).unwrap();
+        let readme = std::fs::read_to_string("../README.md").unwrap();
         for headline in HEADLINES {
             let new = headline.set(&readme, ["1 s", "2 s"].map(str::to_owned)).unwrap();
             let changed: Vec<_> = new.lines().zip(readme.lines()).filter(|(new, old)| new != old).collect();

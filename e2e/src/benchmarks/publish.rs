@@ -89,18 +89,21 @@ mod tests {
         fs::create_dir_all(&docs).unwrap();
         fs::write(
             docs.join("benchmarks.md"),
-            format!("{kept}<!-- case 14 -->\nstale\n<!-- end of case 14 -->\n"),
+            format!("{kept}<!-- case 21a -->\nstale\n<!-- end of case 21a -->\n<!-- case 14 -->\nstale\n<!-- end of case 14 -->\n"),
         )
         .unwrap();
         fs::write(&readme, format!("| {} | old | old |\n", HEADLINES[3].label)).unwrap();
-        let case = parts::select(&["latency".to_owned()]).unwrap()[0];
+        let [case, recovery] =
+            ["latency", HEADLINES[3].case].map(|name| parts::select(&[name.to_owned()]).unwrap()[0]);
         for (divisor, headline) in [(4, "| old | old |"), (1, "| 2.00 ms | 20.0 ms |")] {
-            let mut report = Report::new(Scale { rounds: None, divisor });
-            for metric in events::END_TO_END.map(|name| Metric { name, unit: "ms" }) {
-                report.add(case, metric, Kind::Ottla, 2.0);
-                report.add(case, metric, Kind::Kafka, 20.0);
+            let mut report = Report::new(Scale { rounds: Some(3), divisor });
+            for (case, names) in [(recovery, &[HEADLINES[3].metric][..]), (case, &events::END_TO_END)] {
+                for metric in names.iter().map(|name| Metric { name, unit: "ms" }) {
+                    report.add(case, metric, Kind::Ottla, 2.0);
+                    report.add(case, metric, Kind::Kafka, 20.0);
+                }
+                write_to(root.path(), &report, case, "2 cores").unwrap();
             }
-            write_to(root.path(), &report, case, "2 cores").unwrap();
             assert!(fs::read_to_string(&readme).unwrap().contains(headline));
         }
         let new = fs::read_to_string(docs.join("benchmarks.md")).unwrap();

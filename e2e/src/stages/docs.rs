@@ -2,6 +2,8 @@
 //!
 //! Only inline links are read, and URLs are not followed.
 
+mod manifests;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -31,6 +33,12 @@ pub fn run(context: &Context) -> Result<Tally> {
             );
         }
         if is_markdown(file) {
+            for (example, block) in manifests::shown(&text) {
+                checks.check(
+                    format_args!("{name} shows {example}"),
+                    manifests::check(&root.join(example), block),
+                );
+            }
             for target in links(&text) {
                 let found = resolve(file, target).map(|path| linked.extend((path != *file).then_some(path)));
                 checks.check(format_args!("{name} links to {target}"), found);
