@@ -14,6 +14,7 @@ use super::context::Context;
 use super::port::Port;
 use super::probe::Probe;
 use super::process::{self, Output, Process};
+use super::programs::Build;
 use super::usage::{self, Cpu, Memory};
 
 /// How long a broker may take to start before a check fails (never a performance figure).
@@ -206,6 +207,10 @@ impl Volume {
         let mut command = match kind {
             Kind::Kafka => {
                 let mut java = context.kafka()?.java(1024);
+                // A test is too short for the second compiler to pay off. Benchmarks do not use this build.
+                if context.build() == Build::Dev {
+                    java.arg("-XX:TieredStopAtLevel=1");
+                }
                 java.args(&self.java_options).arg("kafka.Kafka");
                 java
             }

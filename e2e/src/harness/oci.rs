@@ -55,7 +55,9 @@ impl Image<'_> {
     /// Like [`Image::write`], for programs of an architecture that is given by its OCI name.
     pub fn write_for(&self, architecture: &str, to: &Path) -> Result<Written> {
         let layer = self.layer()?;
-        let compressed = gzip(&layer)?;
+        // Only test images have libraries. They are large, and used once.
+        let level = if self.libraries.is_empty() { Compression::default() } else { Compression::fast() };
+        let compressed = gzip(&layer, level)?;
         let labels: serde_json::Map<String, Value> = self
             .labels
             .iter()
@@ -124,8 +126,8 @@ impl Image<'_> {
 }
 
 /// Compresses without a name or time in the header.
-pub fn gzip(bytes: &[u8]) -> Result<Vec<u8>> {
-    let mut encoder = GzBuilder::new().write(Vec::new(), Compression::default());
+pub fn gzip(bytes: &[u8], level: Compression) -> Result<Vec<u8>> {
+    let mut encoder = GzBuilder::new().write(Vec::new(), level);
     encoder.write_all(bytes)?;
     Ok(encoder.finish()?)
 }

@@ -4,11 +4,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
+use flate2::Compression;
 
 use super::{image, tag};
 use crate::harness::archive::Archive;
 use crate::harness::context::Context;
 use crate::harness::oci::{gzip, sha256};
+use crate::harness::programs::Build;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const ARCH: &str = std::env::consts::ARCH;
@@ -70,7 +72,8 @@ fn write_tarball(context: &Context, to: &Path) -> Result<()> {
     }
     crate::harness::scripts::link_names()
         .try_for_each(|link| archive.link(&format!("{dir}/{link}"), "ottla"))?;
-    write_file(to, &gzip(&archive.finish())?)
+    let level = if context.build() == Build::Dev { Compression::fast() } else { Compression::default() };
+    write_file(to, &gzip(&archive.finish(), level)?)
 }
 
 /// Writes the chart into `dir` in the format of `helm package`, so that a release needs no Helm. It installs the image
@@ -84,7 +87,7 @@ pub fn package_chart(context: &Context, tag: &str, dir: &Path) -> Result<PathBuf
     archive.add(CHART_METADATA, 0o644, serde_yaml::to_string(&metadata)?.as_bytes())?;
     add_directory(&mut archive, &chart, "ottla")?;
     let to = dir.join(format!("ottla-{version}.tgz"));
-    write_file(&to, &gzip(&archive.finish())?)?;
+    write_file(&to, &gzip(&archive.finish(), Compression::default())?)?;
     Ok(to)
 }
 

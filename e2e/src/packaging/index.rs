@@ -251,7 +251,7 @@ mod tests {
         let merged = merge(&[amd.clone(), arm.clone()], None, &one).unwrap();
         assert_eq!(merged.platforms, ["linux/amd64", "linux/arm64"]);
         assert_eq!(merged.reference, "example.com/ottla:1");
-        fs::write(&arm, gzip(&fs::read(&arm).unwrap()).unwrap()).unwrap();
+        fs::write(&arm, gzip(&fs::read(&arm).unwrap(), flate2::Compression::fast()).unwrap()).unwrap();
         merge(&[arm, amd], None, &other).unwrap();
         assert!(fs::read(&one).unwrap() == fs::read(&other).unwrap());
         assert_eq!(merge(&[one, risc], None, &other).unwrap().platforms.len(), 3);

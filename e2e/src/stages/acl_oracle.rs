@@ -94,9 +94,7 @@ impl Node {
         for (name, _) in LISTENERS {
             listeners.enable_passwords(name, users);
         }
-        let mut volume = Volume::new(context, &[])?;
-        // The run is too short for the second compiler to pay off.
-        volume.add_java_option("-XX:TieredStopAtLevel=1");
+        let volume = Volume::new(context, &[])?;
         listeners.configure(&volume, &[&SETTINGS[..], &AUTHORIZER].concat())?;
         volume.format(context, kind)?.success("storage format")?;
         Node::start(context, kind, (volume, listeners))
