@@ -101,6 +101,13 @@ fn gzip_members_and_zstd_frames_may_be_concatenated() {
     }
 }
 
+/// Released versions accept them, so stored batches may have them.
+#[test]
+fn zstd_frames_of_version_0_7_are_read() {
+    let frame = [&[0x27, 0xb5, 0x2f, 0xfd, 0, 0, 0x40, 0, 5][..], b"hello", &[0xc0, 0, 0]].concat();
+    assert_eq!(Compression::Zstd.decompress(&frame, 5), Ok(b"hello".to_vec()));
+}
+
 #[test]
 fn lz4_frames_are_those_of_kafkas_client() {
     let frame = Compression::Lz4.compress(b"hello", None);
