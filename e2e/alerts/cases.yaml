@@ -235,6 +235,17 @@ KafkaCorruptSegments:
   series:
     'ottla_log_corrupt_segments{$broker0}': 1x3 0x12
 
+KafkaCompactionOverdue:
+- name: no pass completes
+  at: 16m
+  fires: '$pod0'
+  series:
+    'ottla_log_compaction_overdue_seconds{$broker0}': 3660+60x16
+- name: a long pass completes
+  at: 16m
+  series:
+    'ottla_log_compaction_overdue_seconds{$broker0}': 3660+60x9 0+60x6
+
 TooLargeConsumerGroupLag:
 - name: the group has stopped, and its coordinator is not the leader
   at: 17m

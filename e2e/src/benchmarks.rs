@@ -14,6 +14,7 @@ mod isolation;
 mod load;
 mod logs;
 mod mirror;
+mod nearest_replica;
 mod offsets;
 mod page;
 mod partitions;

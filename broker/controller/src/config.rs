@@ -16,15 +16,18 @@ mod support;
 mod tables;
 mod topic_rules;
 
-pub use broker_rules::is_security_key;
 pub(crate) use broker_rules::validate_broker_change;
+pub use broker_rules::{connection_overrides, is_security_key};
 pub use effective::{ConfigEntry, ConfigSource, EffectiveConfig, NodeConfigs, Synonym};
 pub use group_limits::validate_group_configs;
 pub use key::{ConfigDefault, ConfigKey, InvalidValue, UpdateMode, Valid};
 pub use model::{ConfigType, ConfigValue};
-pub use support::{applies_at_run_time, group_key_has_effect, has_effect, topic_key_has_effect};
+pub use support::{
+    applies_at_run_time, applies_per_listener, documentation, group_key_has_effect, has_effect, is_ignored,
+    topic_key_has_effect,
+};
 pub use tables::{BROKER_SECURITY_KEYS, broker_keys, client_metrics_keys, group_keys, topic_keys};
-pub use topic_rules::{validate_topic_configs, validate_topic_default};
+pub use topic_rules::{tiered_topics, validate_topic_configs, validate_topic_default};
 
 /// A topic's key by name.
 pub fn topic_key(name: &str) -> Option<&'static ConfigKey> {

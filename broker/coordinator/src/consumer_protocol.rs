@@ -10,12 +10,15 @@ use wire::{ConsumerProtocolAssignment, ConsumerProtocolSubscription, DecodeError
 /// The protocol type of consumers, as opposed to Connect's workers and others.
 pub(crate) const PROTOCOL_TYPE: &str = "consumer";
 
+/// Enough for any list of distinct topics: a name of three letters decodes to less than six times its size.
+const LIMITS: Limits = Limits { factor: 6, ..Limits::REQUEST };
+
 /// The topics in a subscription. Every version starts like version 0, so unknown versions decode too.
 ///
 /// # Errors
 /// If the bytes are not a subscription.
 pub(crate) fn subscribed_topics(subscription: Bytes) -> Result<BTreeSet<Arc<str>>, DecodeError> {
-    let mut decoder = Decoder::new(subscription, Limits::REQUEST);
+    let mut decoder = Decoder::new(subscription, LIMITS);
     let _version = decoder.i16()?;
     let topics = decoder.array(false, |d| d.string(false))?;
     Ok(topics.into_iter().map(Arc::from).collect())
@@ -41,7 +44,7 @@ pub(crate) fn encode_assignment(assigned_partitions: Vec<TopicPartition>, subscr
 
 /// A newer version only appends fields, so it is read as the newest known one.
 fn decode<M: Message>(bytes: Bytes) -> Result<M, DecodeError> {
-    let mut decoder = Decoder::new(bytes, Limits::REQUEST);
+    let mut decoder = Decoder::new(bytes, LIMITS);
     let version = decoder.i16()?.min(*M::VERSIONS.end());
     M::decode(&mut decoder, version)
 }

@@ -62,6 +62,16 @@ pub trait Disk: Clone + Send + Sync + 'static {
         0
     }
 
+    /// Whether the simulator pretends that a stuck inline call holds the lock of the log in `dir`. It has only one thread,
+    /// so no lock is ever found held there. Always false in production.
+    fn simulates_stall(&self, _dir: &Path) -> bool {
+        false
+    }
+
+    /// Tells the simulator that this task has blocked on the lock of the log in `dir`. During a
+    /// [stall](Disk::simulates_stall), the task does not run again. Does nothing in production.
+    fn simulate_blocking(&self, _dir: &Path) {}
+
     /// The entries of a directory, sorted by name.
     fn list(&self, dir: &Path) -> impl Future<Output = io::Result<Vec<DirEntry>>> + Send;
 
@@ -102,6 +112,9 @@ pub trait File: Send + Sync + 'static {
 
     /// The wall-clock time of the last modification. Inline.
     fn modified(&self) -> io::Result<TimestampMs>;
+
+    /// Sets the time of the last modification. Inline.
+    fn set_modified(&self, time: TimestampMs) -> io::Result<()>;
 
     /// Writes all of `buffers` at `position`, growing the file as needed. Inline. After an error any prefix may have
     /// been written.

@@ -1,7 +1,7 @@
 //! The network: streams of bytes between nodes.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
@@ -18,6 +18,11 @@ pub trait Net<F>: Clone + Send + Sync + 'static {
 
     /// Connects to `host` and `port`; the caller sets the time limit.
     fn connect(&self, host: &str, port: u16) -> impl Future<Output = io::Result<Self::Conn>> + Send;
+
+    /// The IP addresses of `host`. Without DNS, it must be an address itself.
+    fn resolve(&self, host: &str) -> impl Future<Output = io::Result<Vec<IpAddr>>> + Send {
+        std::future::ready(host.parse().map(|address| vec![address]).map_err(io::Error::other))
+    }
 }
 
 /// A listening socket.

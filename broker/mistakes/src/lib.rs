@@ -93,6 +93,8 @@ mistakes! {
         AnotherLeadersCommitConfirms
     }
     Replication {
+        /// A throttled fetch waits for its whole maximum wait time, even if the throttle ends earlier.
+        ThrottledFetchSleepsOn
         /// A record is committed once the fastest in-sync replica has it, not the slowest.
         FastestReplicaCommits
         /// Records sent to a follower count as replicated before the follower confirms them.
@@ -131,6 +133,8 @@ mistakes! {
         FollowersQueueBehindProducers
     }
     Storage {
+        /// Retention deletes the segments that the log cleaner is reading, which aborts its pass.
+        RetentionAbortsTheCleaner
         /// Recovery accepts a batch with a wrong checksum.
         RecoveryChecksNoChecksums
         /// Recovery does not rebuild the producer state from the log.
@@ -236,6 +240,10 @@ mistakes! {
         EligibilityOutlivesItsMinIsr
         /// A metadata snapshot omits which producer ids were allocated.
         SnapshotForgetsProducerIds
+        /// A broker waits for the lock of a stalled partition before it applies further metadata.
+        MetadataWaitsForAStalledPartition
+        /// The active controller responds only once its own broker has opened and removed the logs of earlier decisions.
+        ControllerWaitsForItsBroker
     }
     Transactions {
         /// A transaction that exceeds its timeout is committed instead of aborted.

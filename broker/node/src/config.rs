@@ -1,5 +1,6 @@
 //! A node's static configuration, as plain values. `server` reads it from `server.properties`.
 
+mod dynamic;
 mod logging;
 mod memory;
 mod peer_domain;
@@ -12,6 +13,7 @@ use std::time::Duration;
 use model::NodeId;
 pub use peer_domain::PeerDomain;
 
+pub(crate) use self::dynamic::DynamicConfig;
 pub use self::logging::Loggers;
 pub use self::memory::MemoryConfig;
 pub use self::security::{ListenerSecurity, QuotaWindows, SecurityConfig};
@@ -109,6 +111,20 @@ pub struct ClusterConfig {
     pub broker_heartbeat_interval: Duration,
     /// How long a follower may lag before it is removed from the ISR.
     pub replica_lag_max: Duration,
+    /// `replica.fetch.wait.max.ms`: how long a leader may wait for new records.
+    pub replica_fetch_wait_max: Duration,
+    /// `replica.fetch.min.bytes`.
+    pub replica_fetch_bytes_min: i32,
+    /// `replica.fetch.backoff.ms`: how long a follower waits after a failure.
+    pub replica_fetch_backoff: Duration,
+    /// `replica.socket.timeout.ms`, which exceeds the wait for records.
+    pub replica_fetch_timeout: Duration,
+    /// `socket.connection.setup.timeout.ms`, for connections to brokers.
+    pub connect_timeout: Duration,
+    /// `controller.quorum.request.timeout.ms`, which exceeds the wait of the quorum's fetches.
+    pub quorum_request_timeout: Duration,
+    /// `controlled.shutdown.enable`.
+    pub has_controlled_shutdown: bool,
 }
 
 impl Default for ClusterConfig {
@@ -120,6 +136,13 @@ impl Default for ClusterConfig {
             broker_session_timeout: Duration::from_secs(9),
             broker_heartbeat_interval: Duration::from_secs(2),
             replica_lag_max: Duration::from_secs(30),
+            replica_fetch_wait_max: Duration::from_millis(500),
+            replica_fetch_bytes_min: 1,
+            replica_fetch_backoff: Duration::from_secs(1),
+            replica_fetch_timeout: Duration::from_secs(30),
+            connect_timeout: Duration::from_secs(10),
+            quorum_request_timeout: Duration::from_secs(2),
+            has_controlled_shutdown: true,
         }
     }
 }
@@ -168,6 +191,12 @@ pub struct NodeConfig {
     pub offsets_topic_replication_factor: i16,
     /// `offsets.topic.segment.bytes`.
     pub offsets_topic_segment_bytes: i32,
+    /// `offsets.topic.compression.codec`.
+    pub offsets_topic_compression: records::Compression,
+    /// `offsets.commit.timeout.ms`: how long the in-sync replicas may take to fetch a group coordinator's records.
+    pub offsets_commit_timeout: Duration,
+    /// `max.request.partition.size.limit`: the most partitions in a DescribeTopicPartitions response.
+    pub described_partition_count_max: usize,
     /// Group and offset settings.
     pub groups: coordinator::GroupCoordinatorConfig,
     /// Transaction settings.
@@ -185,6 +214,8 @@ pub struct NodeConfig {
     pub log_file_count_max: usize,
     /// `max.connections`, over all listeners.
     pub connection_count_max: usize,
+    /// The file descriptors for connections, which a dynamic `max.connections` cannot exceed.
+    pub socket_count_max: usize,
     /// `max.connections.per.ip`.
     pub connection_count_per_ip_max: usize,
     /// `connections.max.idle.ms`.
@@ -193,6 +224,8 @@ pub struct NodeConfig {
     pub request_timeout: Duration,
     /// `log.retention.check.interval.ms`.
     pub retention_check_interval: Duration,
+    /// `log.initial.task.delay.ms`, if it is set: the time until the first retention check.
+    pub first_retention_delay: Option<Duration>,
     /// `ottla.log.check.max.bytes.per.second`: the rate at which segments from before the last start are scrubbed; 0
     /// disables scrubbing.
     pub scrub_bytes_per_second: u64,
@@ -220,6 +253,8 @@ pub struct NodeConfig {
     pub metadata_retention: quorum::RetentionPolicy,
     /// `metadata.log.segment.bytes`.
     pub metadata_segment_bytes: u32,
+    /// `metadata.log.segment.ms`.
+    pub metadata_segment_ms: i64,
     /// `metadata.max.idle.interval.ms`: the idle time after which the active controller writes a no-op record.
     pub metadata_idle_max: Option<Duration>,
     /// `controller.quorum.voters`: the voters when the directory was formatted for static voters.
@@ -270,6 +305,9 @@ impl NodeConfig {
             offsets_topic_partition_count: 50,
             offsets_topic_replication_factor: 3,
             offsets_topic_segment_bytes: 100 << 20,
+            offsets_topic_compression: records::Compression::None,
+            offsets_commit_timeout: 5 * second,
+            described_partition_count_max: 2000,
             groups: coordinator::GroupCoordinatorConfig::default(),
             transactions: transactions::TransactionConfig::default(),
             request_bytes_max: 100 << 20,
@@ -278,10 +316,12 @@ impl NodeConfig {
             fetch_session_slots: 1000,
             log_file_count_max: LOG_FILE_COUNT_MAX_DEFAULT,
             connection_count_max: i32::MAX as usize,
+            socket_count_max: usize::MAX,
             connection_count_per_ip_max: i32::MAX as usize,
             connection_idle_max: 10 * minute,
             request_timeout: 30 * second,
             retention_check_interval: 5 * minute,
+            first_retention_delay: None,
             scrub_bytes_per_second: 10 << 20,
             produce_validation: storage::ProduceValidation::default(),
             cleaner: Some(storage::CleanerConfig::default()),
@@ -295,6 +335,7 @@ impl NodeConfig {
             metadata_snapshot: quorum::SnapshotPolicy::default(),
             metadata_retention: quorum::RetentionPolicy::default(),
             metadata_segment_bytes: 1 << 30,
+            metadata_segment_ms: storage::LogConfig::default().segment_ms,
             metadata_idle_max: Some(second / 2),
             static_voters: BTreeMap::from([(node_id, ControllerAddress::default())]),
             bootstrap_controllers: Vec::new(),
@@ -315,7 +356,7 @@ impl NodeConfig {
     pub fn budget_file_descriptors(&mut self, handle_count_max: usize) {
         let shared = handle_count_max.saturating_sub(OTHER_HANDLE_COUNT);
         self.log_file_count_max = self.log_file_count_max.min(shared / 2).max(1);
-        self.connection_count_max =
-            self.connection_count_max.min(shared.saturating_sub(self.log_file_count_max)).max(1);
+        self.socket_count_max = shared.saturating_sub(self.log_file_count_max).max(1);
+        self.connection_count_max = self.connection_count_max.clamp(1, self.socket_count_max);
     }
 }

@@ -1,6 +1,7 @@
 //! The context that all parts of a node share: the environment, the configuration, the node's identity and its tasks.
 
 mod stall_lock;
+mod turn;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -12,15 +13,18 @@ use image::MetadataImage;
 use model::{BrokerEpoch, Uuid};
 use tokio::sync::{Notify, oneshot, watch};
 
-use crate::config::NodeConfig;
+use crate::config::{DynamicConfig, NodeConfig};
 use crate::metrics::Metrics;
 
 pub(crate) use stall_lock::{STALL_CHECK_INTERVAL, StallLock};
+pub(crate) use turn::Turn;
 
 /// The state of a node that belongs to no single part. It refers to none of them.
 pub(crate) struct NodeContext<E: Env> {
     pub(crate) env: E,
     pub(crate) config: NodeConfig,
+    /// The keys that can change at run time.
+    pub(crate) dynamic: watch::Sender<DynamicConfig>,
     pub(crate) metrics: Arc<Metrics>,
     /// Distinguishes this process from earlier ones with the same node id.
     pub(crate) incarnation_id: Uuid,
@@ -37,6 +41,7 @@ impl<E: Env> NodeContext<E> {
     pub(crate) fn new(env: E, config: NodeConfig, cluster_id: String) -> Self {
         Self {
             incarnation_id: Uuid::from_random(|| env.random_u64()),
+            dynamic: watch::Sender::new(DynamicConfig::new(&config, &MetadataImage::default())),
             env,
             config,
             metrics: Arc::default(),
@@ -104,6 +109,17 @@ impl<E: Env> NodeContext<E> {
     /// Spawns a task that is cancelled when the node stops.
     pub(crate) fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
         self.spawn_on(&self.env, name, task);
+    }
+
+    /// Like [`NodeContext::spawn`], and returns a future of the task's output. The task goes on if that is dropped.
+    pub(crate) fn spawn_with_output<T: Send + 'static, F: Future<Output = T> + Send + 'static>(
+        &self,
+        name: &'static str,
+        task: F,
+    ) -> impl Future<Output = T> + use<E, T, F> {
+        let (sender, ended) = oneshot::channel();
+        self.spawn(name, async move { drop(sender.send(task.await)) });
+        output_of(ended)
     }
 
     /// Like [`NodeContext::spawn`], on the threads that are [reserved](Env::reserved) for the quorum and heartbeats. The
@@ -176,9 +192,13 @@ pub(crate) async fn spawn_detached<E: Env, T: Send + 'static>(
         // The caller may have been cancelled.
         let _ = sender.send(work.await);
     });
+    output_of(ended).await
+}
+
+async fn output_of<T>(ended: oneshot::Receiver<T>) -> T {
     match ended.await {
         Ok(output) => output,
-        // The process is exiting.
+        // The node is stopping.
         Err(_) => std::future::pending().await,
     }
 }

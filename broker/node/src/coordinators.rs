@@ -51,13 +51,17 @@ impl<E: Env> Coordinators<E> {
 }
 
 impl<E: Env> LeadershipListener<E> for Coordinators<E> {
+    fn may_lead(&self, partition: &Partition<E>) -> bool {
+        !self.groups.runtime.is_unloading(partition) && !self.transactions.runtime.is_unloading(partition)
+    }
+
     fn on_elected(&self, partition: &Arc<Partition<E>>) {
         self.groups.on_elected(partition);
         self.transactions.runtime.on_elected(partition, |_| std::future::ready(()));
     }
 
-    async fn on_resigned(&self, partition: &Partition<E>) {
-        self.groups.runtime.on_resigned(partition).await;
-        self.transactions.runtime.on_resigned(partition).await;
+    fn on_resigned(&self, partition: &Partition<E>) {
+        self.groups.runtime.on_resigned(partition);
+        self.transactions.runtime.on_resigned(partition);
     }
 }

@@ -9,6 +9,7 @@
 
 mod assemble;
 mod bootstrap;
+mod config_remarks;
 mod observe;
 mod publisher;
 mod registration;
@@ -34,7 +35,7 @@ use crate::network::{BoundListener, ListenerOf, SocketServer, env_of_listener};
 use crate::raft::{
     ControllerChannel, MetadataCache, MetadataLog, MetadataLogError, OpenMetadataLog, RecordError,
 };
-use crate::replicas::Logs;
+use crate::replicas::{Assigner, Logs};
 use registration::Membership;
 
 pub use observe::{ClusterView, LogDirView, NodeView, PartitionView};
@@ -66,6 +67,14 @@ pub enum StartError {
          share consumers, and run: kafka-features --bootstrap-server HOST:PORT downgrade --feature share.version=0"
     )]
     ShareGroupsInUse,
+    /// The node would announce its first local offsets, and Apache Kafka would delete the tiered records before them.
+    #[error(
+        "Ottla does not support tiered storage, and serving these topics with remote.storage.enable=true could delete \
+         their remote records: {}. Start Apache Kafka on this node again, and copy the cluster with a mirror link; see \
+         docs/migrate/with-a-link.md",
+        some_of(.0)
+    )]
+    TieredTopics(Vec<String>),
     /// The metadata cannot be opened.
     #[error("metadata: {0}")]
     Metadata(#[from] MetadataLogError),
@@ -86,6 +95,14 @@ pub enum StartError {
     /// Something failed while logs were opened.
     #[error("{0}")]
     Failed(String),
+}
+
+/// The first names of a list, for one line.
+fn some_of(names: &[String]) -> String {
+    match names.split_at(names.len().min(10)) {
+        (all, []) => all.join(", "),
+        (first, others) => format!("{} and {} more", first.join(", "), others.len()),
+    }
 }
 
 /// A metadata record could not be written during startup.
@@ -111,6 +128,7 @@ pub struct Node<E: Env> {
     logs: Arc<Logs<E>>,
     /// `None` on a controller-only node.
     broker: Option<BrokerParts<E>>,
+    assigner: Option<Arc<Assigner<E>>>,
     server: Arc<SocketServer<E>>,
     membership: Arc<Membership<E>>,
 }
@@ -155,6 +173,7 @@ impl<E: Env> Node<E> {
         let (previous_epoch, is_clean) = (shutdown_state.previous_epoch, shutdown_state.is_clean);
         node.context.env.spawn("metadata", publisher.run(Arc::clone(&node.raft), shutdown_state));
         node.logs.start_measuring();
+        node.server.start();
         // Controllers must reach each other before they can elect a leader.
         let of_controllers = |socket: &(_, BoundListener)| socket.1.role == ListenerRole::Controller;
         let (controllers, brokers): (Vec<_>, Vec<_>) = sockets.into_iter().partition(of_controllers);
@@ -190,6 +209,11 @@ impl<E: Env> Node<E> {
             env.sleep(Duration::from_micros(env.random_u64() % 20_000)).await;
         }
         self.raft.caught_up().await;
+        self.logs.unopened.idle().await;
+        let tiered = controller::config::tiered_topics(&self.context.configs(&self.metadata.image()));
+        if !tiered.is_empty() {
+            return Err(StartError::TieredTopics(tiered));
+        }
         // The cluster that this node joins may have other feature levels than its own log had.
         check_finalized_features(&self.metadata.image())?;
         if controller::would_strand_share_groups(&self.metadata.image(), self.context.config.node_id) {
@@ -212,15 +236,13 @@ impl<E: Env> Node<E> {
         broker.replicas.start();
         broker.coordinators.start();
         self.context.spawn_reserved("heartbeat", Arc::clone(&self.membership).heartbeat_loop());
-        self.context.spawn_periodic(
-            "retry",
-            RETRY_INTERVAL,
-            &Arc::new(broker.clone()),
-            |broker| async move {
-                broker.replicas.retry_unopened(&*broker.coordinators).await;
-                broker.replicas.truncations.retry().await;
-            },
-        );
+        self.context.spawn_periodic("retry", RETRY_INTERVAL, &broker.replicas, |replicas| async move {
+            replicas.truncations.retry().await;
+        });
+        if let Some(assigner) = &self.assigner {
+            self.context.spawn("assign", Arc::clone(assigner).catch_up());
+            self.context.spawn_periodic("retry", RETRY_INTERVAL, assigner, Assigner::retry_unopened);
+        }
     }
 
     /// Completes, with the reason, when the node cannot continue and must be stopped.
@@ -289,6 +311,7 @@ fn voter_endpoints(listeners: &[BoundListener]) -> Vec<VoterEndpoint> {
 fn metadata_log_config(config: &NodeConfig) -> LogConfig {
     LogConfig {
         segment_bytes: config.metadata_segment_bytes,
+        segment_ms: config.metadata_segment_ms,
         // Only snapshots allow segments to be deleted.
         retention_ms: None,
         retention_bytes: None,

@@ -2,6 +2,7 @@
 //!
 //! This layer knows nothing of leaders and followers. It reaches each log through its [`LogOwner`].
 
+mod changes;
 mod checkpoints;
 mod cleaner;
 mod close;
@@ -13,6 +14,7 @@ mod housekeeping;
 mod open;
 mod relocation;
 mod remove;
+mod retention;
 mod scrub;
 mod shutdown_state;
 mod space;
@@ -34,12 +36,14 @@ use flusher::Flusher;
 use table::LogTable;
 use unopened::Unopened;
 
+pub(crate) use changes::{ChangeEntry, ChangedLogs};
 pub(crate) use directories::{Directory, LogDirs, LogPlacement, lock_directories};
 pub(crate) use failure::{CorruptSegment, DiskFailures};
 pub(crate) use open::{Opening, create_files, create_files_with};
+pub(crate) use remove::Retired;
 pub(crate) use shutdown_state::ShutdownState;
 pub(crate) use space::prepare_space;
-pub(crate) use stalls::{STALLED_CALL_COUNT_MAX, is_directory_stalled};
+pub(crate) use stalls::{STALLED_CALL_COUNT_MAX, is_directory_stalled, responsive};
 
 /// A topic id and a partition index. A topic that is deleted and created again has other keys.
 pub(crate) type PartitionKey = (Uuid, i32);
@@ -66,6 +70,7 @@ pub(crate) struct LogManager<E: Env, P> {
     pub(crate) dirs: LogDirs<E>,
     /// The logs that are open.
     pub(crate) table: LogTable<P>,
+    pub(crate) changed: Arc<ChangedLogs>,
     pub(crate) unopened: Unopened,
     pub(crate) failures: Arc<DiskFailures<E>>,
     files: Arc<FileCache<E>>,
@@ -82,8 +87,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         files: Arc<FileCache<E>>,
     ) -> Self {
         let failures = Arc::new(DiskFailures::new(Arc::clone(&node)));
-        let (table, unopened, flusher, has_timed_flushes) = Default::default();
-        Self { node, metadata, dirs, table, unopened, failures, files, flusher, has_timed_flushes }
+        let (table, changed, unopened, flusher, has_timed_flushes) = Default::default();
+        Self { node, metadata, dirs, table, changed, unopened, failures, files, flusher, has_timed_flushes }
     }
 
     pub(crate) fn open_file_count(&self) -> usize {

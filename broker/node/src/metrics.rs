@@ -147,6 +147,8 @@ pub struct Metrics {
     pub offline_log_dirs: Gauge,
     /// Corrupt or unreadable segments that wait for a repair.
     pub corrupt_segments: Gauge,
+    /// The longest time for which a log has been due for compaction without a completed pass.
+    pub compaction_overdue_seconds: Gauge,
     /// Segments that a repair has rewritten.
     pub repaired_segments: Counter,
     /// Replicas removed from the ISRs of partitions led here, by this leader or by the controller.
@@ -177,6 +179,7 @@ impl Default for Metrics {
             throttled_requests: Counter::default(),
             offline_log_dirs: Gauge::default(),
             corrupt_segments: Gauge::default(),
+            compaction_overdue_seconds: Gauge::default(),
             repaired_segments: Counter::default(),
             isr_shrinks: Counter::default(),
             isr_expands: Counter::default(),

@@ -34,7 +34,7 @@ pub(crate) use connection::EncodedResponse;
 pub(crate) use listener::{BoundListener, ListenerOf};
 pub use memory::MemoryPoolView;
 pub(crate) use memory::{Demand, RequestMemoryShare};
-pub(crate) use peer::PeerKind;
+pub(crate) use peer::{PeerKind, names_other_broker};
 pub(crate) use scram_credentials::ScramCredentials;
 
 /// Says whether a principal has the right to make the requests of a node.
@@ -51,7 +51,7 @@ pub(crate) struct SocketServer<E: Env> {
     handler: RequestHandler<E>,
     has_node_rights: NodeRights,
     request_memory: RequestMemory,
-    connection_counts: ConnectionCounts,
+    connection_counts: Mutex<ConnectionCounts>,
     /// Those of each listener.
     unauthenticated: Mutex<Vec<Arc<Unauthenticated>>>,
 }
@@ -68,7 +68,7 @@ impl<E: Env> SocketServer<E> {
     ) -> Self {
         Self {
             request_memory: RequestMemory::new(node.config.request_memory_bytes, &node.config.memory),
-            connection_counts: ConnectionCounts::default(),
+            connection_counts: Mutex::default(),
             unauthenticated: Mutex::default(),
             node,
             controller,
@@ -78,6 +78,11 @@ impl<E: Env> SocketServer<E> {
             handler,
             has_node_rights,
         }
+    }
+
+    /// Starts to follow the connection limits.
+    pub(crate) fn start(self: &Arc<Self>) {
+        self.node.spawn("connection-limits", acceptor::resolve_overrides(Arc::clone(self)));
     }
 
     /// Accepts connections on these sockets until the node stops.

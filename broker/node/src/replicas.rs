@@ -17,6 +17,7 @@ mod truncation;
 mod watch;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use env::Env;
 use model::{ErrorCode, Instant, PartitionIndex};
@@ -33,7 +34,7 @@ use repair::Repairer;
 use throttle::ReplicationThrottle;
 use truncation::Truncations;
 
-pub(crate) use assignment::LeadershipListener;
+pub(crate) use assignment::{Assigner, Changes as AssignmentChanges, LeadershipListener};
 pub(crate) use fetch_session::{
     Activity, FetchContext, PartitionFetch, PartitionResult, ReadConditions, SessionRequest, TopicKey,
 };
@@ -52,6 +53,8 @@ pub(crate) struct ReplicaManager<E: Env> {
     pub(crate) fetch_sessions: FetchSessions,
     pub(crate) leader_throttle: ReplicationThrottle<E>,
     pub(crate) truncations: Arc<Truncations<E>>,
+    /// See [`ReadConditions::deposed_count`].
+    pub(crate) deposed_count: AtomicU64,
     fetchers: Arc<FetcherManager<E>>,
     isr: Arc<IsrUpdater<E>>,
     log_comparison: Arc<LogComparison<E>>,
@@ -74,6 +77,7 @@ impl<E: Env> ReplicaManager<E> {
             fetchers: Arc::new(FetcherManager::new(&node, &metadata, &logs, &truncations)),
             isr: Arc::new(IsrUpdater::new(&node, &metadata, &logs, controller)),
             log_comparison: Arc::new(LogComparison::new(&node, &metadata, &logs, controller)),
+            deposed_count: AtomicU64::new(0),
             truncations,
             node,
             metadata,
@@ -92,7 +96,7 @@ impl<E: Env> ReplicaManager<E> {
     pub(crate) fn stop(&self) {
         self.fetchers.clear();
         self.truncations.clear();
-        self.logs.table.all().iter().for_each(|partition| partition.resign());
+        self.logs.table.all().iter().for_each(|partition| _ = partition.resign());
     }
 
     /// A partition as a fetch request names it.
@@ -146,10 +150,7 @@ impl<E: Env> ReplicaManager<E> {
     /// The error code for a partition that is not on this broker.
     pub(crate) fn unknown_partition(&self, topic: &TopicKey, partition: i32) -> ErrorCode {
         let image = self.metadata.image();
-        let known = match topic {
-            TopicKey::Id(id) => image.topic_by_id(*id),
-            TopicKey::Name(name) => image.topic(name),
-        };
+        let known = topic.find(&image);
         let registration = known.and_then(|topic| topic.partitions.get(&PartitionIndex(partition)));
         match (registration, topic) {
             (Some(registration), _) if registration.leader != self.node.config.node_id => {

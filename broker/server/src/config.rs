@@ -52,6 +52,8 @@ pub struct Settings {
     pub reloads_advertised_listeners: bool,
     /// `None` without a memory limit.
     pub memory: Option<MemoryBudget>,
+    /// The sizes of the kernel's buffers.
+    pub sockets: env::machine::SocketSizes,
     /// Warnings and notices to log at startup.
     pub remarks: Vec<Remark>,
 }
@@ -112,11 +114,23 @@ impl Settings {
         let only_role = listeners::only_role(&entries)?;
         let listeners = listeners::read(&entries, only_role, listeners::local_host_name)?;
         let (config, security) = security::read(&entries, &listeners, &mut remarks)?;
-        let node = node_config(&entries, node_id, only_role, listeners, config, memory)?;
+        let mut node = node_config(&entries, node_id, only_role, listeners, config, memory)?;
+        if entries.is_given("queued.max.request.bytes") && !entries.has_default("queued.max.request.bytes") {
+            node.memory.arriving_request_bytes =
+                node.memory.arriving_request_bytes.min(node.request_memory_bytes / 4);
+        }
         remarks.extend(memory.and_then(|budget| budget.check(&entries, &node)));
         remarks.extend(consumer_group_warnings(&entries));
         let reloads_advertised_listeners = entries.own_boolean(keys::RELOAD_ADVERTISED)?;
-        Ok(Self { node, memory, security, http_listener, reloads_advertised_listeners, remarks })
+        Ok(Self {
+            node,
+            memory,
+            security,
+            http_listener,
+            reloads_advertised_listeners,
+            sockets: socket_sizes(&entries),
+            remarks,
+        })
     }
 }
 
@@ -128,6 +142,7 @@ fn node_config(
     security: node::SecurityConfig,
     budget: Option<MemoryBudget>,
 ) -> Result<NodeConfig, ConfigError> {
+    const INITIAL_DELAY: &str = "log.initial.task.delay.ms";
     let bootstrap_controllers = quorum_keys::bootstrap_controllers(entries)?;
     let request_bytes_max = entries.int("socket.request.max.bytes") as usize;
     Ok(NodeConfig {
@@ -149,6 +164,12 @@ fn node_config(
         offsets_topic_partition_count: entries.int("offsets.topic.num.partitions"),
         offsets_topic_replication_factor: replication_factor(entries, "offsets.topic.replication.factor")?,
         offsets_topic_segment_bytes: entries.int("offsets.topic.segment.bytes"),
+        offsets_topic_compression: u8::try_from(entries.int("offsets.topic.compression.codec"))
+            .ok()
+            .and_then(records::Compression::from_id)
+            .unwrap_or(records::Compression::None),
+        offsets_commit_timeout: entries.millis("offsets.commit.timeout.ms")?,
+        described_partition_count_max: entries.int("max.request.partition.size.limit") as usize,
         groups: group_config(entries)?,
         transactions: transaction_config(entries)?,
         request_bytes_max,
@@ -157,10 +178,13 @@ fn node_config(
         fetch_session_slots: entries.int("max.incremental.fetch.session.cache.slots") as usize,
         log_file_count_max: LOG_FILE_COUNT_MAX_DEFAULT,
         connection_count_max: entries.int("max.connections") as usize,
+        socket_count_max: usize::MAX,
         connection_count_per_ip_max: connection_count_per_ip_max(entries)?,
         connection_idle_max: entries.millis_or_never("connections.max.idle.ms"),
         request_timeout: entries.millis("request.timeout.ms")?,
         retention_check_interval: entries.millis("log.retention.check.interval.ms")?,
+        first_retention_delay: Some(entries.millis(INITIAL_DELAY)?)
+            .filter(|_| entries.is_given(INITIAL_DELAY)),
         log_dir_reserve_bytes: log_dir_reserve_bytes(entries)?,
         scrub_bytes_per_second: scrub_bytes_per_second(entries)?,
         produce_validation: produce_validation(entries)?,
@@ -181,6 +205,7 @@ fn node_config(
         metadata_snapshot: quorum_keys::snapshot_policy(entries),
         metadata_retention: quorum_keys::retention_policy(entries),
         metadata_segment_bytes: quorum_keys::segment_bytes(entries)?,
+        metadata_segment_ms: entries.long("metadata.log.segment.ms").max(1),
         metadata_idle_max: Some(entries.millis("metadata.max.idle.interval.ms")?)
             .filter(|max| !max.is_zero()),
         static_voters: quorum_keys::static_voters(entries, node_id, only_role, &bootstrap_controllers)?,
@@ -334,10 +359,27 @@ fn request_memory_bytes(entries: &Entries<'_>, request_bytes_max: usize) -> Resu
 }
 
 fn connection_count_per_ip_max(entries: &Entries<'_>) -> Result<usize, ConfigError> {
-    let key = "max.connections.per.ip";
+    let (key, overrides_key) = ("max.connections.per.ip", "max.connections.per.ip.overrides");
+    let overrides =
+        controller::config::connection_overrides(&entries.text(overrides_key).unwrap_or_default());
+    let overrides = overrides.ok_or_else(|| {
+        entries.error(overrides_key, format!("{overrides_key} must be a list of address:count pairs"))
+    })?;
     match entries.int(key) {
-        0 => Err(entries
+        0 if overrides.is_empty() => Err(entries
             .error(key, "max.connections.per.ip=0 would reject every connection; set it to at least 1")),
         count => Ok(count as usize),
+    }
+}
+
+/// Kafka's sample file sets the defaults, which are smaller than what the system chooses under load.
+fn socket_sizes(entries: &Entries<'_>) -> env::machine::SocketSizes {
+    let size =
+        |key| usize::try_from(entries.int(key)).ok().filter(|size| *size > 0 && !entries.has_default(key));
+    env::machine::SocketSizes {
+        receive_bytes: size("socket.receive.buffer.bytes"),
+        send_bytes: size("socket.send.buffer.bytes"),
+        outgoing_receive_bytes: size("replica.socket.receive.buffer.bytes"),
+        backlog: size("socket.listen.backlog.size"),
     }
 }

@@ -23,7 +23,7 @@ pub enum ExitCode {
     Identity = 12,
     /// The log directory is not formatted.
     NotFormatted = 13,
-    /// The cluster has finalized a feature level that this version does not support.
+    /// The cluster has finalized a feature level that this version does not support, or has tiered topics.
     UnsupportedLevel = 14,
     /// The log directory cannot be written.
     NotWritable = 15,
@@ -54,7 +54,9 @@ fn code_of(error: &StartError) -> ExitCode {
             LogDirError::Duplicate(..) => ExitCode::Other,
             LogDirError::File(error) => code_of_file_error(error),
         },
-        StartError::UnsupportedFeature(_) | StartError::ShareGroupsInUse => ExitCode::UnsupportedLevel,
+        StartError::UnsupportedFeature(_) | StartError::ShareGroupsInUse | StartError::TieredTopics(_) => {
+            ExitCode::UnsupportedLevel
+        }
         StartError::Metadata(error) => match error {
             MetadataLogError::File(error) => code_of_file_error(error),
             MetadataLogError::Open(storage::OpenError::Storage(error)) => code_of_storage_error(error),

@@ -22,8 +22,24 @@ pub async fn bind(host: &str, port: u16) -> std::io::Result<TcpListener> {
 
 /// Serves until the process exits.
 pub async fn serve(listener: TcpListener, node: Arc<impl Observed>) {
+    let scrapes = Arc::new(tokio::sync::Mutex::new(()));
     let respond = move |request: process::http::Request, _| {
-        std::future::ready(respond(request.method(), request.uri().path(), &*node))
+        let (node, scrapes) = (Arc::clone(&node), Arc::clone(&scrapes));
+        let (method, path) = (request.method().clone(), request.uri().path().to_owned());
+        async move {
+            if path != "/metrics" {
+                return respond(&method, &path, &*node);
+            }
+            // A scrape visits every partition, which must not hold a worker. One at a time bounds their memory.
+            let turn = scrapes.lock_owned().await;
+            let scrape = tokio::task::spawn_blocking(move || {
+                let _turn = turn;
+                respond(&method, &path, &*node)
+            });
+            scrape
+                .await
+                .unwrap_or_else(|_| text(StatusCode::SERVICE_UNAVAILABLE, "the node is shutting down\n"))
+        }
     };
     process::http::serve(listener, respond).await;
 }

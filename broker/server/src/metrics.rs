@@ -275,6 +275,11 @@ fn logs(text: &mut Text, view: &NodeView, metrics: &Metrics) {
         .sample(&[], metrics.offline_log_dirs.get());
     text.gauge("ottla_log_corrupt_segments", "Corrupt or unreadable segments awaiting repair.")
         .sample(&[], metrics.corrupt_segments.get());
+    text.gauge(
+        "ottla_log_compaction_overdue_seconds",
+        "The longest time for which a log has been due for compaction.",
+    )
+    .sample(&[], metrics.compaction_overdue_seconds.get());
     text.counter("ottla_log_repaired_segments_total", "Segments that a repair has rewritten.")
         .sample(&[], metrics.repaired_segments.get());
 }

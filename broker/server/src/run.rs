@@ -89,8 +89,16 @@ fn raise_open_file_limit() -> usize {
 }
 
 async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(), Failure> {
-    let Settings { node: config, memory, security, http_listener, reloads_advertised_listeners, remarks } =
-        settings;
+    let Settings {
+        node: config,
+        memory,
+        security,
+        http_listener,
+        reloads_advertised_listeners,
+        sockets,
+        remarks,
+    } = settings;
+    machine::set_socket_sizes(sockets);
     let metadata_dir = storage::metadata_partition_dir(&config.log_dirs[0]);
     let env = env.for_node(config.log_dirs.iter().cloned().chain([metadata_dir])).map_err(thread_failure)?;
     let (env, certificates) = load_security(env, security).await?;

@@ -29,7 +29,8 @@ suggests a known key only for a likely typo.
 plug-in, tiered storage) is a fatal error.
 - Any other key that has no effect in Ottla is listed in a warning, unless it is set to its default. If the \
 key only tunes a feature whose requests the broker rejects anyway (share groups, \
-streams groups), it is listed in a notice instead.
+streams groups), it is listed in a notice instead. DescribeConfigs says \"no effect\" in the documentation of such a key, \
+and so does the log when it is set dynamically.
 
 ## File format
 
@@ -113,7 +114,7 @@ If the broker fails to start, it prints the reason as one line on standard error
 | 11 | a listener address is in use or cannot be bound |
 | 12 | the log directory belongs to another cluster or node |
 | 13 | the log directory is not formatted |
-| 14 | the cluster has finalized a feature level that this version does not support |
+| 14 | the cluster has finalized a feature level that this version does not support, or has topics in tiered storage |
 | 15 | the log directory is not writable |
 | 16 | the log directory is in use by another process |
 | 17 | the metadata cannot be read |

@@ -103,7 +103,7 @@ impl Agreement {
     }
 
     /// The newest metadata that is known to be committed.
-    fn newest(&self) -> Option<Arc<MetadataImage>> {
+    pub(crate) fn newest(&self) -> Option<Arc<MetadataImage>> {
         self.reports.lock().metadata.last_key_value().map(|(_, image)| Arc::clone(image))
     }
 

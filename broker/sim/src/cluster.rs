@@ -106,6 +106,13 @@ impl Cluster {
         &self.agreement.checker
     }
 
+    /// The names of the partitions that have a replica on `node`.
+    pub(crate) fn replicas_on(&self, node: NodeId) -> Vec<String> {
+        let image = self.agreement.newest().unwrap_or_default();
+        let own = image.topics.partitions().filter(|(.., partition)| partition.replicas.contains(&node));
+        own.map(|(topic, index, _)| format!("{}-{index}", topic.name)).collect()
+    }
+
     fn supervise(&self, index: usize, config: NodeConfig, history: History) {
         let cluster = self.clone();
         self.world.host("supervisor").start(move |env| async move {

@@ -5,6 +5,7 @@ use std::io::{self, IoSlice};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
@@ -64,6 +65,8 @@ pub(crate) struct DiskState {
     slow_factor: u32,
     hung: bool,
     hung_wakers: Vec<Waker>,
+    /// The directory name of the log that is stalled.
+    pub(crate) stalled_log: Option<PathBuf>,
     faults: BTreeMap<DiskFault, u32>,
     /// How many more opens fail with `EMFILE`, in directories whose names have this prefix.
     refused_opens: Option<(&'static str, u32)>,
@@ -85,6 +88,7 @@ impl DiskState {
             slow_factor: 1,
             hung: false,
             hung_wakers: Vec::new(),
+            stalled_log: None,
             faults: BTreeMap::new(),
             refused_opens: None,
             ignores_syncs: false,
@@ -119,6 +123,12 @@ impl DiskState {
     /// Ends a hang, and returns the wakers of the blocked calls.
     pub(crate) fn resume(&mut self) -> Vec<Waker> {
         self.hung = false;
+        std::mem::take(&mut self.hung_wakers)
+    }
+
+    /// Ends a log's stall, and returns the wakers of the blocked calls.
+    pub(crate) fn end_stall(&mut self) -> Vec<Waker> {
+        self.stalled_log = None;
         std::mem::take(&mut self.hung_wakers)
     }
 
@@ -271,6 +281,17 @@ impl SimDisk {
         .await;
     }
 
+    async fn while_stalled(&self, dir: &Path) {
+        std::future::poll_fn(|context| {
+            if !self.simulates_stall(dir) {
+                return Poll::Ready(());
+            }
+            self.shared.lock().hosts[self.host].disk.hung_wakers.push(context.waker().clone());
+            Poll::Pending
+        })
+        .await;
+    }
+
     /// Makes an inline call. It takes effect immediately, and its latency is charged to the process.
     fn inline<T>(
         &self,
@@ -332,8 +353,25 @@ impl Disk for SimDisk {
             disk.check_handles(path.parent())?;
             let id = disk.files.open(path, mode)?;
             let (writable, lossy) = (mode != OpenMode::Read, disk.is_lossy(path));
-            Ok(SimFile { disk: self.clone(), id, writable, lossy, boots: disk.boots })
+            let dir = path.parent().unwrap_or(path).to_owned();
+            Ok(SimFile { disk: self.clone(), id, dir, writable, lossy, boots: disk.boots })
         })
+    }
+
+    fn simulates_stall(&self, dir: &Path) -> bool {
+        self.shared.has_stalls.load(Ordering::Relaxed)
+            && self.shared.lock().hosts[self.host]
+                .disk
+                .stalled_log
+                .as_ref()
+                .is_some_and(|name| dir.ends_with(name))
+    }
+
+    fn simulate_blocking(&self, dir: &Path) {
+        if self.simulates_stall(dir) {
+            let state = &mut *self.shared.lock();
+            state.blocked.insert(state.running, self.host);
+        }
     }
 
     async fn list(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
@@ -432,6 +470,7 @@ impl Drop for SimLock {
 pub struct SimFile {
     disk: SimDisk,
     id: FileId,
+    dir: PathBuf,
     writable: bool,
     /// Whether writes are dropped at random.
     lossy: bool,
@@ -484,6 +523,13 @@ impl File for SimFile {
 
     fn modified(&self) -> io::Result<TimestampMs> {
         self.disk.inline("modified", 0, |disk, _| disk.files.modified(self.id))
+    }
+
+    fn set_modified(&self, time: TimestampMs) -> io::Result<()> {
+        self.disk.inline("set-modified", 0, |disk, _| {
+            disk.files.set_modified(self.id, time);
+            Ok(())
+        })
     }
 
     fn write_at(&self, buffers: &mut [IoSlice<'_>], position: u64) -> io::Result<()> {
@@ -541,6 +587,7 @@ impl File for SimFile {
     }
 
     async fn read_at(&self, position: u64, size_bytes: usize) -> io::Result<Bytes> {
+        self.disk.while_stalled(&self.dir).await;
         self.disk.pass_time(BLOCKING, size_bytes as u64).await;
         if self.injected(DiskFault::Read) {
             return Err(input_output_error("read"));
@@ -560,6 +607,7 @@ impl File for SimFile {
             let files = &mut self.disk.alive(&mut state)?.files;
             (files.begin_sync(self.id)?, files.dirty_bytes(self.id))
         };
+        self.disk.while_stalled(&self.dir).await;
         self.disk.pass_time(SYNC, dirty_bytes).await;
         let fails = self.injected(DiskFault::Sync);
         let mut state = self.disk.shared.lock();

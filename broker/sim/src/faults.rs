@@ -48,6 +48,8 @@ pub(crate) enum Fault {
     SlowNetwork,
     SlowDisk,
     HungDisk,
+    /// A write to one partition does not return.
+    StalledLog,
     /// Another program takes the free space of a disk, including the reserve.
     FullDisk,
     /// Records fill the disks of one or all nodes up to the reserve.
@@ -63,7 +65,7 @@ pub(crate) enum Fault {
 }
 
 /// All faults, with the important ones repeated to give them more weight.
-pub(crate) const FAULTS: [Fault; 32] = [
+pub(crate) const FAULTS: [Fault; 34] = [
     Fault::Kill,
     Fault::Kill,
     Fault::KillAll,
@@ -88,6 +90,8 @@ pub(crate) const FAULTS: [Fault; 32] = [
     Fault::SlowNetwork,
     Fault::SlowDisk,
     Fault::HungDisk,
+    Fault::StalledLog,
+    Fault::StalledLog,
     Fault::FullDisk,
     Fault::LowDiskSpace,
     Fault::DiskErrors(DiskFault::Write),
@@ -395,6 +399,13 @@ fn start_fault(
         Fault::HungDisk => {
             host.hang_disk();
             return Box::new(move || host.resume_disk());
+        }
+        Fault::StalledLog => {
+            let names = cluster.replicas_on(member.id);
+            if !names.is_empty() {
+                host.stall_log(rng.choose(&names).as_str());
+            }
+            return Box::new(move || host.end_stall());
         }
         Fault::FullDisk => {
             host.set_disk_capacity(host.disk_used_bytes() + rng.below(64 << 10));

@@ -290,6 +290,7 @@ impl Plan {
             log_dirs: self.log_dirs.iter().map(PathBuf::from).collect(),
             log_dir_reserve_bytes: Some(RESERVE_BYTES),
             auto_create_topics: false,
+            has_rack_aware_replica_selector: world.random(|rng| rng.one_in(8)),
             replication_factor_default: self.replicas_count,
             offsets_topic_partition_count: OFFSETS_PARTITIONS_COUNT,
             offsets_topic_replication_factor: self.replicas_count,

@@ -1,8 +1,9 @@
 //! One run: a cluster, its clients, its faults and the checks, all from one seed.
 //!
 //! The steps are: draw a plan; format and start the nodes; run the clients while injecting faults; end the faults, and
-//! require that all replicas get in sync and every workload makes progress; stop the clients; read everything, do a
-//! rolling restart, and read everything again; stop the nodes and compare their disks. A violated invariant panics.
+//! require that all replicas get in sync and every workload makes progress; stop the clients; read everything;
+//! check that background work finishes; do a rolling restart, and read everything again; stop the nodes and compare their
+//! disks. A violated invariant panics.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -22,7 +23,7 @@ use crate::replicas;
 use crate::trace::TraceHash;
 use crate::workload::{
     LEDGER_DELETE_RETENTION, Reassignments, SharedTopic, Table, Topics, Transactions, WorkloadContext,
-    await_empty_group, change_topics, change_voters, check_group_offsets, check_rebalances,
+    await_empty_group, change_topics, change_voters, check_group_offsets, check_progress, check_rebalances,
     check_sequence_gap_is_rejected, commit_and_peek, consume_in_group, delete_old_records, drain, move_logs,
     poll_log_offsets, read_replicas, reassign_replicas, relax_isr_min, tail_partitions, write_idempotent,
     write_plain,
@@ -212,6 +213,7 @@ pub fn run_in(
             panic!("not in sync after the clients have stopped: {reason}");
         }
         reassignments.assert_completed(&agreement);
+        check_progress(&context, &cluster, &plan).await;
         cluster.rolling_restart().await;
         if checks_reads {
             read_everything(&context, &shared, &expected).await;

@@ -4,6 +4,7 @@
 //! with the next one. Acknowledged operations are recorded in the [`History`], which checks the guarantees.
 
 mod group;
+mod progress;
 mod read;
 mod reassign;
 mod rebalance;
@@ -22,6 +23,7 @@ use env::Env;
 use model::{Instant, LeaderEpoch, Offset, PartitionIndex, TopicPartition};
 
 pub(crate) use group::{await_empty_group, check_group_offsets, commit_and_peek, consume_in_group};
+pub(crate) use progress::check_progress;
 pub(crate) use read::{drain, poll_log_offsets, read_replicas, tail_partitions};
 pub(crate) use reassign::{Reassignments, move_logs, reassign_replicas};
 pub(crate) use rebalance::check_rebalances;

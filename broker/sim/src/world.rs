@@ -40,7 +40,7 @@ const TIME_LIMIT: Duration = Duration::from_secs(3600);
 /// The task id of the future that [`World::block_on`] runs.
 const MAIN: TaskId = 0;
 
-type TaskId = u64;
+pub(crate) type TaskId = u64;
 pub(crate) type HostId = usize;
 pub(crate) type ProcessId = u64;
 type TaskFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
@@ -56,6 +56,8 @@ pub struct World {
 pub(crate) struct Shared {
     seed: u64,
     woken: Arc<Woken>,
+    /// Whether a log is stalled on any host. Every lock of a partition checks this.
+    pub(crate) has_stalls: AtomicBool,
     state: Mutex<State>,
 }
 
@@ -73,6 +75,10 @@ pub(crate) struct State {
     /// Never iterated, so its order does not matter.
     tasks: HashMap<TaskId, Task>,
     tasks_next: TaskId,
+    /// The task that is being polled.
+    pub(crate) running: TaskId,
+    /// The tasks that have blocked on the lock of a stalled log, with its host.
+    pub(crate) blocked: BTreeMap<TaskId, HostId>,
     pub(crate) timers: Timers,
     /// The last instant at which a sleep completed, and how many completed then.
     pub(crate) ended_sleeps: (Instant, u32),
@@ -151,12 +157,21 @@ impl World {
             buggifies: false,
             tasks: HashMap::default(),
             tasks_next: MAIN + 1,
+            running: MAIN,
+            blocked: BTreeMap::new(),
             timers: Timers::default(),
             ended_sleeps: (start, 0),
             time_limit: start + TIME_LIMIT,
         };
         let woken = Arc::default();
-        Self { shared: Arc::new(Shared { seed, woken, state: Mutex::new(state) }) }
+        Self {
+            shared: Arc::new(Shared {
+                seed,
+                woken,
+                has_stalls: AtomicBool::new(false),
+                state: Mutex::new(state),
+            }),
+        }
     }
 
     /// The seed.
@@ -529,6 +544,26 @@ impl Host {
         self.release();
     }
 
+    /// Stalls the log with this directory name until [`Host::end_stall`]: its lock counts as held by a write that does
+    /// not return, and its fsyncs and uncached reads hang. It replaces the host's earlier stall.
+    pub fn stall_log(&self, name: &str) {
+        self.end_stall();
+        let mut state = self.shared.lock();
+        state.fault("stalled-log", &[self.id as u64]);
+        state.hosts[self.id].disk.stalled_log = Some(name.into());
+        self.shared.has_stalls.store(true, Ordering::Relaxed);
+    }
+
+    /// Ends [`Host::stall_log`].
+    pub fn end_stall(&self) {
+        let mut state = self.shared.lock();
+        state.hosts[self.id].disk.end_stall().into_iter().for_each(Waker::wake);
+        let has_stalls = state.hosts.iter().any(|host| host.disk.stalled_log.is_some());
+        self.shared.has_stalls.store(has_stalls, Ordering::Relaxed);
+        let released = state.blocked.extract_if(.., |_, host| *host == self.id);
+        self.shared.woken.tasks.lock().extend(released.map(|(task, _)| task));
+    }
+
     /// Suspends the running processes until [`Host::resume`], like SIGSTOP or CPU starvation. Their sockets stay open.
     pub fn pause(&self) {
         let mut state = self.shared.lock();
@@ -650,7 +685,8 @@ impl Shared {
             ready.sort_unstable();
             ready.dedup();
             let task = ready.remove(state.rng.below(ready.len() as u64) as usize);
-            if !state.hold_back(task) {
+            if !state.blocked.contains_key(&task) && !state.hold_back(task) {
+                state.running = task;
                 state.event("poll", &[task]);
                 return Some(task);
             }

@@ -147,12 +147,21 @@ pub async fn retire<E: Env>(log: &impl LogAccess<E>) {
 
 /// Applies retention; see [`Log::delete_old_segments`]. The files are already renamed to `.deleted`; the caller purges
 /// them after [`Removal::delay_ms`].
+///
+/// Deleting a segment would restart a cleaning pass, a repair or a derivation, so it is [postponed](Removal::is_postponed)
+/// while one runs, unless disk space is low.
 pub async fn delete_old_segments<E: Env>(
     env: &E,
     log: &impl LogAccess<E>,
     now: TimestampMs,
 ) -> Result<Removal, ReadError> {
-    let locks = log.with(|log| log.file_locks());
+    let (locks, is_urgent) = log.with(|log| (log.file_locks(), log.space().is_low()));
+    mistakes::inject!(RetentionAbortsTheCleaner => let is_urgent = true);
+    let (deleting, others) =
+        (locks.deleting.try_lock(), [locks.rewriting.try_lock(), locks.deriving.try_lock()]);
+    if deleting.is_err() || !is_urgent && others.iter().any(Result::is_err) {
+        return Ok(Removal::postponed());
+    }
     let _guard = locks.io.lock().await;
     let removal = attempt(log, |log, pages| log.delete_old_segments(now, pages)).await?;
     removal.mark_deleted(env.disk()).await?;

@@ -12,6 +12,8 @@ use crate::error::StorageError;
 use crate::small_file::{self, FileError};
 
 const VERSION: &str = "0";
+/// Other tasks run after this many lines are formatted.
+const LINES_PER_TURN: u32 = 256;
 
 /// Which offset of each partition a file holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,14 +63,17 @@ impl OffsetCheckpoint {
         dir: &Path,
         offsets: &BTreeMap<TopicPartition, Offset>,
     ) -> Result<(), StorageError> {
-        small_file::write(env, &dir.join(self.file_name()), to_text(offsets)).await
+        small_file::write(env, &dir.join(self.file_name()), to_text(offsets).await).await
     }
 }
 
-fn to_text(offsets: &BTreeMap<TopicPartition, Offset>) -> String {
+async fn to_text(offsets: &BTreeMap<TopicPartition, Offset>) -> String {
     let mut text = format!("{VERSION}\n{}\n", offsets.len());
-    for (at, offset) in offsets {
+    for (count, (at, offset)) in (1..).zip(offsets) {
         let _ = writeln!(text, "{} {} {offset}", at.topic, at.partition);
+        if count % LINES_PER_TURN == 0 {
+            records::pause().await;
+        }
     }
     text
 }
@@ -106,6 +111,10 @@ fn parse_entry(line: &str) -> Option<(TopicPartition, Offset)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn to_text(offsets: &BTreeMap<TopicPartition, Offset>) -> String {
+        sim::World::new(1).block_on(super::to_text(offsets))
+    }
 
     #[test]
     fn the_text_is_kafkas() {

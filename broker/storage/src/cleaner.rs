@@ -8,25 +8,28 @@
 //!    merged. Older segments come first, so a tombstone is never removed before the records that it deletes.
 //! 3. Each new segment replaces the old ones atomically (see [`crate::log`]'s `replacement`).
 //!
-//! The active segment, uncommitted records and open transactions are never cleaned. Reads, appends, truncation and
-//! deletion do not wait for a pass: a pass stops if its segments change. It also stops at a corrupt batch, before that
-//! segment is replaced.
+//! The active segment, uncommitted records and open transactions are never cleaned. Retention leaves the log alone
+//! during a pass. Reads, appends and truncation do not wait for it: a pass stops if its segments change. It also stops at
+//! a corrupt batch, before that segment is replaced.
 
 mod batch_filter;
 mod offset_map;
+mod pace;
 mod transactions;
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use env::{Env, File};
-use model::{Instant, Offset};
-use records::{BatchError, BatchHeader, DECOMPRESSED_BYTES_MAX, PAUSE_BYTES, RecordStream};
+use model::Offset;
+use records::{BatchError, BatchHeader, DECOMPRESSED_BYTES_MAX, RecordStream};
 
 use self::batch_filter::{BatchFilter, Retained};
 use self::offset_map::{GROUP_SIZE, OffsetMap};
+pub use self::pace::CleanerPace;
+use self::pace::Throttler;
 use self::transactions::CleanedTransactions;
 use crate::access::{LogAccess, attempt, flush};
 use crate::batch_scanner::{BatchScanner, Scanned};
@@ -69,6 +72,18 @@ pub async fn clean<E: Env>(
     config: &CleanerConfig,
     replicated_end: Offset,
 ) -> Result<bool, ReadError> {
+    let pace = CleanerPace::new(config.io_bytes_per_second_max);
+    clean_at_pace(env, log, config.key_bytes_max, pace, replicated_end).await
+}
+
+/// Like [`clean`], at a rate that the caller can change during the pass.
+pub async fn clean_at_pace<E: Env>(
+    env: &E,
+    log: &impl LogAccess<E>,
+    key_bytes_max: u64,
+    pace: Arc<CleanerPace>,
+    replicated_end: Offset,
+) -> Result<bool, ReadError> {
     let locks = log.with(|log| log.file_locks());
     let _rewriting = locks.rewriting.lock().await;
     let now = env.wall_clock();
@@ -76,8 +91,8 @@ pub async fn clean<E: Env>(
         return Ok(false);
     };
     flush(log, round.committed_end).await?;
-    let mut throttler = Throttler::new(env, config);
-    let Some((keys, keys_end)) = build_offset_map(log, &round, config, &mut throttler).await? else {
+    let mut throttler = Throttler::new(env, pace);
+    let Some((keys, keys_end)) = build_offset_map(log, &round, key_bytes_max, &mut throttler).await? else {
         return Ok(false);
     };
     let last_batches = std::mem::take(&mut round.last_batches);
@@ -107,12 +122,12 @@ pub async fn clean<E: Env>(
 async fn build_offset_map<E: Env>(
     log: &impl LogAccess<E>,
     round: &CleaningRound<E>,
-    config: &CleanerConfig,
+    key_bytes_max: u64,
     throttler: &mut Throttler<E>,
 ) -> Result<Option<(OffsetMap, Offset)>, ReadError> {
     let offset_count = (round.end.0 - round.first_dirty.0).unsigned_abs();
     let seeds = [round.env.random_u64(), round.env.random_u64()];
-    let mut keys = OffsetMap::new(offset_count, config.key_bytes_max, seeds);
+    let mut keys = OffsetMap::new(offset_count, key_bytes_max, seeds);
     let clean_count = round.segments.partition_point(|source| source.end <= round.first_dirty);
     let dirty = &round.segments[clean_count..];
     let mut transactions = CleanedTransactions::new(&round.aborted, dirty[0].base);
@@ -187,7 +202,9 @@ async fn clean_group<E: Env>(
     let created = log.with(|log| log.create_cleaned(base)).map_err(non_fatal)?;
     let Some((location, mut cleaned)) = created else { return Ok(None) };
     let written = write_cleaned(log, round, sources, filter, (&location, &mut cleaned), throttler).await;
-    let dir = &round.location.dir;
+    let (dir, locks) = (&round.location.dir, log.with(|log| log.file_locks()));
+    // The swap would restart a derivation.
+    let _deriving = locks.deriving.lock().await;
     swap_in(log, (&round.env, dir), (sources, round.generation), (&location, cleaned), written).await
 }
 
@@ -231,9 +248,10 @@ async fn write_cleaned<E: Env>(
     (location, cleaned): (&LogLocation<E>, &mut Segment),
     throttler: &mut Throttler<E>,
 ) -> Result<bool, ReadError> {
-    let mut output = Output::default();
+    let (mut output, mut modified) = (Output::default(), None);
     for (index, source) in sources.iter().enumerate() {
         let Some(file) = log.with(|log| log.source(source.base, round.generation))? else { return Ok(false) };
+        modified = modified.max(file.modified().ok());
         let mut batches = SourceBatches::new(round, source, &*file);
         while let Some((batch, body)) = batches.next(throttler).await? {
             let is_last = index + 1 == sources.len() && batches.is_at_end();
@@ -257,6 +275,10 @@ async fn write_cleaned<E: Env>(
     }
     output.write(round, location, cleaned, throttler).await?;
     cleaned.seal(location).map_err(non_fatal)?;
+    // It is the age of records without timestamps. Where it cannot be set, they are retained for longer.
+    if let Some(modified) = modified {
+        let _ = cleaned.log_file(location)?.set_modified(modified);
+    }
     for (path, file) in cleaned.files_to_sync(location, false)? {
         file.sync().await.map_err(StorageError::of("fsync", &path))?;
     }
@@ -391,43 +413,5 @@ impl<'a, F: File> SourceBatches<'a, F> {
     fn corrupt(&self, reason: impl ToString) -> ReadError {
         let (path, reason) = (self.path.clone(), reason.to_string());
         ReadError::Corrupt { path, segment: self.base, position: self.last.0, reason }
-    }
-}
-
-/// Throttles the cleaner's reads and writes, and yields to other tasks.
-struct Throttler<E: Env> {
-    env: E,
-    bytes_per_second_max: f64,
-    started: Instant,
-    spent_bytes: u64,
-    unpaused_bytes: usize,
-}
-
-impl<E: Env> Throttler<E> {
-    fn new(env: &E, config: &CleanerConfig) -> Self {
-        Self {
-            env: env.clone(),
-            bytes_per_second_max: config.io_bytes_per_second_max,
-            started: env.now(),
-            spent_bytes: 0,
-            unpaused_bytes: 0,
-        }
-    }
-
-    async fn throttle(&mut self, size_bytes: usize) {
-        /// Bounds the delay that a very low limit causes.
-        const WAIT_SECONDS_MAX: f64 = 86_400.0;
-        self.spent_bytes += size_bytes as u64;
-        self.unpaused_bytes += size_bytes;
-        if self.unpaused_bytes < PAUSE_BYTES {
-            return;
-        }
-        self.unpaused_bytes = 0;
-        records::pause().await;
-        let seconds = (self.spent_bytes as f64 / self.bytes_per_second_max).min(WAIT_SECONDS_MAX);
-        let due = self.started + Duration::from_secs_f64(seconds);
-        if due > self.env.now() {
-            self.env.sleep_until(due).await;
-        }
     }
 }

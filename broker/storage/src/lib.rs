@@ -57,7 +57,7 @@ pub use access::{
 pub use bootstrap_file::{read_bootstrap, write_bootstrap};
 pub use checkpoint::OffsetCheckpoint;
 pub use clean_shutdown::CleanShutdown;
-pub use cleaner::{CleanerConfig, clean};
+pub use cleaner::{CleanerConfig, CleanerPace, clean, clean_at_pace};
 pub use config::{BrokerCompression, CleanupPolicy, LogConfig, ProduceValidation};
 pub use disk_space::{DiskSpace, ReserveAccess, SpaceMeasurement, default_reserve_bytes};
 pub use error::{AppendError, LogError, OpenError, ReadError, StorageError, TimestampedOffset};

@@ -35,7 +35,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use env::{Disk, Env, OpenMode};
-use model::{LeaderEpoch, Offset, TimestampMs, Uuid};
+use model::{Instant, LeaderEpoch, Offset, TimestampMs, Uuid};
 
 use crate::config::LogConfig;
 use crate::error::{LogError, StorageError};
@@ -99,6 +99,8 @@ pub struct Log<E: Env> {
     is_created: bool,
     /// The jitter that is subtracted from `segment.ms` for the active segment.
     jitter_ms: i64,
+    /// When the active segment was created or opened.
+    active_since: Instant,
     unsynced: Unsynced,
     /// What the last flush had to write, until it succeeds. Otherwise the next flush writes it too.
     syncing: Unsynced,
@@ -139,6 +141,8 @@ pub(crate) struct FileLocks {
     pub rewriting: tokio::sync::Mutex<()>,
     /// Held while transaction indexes are [derived](rederive), which takes `io` in between.
     pub deriving: tokio::sync::Mutex<()>,
+    /// Held while retention is applied, including its wait for `io`.
+    pub deleting: tokio::sync::Mutex<()>,
     /// Whether the log is retired, so that running work can stop early.
     is_retired: AtomicBool,
 }
@@ -379,7 +383,8 @@ impl<E: Env> Log<E> {
         self.location.path(offset, "snapshot")
     }
 
-    fn draw_jitter(&mut self) {
+    fn start_segment_age(&mut self) {
+        self.active_since = self.env.now();
         let limit_ms = self.config.segment_jitter_ms.min(self.config.segment_ms);
         self.jitter_ms = if limit_ms > 0 { (self.env.random_u64() % limit_ms as u64) as i64 } else { 0 };
     }

@@ -242,20 +242,29 @@ impl<E: Env> LogDir<E> {
         at: &TopicPartition,
         state: PartitionDirState,
     ) -> Result<PartitionDir, RetireError> {
+        let renamed = self.retire_without_sync(at, state).await;
+        let retired = renamed.map_err(|source| RetireError { source, renamed: None })?;
+        match self.sync().await {
+            Ok(()) => Ok(retired),
+            Err(source) => Err(RetireError { source, renamed: Some(retired) }),
+        }
+    }
+
+    /// Like [`LogDir::retire`], for many partitions: the new name is durable after [`LogDir::sync`].
+    pub async fn retire_without_sync(
+        &self,
+        at: &TopicPartition,
+        state: PartitionDirState,
+    ) -> Result<PartitionDir, StorageError> {
         let retired = PartitionDir::retired(at, state, Uuid::from_random(|| self.env.random_u64()));
         let path = self.partition_path(at);
-        let disk = self.env.disk();
-        disk.rename(&path, &self.path.join(&retired.name)).await.map_err(|error| RetireError {
-            source: StorageError::new("rename", &path, error),
-            renamed: None,
-        })?;
-        match disk.sync_dir(&self.path).await {
-            Ok(()) => Ok(retired),
-            Err(error) => Err(RetireError {
-                source: StorageError::new("sync", &self.path, error),
-                renamed: Some(retired),
-            }),
-        }
+        let renamed = self.env.disk().rename(&path, &self.path.join(&retired.name)).await;
+        renamed.map(|()| retired).map_err(StorageError::of("rename", &path))
+    }
+
+    /// Makes the names of the partition directories durable.
+    pub async fn sync(&self) -> Result<(), StorageError> {
+        self.env.disk().sync_dir(&self.path).await.map_err(StorageError::of("sync", &self.path))
     }
 
     /// Removes a retired partition directory and its contents. Panics for a current one.

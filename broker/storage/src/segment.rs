@@ -336,6 +336,11 @@ impl Segment {
         self.index.size_bytes().max(self.time_index.size_bytes())
     }
 
+    /// The largest timestamp, if it has been read.
+    pub fn known_largest_timestamp(&self) -> Option<i64> {
+        self.largest.map(|largest| largest.timestamp)
+    }
+
     /// The maximum timestamp of the first batch, if the segment is loaded.
     pub fn first_timestamp(&self) -> Option<i64> {
         self.first_timestamp
@@ -354,13 +359,21 @@ impl Segment {
         Ok(())
     }
 
-    /// Whether a batch needs a new segment. The segment must be loaded.
-    pub fn should_roll(&self, batch: &AppendedBatch, config: &LogConfig, jitter_ms: i64) -> bool {
-        let is_aged = self.first_timestamp.is_some_and(|first| {
-            first >= 0
-                && batch.max_timestamp.saturating_sub(first)
-                    > config.segment_ms_max().saturating_sub(jitter_ms)
-        });
+    /// Whether a batch needs a new segment. The segment must be loaded. If its first batch has no timestamp, its age is
+    /// `active_ms`, the time since it was created or opened.
+    pub fn should_roll(
+        &self,
+        batch: &AppendedBatch,
+        config: &LogConfig,
+        jitter_ms: i64,
+        active_ms: impl FnOnce() -> i64,
+    ) -> bool {
+        let age_ms = match self.first_timestamp {
+            None | Some(ONLY_GAPS) => 0,
+            Some(first @ 0..) => batch.max_timestamp.saturating_sub(first),
+            Some(_) => active_ms(),
+        };
+        let is_aged = age_ms > config.segment_ms_max().saturating_sub(jitter_ms).max(0);
         self.size_bytes + batch.size_bytes > u64::from(config.segment_bytes)
             || (self.size_bytes > 0 && is_aged)
             || self.is_index_full(config)

@@ -29,8 +29,8 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// For requests, whose sender is not trusted. Ordinary requests need less than four times their size; the extra 256
-    /// KiB cover the exceptions, such as a Metadata request for 10,000 topics with three-letter names.
+    /// For requests, whose sender is not trusted. Ordinary requests need less than four times their size. A server,
+    /// which must accept the others too, [limits their elements](Decoder::limit_elements) instead.
     pub const REQUEST: Limits = Limits { factor: 4, slack_bytes: 256 << 10 };
 
     /// For responses, which come from a chosen peer: large enough for every valid response. A test computes the largest
@@ -98,8 +98,10 @@ impl Decoder {
         Self { at: position.min(self.at), ..Self::new(self.bytes, limits) }
     }
 
-    /// Makes decoding fail before it allocates more than this many elements in all arrays of a [`Shape`].
+    /// Makes decoding fail before it allocates more than this many elements in all arrays of a [`Shape`]. This bound
+    /// replaces the memory budget, so a message is not refused because its elements are short.
     pub fn limit_elements(&mut self, count_max: usize) {
+        self.budget_bytes = usize::MAX;
         self.element_count_max = count_max;
     }
 

@@ -148,6 +148,14 @@ groups:
       summary: Corrupt segments have not been repaired.
       description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value }} corrupt segments.'
       runbook_url: docs/runbooks/alerts.md#kafkacorruptsegments
+  - alert: KafkaCompactionOverdue
+    expr: max by (namespace, kafka_cluster, pod) (ottla_log_compaction_overdue_seconds) > 3600
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: A log is not being compacted.
+      description: 'A log of pod {{ $labels.namespace }}/{{ $labels.pod }} has been due for compaction for {{ $value | humanizeDuration }}.'
+      runbook_url: docs/runbooks/alerts.md#kafkacompactionoverdue
 
 - name: ottla.topics
   rules:

@@ -9,8 +9,8 @@ use super::load::{self, Load};
 use super::replication::{self, Batches};
 use super::report::Metric;
 use super::{
-    Reading, Scale, cluster, connections, events, isolation, logs, mirror, offsets, partitions, rebalances,
-    registry, security, transactions, validation, warm_broker, workers,
+    Reading, Scale, cluster, connections, events, isolation, logs, mirror, nearest_replica, offsets,
+    partitions, rebalances, registry, security, transactions, validation, warm_broker, workers,
 };
 use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
@@ -252,6 +252,12 @@ pub const CASES: &[Case] = &[
         name: "partition-counts",
         about: "One broker: a Java producer spreads 5,000 keyed 1,024-byte records a second over a topic's partitions, and a consumer reads them. Both have default settings.",
         run: partitions::cost,
+    },
+    Case {
+        number: "35",
+        name: "nearest-replica",
+        about: "Three brokers with the rack-aware replica selector: the time from sending one record with `acks=all` until a waiting consumer has it, from the leader and from a follower. 50 records a second at most.",
+        run: nearest_replica::latency,
     },
 ];
 

@@ -37,8 +37,8 @@ fn produce_for(cluster: &Cluster, duration: Duration) -> Result<Vec<Duration>> {
 }
 
 /// Starts a cluster with the busy partition. Apache Kafka's JIT compilers need a warm-up.
-fn warm_cluster(context: &Context, kind: Kind, scale: Scale) -> Result<Cluster> {
-    let cluster = start(context, kind, KAFKA_TIMEOUTS)?;
+pub fn warm_cluster(context: &Context, kind: Kind, scale: Scale, settings: &str) -> Result<Cluster> {
+    let cluster = start(context, kind, settings)?;
     cluster.create_led_by_first(TOPIC, 1)?;
     produce_for(
         &cluster,
@@ -49,15 +49,16 @@ fn warm_cluster(context: &Context, kind: Kind, scale: Scale) -> Result<Cluster> 
 
 /// One producer, alone and then beside `idle_count` idle partitions.
 pub fn idle(context: &Context, kind: Kind, scale: Scale, idle_count: u64) -> Result<Vec<Reading>> {
-    let mut cluster = warm_cluster(context, kind, scale)?;
+    let mut cluster = warm_cluster(context, kind, scale, KAFKA_TIMEOUTS)?;
     // Two periods of the high watermark checkpoint.
     let duration = Duration::from_secs(10) / scale.divisor.min(20) as u32;
-    let measure = |cluster: &Cluster| -> Result<[f64; 3]> {
+    let measure = |cluster: &Cluster| -> Result<[f64; 4]> {
         let before = cpu(cluster)?;
         let latencies = produce_for(cluster, duration)?;
         let each = |total: Duration| total.as_secs_f64() * 1e6 / latencies.len() as f64;
         let p99 = latencies[latencies.len() * 99 / 100].as_secs_f64() * 1e6;
-        Ok([each(latencies.iter().sum()), p99, each(cpu(cluster)?.since(before).total())])
+        let max = latencies[latencies.len() - 1].as_secs_f64() * 1e3;
+        Ok([each(latencies.iter().sum()), p99, each(cpu(cluster)?.since(before).total()), max])
     };
     let (alone, memory_before) = (measure(&cluster)?, resident(&cluster)?);
     let count = idle_count / scale.divisor;
@@ -75,6 +76,7 @@ pub fn idle(context: &Context, kind: Kind, scale: Scale, idle_count: u64) -> Res
         reading("mean latency beside them", "µs", beside[0]),
         reading(LATENCY_RATIO, "x", beside[0] / alone[0]),
         reading("p99 latency beside them", "µs", beside[1]),
+        reading("max latency beside them", "ms", beside[3]),
         reading("CPU of all brokers per request alone", "µs", alone[2]),
         reading(CPU_RATIO, "x", beside[2] / alone[2]),
         reading(MEMORY, "KiB", grown_kib / (count * u64::from(COUNT)) as f64),
@@ -83,7 +85,7 @@ pub fn idle(context: &Context, kind: Kind, scale: Scale, idle_count: u64) -> Res
 
 /// One producer, while a write to another partition in the same directory is held on the leader, and then on a follower.
 pub fn stalled(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
-    let mut cluster = warm_cluster(context, kind, scale)?;
+    let mut cluster = warm_cluster(context, kind, scale, KAFKA_TIMEOUTS)?;
     cluster.create_led_by_first("stalled", 1)?;
     let (duration, mut readings) = (STALL / scale.divisor.min(6) as u32, Vec::new());
     for (node, name) in (1..).zip(STALLED) {

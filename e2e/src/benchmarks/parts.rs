@@ -8,7 +8,7 @@ use super::cases::{CASES, Case};
 const PARTS: [(&str, &[&str]); 6] = [
     ("part-kubernetes", &["replicas-small-batches-tls", "replicas-tls"]),
     ("part-replication", &["replicas", "replicas-small-batches", "failover", "failover-default-timeouts"]),
-    ("part-latency", &["latency", "cold-reader", "stalled-write", "transactions"]),
+    ("part-latency", &["latency", "cold-reader", "stalled-write", "nearest-replica", "transactions"]),
     (
         "part-throughput",
         &[

@@ -1,6 +1,9 @@
 //! The targets of the benchmarks. No test asserts them.
 
-use super::{connections, events, isolation, logs, mirror, rebalances, registry, replication, transactions};
+use super::{
+    connections, events, isolation, logs, mirror, nearest_replica, rebalances, registry, replication,
+    transactions,
+};
 
 /// The bound for one of Ottla's figures.
 #[derive(Clone, Copy, Debug)]
@@ -82,4 +85,5 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("32", registry::LOAD, Is(2.0)),
     ("32", registry::MEMORY, Is(128.0)),
     ("32", registry::LOOKUP_RATIO, Is(1.5)),
+    ("35", nearest_replica::EXTRA, Is(5.0)),
 ];

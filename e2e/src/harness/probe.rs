@@ -270,6 +270,39 @@ impl Probe {
         Ok(partitions.remove(0))
     }
 
+    /// Fetch v11, which a follower serves too: the records of partition 0 from `offset`, after waiting for up to 500 ms.
+    pub fn poll(&mut self, topic: &str, offset: i64) -> Result<Vec<u8>> {
+        const OFFSET_NOT_AVAILABLE: i16 = 78;
+        let mut body = Body::default();
+        // no replica, max wait, min bytes, max bytes
+        [-1, 500, 1, 1 << 20].into_iter().for_each(|value| body.i32(value));
+        body.i8(0); // read uncommitted
+        // no session, one topic
+        [0, -1, 1].into_iter().for_each(|value| body.i32(value));
+        body.string(topic);
+        // one partition, without a leader epoch
+        [1, 0, -1].into_iter().for_each(|value| body.i32(value));
+        body.i64(offset);
+        body.i64(-1); // log start
+        body.i32(1 << 20);
+        body.i32(0); // nothing forgotten
+        body.string(""); // rack
+        let response = self.request(1, 11, &body.0)?;
+        let mut read = Reader(&response);
+        read.i32()?; // throttle
+        no_error("Fetch", read.i16()?)?;
+        let _session_topic_and_partition =
+            (read.i32()?, read.i32()?, read.string()?, read.i32()?, read.i32()?);
+        match read.i16()? {
+            OFFSET_NOT_AVAILABLE => return Ok(Vec::new()),
+            error => no_error("Fetch", error)?,
+        }
+        let _offsets = (read.i64()?, read.i64()?, read.i64()?);
+        read.array(|read| Ok((read.i64()?, read.i64()?)))?;
+        read.i32()?; // preferred replica
+        read.bytes()
+    }
+
     /// All of a partition's bytes from `offset` to its high watermark, as fetched batch after batch.
     pub fn fetch_all(&mut self, topic: &str, partition: i32, offset: i64) -> Result<Vec<u8>> {
         const NOT_LEADER_OR_FOLLOWER: i16 = 6;

@@ -18,13 +18,17 @@ const PLANTED: &[(&str, &[&str])] = &[
     ("lost-commits", &["committed offset: ", "lost: __consumer_offsets"]),
     ("blind-retry", &["duplicate: "]),
 ];
-/// The basic workload's mistakes in the standard run, one per area: those that a few seeds detect.
+/// The basic workload's mistakes in the standard run, which a few seeds detect: one per area, and those of progress.
 const MISTAKES: &[Mistake] = &[
     Mistake::ElectionIsWonOneVoteShort,
     Mistake::FastestReplicaCommits,
     Mistake::SequencesAreNotChecked,
     Mistake::GenerationDoesNotGrow,
     Mistake::UncleanLeaderIsAlwaysAllowed,
+    Mistake::MetadataWaitsForAStalledPartition,
+    Mistake::ControllerWaitsForItsBroker,
+    Mistake::RetentionAbortsTheCleaner,
+    Mistake::ThrottledFetchSleepsOn,
 ];
 /// The transactional workload's mistakes, and the checks of which one must be the first to detect each.
 const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[

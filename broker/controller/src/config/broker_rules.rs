@@ -35,6 +35,16 @@ pub fn is_security_key(name: &str) -> bool {
         .is_some_and(|key| key.name.starts_with("ssl.") || key.name.starts_with("sasl."))
 }
 
+/// The hosts and limits of `max.connections.per.ip.overrides`; `None` if it is not a list of `host:count`.
+pub fn connection_overrides(value: &str) -> Option<Vec<(String, usize)>> {
+    let limit = |part: &str| {
+        let (host, count) = part.rsplit_once(':').filter(|(host, _)| !host.trim().is_empty())?;
+        let count = usize::try_from(count.trim().parse::<i32>().ok()?).ok()?;
+        Some((host.trim().trim_matches(['[', ']']).to_owned(), count))
+    };
+    value.split(',').map(str::trim).filter(|part| !part.is_empty()).map(limit).collect()
+}
+
 /// Validates a new value of a broker key, whose type and bounds are already checked.
 ///
 /// # Errors
@@ -53,6 +63,10 @@ pub(crate) fn validate_broker_change(
     };
     let current = |name: &str| set(name).unwrap_or(0);
     let parts = || value.split(',').map(str::trim).filter(|part| !part.is_empty());
+    let has_overrides = || {
+        let overrides = configs.effective_broker("max.connections.per.ip.overrides");
+        matches!(overrides, Some(ConfigValue::String(text)) if !text.is_empty())
+    };
     if is_security_key(name) {
         // Without the value, which may be a password.
         return Err(format!(
@@ -67,6 +81,7 @@ pub(crate) fn validate_broker_change(
                 return reject(&format!("must be between half and twice the current value, {current}"));
             }
         }
+        ("max.connections.per.ip", Some(0)) if has_overrides() => {}
         (_, Some(0)) if CONNECTION_LIMITS.contains(&name) => return reject("no client could connect"),
         _ if STATIC_ONLY.contains(&name) => {
             return reject(
@@ -87,15 +102,8 @@ pub(crate) fn validate_broker_change(
                 return reject(&format!("must not exceed the total retention of {total} ms"));
             }
         }
-        ("max.connections.per.ip.overrides", _) => {
-            let is_limit = |part: &str| {
-                part.rsplit_once(':').is_some_and(|(host, count)| {
-                    !host.trim().is_empty() && count.trim().parse::<i32>().is_ok_and(|count| count >= 0)
-                })
-            };
-            if !parts().all(is_limit) {
-                return reject("must be a list of address:count pairs");
-            }
+        ("max.connections.per.ip.overrides", _) if connection_overrides(value).is_none() => {
+            return reject("must be a list of address:count pairs");
         }
         ("metric.reporters", _) if parts().any(|part| part != METRIC_REPORTER) => {
             return reject("custom reporters are not supported; metrics are served over HTTP");

@@ -168,6 +168,19 @@ impl<'a> NodeConfigs<'a> {
         self.broker_values(name).find_map(|(value, _)| key.parse(value).ok())
     }
 
+    /// The dynamic value of a broker key on this node, if it has one. `name` may have a listener's prefix.
+    pub fn dynamic_broker(&self, name: &str) -> Option<ConfigValue> {
+        let key = broker_key_of_name(name)?;
+        let resources = [ConfigResource::broker(self.node), ConfigResource::cluster_default()];
+        resources.iter().find_map(|resource| key.parse(self.dynamic(resource, name)?).ok())
+    }
+
+    /// Whether Apache Kafka keeps records of this topic in tiered storage.
+    pub fn is_tiered(&self, topic: &str) -> bool {
+        let enabled = self.dynamic(&ConfigResource::topic(topic), "remote.storage.enable");
+        enabled.is_some_and(|text| text.trim().eq_ignore_ascii_case("true"))
+    }
+
     /// The effective values of a topic whose own dynamic values `own` returns.
     pub fn effective_topic<'b>(&self, own: impl Fn(&str) -> Option<&'b str>) -> EffectiveConfig {
         let values = topic_keys().filter_map(|key| {

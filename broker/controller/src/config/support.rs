@@ -1,31 +1,24 @@
 //! Which of Kafka's keys have an effect in this version.
 
-use super::{ConfigKey, UpdateMode, broker_key, topic_keys};
+use image::ConfigResourceType;
+
+use super::{ConfigKey, UpdateMode, broker_key, broker_key_of_name, group_key, topic_key, topic_keys};
+
+/// The documentation of a key without an effect, in DescribeConfigs.
+const NO_EFFECT_DOC: &str =
+    "Has no effect in this version of Ottla; it is accepted for compatibility with Apache Kafka.";
 
 /// Keys that have a description in the table but no effect in this version.
 const NOT_YET: &[&str] = &[
     "background.threads",
-    "controlled.shutdown.enable",
     "controller.quorum.append.linger.ms",
-    "controller.quorum.request.timeout.ms",
     "initial.broker.registration.timeout.ms",
     "log.cleaner.io.buffer.size",
-    "log.cleaner.threads",
     "log.local.retention.bytes",
     "log.local.retention.ms",
-    "max.request.partition.size.limit",
-    "metadata.log.segment.ms",
     "num.io.threads",
     "num.network.threads",
-    "offsets.commit.timeout.ms",
     "queued.max.requests",
-    "replica.fetch.backoff.ms",
-    "replica.fetch.min.bytes",
-    "replica.fetch.wait.max.ms",
-    "replica.socket.timeout.ms",
-    "socket.listen.backlog.size",
-    "socket.receive.buffer.bytes",
-    "socket.send.buffer.bytes",
 ];
 
 /// Topic keys without an effect, among those that have no broker-level default.
@@ -46,11 +39,22 @@ pub fn topic_key_has_effect(key: &ConfigKey) -> bool {
     }
 }
 
-const APPLIED_LIVE: [&str; 7] = [
+const APPLIED_LIVE: &[&str] = &[
     "cordoned.log.dirs",
     "follower.replication.throttled.rate",
+    "group.consumer.assignment.interval.ms",
     "leader.replication.throttled.rate",
+    "log.cleaner.backoff.ms",
+    "log.cleaner.dedupe.buffer.size",
+    "log.cleaner.io.max.bytes.per.second",
+    "log.cleaner.threads",
+    "max.connection.creation.rate",
+    "max.connections",
+    "max.connections.per.ip",
+    "max.connections.per.ip.overrides",
+    "num.recovery.threads.per.data.dir",
     "num.replica.fetchers",
+    crate::LOG_LEVEL_KEY,
     "producer.id.expiration.ms",
     "replica.alter.log.dirs.io.max.bytes.per.second",
     "transaction.partition.verification.enable",
@@ -66,4 +70,29 @@ pub fn applies_at_run_time(key: &ConfigKey) -> bool {
 /// Whether a group key has an effect in this version, which has neither share groups nor streams groups.
 pub fn group_key_has_effect(key: &ConfigKey) -> bool {
     key.name.starts_with("consumer.")
+}
+
+/// Whether a broker key has its effect with the prefix `listener.name.<listener>.` too.
+pub fn applies_per_listener(key: &ConfigKey) -> bool {
+    key.name.starts_with("ssl.")
+        || key.name.starts_with("sasl.")
+        || ["connections.max.reauth.ms", "max.connection.creation.rate", "max.connections"]
+            .contains(&key.name)
+}
+
+/// Whether `name` is one of Kafka's keys for this kind of resource, and has no effect in this version.
+pub fn is_ignored(kind: ConfigResourceType, name: &str) -> bool {
+    match kind {
+        ConfigResourceType::Topic => topic_key(name).is_some_and(|key| !topic_key_has_effect(key)),
+        ConfigResourceType::Group => group_key(name).is_some_and(|key| !group_key_has_effect(key)),
+        ConfigResourceType::Broker => broker_key_of_name(name)
+            .is_some_and(|key| !has_effect(key) || key.name != name && !applies_per_listener(key)),
+        // Client metrics are not collected.
+        kind => kind == ConfigResourceType::ClientMetrics,
+    }
+}
+
+/// What DescribeConfigs says about the key `name`, whose description is `doc`.
+pub fn documentation(kind: ConfigResourceType, name: &str, doc: &'static str) -> &'static str {
+    if is_ignored(kind, name) { NO_EFFECT_DOC } else { doc }
 }

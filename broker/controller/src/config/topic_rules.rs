@@ -33,6 +33,12 @@ pub fn validate_topic_configs(
     Ok(())
 }
 
+/// The topics with `remote.storage.enable`, which only Apache Kafka can have set.
+pub fn tiered_topics(configs: &NodeConfigs<'_>) -> Vec<String> {
+    let names = configs.image.topics.by_name.keys();
+    names.filter(|name| configs.is_tiered(name)).map(ToString::to_string).collect()
+}
+
 /// Validates a broker value that is the default of a topic key: converted to that key's unit, topics must accept it. Any
 /// other key passes.
 ///

@@ -284,6 +284,11 @@ impl File for MachineFile {
         Ok(timestamp_of(self.file.metadata()?.modified()?))
     }
 
+    fn set_modified(&self, time: TimestampMs) -> io::Result<()> {
+        let since = std::time::Duration::from_millis(time.0.max(0).unsigned_abs());
+        self.inline(|file| file.set_modified(std::time::UNIX_EPOCH + since))
+    }
+
     fn write_at(&self, mut buffers: &mut [IoSlice<'_>], mut position: u64) -> io::Result<()> {
         // Advancing by zero drops leading empty buffers, so that "no buffers left" means "everything is written".
         IoSlice::advance_slices(&mut buffers, 0);

@@ -20,7 +20,7 @@ use tokio::runtime::Handle;
 
 use super::disk::MachineFile;
 use super::resolver::Resolver;
-use super::socket_buffers::{self, copy_bytes};
+use super::socket_buffers::{self, Side, copy_bytes};
 use super::threads::registering_with;
 use super::tls::{Tls, TlsReader, TlsWriter};
 use crate::{Conn, ConnReader, ConnWriter, File, Listener, Net, Part};
@@ -79,13 +79,18 @@ impl Net<MachineFile> for MachineNet {
 
     async fn listen(&self, host: &str, port: u16) -> io::Result<MachineListener> {
         let listener = registering_with(self.runtime.as_ref(), self.bind(host, port)).await?;
+        socket_buffers::apply_backlog(&listener)?;
         Ok(MachineListener { listener, tls: self.tls.clone() })
+    }
+
+    async fn resolve(&self, host: &str) -> io::Result<Vec<std::net::IpAddr>> {
+        Ok(self.resolver.resolve(host, 0).await?.iter().map(SocketAddr::ip).collect())
     }
 
     async fn connect(&self, host: &str, port: u16) -> io::Result<MachineConn> {
         let addresses = self.resolver.resolve(host, port).await?;
         let stream = registering_with(self.runtime.as_ref(), TcpStream::connect(&addresses[..])).await?;
-        let (stream, peer_addr) = configure_stream(stream)?;
+        let (stream, peer_addr) = configure_stream(stream, Side::Connecting)?;
         let stream = match &self.tls {
             None => Stream::Plain(stream),
             Some(tls) => Stream::Tls(tls.connect(host, stream).await?),
@@ -108,7 +113,12 @@ impl Listener<MachineConn> for MachineListener {
 
     async fn accept(&mut self) -> io::Result<MachineConn> {
         loop {
-            match self.listener.accept().await.and_then(|(stream, _)| configure_stream(stream)) {
+            match self
+                .listener
+                .accept()
+                .await
+                .and_then(|(stream, _)| configure_stream(stream, Side::Accepting))
+            {
                 // The peer closed the connection before it was accepted.
                 Err(error)
                     if matches!(
@@ -145,9 +155,9 @@ enum Stream {
 }
 
 /// Sets `TCP_NODELAY` and the buffer sizes, and returns the stream with its peer address.
-fn configure_stream(stream: TcpStream) -> io::Result<(TcpStream, SocketAddr)> {
+fn configure_stream(stream: TcpStream, side: Side) -> io::Result<(TcpStream, SocketAddr)> {
     stream.set_nodelay(true)?;
-    socket_buffers::apply(&stream)?;
+    socket_buffers::apply(&stream, side)?;
     let peer_addr = canonical(stream.peer_addr()?);
     Ok((stream, peer_addr))
 }

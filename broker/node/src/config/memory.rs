@@ -16,6 +16,8 @@ pub struct MemoryConfig {
     /// Requests and responses up to this size are not counted in any pool, nor Produce requests of up to eight times this
     /// size that fit into the read buffer.
     pub uncounted_bytes_max: usize,
+    /// The memory for the bytes that have arrived of clients' requests without a reservation.
+    pub arriving_request_bytes: usize,
     /// The memory for requests between nodes.
     pub node_request_bytes: usize,
     /// The memory for the requests of connections that have not logged in.
@@ -46,6 +48,7 @@ impl Default for MemoryConfig {
             connection_buffer_bytes: 32 << 10,
             decoded_request_bytes_max: usize::MAX,
             uncounted_bytes_max: 4 << 10,
+            arriving_request_bytes: 256 << 20,
             node_request_bytes: 128 << 20,
             login_request_bytes: 8 << 20,
             response_building_bytes: 128 << 20,

@@ -20,7 +20,7 @@ use wire::{DecodeError, EncodeError};
 
 use super::runtime::{CoordinatorRuntime, EncodedRecord, Shard, StateMachine, WriteError};
 use crate::context::NodeContext;
-use crate::raft::MetadataCache;
+use crate::raft::{Applying, MetadataCache};
 use crate::replicas::{Partition, ReplicaManager};
 use misplaced::OffsetMover;
 
@@ -156,16 +156,20 @@ impl<E: Env> Groups<E> {
         views
     }
 
-    /// Deletes the offsets of deleted topics.
-    pub(crate) async fn topics_deleted(&self, topics: &BTreeMap<String, Uuid>) {
+    /// Deletes the offsets of deleted topics, with a task for each partition because one may be stalled.
+    pub(crate) fn on_topics_deleted(&self, topics: BTreeMap<String, Uuid>, applying: &Applying) {
+        let topics = Arc::new(topics);
         for shard in self.runtime.shards() {
-            let mut is_done = false;
-            let next = |coordinator: &GroupCoordinator, _| {
-                let decision = (!is_done).then(|| coordinator.on_topics_deleted(topics))?;
-                is_done = decision.records().is_empty();
-                Some(decision)
-            };
-            self.runtime.write_each(&shard, next).await;
+            let (runtime, topics, applying) =
+                (Arc::clone(&self.runtime), Arc::clone(&topics), applying.clone());
+            self.node.spawn("delete-offsets", async move {
+                let next = |coordinator: &GroupCoordinator, _| {
+                    Some(coordinator.on_topics_deleted(&topics))
+                        .filter(|decision| !decision.records().is_empty())
+                };
+                runtime.write_each(&shard, next).await;
+                drop(applying);
+            });
         }
     }
 }

@@ -11,9 +11,9 @@ mod markers;
 mod routing;
 mod state_machine;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 use coordinator::{Now, RequestToken, error_of_append};
@@ -29,7 +29,7 @@ use crate::replicas::{Logs, Partition, PartitionError, ReplicaManager};
 
 pub(super) use state_machine::{EncodedRecord, StateMachine};
 
-/// How long the in-sync replicas may take to fetch a decision (`offsets.commit.timeout.ms`).
+/// How long the in-sync replicas may take to fetch a decision, where no config says so.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The shards of one kind of coordinator, and the requests that wait for them.
@@ -39,6 +39,8 @@ pub(super) struct CoordinatorRuntime<E: Env, S: StateMachine> {
     logs: Arc<Logs<E>>,
     config: S::Config,
     shards: RwLock<BTreeMap<PartitionIndex, Arc<Shard<E, S>>>>,
+    /// The partitions whose shards are removed, but not unloaded yet.
+    unloading: Mutex<BTreeSet<PartitionIndex>>,
     waiting: Mutex<HashMap<RequestToken, oneshot::Sender<S::Response>>>,
     next_token: AtomicU64,
     /// When a request may wait again for the topic to appear in the metadata.
@@ -54,6 +56,8 @@ pub(super) struct Shard<E: Env, S> {
     state: tokio::sync::Mutex<Option<S>>,
     /// Notified when a deadline has become earlier, and when the shard is unloaded.
     deadlines_changed: Notify,
+    /// The end of the records that a list waits for: all but offset commits, which remove nothing from it.
+    listed_end: AtomicI64,
 }
 
 /// The producer in whose transaction records are written.
@@ -92,6 +96,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             logs: Arc::clone(&replicas.logs),
             config,
             shards: RwLock::default(),
+            unloading: Mutex::default(),
             waiting: Mutex::default(),
             next_token: AtomicU64::default(),
             next_topic_wait: Mutex::default(),
@@ -165,14 +170,36 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         Ok(result)
     }
 
-    /// Reads from all shards, in order of partition. A shard that cannot commit now is left out.
+    /// Lists the groups or transactional ids of all partitions that this broker leads, in order of partition. If one cannot
+    /// be read, the error is the one on which all clients retry.
     pub(super) async fn read_all<R>(&self, read: impl Fn(&S) -> R) -> Result<Vec<R>, ErrorCode> {
-        let shards = self.shards();
-        let results = futures::future::join_all(shards.iter().map(|shard| self.read(shard, &read))).await;
-        let is_left_out = |result: &Result<R, ErrorCode>| {
-            matches!(result, Err(ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable))
+        let (image, env) = (self.metadata.image(), &self.node.env);
+        let partitions = image.topic(S::TOPIC).into_iter().flat_map(|topic| &topic.partitions);
+        let led = partitions.filter(|(_, registration)| registration.leader == self.node.config.node_id);
+        let led: Vec<PartitionIndex> = led.map(|(index, _)| *index).collect();
+        let lists = futures::future::join_all(led.into_iter().map(|index| self.read_list(index, &read)));
+        let lists = env::timeout(env, self.commit_timeout(), lists).await;
+        lists.and_then(|lists| lists.into_iter().collect()).ok_or(ErrorCode::CoordinatorLoadInProgress)
+    }
+
+    async fn read_list<R>(&self, index: PartitionIndex, read: impl Fn(&S) -> R) -> Option<R> {
+        let shard = self.shard(index)?;
+        let (list, end) = {
+            let locked = shard.state.lock().await;
+            let offset = Offset(shard.listed_end.load(Ordering::Relaxed));
+            (read(locked.as_ref()?), LogEnd { epoch: shard.partition.leader_epoch()?, offset })
         };
-        results.into_iter().filter(|result| !is_left_out(result)).collect()
+        shard.partition.readable(&self.node.env).await;
+        self.committed(&shard.partition, end).await.ok().map(|()| list)
+    }
+
+    /// How long the in-sync replicas may take to fetch a decision.
+    fn commit_timeout(&self) -> Duration {
+        if S::TOPIC == super::OFFSETS_TOPIC {
+            self.node.config.offsets_commit_timeout
+        } else {
+            COMMIT_TIMEOUT
+        }
     }
 
     /// Visits the shards that are loaded and not busy, without waiting; for metrics.
@@ -189,7 +216,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     /// Appends a decision's records and applies it.
     async fn apply(
         &self,
-        Shard { partition, deadlines_changed, .. }: &Shard<E, S>,
+        Shard { partition, deadlines_changed, listed_end, .. }: &Shard<E, S>,
         state: &mut S,
         decision: S::Decision,
         producer: Option<TransactionalProducer>,
@@ -203,7 +230,12 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             Err(error) => Err(error),
         };
         let result = match appended {
-            Ok((first, end)) => Ok((state.on_appended(decision, first), end)),
+            Ok((first, end)) => {
+                if has_records && !S::is_client_data(&decision) {
+                    listed_end.store(end.offset.0, Ordering::Relaxed);
+                }
+                Ok((state.on_appended(decision, first), end))
+            }
             Err(error) => {
                 state.on_append_failed(decision, self.now());
                 Err(error)
@@ -277,7 +309,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             self.logs.flush(partition, end.offset).await.map_err(|error| error.code())?;
         }
         let env = &self.node.env;
-        partition.wait_for_commit(env, end.epoch, end.offset, env.now() + COMMIT_TIMEOUT).await
+        partition.wait_for_commit(env, end.epoch, end.offset, env.now() + self.commit_timeout()).await
     }
 
     fn respond(&self, responses: Vec<(RequestToken, S::Response)>) {

@@ -46,7 +46,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: ApiVersionsRequest) -
                 max_version: range.max,
             })
             .collect(),
-        finalized_features_epoch: call.raft().committed_offset().0 - 1,
+        finalized_features_epoch: call.raft().published_offset().0 - 1,
         finalized_features: finalized
             .map(|(name, level)| FinalizedFeatureKey {
                 name: name.to_owned(),

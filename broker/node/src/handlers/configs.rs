@@ -1,6 +1,6 @@
 //! DescribeConfigs, AlterConfigs, IncrementalAlterConfigs, ListConfigResources.
 
-use controller::config::{ConfigEntry, ConfigSource, NodeConfigs};
+use controller::config::{ConfigEntry, ConfigSource, NodeConfigs, documentation};
 use env::Env;
 use image::{ConfigResourceType, MetadataImage};
 use model::{ErrorCode, validate_topic_name};
@@ -67,7 +67,12 @@ pub(crate) async fn describe<E: Env>(
         let keys = resource.configuration_keys.as_ref().filter(|keys| !keys.is_empty());
         let wanted = entries.into_iter().filter(|entry| keys.is_none_or(|keys| keys.contains(&entry.name)));
         let mut configs: Vec<_> = wanted
-            .map(|entry| described(entry, request.include_synonyms, request.include_documentation))
+            .map(|entry| {
+                let kind = ConfigResourceType::from_id(resource.resource_type);
+                let doc = entry.doc.filter(|_| request.include_documentation);
+                ConfigEntry { doc: doc.map(|doc| documentation(kind, &entry.name, doc)), ..entry }
+            })
+            .map(|entry| described(entry, request.include_synonyms))
             .collect();
         configs.shrink_to_fit();
         size_bytes += configs.iter().map(memory_bytes).sum::<usize>();
@@ -166,16 +171,12 @@ fn check_is_this_broker<E: Env>(node: &NodeContext<E>, name: &str) -> Result<(),
     }
 }
 
-fn described(
-    entry: ConfigEntry,
-    with_synonyms: bool,
-    with_documentation: bool,
-) -> DescribeConfigsResourceResult {
+fn described(entry: ConfigEntry, with_synonyms: bool) -> DescribeConfigsResourceResult {
     let synonyms = entry.synonyms.into_iter().filter(|_| with_synonyms);
     // Kafka leaves the documentation of a logger at the field's default, which is not null.
     let documentation = match entry.source {
         ConfigSource::DynamicBrokerLogger => Some(""),
-        _ => entry.doc.filter(|_| with_documentation),
+        _ => entry.doc,
     };
     DescribeConfigsResourceResult {
         name: entry.name,

@@ -14,9 +14,6 @@ use wire::{DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
 use super::Call;
 use super::metadata::TOPIC_OPERATIONS;
 
-/// `max.request.partition.size.limit`: the most partitions in one response.
-const PARTITION_COUNT_MAX: usize = 2000;
-
 pub(crate) async fn handle<E: Env>(
     call: Call<E>,
     request: DescribeTopicPartitionsRequest,
@@ -35,8 +32,9 @@ pub(crate) async fn handle<E: Env>(
         }
         names.retain(|name| *name >= first);
     }
-    let mut remaining =
-        usize::try_from(request.response_partition_limit).unwrap_or(0).clamp(1, PARTITION_COUNT_MAX);
+    let mut remaining = usize::try_from(request.response_partition_limit)
+        .unwrap_or(0)
+        .clamp(1, call.node().config.described_partition_count_max);
     let mut response = DescribeTopicPartitionsResponse::default();
     let mut denied = Vec::new();
     if let Some(access) = call.access() {

@@ -18,7 +18,7 @@ use super::reply::Reply;
 use super::{Call, current_leader};
 use crate::metrics::Traffic;
 use crate::network::dispatch::{self, Outcome, RequestContext};
-use crate::network::{EncodedResponse, PeerKind};
+use crate::network::{EncodedResponse, PeerKind, names_other_broker};
 use crate::replicas::{
     ANY_REPLICA, Activity, FetchContext, FetchParams, PartitionFetch, PartitionRead, PartitionResult,
     ReadConditions, ReplicaManager, SessionRequest, TopicKey, read_allowed,
@@ -63,22 +63,25 @@ async fn fetch<E: Env>(
         tracing::warn!(peer = %peer.address, replica_id, "rejected a replica fetch on a client listener");
         return reply.encode(failure(ErrorCode::ClusterAuthorizationFailed), &[]);
     }
-    peer.is_replica.store(follower.is_some(), Ordering::Relaxed);
     if follower.is_some() {
         call.mark_as_node();
     } else if replica_id != ANY_REPLICA {
         *peer.kind.lock() = PeerKind::Consumer;
     }
+    // Any client can claim a replica id, which must not end its quotas.
+    let is_client = call.has_quotas() && !names_other_broker(call.client_id(), call.node(), &call.image());
+    peer.is_replica.store(follower.is_some() && !is_client, Ordering::Relaxed);
+    peer.is_node.fetch_and(!is_client, Ordering::Relaxed);
     // A response far beyond the quota would mute the connection for longer than the client waits.
-    let quota = call.remaining_quota(QuotaKind::Fetch).filter(|_| follower.is_none());
-    let bytes_max = request
-        .max_bytes
-        .min(replicas.node.config.fetch_bytes_max)
-        .min(quota.map_or(i32::MAX, |bytes| bytes.max(1.0) as i32));
+    let quota = || call.remaining_quota(QuotaKind::Fetch).filter(|_| follower.is_none());
+    let is_over_quota = || quota().is_some_and(|bytes| bytes < 0.0);
+    let quota_bytes = quota().map_or(i32::MAX, |bytes| if bytes < 0.0 { 0 } else { bytes.max(1.0) as i32 });
+    let bytes_max = request.max_bytes.min(replicas.node.config.fetch_bytes_max).min(quota_bytes);
     let may_choose = follower.is_none() && head.api_version >= REPLICA_CHOICE_VERSION;
     let access = access.filter(|_| follower.is_none());
     let limits = FetchParams {
         bytes_max: bytes_max.max(0) as u64,
+        at_least_one: quota_bytes > 0,
         bytes_min: i64::from(request.min_bytes.min(bytes_max)),
         wait_max: Duration::from_millis(request.max_wait_ms.max(0) as u64),
         conditions: ReadConditions {
@@ -90,6 +93,7 @@ async fn fetch<E: Env>(
                 false => Vec::new(),
             },
             acl_version: access.as_ref().map(|access| access.control.version()),
+            deposed_count: replicas.deposed_count.load(Ordering::Acquire),
         },
     };
     let session = session_request(request, uses_topic_ids, &limits.conditions);
@@ -116,7 +120,11 @@ async fn fetch<E: Env>(
         }
         memory.wanted()
     };
-    let reads = read_allowed(replicas, &memory_wanted, &mut context, deny, &limits).await;
+    let mut reads = read_allowed(replicas, &memory_wanted, &mut context, deny, &limits).await;
+    if is_over_quota() {
+        // Other connections have used it while this fetch waited.
+        reads.iter_mut().for_each(PartitionRead::withhold_records);
+    }
     respond(replicas, call, reply, &context, uses_topic_ids, &limits.conditions, reads)
 }
 

@@ -26,10 +26,19 @@ impl<E: Env> Call<E> {
         request: &R,
         decide: impl FnOnce(&controller::Context<'_>) -> controller::Decision<R::Response>,
     ) -> Result<R::Response, RecordError> {
-        match self.peer.listener.role == ListenerRole::Controller || self.raft().is_active() {
-            true => self.controller().local.decide(decide).await,
-            false => self.forward(request, Duration::ZERO).await,
+        let role = self.peer.listener.role;
+        if role == ListenerRole::Broker && !self.raft().is_active() {
+            return self.forward(request, Duration::ZERO).await;
         }
+        let start = self.raft().committed_offset();
+        let response = self.controller().local.decide(decide).await?;
+        // The client's next request to this node sees the change. A forwarded one shares its connection with heartbeats.
+        match role {
+            ListenerRole::Broker => self.raft().applied_from(start).await,
+            ListenerRole::Controller if !self.is_forwarded => self.raft().published().await,
+            ListenerRole::Controller => {}
+        }
+        Ok(response)
     }
 
     /// Forwards a request to the active controller, which authorizes it as the client's. The controller may respond for

@@ -154,11 +154,13 @@ async fn by_time<E: Env>(
     partition: &Arc<Partition<E>>,
     timestamp: Option<TimestampMs>,
 ) -> Result<Option<TimestampedOffset>, ErrorCode> {
-    let found = match timestamp {
-        Some(timestamp) => storage::offset_for_timestamp(&**partition, timestamp).await,
-        None => storage::max_timestamp_offset(&**partition).await,
-    };
-    let found = match found {
+    let found = partition.lasting_read(&replicas.node, |partition| async move {
+        match timestamp {
+            Some(timestamp) => storage::offset_for_timestamp(&*partition, timestamp).await,
+            None => storage::max_timestamp_offset(&*partition).await,
+        }
+    });
+    let found = match found.await {
         Ok(Some(record)) => {
             storage::verify_again(&**partition, record.offset, 0).await.map(|()| Some(record))
         }

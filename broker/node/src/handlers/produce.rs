@@ -272,7 +272,10 @@ async fn validate_waiting<E: Env>(
 ) {
     let Appended::ToValidate(partition, records, index) = appended else { return };
     let (partition, index) = (Arc::clone(partition), *index);
-    partition.writable(&replicas.node.env).await;
+    if let Err(error) = partition.writable(&replicas.node.env).await {
+        *appended = refused(replicas, head, &partition, index, error);
+        return;
+    }
     let config = partition.with(|log| Arc::clone(log.config()));
     let now = replicas.node.env.wall_clock();
     let validated = storage::validate_large(&*partition, records, head.api_version, &config, now).await;

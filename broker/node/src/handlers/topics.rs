@@ -101,7 +101,9 @@ pub(crate) async fn create_implicitly<E: Env>(
     let mut random = || call.node().env.random_u64();
     let decide =
         |context: &controller::Context<'_>| controller::decide_create_topics(context, &request, &mut random);
+    let start = call.raft().committed_offset();
     let decided = call.controller().request(&request, decide).await;
+    call.raft().applied_from(start).await;
     match decided {
         Ok(response) => {
             response.topics.first().map_or(ErrorCode::None, |topic| ErrorCode::from_code(topic.error_code))

@@ -16,7 +16,7 @@ use crate::handlers::{AccessControl, BrokerParts, CommonParts, Router};
 use crate::logs::{LogDirs, LogManager};
 use crate::network::{BoundListener, ClientQuotas, ScramCredentials, SocketServer};
 use crate::raft::{ActiveController, ControllerChannel, MetadataCache, MetadataLog};
-use crate::replicas::ReplicaManager;
+use crate::replicas::{Assigner, ReplicaManager};
 
 impl<E: Env> Node<E> {
     /// Starts no task.
@@ -39,6 +39,9 @@ impl<E: Env> Node<E> {
                 Arc::new(ReplicaManager::new(node.clone(), metadata.clone(), logs.clone(), &controller));
             BrokerParts { coordinators: Arc::new(Coordinators::new(&replicas, &controller)), replicas }
         });
+
+        let assigner =
+            broker.as_ref().map(|it| Arc::new(Assigner::new(it.replicas.clone(), it.coordinators.clone())));
 
         let authorizer = node.config.security.authorizer.clone();
         let access_control =
@@ -85,8 +88,11 @@ impl<E: Env> Node<E> {
             access_control,
             client_quotas,
             credentials,
-            broker: broker.clone(),
+            broker: assigner.clone().zip(broker.as_ref().map(|it| it.coordinators.clone())),
         };
-        (Self { context: node, raft, metadata, controller, logs, broker, server, membership }, publisher)
+        (
+            Self { context: node, raft, metadata, controller, logs, broker, assigner, server, membership },
+            publisher,
+        )
     }
 }

@@ -3,17 +3,19 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use controller::config::ConfigValue;
+use controller::config::{ConfigValue, tiered_topics};
 use env::Env;
 use image::{MetadataDelta, MetadataImage, TopicChange};
 
+use super::config_remarks;
+use crate::config::DynamicConfig;
 use crate::context::NodeContext;
-use crate::coordinators::OFFSETS_TOPIC;
-use crate::handlers::{AccessControl, BrokerParts};
+use crate::coordinators::{Coordinators, OFFSETS_TOPIC};
+use crate::handlers::AccessControl;
 use crate::logs::ShutdownState;
 use crate::network::{ClientQuotas, ScramCredentials};
-use crate::raft::{MetadataCache, MetadataLog, Records};
-use crate::replicas::Logs;
+use crate::raft::{Applying, MetadataCache, MetadataLog, Records};
+use crate::replicas::{Assigner, AssignmentChanges, Logs};
 
 /// The parts that follow the metadata.
 pub(super) struct Publisher<E: Env> {
@@ -26,6 +28,9 @@ pub(super) struct Publisher<E: Env> {
     pub(super) credentials: Arc<ScramCredentials>,
     pub(super) broker: Option<BrokerParts<E>>,
 }
+
+/// What only a node with the broker role has.
+type BrokerParts<E> = (Arc<Assigner<E>>, Arc<Coordinators<E>>);
 
 impl<E: Env> Publisher<E> {
     /// Makes logins follow this node's own metadata log until the first image is published. ACLs do not: one that was revoked
@@ -45,17 +50,31 @@ impl<E: Env> Publisher<E> {
     /// Runs the metadata log, and publishes each committed image. The first one opens the logs that `shutdown_state` describes.
     pub(super) async fn run(self, raft: Arc<MetadataLog<E>>, shutdown_state: ShutdownState) {
         let (publisher, mut shutdown_state) = (Arc::new(self), Some(Arc::new(shutdown_state)));
-        raft.run(move |image| {
-            let (publisher, shutdown_state) =
-                (Arc::clone(&publisher), shutdown_state.take().unwrap_or_default());
-            async move { publisher.publish(image, shutdown_state).await }
+        let mut is_refused = false;
+        raft.run(move |image, applying| {
+            let (publisher, shutdown_state) = (Arc::clone(&publisher), shutdown_state.take());
+            // The start fails on this image, and no log is opened.
+            if shutdown_state.is_some() && !tiered_topics(&publisher.node.configs(&image)).is_empty() {
+                publisher.set_image(&image);
+                is_refused = true;
+            }
+            async move {
+                if !is_refused {
+                    publisher.publish(image, shutdown_state.unwrap_or_default(), applying).await;
+                }
+            }
         })
         .await;
     }
 
-    /// When this returns, the node acts on `image`, and responses may reflect it.
-    async fn publish(&self, image: Arc<MetadataImage>, shutdown_state: Arc<ShutdownState>) {
-        let Some(BrokerParts { replicas, coordinators }) = &self.broker else {
+    /// When this returns, requests see `image`. It never waits for a partition.
+    async fn publish(
+        &self,
+        image: Arc<MetadataImage>,
+        shutdown_state: Arc<ShutdownState>,
+        applying: Applying,
+    ) {
+        let Some((assigner, coordinators)) = &self.broker else {
             return self.set_image(&image);
         };
         let _exclusive = self.logs.unopened.hold().await;
@@ -63,11 +82,14 @@ impl<E: Env> Publisher<E> {
             // The logs are being closed, so none may be opened.
             return;
         }
-        let delta = MetadataDelta::between(&self.metadata.image(), &image);
-        replicas.apply_deletions(&delta, &**coordinators).await;
+        let before = self.metadata.image();
+        let delta = MetadataDelta::between(&before, &image);
+        let mut changes = AssignmentChanges::new(Arc::clone(&image), shutdown_state, Some(applying.clone()));
+        assigner.apply_deletions(&mut changes, &delta).await;
         // Readers see the new image before its partitions lead, so that an acknowledged append belongs to a known topic.
         self.set_image(&image);
-        replicas.apply_changes(&image, &delta, shutdown_state, &**coordinators).await;
+        assigner.apply_changes(changes, &before, &delta).await;
+        config_remarks::log(&self.node.configs(&before), &self.node.configs(&image), &delta);
         if has_added_partitions(&delta, OFFSETS_TOPIC) {
             coordinators.groups.on_partitions_added();
         }
@@ -76,7 +98,7 @@ impl<E: Env> Publisher<E> {
             deleted.map(|topic| (topic.topic.name.to_string(), topic.topic.id)).collect();
         mistakes::inject!(OffsetsOutliveTheirTopic => return);
         if !deleted.is_empty() {
-            coordinators.groups.topics_deleted(&deleted).await;
+            coordinators.groups.on_topics_deleted(deleted, &applying);
         }
     }
 
@@ -93,6 +115,10 @@ impl<E: Env> Publisher<E> {
             self.node.configs(image).effective_broker(controller::LOG_LEVEL_KEY)
         {
             self.node.config.loggers.configure(&levels);
+        }
+        if !before.configs.ptr_eq(&image.configs) {
+            let now = DynamicConfig::new(&self.node.config, image);
+            self.node.dynamic.send_if_modified(|known| std::mem::replace(known, now) != *known);
         }
         self.metadata.set_image(Arc::clone(image));
     }

@@ -121,6 +121,7 @@ impl<E: Env> Membership<E> {
                         self.check_registered(response.error_code)?;
                     }
                     if code == ErrorCode::None && !response.is_fenced {
+                        self.raft.published().await;
                         return Ok(());
                     }
                 }
@@ -224,7 +225,11 @@ impl<E: Env> Membership<E> {
                     tracing::debug!(%error, "the active controller returned a retriable error; retrying");
                     self.node.env.sleep(RETRY_BACKOFF).await;
                 }
-                result => return Ok(result?),
+                result => {
+                    let response = result?;
+                    self.raft.published().await;
+                    return Ok(response);
+                }
             }
         }
     }
@@ -233,7 +238,7 @@ impl<E: Env> Membership<E> {
     /// a controlled shutdown, because that waits until all brokers have seen its leaderships move.
     pub(super) async fn heartbeat_loop(self: Arc<Self>) {
         let interval = self.node.config.cluster.broker_heartbeat_interval;
-        let mut commits = self.raft.commits();
+        let mut commits = self.raft.publications();
         let leaving_count = || {
             let image = self.metadata.image();
             image.cluster.brokers.values().filter(|other| other.in_controlled_shutdown).count()
@@ -278,10 +283,12 @@ impl<E: Env> Membership<E> {
     /// Requests a controlled shutdown, after which this broker leads no partitions. Gives up after the broker session
     /// timeout.
     pub(super) async fn leave(&self) -> Result<(), RecordError> {
-        self.is_leaving.store(true, Ordering::Release);
-        if !self.node.config.has_role(ListenerRole::Broker) {
+        if !self.node.config.has_role(ListenerRole::Broker)
+            || !self.node.config.cluster.has_controlled_shutdown
+        {
             return Ok(());
         }
+        self.is_leaving.store(true, Ordering::Release);
         let end = self.node.env.now() + self.node.config.cluster.broker_session_timeout;
         loop {
             let has_timed_out = self.node.env.now() >= end;
@@ -298,8 +305,7 @@ impl<E: Env> Membership<E> {
         let request = BrokerHeartbeatRequest {
             broker_id: self.node.config.node_id.0,
             broker_epoch: self.node.epoch().0,
-            // The node has applied all metadata up to its committed offset.
-            current_metadata_offset: self.raft.committed_offset().plus(-1).0,
+            current_metadata_offset: self.raft.published_offset().plus(-1).0,
             want_shut_down: self.is_leaving.load(Ordering::Acquire),
             cordoned_log_dirs: self.unreported_cordoned_dirs(),
             ..BrokerHeartbeatRequest::default()

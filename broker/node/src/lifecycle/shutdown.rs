@@ -9,6 +9,10 @@ use super::Node;
 
 /// How long a controlled shutdown may take. The metadata log may be waiting for free disk space.
 const CONTROLLED_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long the coordinators may take to fail their waiting requests. One of their partitions may be stalled.
+const UNLOAD_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long the logs that are being opened or removed may take.
+const DISK_WORK_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl<E: Env> Node<E> {
     /// Hands over the leaderships and closes everything. Returns `false` if something could not be closed; the next start then
@@ -24,11 +28,15 @@ impl<E: Env> Node<E> {
     async fn close(&self) -> bool {
         let mut is_clean = self.leave_cluster().await;
         if let Some(broker) = &self.broker {
-            broker.coordinators.stop().await;
+            env::timeout(&self.context.env, UNLOAD_TIMEOUT, broker.coordinators.stop()).await;
         }
         self.context.cancel_tasks();
         // Waits for the logs that are being opened, so that they are closed too.
-        drop(self.logs.unopened.hold().await);
+        if env::timeout(&self.context.env, DISK_WORK_TIMEOUT, self.logs.unopened.idle()).await.is_none() {
+            tracing::warn!(limit = ?DISK_WORK_TIMEOUT,
+                "logs are still being opened or removed; stopping anyway, and the next start recovers all logs");
+            is_clean = false;
+        }
         if let Some(broker) = &self.broker {
             broker.replicas.stop();
         }

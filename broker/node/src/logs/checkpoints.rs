@@ -10,8 +10,10 @@ use model::{Offset, TopicPartition};
 use storage::{Log, LogCheckpoint, LogDir, OffsetCheckpoint, StorageError};
 use tokio::sync::Mutex;
 
+use super::changes::Visits;
 use super::shutdown_state::Checkpointed;
-use super::{Directory, LogManager, LogOwner};
+use super::{Directory, LogManager, LogOwner, PartitionKey};
+use crate::context::{STALL_CHECK_INTERVAL, Turn};
 
 /// The contents of one checkpoint file.
 pub(crate) type Offsets = BTreeMap<TopicPartition, Offset>;
@@ -21,18 +23,23 @@ pub(crate) struct Checkpoints {
     files: [(OffsetCheckpoint, Mutex<CheckpointFile>); 4],
 }
 
-/// The offsets that a file may contain.
+/// The offsets that a file should contain.
 struct CheckpointFile {
     offsets: Offsets,
     /// Whether the file contains exactly these. A failed write may or may not have taken effect.
     is_certain: bool,
+    /// The partitions for which the file may still have a non-zero offset, although `offsets` has none.
+    outdated: BTreeSet<TopicPartition>,
+    /// The logs whose offsets may differ from `offsets`.
+    visits: Visits,
 }
 
 impl Checkpoints {
     /// The files as the last shutdown left them.
     pub(crate) fn new(shutdown_state: &Checkpointed) -> Self {
         let file = |which, offsets: &Offsets| {
-            (which, Mutex::new(CheckpointFile { offsets: offsets.clone(), is_certain: false }))
+            let (is_certain, outdated, visits) = Default::default();
+            (which, Mutex::new(CheckpointFile { offsets: offsets.clone(), is_certain, outdated, visits }))
         };
         Self {
             files: [
@@ -44,142 +51,130 @@ impl Checkpoints {
         }
     }
 
-    /// Replaces a file with the result of `offsets` on its contents, unless nothing changes.
-    pub(crate) async fn write<E: Env>(
-        &self,
-        log_dir: &LogDir<E>,
-        which: OffsetCheckpoint,
-        offsets: impl FnOnce(&Offsets) -> Offsets,
-    ) -> Result<(), StorageError> {
-        let file = self.files.iter().find(|(kind, _)| *kind == which);
-        let (_, file) = file.expect("every kind of checkpoint has a file");
-        let mut written = file.lock().await;
-        let offsets = offsets(&written.offsets);
-        if written.is_certain && written.offsets == offsets {
-            return Ok(());
-        }
-        written.replace(log_dir, which, offsets).await
-    }
-
-    /// Removes partitions from all files that have a non-zero offset for them.
+    /// Removes partitions, and writes the files that may have a non-zero offset for them.
     pub(crate) async fn forget<E: Env>(
         &self,
         log_dir: &LogDir<E>,
-        partitions: &BTreeSet<TopicPartition>,
+        partitions: &[TopicPartition],
     ) -> Result<(), StorageError> {
+        let mut result = Ok(());
         for (which, file) in &self.files {
-            let mut written = file.lock().await;
-            let has_offset = |at| written.offsets.get(at).is_some_and(|offset| *offset > Offset(0));
-            if partitions.iter().any(has_offset) {
-                let mut offsets = written.offsets.clone();
-                offsets.retain(|at, _| !partitions.contains(at));
-                written.replace(log_dir, *which, offsets).await?;
+            let mut file = file.lock().await;
+            partitions.iter().for_each(|at| file.set(at, None));
+            if result.is_ok() && partitions.iter().any(|at| file.outdated.contains(at)) {
+                result = file.write(log_dir, *which).await;
             }
         }
-        Ok(())
+        result
+    }
+
+    /// Leaves all other partitions out of the next checkpoints.
+    pub(super) async fn retain(&self, is_kept: impl Fn(&TopicPartition) -> bool) {
+        for (_, file) in &self.files {
+            let mut file = file.lock().await;
+            let others: Vec<TopicPartition> =
+                file.offsets.keys().filter(|at| !is_kept(at)).cloned().collect();
+            others.iter().for_each(|at| file.set(at, None));
+        }
+    }
+
+    /// Writes the last offsets of closed logs; `None` for one in another directory. Returns whether that succeeded.
+    pub(super) async fn write_last<E: Env>(
+        &self,
+        log_dir: &LogDir<E>,
+        logs: &[(&TopicPartition, Option<LogCheckpoint>)],
+    ) -> bool {
+        let mut is_written = true;
+        for (which, file) in &self.files {
+            let mut file = file.lock().await;
+            logs.iter().for_each(|(at, checkpoint)| file.set(at, entry(*which, *checkpoint)));
+            is_written &=
+                file.write(log_dir, *which).await.inspect_err(|error| report(*which, error)).is_ok();
+        }
+        is_written
     }
 }
 
 impl CheckpointFile {
-    async fn replace<E: Env>(
+    fn set(&mut self, at: &TopicPartition, offset: Option<Offset>) {
+        let before = match (self.offsets.get_mut(at), offset) {
+            (Some(known), Some(offset)) => Some(std::mem::replace(known, offset)),
+            (None, Some(offset)) => self.offsets.insert(at.clone(), offset),
+            (_, None) => self.offsets.remove(at),
+        };
+        self.is_certain &= before == offset;
+        if before > Some(Offset(0)) && offset <= Some(Offset(0)) {
+            self.outdated.insert(at.clone());
+        }
+    }
+
+    async fn write<E: Env>(
         &mut self,
         log_dir: &LogDir<E>,
         which: OffsetCheckpoint,
-        offsets: Offsets,
     ) -> Result<(), StorageError> {
-        self.is_certain = false;
-        self.offsets.extend(offsets.iter().map(|(at, offset)| (at.clone(), *offset)));
-        log_dir.write_checkpoint(which, &offsets).await?;
-        *self = Self { offsets, is_certain: true };
+        if !self.is_certain {
+            log_dir.write_checkpoint(which, &self.offsets).await?;
+            self.is_certain = true;
+            self.outdated.clear();
+        }
         Ok(())
     }
 }
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    /// Writes the logs' current offsets in all directories.
-    pub(super) async fn checkpoint(&self, which: OffsetCheckpoint) {
-        for dir in &self.dirs.all {
-            // The error is logged, and the next checkpoint retries.
-            let _ = self.try_checkpoint(dir, which).await;
-        }
+    /// Writes the logs' current offsets in one directory. A stalled log keeps its entry.
+    pub(super) async fn checkpoint(&self, dir: &Directory<E>, which: OffsetCheckpoint) {
+        // The error is logged, and the next checkpoint retries.
+        let _ = self.try_checkpoint(dir, which, &[]).await;
     }
 
-    /// Writes the logs' current offsets in one directory. A stalled log keeps its entry.
-    pub(super) async fn checkpoint_responsive(&self, dir: &Directory<E>, which: OffsetCheckpoint) {
-        let offsets = |written: &Offsets| {
-            let mut stalled = Vec::new();
-            let here = self.table.all().into_iter().filter_map(|partition| {
-                let checkpoint = partition.try_with(|log| self.checkpoint_in(dir, log));
-                stalled.extend(checkpoint.is_none().then(|| partition.at().clone()));
-                Some((partition.at().clone(), checkpoint??))
-            });
-            let mut offsets = select(which, here);
-            offsets.extend(stalled.into_iter().filter_map(|at| written.get(&at).map(|offset| (at, *offset))));
-            offsets
-        };
-        // The error is logged, and the next checkpoint retries.
-        let _ = self.write_checkpoint(dir, which, offsets).await;
+    /// Like [`LogManager::checkpoint`], for a caller that depends on the entries of the `needed` logs.
+    pub(crate) async fn try_checkpoint(
+        &self,
+        dir: &Directory<E>,
+        which: OffsetCheckpoint,
+        needed: &[PartitionKey],
+    ) -> Result<(), StorageError> {
+        let file = dir.checkpoints.files.iter().find(|(kind, _)| *kind == which);
+        let (_, file) = file.expect("every kind of checkpoint has a file");
+        loop {
+            let (mut file, mut turn) = (file.lock().await, Turn::default());
+            for key in file.visits.take_due(&self.changed, self.node.env.wall_clock()) {
+                turn.step().await;
+                let Some(partition) = self.table.by_id(key.0, key.1) else { continue };
+                match partition.try_with(|log| self.checkpoint_in(dir, log)) {
+                    Some(checkpoint) => file.set(partition.at(), entry(which, checkpoint)),
+                    None => file.visits.repeat(key),
+                }
+            }
+            if !needed.iter().any(|key| file.visits.is_repeated(key)) {
+                return file.write(&dir.log_dir, which).await.inspect_err(|error| report(which, error));
+            }
+            drop(file);
+            self.node.env.sleep(STALL_CHECK_INTERVAL).await;
+        }
     }
 
     fn checkpoint_in(&self, dir: &Directory<E>, log: &Log<E>) -> Option<LogCheckpoint> {
         self.dirs.checkpoint_dirs(log).any(|index| index == dir.index).then(|| log.checkpoint())
     }
-
-    /// Writes the logs' current offsets in one directory, for callers that depend on the result.
-    pub(crate) async fn try_checkpoint(
-        &self,
-        dir: &Directory<E>,
-        which: OffsetCheckpoint,
-    ) -> Result<(), StorageError> {
-        let offsets = |_: &Offsets| {
-            let here = self.table.all().into_iter().filter_map(|partition| {
-                let checkpoint = partition.with(|log| self.checkpoint_in(dir, log))?;
-                Some((partition.at().clone(), checkpoint))
-            });
-            select(which, here)
-        };
-        self.write_checkpoint(dir, which, offsets).await
-    }
-
-    pub(super) async fn write_checkpoint(
-        &self,
-        dir: &Directory<E>,
-        which: OffsetCheckpoint,
-        offsets: impl FnOnce(&Offsets) -> Offsets,
-    ) -> Result<(), StorageError> {
-        let with_unopened = |written: &Offsets| {
-            // Read before the table: a log that is opened meanwhile enters the table before it leaves this list.
-            let unopened = self.unopened.all().into_iter();
-            let unopened: Vec<_> =
-                unopened.filter_map(|at| written.get(&at).map(|offset| (at, *offset))).collect();
-            let mut merged = offsets(written);
-            for (at, offset) in unopened {
-                merged.entry(at).or_insert(offset);
-            }
-            merged
-        };
-        let written = dir.checkpoints.write(&dir.log_dir, which, with_unopened).await;
-        written.inspect_err(|error| {
-            tracing::warn!(file = which.file_name(), %error,
-            "failed to write a checkpoint file; it may have outdated offsets until a later write succeeds");
-        })
-    }
 }
 
-pub(super) fn select(
-    which: OffsetCheckpoint,
-    logs: impl Iterator<Item = (TopicPartition, LogCheckpoint)>,
-) -> Offsets {
-    let offsets = logs.filter_map(|(at, checkpoint)| {
-        let offset = match which {
-            OffsetCheckpoint::HighWatermark => checkpoint.high_watermark,
-            OffsetCheckpoint::RecoveryPoint => checkpoint.recovery_point,
-            OffsetCheckpoint::LogStart => checkpoint.log_start_offset,
-            OffsetCheckpoint::Cleaner => checkpoint.first_dirty_offset,
-        };
-        // As Kafka: a log that starts at 0 needs no entry, nor does one that was never cleaned.
-        let is_sparse = matches!(which, OffsetCheckpoint::LogStart | OffsetCheckpoint::Cleaner);
-        (!is_sparse || offset.0 > 0).then_some((at, offset))
-    });
-    offsets.collect()
+fn report(which: OffsetCheckpoint, error: &StorageError) {
+    tracing::warn!(file = which.file_name(), %error,
+        "failed to write a checkpoint file; it may have outdated offsets until a later write succeeds");
+}
+
+/// A log's entry in one of the files.
+fn entry(which: OffsetCheckpoint, checkpoint: Option<LogCheckpoint>) -> Option<Offset> {
+    let checkpoint = checkpoint?;
+    // As Kafka: a log that starts at 0 needs no entry, nor does one that was never cleaned.
+    let if_positive = |offset: Offset| (offset.0 > 0).then_some(offset);
+    match which {
+        OffsetCheckpoint::HighWatermark => Some(checkpoint.high_watermark),
+        OffsetCheckpoint::RecoveryPoint => Some(checkpoint.recovery_point),
+        OffsetCheckpoint::LogStart => if_positive(checkpoint.log_start_offset),
+        OffsetCheckpoint::Cleaner => if_positive(checkpoint.first_dirty_offset),
+    }
 }

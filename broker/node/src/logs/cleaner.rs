@@ -1,85 +1,239 @@
-//! The task that cleans compacted logs, one at a time and the dirtiest first.
+//! The task that starts cleaning passes: first for the log that has been due the longest, and then for the dirtiest.
 //!
-//! When no log is dirty enough, it checks again every `log.cleaner.backoff.ms`, without reading files or holding memory.
-//! A log that cannot be cleaned keeps all its records, and is retried after an hour.
+//! Every `log.cleaner.backoff.ms` and after each pass, it checks the logs that have changed. A log that cannot be cleaned
+//! keeps all its records and backs off, and the others go on.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
-use model::{Instant, Offset, Uuid};
-use storage::{CleanerConfig, OffsetCheckpoint, ReadError};
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
+use model::{Instant, Offset};
+use storage::{CleanerConfig, CleanerPace, OffsetCheckpoint, ReadError};
 
-use super::{LogManager, LogOwner};
+use super::changes::Visits;
+use super::stalls::LOG_WAIT_MAX;
+use super::{LogManager, LogOwner, PartitionKey};
+use crate::context::Turn;
 use crate::raft::MetadataLog;
 
 /// More frequent checks would find nothing new and keep a CPU busy.
 const CHECK_INTERVAL_MIN: Duration = Duration::from_millis(10);
+/// How often passes and backoffs are looked after, while any log is due.
+const SUPERVISION_INTERVAL: Duration = Duration::from_secs(1);
+/// One more pass may run beside those that have made no progress for this long.
+const STALL_MAX: Duration = Duration::from_secs(10);
 
 /// The backoff for a log that could not be cleaned.
 const RETRY_BACKOFF: Duration = Duration::from_secs(3600);
-
 /// The backoff for a log whose cleaned segment did not fit on the disk.
 const DISK_FULL_BACKOFF: Duration = Duration::from_secs(10);
 
-/// The logs that could not be cleaned, by topic id and partition, and the end of their backoff.
-type Uncleanable = BTreeMap<(Uuid, i32), Instant>;
+/// The state of the task.
+pub(super) struct Cleaner<E: Env, P> {
+    logs: Arc<LogManager<E, P>>,
+    raft: Arc<MetadataLog<E>>,
+    visits: Visits,
+    due: BTreeMap<PartitionKey, Due>,
+    running: BTreeMap<PartitionKey, Running>,
+    ended: FuturesUnordered<BoxFuture<'static, (PartitionKey, Outcome)>>,
+}
 
-impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    pub(super) async fn clean_logs(self: Arc<Self>, raft: Arc<MetadataLog<E>>, config: CleanerConfig) {
-        let mut uncleanable = Uncleanable::new();
+/// A log that needs a pass, until one has completed.
+struct Due {
+    since: Instant,
+    ratio: f64,
+    backoff_end: Instant,
+}
+
+struct Running {
+    pace: Arc<CleanerPace>,
+    /// Its step count, and since when it has had that.
+    progress: (u64, Instant),
+}
+
+enum Outcome {
+    Cleaned,
+    /// It is tried again after `log.cleaner.backoff.ms`.
+    Interrupted,
+    Failed {
+        backoff: Duration,
+    },
+}
+
+impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
+    pub(super) fn new(logs: Arc<LogManager<E, P>>, raft: Arc<MetadataLog<E>>) -> Self {
+        let (visits, due, running, ended) = Default::default();
+        Self { logs, raft, visits, due, running, ended }
+    }
+
+    pub(super) async fn run(mut self) {
+        let node = Arc::clone(&self.logs.node);
+        let (env, mut configs) = (&node.env, node.dynamic.subscribe());
+        let (mut checked_at, mut has_cleaned) = (env.now(), false);
         loop {
-            self.node.env.sleep(self.node.config.cleaner_interval.max(CHECK_INTERVAL_MIN)).await;
-            uncleanable.retain(|_, until| *until > self.node.env.now());
-            while let Some(partition) = self.dirtiest_log(&uncleanable).await {
-                let replicated_end = replicated_end(&raft, &*partition);
-                match storage::clean(&self.node.env, &*partition, &config, replicated_end).await {
-                    Ok(true) => self.checkpoint(OffsetCheckpoint::Cleaner).await,
-                    // The log has changed or was deleted meanwhile.
-                    Ok(false) | Err(ReadError::NotLeader) => break,
-                    // Another log may fit, and free the space for this one.
-                    Err(ReadError::Storage(error)) if error.is_transient() && error.is_disk_full() => {
-                        tracing::warn!(partition = %partition.at(), %error,
-                            "failed to compact the log for lack of disk space; it keeps all its records, retrying later");
-                        uncleanable.insert(partition.key(), self.node.env.now() + DISK_FULL_BACKOFF);
-                    }
-                    Err(ReadError::Storage(error)) => {
-                        self.failures.storage_failed(partition.at(), &error);
-                        break;
-                    }
-                    Err(error) => {
-                        tracing::error!(partition = %partition.at(), %error,
-                            "failed to compact the log; it keeps all its records, retrying in an hour");
-                        self.failures.read_failed(partition.at(), &error);
-                        uncleanable.insert(partition.key(), self.node.env.now() + RETRY_BACKOFF);
-                    }
+            let config = configs.borrow_and_update().clone();
+            let interval = config.cleaner_interval.max(CHECK_INTERVAL_MIN);
+            if std::mem::take(&mut has_cleaned) || env.now().saturating_since(checked_at) >= interval {
+                self.find_due_logs().await;
+                checked_at = env.now();
+            }
+            self.start_passes(config.cleaner, config.cleaner_count);
+            let oldest = self.due.values().map(|due| due.since).min();
+            let overdue = oldest.map_or(0, |since| env.now().saturating_since(since).as_secs());
+            node.metrics.compaction_overdue_seconds.set(overdue as i64);
+            let left = interval.saturating_sub(env.now().saturating_since(checked_at));
+            let (key, outcome) = tokio::select! {
+                biased;
+                Some(ended) = self.ended.next() => ended,
+                _ = configs.changed() => continue,
+                () = env.sleep(left.min(oldest.map_or(RETRY_BACKOFF, |_| SUPERVISION_INTERVAL))) => continue,
+            };
+            self.running.remove(&key);
+            self.visits.repeat(key);
+            let backoff = match outcome {
+                Outcome::Cleaned => {
+                    self.due.remove(&key);
+                    has_cleaned = true;
+                    continue;
                 }
+                Outcome::Interrupted => interval.min(RETRY_BACKOFF),
+                Outcome::Failed { backoff } => backoff,
+            };
+            self.due.entry(key).and_modify(|due| due.backoff_end = env.now() + backoff);
+        }
+    }
+
+    /// Updates the list of logs that are due for cleaning and are not being moved.
+    async fn find_due_logs(&mut self) {
+        let Self { logs, visits, due, running, .. } = self;
+        let (env, mut turn) = (&logs.node.env, Turn::default());
+        let (since, now) = (env.now(), env.wall_clock());
+        due.retain(|key, _| logs.table.by_id(key.0, key.1).is_some());
+        for key in visits.take_due(&logs.changed, now) {
+            turn.step().await;
+            let Some(partition) = logs.table.by_id(key.0, key.1).filter(|_| !running.contains_key(&key))
+            else {
+                continue;
+            };
+            let config = partition.try_with(|log| {
+                let is_cleanable =
+                    log.config().cleanup_policy.compact && log.segment_count() > 1 && log.future().is_none();
+                is_cleanable.then(|| Arc::clone(log.config()))
+            });
+            let dirtiness = match config {
+                Some(Some(config)) => {
+                    if config.compaction_lag_min_ms > 0 || config.compaction_lag_max_ms < i64::MAX {
+                        visits.repeat(key);
+                    }
+                    let failures = Arc::clone(&logs.failures);
+                    let reading = logs.node.spawn_with_output("cleaner", async move {
+                        let dirtiness = storage::dirtiness(&*partition, now).await;
+                        dirtiness.inspect_err(|error| failures.read_failed(partition.at(), error)).ok()
+                    });
+                    env::timeout(env, LOG_WAIT_MAX, reading).await.flatten()
+                }
+                Some(None) => Some(None),
+                None => None,
+            };
+            match dirtiness {
+                Some(Some(dirt)) if dirt.is_due && dirt.ratio > 0.0 => {
+                    due.entry(key).or_insert(Due { since, ratio: 0.0, backoff_end: since }).ratio =
+                        dirt.ratio;
+                }
+                Some(_) => drop(due.remove(&key)),
+                None => visits.repeat(key),
             }
         }
     }
 
-    /// The log with the largest dirty ratio, among those that are due for cleaning and are not being moved.
-    async fn dirtiest_log(&self, uncleanable: &Uncleanable) -> Option<Arc<P>> {
-        let now = self.node.env.wall_clock();
-        let mut dirtiest = None;
-        let mut ratio_max = 0.0;
-        for partition in self.responsive_logs() {
-            let is_cleanable =
-                partition.with(|log| log.config().cleanup_policy.compact && log.future().is_none());
-            if !is_cleanable || uncleanable.contains_key(&partition.key()) {
-                continue;
+    /// Starts passes until `count` run, and divides the limits of `config` among them.
+    fn start_passes(&mut self, config: CleanerConfig, count: usize) {
+        let (now, mut stalled_count) = (self.logs.node.env.now(), 0);
+        for Running { pace, progress } in self.running.values_mut() {
+            if pace.step_count() != progress.0 {
+                *progress = (pace.step_count(), now);
             }
-            match storage::dirtiness(&*partition, now).await {
-                Ok(Some(dirt)) if dirt.is_due && dirt.ratio > ratio_max => {
-                    ratio_max = dirt.ratio;
-                    dirtiest = Some(partition);
-                }
-                Ok(_) => {}
-                Err(error) => self.failures.read_failed(partition.at(), &error),
-            }
+            stalled_count += usize::from(now >= progress.1 + STALL_MAX);
         }
-        dirtiest
+        while self.running.len() < count + stalled_count.min(1) {
+            let waiting = self
+                .due
+                .iter_mut()
+                .filter(|(key, due)| due.backoff_end <= now && !self.running.contains_key(key));
+            let first = waiting
+                .min_by(|(_, a), (_, b)| a.backoff_end.cmp(&b.backoff_end).then(b.ratio.total_cmp(&a.ratio)));
+            let Some((&key, due)) = first else { break };
+            let partition = self.logs.table.by_id(key.0, key.1);
+            let Some(partition) =
+                partition.filter(|it| it.try_with(|log| log.config().cleanup_policy.compact) == Some(true))
+            else {
+                due.backoff_end = now + SUPERVISION_INTERVAL;
+                continue;
+            };
+            let (pace, key_bytes_max) = (
+                CleanerPace::new(config.io_bytes_per_second_max),
+                config.key_bytes_max / count.max(1) as u64,
+            );
+            let pass = Arc::clone(&self.logs).clean(
+                Arc::clone(&self.raft),
+                partition,
+                key_bytes_max,
+                Arc::clone(&pace),
+            );
+            self.ended.push(
+                self.logs.node.spawn_with_output("cleaner", pass).map(move |outcome| (key, outcome)).boxed(),
+            );
+            self.running.insert(key, Running { pace, progress: (0, now) });
+        }
+        let rate = config.io_bytes_per_second_max / (self.running.len() - stalled_count).max(1) as f64;
+        self.running.values().for_each(|running| running.pace.set_rate(rate));
+    }
+}
+
+impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
+    /// Runs one pass, and then the retention that has waited for it.
+    async fn clean(
+        self: Arc<Self>,
+        raft: Arc<MetadataLog<E>>,
+        partition: Arc<P>,
+        key_bytes_max: u64,
+        pace: Arc<CleanerPace>,
+    ) -> Outcome {
+        let replicated_end = replicated_end(&raft, &*partition);
+        let cleaned =
+            storage::clean_at_pace(&self.node.env, &*partition, key_bytes_max, pace, replicated_end).await;
+        let outcome = match cleaned {
+            Ok(true) => {
+                for dir in partition.with(|log| self.dirs.checkpoint_dirs(log)) {
+                    self.checkpoint(&self.dirs.all[dir], OffsetCheckpoint::Cleaner).await;
+                }
+                Outcome::Cleaned
+            }
+            // The log has changed or was deleted meanwhile.
+            Ok(false) | Err(ReadError::NotLeader) => Outcome::Interrupted,
+            // Another log may fit, and free the space for this one.
+            Err(ReadError::Storage(error)) if error.is_transient() && error.is_disk_full() => {
+                tracing::warn!(partition = %partition.at(), %error,
+                    "failed to compact the log for lack of disk space; it keeps all its records, retrying later");
+                Outcome::Failed { backoff: DISK_FULL_BACKOFF }
+            }
+            Err(ReadError::Storage(error)) => {
+                self.failures.storage_failed(partition.at(), &error);
+                Outcome::Interrupted
+            }
+            Err(error) => {
+                tracing::error!(partition = %partition.at(), %error,
+                    "failed to compact the log; it keeps all its records, retrying in an hour");
+                self.failures.read_failed(partition.at(), &error);
+                Outcome::Failed { backoff: RETRY_BACKOFF }
+            }
+        };
+        self.apply_retention(partition).await;
+        outcome
     }
 }
 

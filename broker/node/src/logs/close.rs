@@ -1,79 +1,100 @@
 //! Closing all logs at shutdown, and marking the directories as cleanly shut down.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use env::Env;
 use futures::StreamExt;
-use storage::OffsetCheckpoint;
+use model::TopicPartition;
+use storage::LogCheckpoint;
 
-use super::checkpoints::select;
-use super::{LogManager, LogOwner};
+use super::{LogManager, LogOwner, is_directory_stalled};
 
 /// How many logs are closed at the same time.
 const CLOSE_CONCURRENCY: usize = 8;
 /// How long, and how often, to wait for the tasks that still hold a log or the directories.
 const RELEASE_WAIT: Duration = Duration::from_millis(5);
 const RELEASE_ATTEMPTS: usize = 40;
+/// How long to wait for a log's running disk calls.
+const STALL_WAIT_MAX: Duration = Duration::from_secs(5);
+
+/// The last offsets of a log, and the indexes of the directories whose checkpoints list it.
+struct Closed {
+    at: TopicPartition,
+    dirs: Vec<usize>,
+    checkpoint: LogCheckpoint,
+    is_clean: bool,
+}
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Closes all logs and writes their checkpoints, once nothing appends or opens logs. Returns whether all of it succeeded.
     pub(crate) async fn close(&self) -> bool {
-        let mut is_clean = true;
         self.flusher.clear();
         let partitions = self.table.all();
         self.table.clear();
-        let closing = futures::stream::iter(partitions).map(|partition| {
-            let (env, log_dirs) = (self.node.env.clone(), &self.dirs);
-            async move {
-                storage::wait_for_file_io(&*partition).await;
-                let (dirs, checkpoint) = partition
-                    .with(|log| (log_dirs.checkpoint_dirs(log).collect::<Vec<_>>(), log.checkpoint()));
-                let at = (partition.at().clone(), dirs);
-                let mut partition = partition;
-                // A request in progress may hold the partition a moment longer.
-                for _ in 0..RELEASE_ATTEMPTS {
-                    match Arc::try_unwrap(partition) {
-                        Ok(partition) => return (at, checkpoint, Some(partition.into_log().close().await)),
-                        Err(held) => partition = held,
-                    }
-                    env.sleep(RELEASE_WAIT).await;
-                }
-                (at, checkpoint, None)
-            }
-        });
+        let (count, has_stalled) = (partitions.len(), AtomicBool::new(false));
+        let closing =
+            futures::stream::iter(partitions).map(|partition| self.close_log(partition, &has_stalled));
         let closed: Vec<_> = closing.buffer_unordered(CLOSE_CONCURRENCY).collect().await;
-        let mut checkpoints = vec![Vec::new(); self.dirs.all.len()];
-        for ((at, dirs), checkpoint, closed) in closed {
-            // A log that was not closed keeps its offsets. Without them, deleted records would reappear at the next
-            // start.
-            let checkpoint = match closed {
-                Some(Ok(checkpoint)) => checkpoint,
-                Some(Err(error)) => {
-                    tracing::error!(partition = %at, %error, "failed to close the log; the next start recovers all logs");
-                    is_clean = false;
-                    checkpoint
-                }
-                None => {
-                    tracing::warn!(partition = %at,
-                        "failed to close the log because it is still in use; the next start recovers all logs");
-                    is_clean = false;
-                    checkpoint
-                }
+        let closed: Vec<Closed> = closed.into_iter().flatten().collect();
+        let mut is_clean = closed.len() == count && closed.iter().all(|log| log.is_clean);
+        for dir in &self.dirs.all {
+            let entries: Vec<_> = closed
+                .iter()
+                .map(|log| (&log.at, log.dirs.contains(&dir.index).then_some(log.checkpoint)))
+                .collect();
+            let writing = dir.checkpoints.write_last(&dir.log_dir, &entries);
+            is_clean &= match has_stalled.load(Ordering::Relaxed) {
+                true => env::timeout(&self.node.env, STALL_WAIT_MAX, writing).await.unwrap_or(false),
+                false => writing.await,
             };
-            dirs.into_iter().for_each(|dir| checkpoints[dir].push((at.clone(), checkpoint)));
-        }
-        for (dir, checkpoints) in self.dirs.all.iter().zip(&checkpoints) {
-            for which in OffsetCheckpoint::ALL {
-                let offsets = |_: &_| select(which, checkpoints.iter().cloned());
-                is_clean &= self.write_checkpoint(dir, which, offsets).await.is_ok();
-            }
         }
         for at in self.unopened.all() {
             tracing::warn!(partition = %at, "the log was never opened; the next start recovers all logs");
             is_clean = false;
         }
         is_clean
+    }
+
+    /// `None` for a stalled log, which keeps its last checkpoint. Once one was given up, others are not awaited for long.
+    async fn close_log(&self, mut partition: Arc<P>, has_stalled: &AtomicBool) -> Option<Closed> {
+        let (env, at) = (&self.node.env, partition.at().clone());
+        let ready = async {
+            while partition.try_with(|log| is_directory_stalled(log)) != Some(false) {
+                env.sleep(RELEASE_WAIT).await;
+            }
+            storage::wait_for_file_io(&*partition).await;
+        };
+        let limit = if has_stalled.load(Ordering::Relaxed) { RELEASE_WAIT } else { STALL_WAIT_MAX };
+        if env::timeout(env, limit, ready).await.is_none() {
+            has_stalled.store(true, Ordering::Relaxed);
+            tracing::warn!(partition = %at,
+                "failed to close the log because its disk does not respond; the next start recovers all logs");
+            return None;
+        }
+        // A log that is not closed keeps these offsets. Without them, deleted records would reappear at the next start.
+        let (dirs, checkpoint) =
+            partition.with(|log| (self.dirs.checkpoint_dirs(log).collect(), log.checkpoint()));
+        let unclosed = Closed { at, dirs, checkpoint, is_clean: false };
+        // A request in progress may hold the partition a moment longer.
+        for _ in 0..RELEASE_ATTEMPTS {
+            partition = match Arc::try_unwrap(partition) {
+                Ok(partition) => match partition.into_log().close().await {
+                    Ok(checkpoint) => return Some(Closed { checkpoint, is_clean: true, ..unclosed }),
+                    Err(error) => {
+                        tracing::error!(partition = %unclosed.at, %error,
+                            "failed to close the log; the next start recovers all logs");
+                        return Some(unclosed);
+                    }
+                },
+                Err(held) => held,
+            };
+            env.sleep(RELEASE_WAIT).await;
+        }
+        tracing::warn!(partition = %unclosed.at,
+            "failed to close the log because it is still in use; the next start recovers all logs");
+        Some(unclosed)
     }
 
     /// Writes the markers that let the next start skip recovery. Returns whether all were written.

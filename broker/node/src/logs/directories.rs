@@ -11,10 +11,13 @@ use env::Env;
 use model::{NodeId, TopicPartition, Uuid};
 use parking_lot::Mutex;
 use storage::{Log, LogDir, LogDirError, StorageError};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, Semaphore};
 
 use super::checkpoints::Checkpoints;
 use super::{LogManager, LogOwner, PartitionKey, ShutdownState};
+
+/// How many deletions run at the same time in one log directory.
+const DELETION_COUNT_MAX: usize = 2;
 
 /// One log directory.
 pub(crate) struct Directory<E: Env> {
@@ -24,6 +27,8 @@ pub(crate) struct Directory<E: Env> {
     pub(super) checkpoints: Checkpoints,
     /// Notified after each measurement that finds little free space.
     pub(super) space_low: Notify,
+    /// Keeps the deletion of many files from taking all threads of the directory.
+    pub(super) deletions: Semaphore,
 }
 
 /// All log directories, and the pending moves between them.
@@ -62,6 +67,7 @@ impl<E: Env> LogDirs<E> {
             log_dir,
             checkpoints: Checkpoints::new(checkpointed),
             space_low: Notify::new(),
+            deletions: Semaphore::new(DELETION_COUNT_MAX),
         });
         let (wanted, move_due, report_due, retention_due) = Default::default();
         Self { all: all.collect(), requested_dirs: wanted, move_due, report_due, retention_due }

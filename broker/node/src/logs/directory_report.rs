@@ -8,12 +8,13 @@ use std::time::Duration;
 
 use controller::decide_assign_replicas_to_dirs;
 use env::Env;
-use image::MetadataVersion;
+use image::{MetadataImage, MetadataVersion};
 use model::{TopicPartition, Uuid};
 use wire::AssignReplicasToDirsRequest;
 use wire::assign_replicas_to_dirs_request::{DirectoryData, PartitionData, TopicData};
 
 use super::{LogManager, LogOwner};
+use crate::context::Turn;
 use crate::raft::ControllerChannel;
 
 /// How often to check for replicas whose directory differs from the metadata.
@@ -27,9 +28,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         // Each request continues after the previous one, so that rejected partitions do not block the others.
         let mut cursor = None;
         loop {
-            let misplaced = self.misplaced_replicas(cursor.as_ref());
+            let (image, insert_count) = (self.metadata.image(), self.table.insert_count());
+            let (misplaced, is_complete) = self.misplaced_replicas(&image, cursor.as_ref()).await;
             cursor = (misplaced.len() == PARTITION_COUNT_MAX)
-                .then(|| misplaced[PARTITION_COUNT_MAX - 1].at().clone());
+                .then(|| misplaced[PARTITION_COUNT_MAX - 1].0.at().clone());
             if !misplaced.is_empty() {
                 let request = self.assign_request(&misplaced);
                 let decide =
@@ -43,41 +45,54 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                     }
                 }
             }
-            if cursor.is_none() {
-                env::timeout(&self.node.env, INTERVAL, self.dirs.report_due.notified()).await;
-            }
+            let is_settled = is_complete && misplaced.is_empty();
+            drop(misplaced);
+            let is_unchanged = || {
+                self.table.insert_count() == insert_count
+                    && self.metadata.image().topics.by_id.ptr_eq(&image.topics.by_id)
+            };
+            while cursor.is_none()
+                && env::timeout(&self.node.env, INTERVAL, self.dirs.report_due.notified()).await.is_none()
+                && is_settled
+                && is_unchanged()
+            {}
         }
     }
 
-    /// The next replicas after `after` whose directory differs from the metadata, in order.
-    fn misplaced_replicas(&self, after: Option<&TopicPartition>) -> Vec<Arc<P>> {
-        let image = self.metadata.image();
+    /// The next replicas after `after` whose directory differs from the metadata, in order and with that directory. Also
+    /// returns whether all replicas were checked.
+    async fn misplaced_replicas(
+        &self,
+        image: &MetadataImage,
+        after: Option<&TopicPartition>,
+    ) -> (Vec<(Arc<P>, Uuid)>, bool) {
         let versions = image.features.metadata_version().map(MetadataVersion::record_versions);
         // Older metadata versions do not record directories.
         if versions.is_none_or(|versions| versions.partition_change == 0) {
-            return Vec::new();
+            return (Vec::new(), false);
         }
-        let is_misplaced = |partition: &Arc<P>| {
-            let registration = image
-                .topic_by_id(partition.key().0)
-                .and_then(|topic| topic.partitions.get(&partition.at().partition));
+        let (mut misplaced, mut is_complete, mut turn) = (Vec::new(), after.is_none(), Turn::default());
+        for partition in self.table.all() {
+            turn.step().await;
+            if misplaced.len() == PARTITION_COUNT_MAX || after.is_some_and(|after| partition.at() <= after) {
+                continue;
+            }
+            let registration = image.partition(partition.key().0, partition.at().partition);
             let known =
                 registration.and_then(|registration| registration.directory_of(self.node.config.node_id));
-            known.is_some_and(|known| known != self.directory_of(partition))
-        };
-        let all = self.table.all().into_iter();
-        let remaining = all.skip_while(|partition| after.is_some_and(|after| partition.at() <= after));
-        remaining.filter(is_misplaced).take(PARTITION_COUNT_MAX).collect()
+            match partition.try_with(|log| self.dirs.of(log).log_dir.directory_id()) {
+                Some(id) if known.is_some_and(|known| known != id) => misplaced.push((partition, id)),
+                Some(_) => {}
+                None => is_complete = false,
+            }
+        }
+        (misplaced, is_complete)
     }
 
-    fn directory_of(&self, partition: &P) -> Uuid {
-        partition.with(|log| self.dirs.of(log).log_dir.directory_id())
-    }
-
-    fn assign_request(&self, replicas: &[Arc<P>]) -> AssignReplicasToDirsRequest {
+    fn assign_request(&self, replicas: &[(Arc<P>, Uuid)]) -> AssignReplicasToDirsRequest {
         let mut directories: BTreeMap<Uuid, Vec<TopicData>> = BTreeMap::new();
-        for partition in replicas {
-            let topics = directories.entry(self.directory_of(partition)).or_default();
+        for (partition, directory) in replicas {
+            let topics = directories.entry(*directory).or_default();
             let data = PartitionData { partition_index: partition.at().partition.0 };
             match topics.last_mut() {
                 Some(topic) if topic.topic_id == partition.key().0 => topic.partitions.push(data),

@@ -1,6 +1,5 @@
 //! Opening a log: choosing its directory, recovering it, and handling failures.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -61,21 +60,11 @@ impl OpenFailure {
 }
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    /// Opens a log and adds its new owner to the table. After a failure the log is listed as unopened, or the node stops.
-    pub(crate) async fn open(
-        &self,
-        placement: &LogPlacement,
-        opening: &Opening,
-        new_owner: impl FnOnce(TopicPartition, Log<E>) -> P,
-    ) -> Option<Arc<P>> {
+    /// Opens a log. After a failure it is listed as unopened, or the node stops.
+    pub(crate) async fn open(&self, placement: &LogPlacement, opening: &Opening) -> Option<Log<E>> {
         let at = TopicPartition::new(&*opening.topic.name, opening.index);
         match self.open_log(placement, &at, opening).await {
-            Ok(log) => {
-                let partition = Arc::new(new_owner(at.clone(), log));
-                self.table.insert(at, opening.topic.id, Arc::clone(&partition));
-                self.failures.queue_corrupt_segments(&*partition);
-                Some(partition)
-            }
+            Ok(log) => Some(log),
             Err(failure) => {
                 self.open_failed(&at, opening, failure).await;
                 None
@@ -107,7 +96,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
         let is_known = on_disk == Some(opening.topic.id);
         if !is_known {
-            home.checkpoints.forget(&home.log_dir, &BTreeSet::from([at.clone()])).await?;
+            home.checkpoints.forget(&home.log_dir, std::slice::from_ref(at)).await?;
         }
         let checkpointed = opening.shutdown_state.checkpointed.get(home.index).filter(|_| is_known);
         let offset = |of: fn(&Checkpointed) -> &Offsets| {
@@ -124,11 +113,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             high_watermark: offset(|of| &of.high_watermarks),
             first_dirty_offset: offset(|of| &of.first_dirty_offsets),
         };
-        // In a task of its own, so that other logs are recovered on other threads.
-        let mut log = match is_known && !log.is_clean {
-            true => spawn_detached(&self.node.env, "recover-log", log.open()).await?,
-            false => log.open().await?,
-        };
+        let mut log = log.open().await?;
         // Consumers can go on reading and committing when all brokers are full.
         let access =
             if model::is_internal_topic(&at.topic) { ReserveAccess::Half } else { ReserveAccess::None };
@@ -194,7 +179,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Creates the files of logs that have none, concurrently because each waits for the disk. Errors are ignored here:
     /// the next append gets them again.
     pub(crate) async fn create_logs(&self, mut partitions: Vec<Arc<P>>) {
-        partitions.retain(|partition| !partition.with(|log| log.has_files()));
+        partitions.retain(|partition| partition.try_with(|log| log.has_files()) == Some(false));
         let creating = partitions.into_iter().map(|partition| {
             let env = self.node.env.clone();
             async move { drop(create_files(&env, &partition).await) }

@@ -46,7 +46,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 // The replica may be assigned to this broker later.
                 return image.topic_by_id(*topic_id).is_some();
             };
-            let is_elsewhere = partition.with(|log| self.dirs.of(log).index) != *to;
+            let is_elsewhere = partition.try_with(|log| self.dirs.of(log).index) != Some(*to);
             if is_elsewhere {
                 next.get_or_insert((partition, *to));
             }
@@ -57,12 +57,17 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
 
     /// Moves a log, unless the move is cancelled meanwhile.
     async fn move_log(self: &Arc<Self>, partition: &Arc<P>, to: usize) -> Result<(), LogError> {
+        super::responsive(&self.node.env, &**partition).await;
         let (from, dir) = (partition.with(|log| self.dirs.of(log).index), &self.dirs.all[to]);
+        if from == to {
+            // It was stalled when it was chosen.
+            return Ok(());
+        }
         create_files(&self.node.env, partition).await?;
         let mut relocation = Relocation::begin(&**partition, partition.at(), &dir.log_dir).await;
         let caught_up = async {
             for which in OffsetCheckpoint::ALL {
-                self.try_checkpoint(dir, which).await?;
+                self.try_checkpoint(dir, which, &[partition.key()]).await?;
             }
             let throttle = |size_bytes, round_count| {
                 dir.log_dir.space().count_written(size_bytes);

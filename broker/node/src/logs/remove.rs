@@ -1,15 +1,29 @@
 //! Removing logs: those of deleted topics and reassigned replicas, and strays found at startup.
 
-use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
 use model::TopicPartition;
-use storage::{LogDir, PartitionDir, PartitionDirState, RetireError, StorageError, read_partition_metadata};
+use storage::{LogDir, PartitionDir, PartitionDirState, StorageError, read_partition_metadata};
 
 use super::{Directory, LogManager, LogOwner};
+
+/// A log that nothing uses any more.
+pub(crate) struct Retired {
+    pub(crate) at: TopicPartition,
+    /// The index of its log directory; unknown if it was never opened.
+    dir: Option<usize>,
+    /// How long its files are kept.
+    delay: Duration,
+}
+
+impl Retired {
+    pub(crate) fn unopened(at: TopicPartition) -> Self {
+        Self { at, dir: None, delay: Duration::ZERO }
+    }
+}
 
 /// Deletes the unopened log of a topic that was deleted while this node was down.
 pub(super) async fn delete_now<E: Env>(log_dir: &LogDir<E>, at: &TopicPartition) -> Result<(), StorageError> {
@@ -19,38 +33,40 @@ pub(super) async fn delete_now<E: Env>(log_dir: &LogDir<E>, at: &TopicPartition)
 }
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    /// Renames the directories of logs that were taken out of the table, and deletes their files later.
-    pub(crate) async fn remove(self: &Arc<Self>, opened: Vec<Arc<P>>, unopened: Vec<TopicPartition>) {
-        let mut retiring = Vec::new();
-        for partition in opened {
-            storage::retire(&*partition).await;
-            self.dirs.requested_dirs.lock().remove(&partition.key());
-            let (dir, delay_ms) =
-                partition.with(|log| (self.dirs.of(log), log.config().file_delete_delay_ms));
-            // Decided before any of them is deleted, or the first to free space would delay the others.
-            let delay_ms = if dir.log_dir.space().is_low() { 0 } else { delay_ms };
-            retiring.push((partition.at().clone(), dir, delay_ms));
-        }
-        for at in unopened {
-            retiring.extend(self.dirs.all.iter().map(|dir| (at.clone(), dir, 0)));
-        }
-        for (at, home, delay_ms) in &retiring {
-            let renamed = match home.log_dir.retire(at, PartitionDirState::Deleted).await {
-                Ok(retired) => Some(retired),
-                // The log was never opened, or never had a record.
-                Err(RetireError { source, .. }) if source.source.kind() == io::ErrorKind::NotFound => None,
-                Err(RetireError { source, renamed }) => {
-                    self.failures.storage_failed(at, &source);
-                    renamed
+    /// Ends all use of a log that was taken out of the table. This waits for its running fsync.
+    pub(crate) async fn retire(&self, partition: &P) -> Retired {
+        storage::retire(partition).await;
+        self.dirs.requested_dirs.lock().remove(&partition.key());
+        let (dir, delay_ms) = partition.with(|log| (self.dirs.of(log), log.config().file_delete_delay_ms));
+        // Decided before any log is deleted, or the first to free space would delay the others.
+        let delay_ms = if dir.log_dir.space().is_low() { 0 } else { delay_ms.max(0).unsigned_abs() };
+        Retired { at: partition.at().clone(), dir: Some(dir.index), delay: Duration::from_millis(delay_ms) }
+    }
+
+    /// Renames the directories of retired logs, with one fsync for all, and deletes their files later.
+    pub(crate) async fn remove(self: &Arc<Self>, logs: &[Retired]) {
+        let names: Vec<TopicPartition> = logs.iter().map(|log| log.at.clone()).collect();
+        for home in &self.dirs.all {
+            let mut renamed = Vec::new();
+            for log in logs.iter().filter(|log| log.dir.is_none_or(|index| index == home.index)) {
+                match home.log_dir.retire_without_sync(&log.at, PartitionDirState::Deleted).await {
+                    Ok(dir) => renamed.push((dir, log.delay)),
+                    // The log was never opened, or never had a record.
+                    Err(error) if error.source.kind() == io::ErrorKind::NotFound => {}
+                    Err(error) => self.failures.storage_failed(&log.at, &error),
                 }
-            };
-            if let Some(dir) = renamed {
-                self.remove_later(home.index, dir, Duration::from_millis(*delay_ms.max(&0) as u64));
+            }
+            if let Some((first, _)) = renamed.first()
+                && let Err(error) = home.log_dir.sync().await
+            {
+                self.failures.storage_failed(&first.partition, &error);
+            }
+            for (dir, delay) in renamed {
+                self.remove_later(home.index, dir, delay);
             }
         }
-        let removed: BTreeSet<TopicPartition> = retiring.into_iter().map(|(at, ..)| at).collect();
         for dir in &self.dirs.all {
-            if let Err(error) = dir.checkpoints.forget(&dir.log_dir, &removed).await {
+            if let Err(error) = dir.checkpoints.forget(&dir.log_dir, &names).await {
                 tracing::warn!(%error,
                     "failed to remove deleted partitions from the checkpoint files; retrying before their names are \
                     reused");
@@ -63,7 +79,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     pub(super) fn remove_later(self: &Arc<Self>, index: usize, dir: PartitionDir, delay: Duration) {
         let logs = Arc::clone(self);
         self.node.spawn("remove-partition", async move {
-            logs.delay_deletion(index, delay).await;
+            let _deleting = logs.delay_deletion(index, delay).await;
             if let Err(error) = logs.dirs.all[index].log_dir.remove(&dir).await {
                 tracing::warn!(dir = %dir.name, %error, "failed to delete a partition directory; retrying at the next start");
             }
@@ -72,9 +88,15 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
 
     /// Renames the logs that are not assigned to this node as strays, and removes those of deleted topics. Restarts
     /// interrupted moves into this directory.
-    pub(crate) async fn set_strays_aside(self: &Arc<Self>, Directory { index, log_dir, .. }: &Directory<E>) {
-        // A log that is being opened has a directory but is not in the table yet.
+    pub(crate) async fn set_strays_aside(
+        self: &Arc<Self>,
+        Directory { index, log_dir, checkpoints, .. }: &Directory<E>,
+    ) {
         let _exclusive = self.unopened.hold().await;
+        let is_known = |at: &TopicPartition| {
+            self.table.at(at).is_some() || self.unopened.contains(at) || self.unopened.is_busy(at)
+        };
+        checkpoints.retain(is_known).await;
         let contents = match log_dir.list().await {
             Ok(contents) => contents,
             Err(error) => {
@@ -102,9 +124,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                             it because it may have the only remaining records")
                     }
                 },
-                PartitionDirState::Current
-                    if self.table.at(&dir.partition).is_none() && !self.unopened.contains(&dir.partition) =>
-                {
+                PartitionDirState::Current if !is_known(&dir.partition) => {
                     let path = log_dir.partition_path(&dir.partition);
                     let topic_id = read_partition_metadata(&self.node.env, &path).await.ok().flatten();
                     if self.must_delete_stray(log_dir, topic_id) {

@@ -8,6 +8,7 @@ use model::Offset;
 use storage::ReadError;
 
 use super::{LogManager, LogOwner};
+use crate::context::Turn;
 
 /// How often the scrub starts over, which includes the records that this process has written.
 const SCRUB_PERIOD: Duration = Duration::from_secs(7 * 24 * 3600);
@@ -20,11 +21,16 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let mut started_at = self.node.env.now();
         loop {
             self.node.env.sleep(self.node.config.retention_check_interval).await;
-            if self.node.env.now() >= started_at + SCRUB_PERIOD {
+            let starts_over = self.node.env.now() >= started_at + SCRUB_PERIOD;
+            if starts_over {
                 started_at = self.node.env.now();
-                self.table.all().iter().for_each(|partition| partition.with(|log| log.forget_verified()));
             }
+            let mut turn = Turn::default();
             for partition in self.table.all() {
+                turn.step().await;
+                if partition.try_with(|log| starts_over.then(|| log.forget_verified())).is_none() {
+                    continue;
+                }
                 self.scrub_batches(&partition).await;
                 self.scrub_transactions(&partition).await;
             }

@@ -10,6 +10,7 @@ use storage::{LogDir, SpaceMeasurement, default_reserve_bytes};
 
 use super::{Directory, LogManager, LogOwner};
 use crate::config::NodeConfig;
+use crate::context::Turn;
 
 /// How often a volume is measured, and how often at most when it fills quickly.
 const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
@@ -106,7 +107,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                     release_ballast(&dir.log_dir).await;
                     has_ballast = Some(false);
                 }
-                self.release_space(dir);
+                self.release_space(dir).await;
                 measured = measure(env, &dir.log_dir, config).await;
             }
             update(&dir.log_dir, &measured);
@@ -121,9 +122,14 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
-    fn release_space(&self, dir: &Directory<E>) {
-        for partition in self.responsive_logs() {
-            match partition.with(|log| (self.dirs.of(log).index == dir.index).then(|| log.release_space())) {
+    async fn release_space(&self, dir: &Directory<E>) {
+        let mut turn = Turn::default();
+        for partition in self.table.all() {
+            turn.step().await;
+            match partition
+                .try_with(|log| (self.dirs.of(log).index == dir.index).then(|| log.release_space()))
+                .flatten()
+            {
                 Some(Ok(true)) => self.flush_soon(&partition),
                 Some(Err(error)) => self.failures.log_failed(partition.at(), &error),
                 Some(Ok(false)) | None => {}
@@ -131,12 +137,14 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
-    /// Waits for `file.delete.delay.ms`, but only while the directory has enough free space.
-    pub(super) async fn delay_deletion(&self, index: usize, delay: Duration) {
+    /// Waits for `file.delete.delay.ms`, but only while the directory has enough free space, and then for a permit
+    /// to delete.
+    pub(super) async fn delay_deletion(&self, index: usize, delay: Duration) -> impl Sized {
         let dir = &self.dirs.all[index];
         if !dir.log_dir.space().is_low() {
             env::timeout(&self.node.env, delay, dir.space_low.notified()).await;
         }
+        dir.deletions.acquire().await
     }
 
     /// Whether a log that was found at startup is to be deleted instead of kept as a stray: the directory is short of

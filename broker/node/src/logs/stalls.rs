@@ -7,9 +7,12 @@ use env::{Disk, Env};
 use storage::Log;
 
 use super::{LogManager, LogOwner};
+use crate::context::STALL_CHECK_INTERVAL;
 
 /// With this many stalled calls, the cause is taken to be the directory and not their files.
 pub(crate) const STALLED_CALL_COUNT_MAX: usize = 3;
+/// How long periodic work waits for one log. That log's task then goes on alone.
+pub(super) const LOG_WAIT_MAX: Duration = Duration::from_secs(1);
 /// A stall is logged once two checks in a row have seen one.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -18,12 +21,14 @@ pub(crate) fn is_directory_stalled<E: Env>(log: &Log<E>) -> bool {
     log.env().disk().stalled_call_count(log.dir()) >= STALLED_CALL_COUNT_MAX
 }
 
-impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    /// All logs, except those whose lock is stalled when their turn comes.
-    pub(super) fn responsive_logs(&self) -> impl Iterator<Item = Arc<P>> + Send + use<E, P> {
-        self.table.all().into_iter().filter(|partition| partition.try_with(|_| ()).is_some())
+/// Waits until a log's lock is not stalled, without occupying a thread.
+pub(crate) async fn responsive<E: Env>(env: &E, log: &impl LogOwner<E>) {
+    while log.try_with(|_| ()).is_none() {
+        env.sleep(STALL_CHECK_INTERVAL).await;
     }
+}
 
+impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Logs the start and the end of each long stall of a directory.
     pub(super) async fn report_stalls(self: Arc<Self>) {
         let mut seen_counts = vec![0u32; self.dirs.all.len()];

@@ -20,11 +20,12 @@ pub(crate) struct LogTable<P> {
 struct Table<P> {
     by_id: HashMap<Uuid, Topic<P>>,
     ids: HashMap<String, Uuid>,
+    insert_count: u64,
 }
 
 impl<P> Default for LogTable<P> {
     fn default() -> Self {
-        Self { table: RwLock::new(Table { by_id: HashMap::new(), ids: HashMap::new() }) }
+        Self { table: RwLock::new(Table { by_id: HashMap::new(), ids: HashMap::new(), insert_count: 0 }) }
     }
 }
 
@@ -64,6 +65,7 @@ impl<P> LogTable<P> {
     pub(crate) fn insert(&self, at: TopicPartition, topic_id: Uuid, partition: Arc<P>) {
         let mut table = self.table.write();
         let TopicPartition { topic, partition: PartitionIndex(number) } = at;
+        table.insert_count += 1;
         table.ids.insert(topic.clone(), topic_id);
         let entry = table.by_id.entry(topic_id);
         entry
@@ -72,20 +74,20 @@ impl<P> LogTable<P> {
             .insert(number, partition);
     }
 
-    /// Removes one partition.
-    pub(crate) fn remove(&self, topic: Uuid, partition: i32) -> Option<Arc<P>> {
-        self.table.write().by_id.get_mut(&topic)?.partitions.remove(&partition)
+    /// How many partitions have ever been added.
+    pub(crate) fn insert_count(&self) -> u64 {
+        self.table.read().insert_count
     }
 
-    /// Removes a topic with all its partitions.
-    pub(crate) fn remove_topic(&self, topic: Uuid) -> Vec<Arc<P>> {
-        let mut table = self.table.write();
-        let Some(removed) = table.by_id.remove(&topic) else { return Vec::new() };
-        // The name may belong to a newer topic by now.
-        if table.ids.get(&removed.name) == Some(&topic) {
-            table.ids.remove(&removed.name);
+    /// Removes one partition.
+    pub(crate) fn remove(&self, topic: Uuid, partition: i32) {
+        let Table { by_id, ids, .. } = &mut *self.table.write();
+        let Some(Topic { name, partitions }) = by_id.get_mut(&topic) else { return };
+        partitions.remove(&partition);
+        if partitions.is_empty() {
+            ids.remove(name);
+            by_id.remove(&topic);
         }
-        removed.partitions.into_values().collect()
     }
 
     /// Removes all partitions.

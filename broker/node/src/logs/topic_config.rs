@@ -38,7 +38,10 @@ fn log_config(
     let policies = topic.list("cleanup.policy");
     let unlimited = |value: i64| (value >= 0).then_some(value);
     LogConfig {
-        segment_bytes: topic.int("segment.bytes").max(0) as u32,
+        segment_bytes: match topic.get("internal.segment.bytes") {
+            Some(ConfigValue::Int(bytes @ 1..)) => bytes.unsigned_abs(),
+            _ => topic.int("segment.bytes").max(0) as u32,
+        },
         segment_ms: topic.long("segment.ms"),
         segment_jitter_ms: topic.long("segment.jitter.ms"),
         segment_index_bytes: topic.int("segment.index.bytes").max(0) as u32,

@@ -1,6 +1,6 @@
-//! The logs that are assigned to this node but could not be opened yet.
+//! The logs that are not in the table: those that could not be opened, and those being opened or removed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use image::TopicImage;
@@ -10,15 +10,15 @@ use parking_lot::Mutex;
 use super::ShutdownState;
 
 /// The partitions whose logs failed to open for lack of disk space or file descriptors, or because a file is unreadable.
-/// They are offline until a retry succeeds. Other partitions are served meanwhile, but metadata updates and shutdown wait
-/// for a retry in progress, including its log recovery.
+/// They are offline until a retry succeeds. Other partitions are served meanwhile.
 #[derive(Default)]
 pub(crate) struct Unopened {
     /// The topic id and shutdown state of each.
     partitions: Mutex<BTreeMap<TopicPartition, (Uuid, Arc<ShutdownState>)>>,
     /// When those with an unreadable file are tried again.
     retry_at: Mutex<BTreeMap<TopicPartition, Instant>>,
-    /// Held while partitions are added or removed.
+    busy: tokio::sync::watch::Sender<BTreeSet<TopicPartition>>,
+    /// Held while partitions are added, removed or given a role. After startup, no holder waits for a disk.
     changes: tokio::sync::Mutex<()>,
 }
 
@@ -70,14 +70,40 @@ impl Unopened {
         (*id == topic.id).then(|| Arc::clone(shutdown_state))
     }
 
-    /// Removes one partition.
-    pub(crate) fn remove(&self, topic: &TopicImage, index: PartitionIndex) -> Option<TopicPartition> {
-        let at = TopicPartition::new(&*topic.name, index);
-        self.partitions.lock().remove(&at).map(|_| at)
+    /// The topic id of a log that is still to be opened.
+    pub(crate) fn topic_id_of(&self, at: &TopicPartition) -> Option<Uuid> {
+        self.partitions.lock().get(at).map(|(id, _)| *id)
     }
 
-    /// Removes the partitions of a topic.
-    pub(crate) fn remove_topic(&self, topic: Uuid) -> Vec<TopicPartition> {
-        self.partitions.lock().extract_if(.., |_, (id, _)| *id == topic).map(|(at, _)| at).collect()
+    /// Removes one partition, and returns whether it was listed.
+    pub(crate) fn remove(&self, at: &TopicPartition) -> bool {
+        self.partitions.lock().remove(at).is_some()
+    }
+
+    /// Whether a task is opening or removing the log with this name. No other may until it has ended.
+    pub(crate) fn is_busy(&self, at: &TopicPartition) -> bool {
+        self.busy.borrow().contains(at)
+    }
+
+    pub(crate) fn set_busy(&self, at: &TopicPartition, is_busy: bool) {
+        self.busy.send_if_modified(|busy| {
+            match is_busy {
+                true => busy.insert(at.clone()),
+                false => busy.remove(at),
+            };
+            busy.is_empty()
+        });
+    }
+
+    /// Waits until no log is being opened or removed.
+    pub(crate) async fn idle(&self) {
+        loop {
+            let _ = self.busy.subscribe().wait_for(BTreeSet::is_empty).await;
+            // The holder may be about to start more.
+            let _exclusive = self.hold().await;
+            if self.busy.borrow().is_empty() {
+                return;
+            }
+        }
     }
 }

@@ -5,8 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use env::{Conn, Env, Listener};
-use parking_lot::Mutex;
+use env::{Conn, Env, Listener, Net};
 
 use super::connection::{self, Unauthenticated};
 use super::{BoundListener, ListenerOf, SocketServer, env_of_listener};
@@ -39,10 +38,11 @@ pub(crate) async fn accept<E: Env>(
             }
         };
         let address = conn.peer_addr();
-        if let Some(rate) = limits.connection_rate_max.filter(|_| !is_for_nodes) {
-            server.node.env.sleep(server.client_quotas.accept_delay(rate)).await;
+        if let Some(delay) = accept_delay(&server, &listener.name, is_for_nodes) {
+            server.node.env.sleep(delay).await;
         }
-        let Some(slot) = ConnectionSlot::take(&server, is_for_nodes, address.ip()) else {
+        let Some(slot) = ConnectionSlot::take(&server, &listener, (!is_for_nodes).then(|| address.ip()))
+        else {
             server.node.metrics.connections_refused.add(1);
             tracing::info!(peer = %address, "closed a new connection: max.connections or max.connections.per.ip is reached");
             continue;
@@ -68,6 +68,15 @@ pub(crate) async fn accept<E: Env>(
     }
 }
 
+/// The delay that `max.connection.creation.rate` of the broker and of the listener require, if one is set.
+fn accept_delay<E: Env>(server: &SocketServer<E>, listener: &str, is_for_nodes: bool) -> Option<Duration> {
+    let (config, quotas) = (server.node.dynamic.borrow(), &server.client_quotas);
+    let of_broker =
+        config.connections.rate_max.filter(|_| !is_for_nodes).map(|rate| quotas.accept_delay(rate, None));
+    let of_listener = config.listener_connections[listener].rate_max;
+    of_broker.max(of_listener.map(|rate| quotas.accept_delay(rate, Some(listener))))
+}
+
 /// Whether other brokers connect to this listener.
 fn expects_brokers<E: Env>(server: &SocketServer<E>, listener: &BoundListener) -> bool {
     let config = &server.node.config;
@@ -75,48 +84,91 @@ fn expects_brokers<E: Env>(server: &SocketServer<E>, listener: &BoundListener) -
         && server.metadata.image().cluster.brokers.keys().any(|broker| *broker != config.node_id)
 }
 
-/// How many connections there are from each address.
-pub(crate) type ConnectionCounts = Mutex<HashMap<IpAddr, usize>>;
+/// Keeps the addresses of `max.connections.per.ip.overrides` up to date.
+pub(super) async fn resolve_overrides<E: Env>(server: Arc<SocketServer<E>>) {
+    let (mut configs, mut overrides) = (server.node.dynamic.subscribe(), Vec::new());
+    loop {
+        match configs.wait_for(|config| config.connection_overrides != overrides).await {
+            Ok(config) => overrides = config.connection_overrides.clone(),
+            Err(_) => return,
+        }
+        let mut resolved = HashMap::new();
+        for (host, count_max) in &overrides {
+            match server.node.env.net().resolve(host).await {
+                Ok(addresses) => {
+                    resolved.extend(addresses.iter().map(|address| (address.to_canonical(), *count_max)))
+                }
+                Err(error) => tracing::info!(host, %error,
+                    "failed to resolve a host of max.connections.per.ip.overrides; its limit has no effect. Use its IP address"),
+            }
+        }
+        server.connection_counts.lock().overrides = resolved;
+    }
+}
+
+/// The open connections.
+#[derive(Default)]
+pub(crate) struct ConnectionCounts {
+    /// Without those on listeners for nodes.
+    by_address: HashMap<IpAddr, usize>,
+    by_listener: HashMap<String, usize>,
+    /// The addresses with a limit of their own.
+    overrides: HashMap<IpAddr, usize>,
+}
 
 /// Counts one connection until dropped.
 struct ConnectionSlot<E: Env> {
     server: Arc<SocketServer<E>>,
-    address: IpAddr,
+    listener: Arc<BoundListener>,
+    /// `None` on a listener for nodes, to which only its own limit applies.
+    address: Option<IpAddr>,
 }
 
 impl<E: Env> ConnectionSlot<E> {
-    fn take(server: &Arc<SocketServer<E>>, is_for_nodes: bool, address: IpAddr) -> Option<Self> {
-        let mut counts = server.connection_counts.lock();
-        let of_address = counts.get(&address).copied().unwrap_or(0);
-        let all = server.node.metrics.connections.get();
-        let config = &server.node.config;
-        let is_full = || {
-            of_address >= config.connection_count_per_ip_max
-                || all >= config.connection_count_max as i64 && !evict_unauthenticated(server)
-        };
-        if !is_for_nodes && is_full() {
+    fn take(
+        server: &Arc<SocketServer<E>>,
+        listener: &Arc<BoundListener>,
+        address: Option<IpAddr>,
+    ) -> Option<Self> {
+        let ConnectionCounts { by_address, by_listener, overrides } = &mut *server.connection_counts.lock();
+        let config = server.node.dynamic.borrow();
+        let of_listener = by_listener.entry(listener.name.clone()).or_default();
+        if *of_listener >= config.listener_connections[&listener.name].count_max {
             return None;
         }
-        counts.insert(address, of_address + 1);
+        if let Some(address) = address {
+            let (all, count_max) = (server.node.metrics.connections.get(), config.connections.count_max);
+            if by_address.get(&address).unwrap_or(&0)
+                >= overrides.get(&address).unwrap_or(&config.connection_count_per_ip_max)
+                || all >= count_max as i64 && !evict_unauthenticated(server, count_max)
+            {
+                return None;
+            }
+            *by_address.entry(address).or_default() += 1;
+        }
+        *of_listener += 1;
         server.node.metrics.connections.add(1);
-        Some(Self { server: Arc::clone(server), address })
+        Some(Self { server: Arc::clone(server), listener: Arc::clone(listener), address })
     }
 }
 
 /// Closes an unauthenticated connection if a listener has many, so that they cannot lock out clients and followers.
-fn evict_unauthenticated<E: Env>(server: &SocketServer<E>) -> bool {
-    let count_max = (server.node.config.connection_count_max / UNAUTHENTICATED_SHARE).max(1);
+fn evict_unauthenticated<E: Env>(server: &SocketServer<E>, connection_count_max: usize) -> bool {
+    let count_max = (connection_count_max / UNAUTHENTICATED_SHARE).max(1);
     server.unauthenticated.lock().iter().any(|connections| connections.evict_beyond(count_max))
 }
 
 impl<E: Env> Drop for ConnectionSlot<E> {
     fn drop(&mut self) {
         self.server.node.metrics.connections.add(-1);
-        let mut counts = self.server.connection_counts.lock();
-        if let Some(count) = counts.get_mut(&self.address) {
+        let ConnectionCounts { by_address, by_listener, .. } = &mut *self.server.connection_counts.lock();
+        by_listener.get_mut(&self.listener.name).into_iter().for_each(|count| *count -= 1);
+        if let Some(address) = &self.address
+            && let Some(count) = by_address.get_mut(address)
+        {
             *count -= 1;
             if *count == 0 {
-                counts.remove(&self.address);
+                by_address.remove(address);
             }
         }
     }

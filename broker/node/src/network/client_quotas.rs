@@ -82,9 +82,9 @@ impl<E: Env> ClientQuotas<E> {
         (!delay.is_zero()).then_some(ExcessConnection { until, is_refused: delay > self.window })
     }
 
-    /// How long to wait before accepting the next connection, for a broker-wide limit of `rate` per second.
-    pub(crate) fn accept_delay(&self, rate: f64) -> Duration {
-        let quota = Quota { kind: QuotaKind::Connections, rate, user: None, client: None };
+    /// How long to wait before accepting the next connection, for a limit of `rate` per second on one or all listeners.
+    pub(crate) fn accept_delay(&self, rate: f64, listener: Option<&str>) -> Duration {
+        let quota = Quota { kind: QuotaKind::Connections, rate, user: listener, client: None };
         self.usage.lock().record(&quota, 1.0, self.node.env.now()).min(self.window)
     }
 

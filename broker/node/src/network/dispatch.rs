@@ -94,10 +94,7 @@ impl RequestContext {
     /// Waits for the memory for the response.
     pub(crate) async fn admit<E: Env>(&mut self, env: &E, demand: Demand) {
         let memory = &self.peer.memory;
-        self.memory.add(match memory.for_response(self.budget).take(demand.reserved_bytes) {
-            Ok(share) => share,
-            Err(queued) => queued.await,
-        });
+        self.memory.add(memory.for_response(self.budget).wait_for(demand.reserved_bytes).await);
         if demand.may_be_large {
             memory.unsent(self.budget).drained(env, self.received).await;
         }

@@ -5,6 +5,8 @@
 //! advance, and releases it once its response is ready:
 //!
 //! - A frame reserves all its memory at once, or queues for it and holds none, so frames cannot deadlock.
+//! - Clients' frames that have not arrived yet may reserve three quarters of their pool. Further ones are
+//!   [read ahead](read_ahead) instead of queueing behind slow senders, and reserve their memory when they are complete.
 //! - Its first bytes select its [`Budget`]. Large frames of clients have a separate pool, so they cannot delay small ones.
 //! - A length prefix alone reserves nothing: a large frame reserves its memory only after it has filled the shared
 //!   buffer.
@@ -14,8 +16,11 @@
 //!
 //! The shared buffer and very small frames are not counted, since a connection holds little of them (see [`FrameCosts`]).
 
+mod read_ahead;
+
 use std::io;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -25,6 +30,7 @@ use wire::ApiKey;
 
 use super::memory::{Budget, PendingShare, RequestMemory, RequestMemoryShare};
 use crate::config::MemoryConfig;
+use read_ahead::ReadAhead;
 
 /// The first buffer of a connection: an idle one costs no more.
 const BUFFER_BYTES_MIN: usize = 1 << 10;
@@ -112,34 +118,39 @@ pub(crate) enum FrameError {
     Io(#[from] io::Error),
 }
 
-/// A large frame of which the first part has arrived.
+/// A large frame that has its memory, and of which the first part has arrived.
 #[derive(Debug)]
 struct Partial {
     buffer: BytesMut,
-    frame_size: usize,
+    progress: Progress,
     budget: Budget,
     share: RequestMemoryShare,
-    /// The time of the last rate check, and the bytes received until then.
-    last_check: (Instant, usize),
-    /// What the next check requires.
-    rate_min: Rate,
     /// How long it waited for its memory.
     queued: Duration,
 }
 
-impl Partial {
+/// How quickly a large frame arrives.
+#[derive(Debug)]
+struct Progress {
+    frame_size: usize,
+    /// The time of the last rate check, and the bytes received until then.
+    last_check: (Instant, usize),
+    /// What the next check requires.
+    rate_min: Rate,
+}
+
+impl Progress {
     /// Fails if too little has arrived since the last check and others wait for this frame's memory.
-    fn check_rate(&mut self, now: Instant) -> Result<(), FrameError> {
-        let (since, arrived_before) = self.last_check;
-        let (within, arrived) = (now.saturating_since(since), self.buffer.len() - arrived_before);
+    fn check(&mut self, now: Instant, received: usize, is_wanted: bool) -> Result<(), FrameError> {
+        let (since, received_before) = self.last_check;
+        let (within, arrived) = (now.saturating_since(since), received - received_before);
         if within < self.rate_min.within {
             return Ok(());
         }
-        if arrived < self.rate_min.bytes && self.share.is_wanted() {
+        if arrived < self.rate_min.bytes && is_wanted {
             return Err(FrameError::TooSlow { arrived, frame_size: self.frame_size, within });
         }
-        self.last_check = (now, self.buffer.len());
-        self.rate_min = RATE_MIN;
+        (self.last_check, self.rate_min) = ((now, received), RATE_MIN);
         Ok(())
     }
 }
@@ -159,6 +170,8 @@ pub(crate) struct FrameReader<E, R> {
     buffer_size: usize,
     admission: Admission,
     partial: Option<Partial>,
+    /// Set while the shared buffer grows with the frame in it.
+    ahead: Option<Box<ReadAhead>>,
     /// The timer for the next rate check. It outlives frames, so that a busy connection rarely sets a timer.
     stall_check: Option<Timer>,
     memory: RequestMemory,
@@ -191,6 +204,7 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             buffer_size: BUFFER_BYTES_MIN,
             admission: Admission::NotRequested,
             partial: None,
+            ahead: None,
             stall_check: None,
             memory,
             budget_of: None,
@@ -217,6 +231,7 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         let Some((budget, share)) = self.admit(frame_size) else { return Ok(None) };
         let mut bytes = self.buffer.split_to(4 + frame_size);
         let _length = bytes.split_to(4);
+        self.end_read_ahead();
         Ok(Some(Frame { bytes: bytes.freeze(), budget, share, received: self.last_read }))
     }
 
@@ -237,7 +252,13 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             if let Some(frame_size) = announced {
                 self.buffer_size = (4 + frame_size).next_power_of_two().min(self.buffer_bytes_max);
                 if self.buffer.len() >= self.buffer_bytes_max {
-                    if let Some((budget, share)) = self.admit(frame_size) {
+                    if matches!(self.admission, Admission::NotRequested)
+                        && self.budget(frame_size) == Budget::Clients
+                        && self.reserve_or_read_ahead(frame_size)
+                    {
+                        self.read_large_frame().await?;
+                        self.last_read = self.env.now();
+                    } else if let Some((budget, share)) = self.admit(frame_size) {
                         self.start_large_frame(frame_size, budget, share);
                     }
                     continue;
@@ -280,10 +301,14 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         })
     }
 
+    fn budget(&self, frame_size: usize) -> Budget {
+        let start = &self.buffer[4..self.buffer.len().min(4 + frame_size)];
+        self.budget_of.as_ref().map_or(Budget::Logins, |budget_of| budget_of(start))
+    }
+
     /// Reserves memory for the first frame in the buffer. If none is free, queues for it once and returns `None`.
     fn admit(&mut self, frame_size: usize) -> Option<(Budget, RequestMemoryShare)> {
-        let start = &self.buffer[4..self.buffer.len().min(4 + frame_size)];
-        let budget = self.budget_of.as_ref().map_or(Budget::Logins, |budget_of| budget_of(start));
+        let budget = self.budget(frame_size);
         match std::mem::replace(&mut self.admission, Admission::NotRequested) {
             Admission::Granted(share) => return Some((budget, share)),
             Admission::Waiting(share) => self.admission = Admission::Waiting(share),
@@ -298,6 +323,67 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         None
     }
 
+    /// Whether a client's incomplete frame is to be read ahead. Otherwise it has its memory, or is queued for it.
+    fn reserve_or_read_ahead(&mut self, frame_size: usize) -> bool {
+        let (pool, allowance) =
+            (self.memory.for_frame(Budget::Clients, frame_size), self.memory.allowance(frame_size));
+        let bytes = self.held_bytes(frame_size).unwrap_or(0);
+        if let Some(allowed) = allowance.try_take(bytes)
+            && let Some(mut share) = pool.try_take(bytes)
+        {
+            share.add(allowed);
+            self.admission = Admission::Granted(share);
+            return false;
+        }
+        let now = self.env.now();
+        let ahead =
+            self.ahead.get_or_insert_with(|| Box::new(ReadAhead::new(frame_size, self.buffer.len(), now)));
+        if ahead.make_room(&mut self.buffer, self.memory.for_arriving(), now) {
+            return true;
+        }
+        let (pool, allowance) = (Arc::clone(pool), Arc::clone(allowance));
+        self.admission = Admission::Waiting(Box::pin(async move {
+            let allowed = allowance.wait_for(bytes).await;
+            let mut share = pool.wait_for(bytes).await;
+            share.add(allowed);
+            share
+        }));
+        false
+    }
+
+    /// Releases the memory of a frame that was read ahead, once it has left the buffer.
+    fn end_read_ahead(&mut self) {
+        if self.ahead.take().is_some() {
+            self.buffer = BytesMut::from(&self.buffer[..]);
+        }
+    }
+
+    /// Reads more of a large frame, or checks its rate if that is due first.
+    async fn read_large_frame(&mut self) -> Result<(), FrameError> {
+        let Self { env, reader, partial, buffer, stall_check, .. } = self;
+        let count = tokio::select! {
+            biased;
+            count = reader.read(partial.as_mut().map_or(buffer, |partial| &mut partial.buffer)) => count?,
+            () = stall_check.get_or_insert_with(|| timer(env, STALL_MAX)) => return self.check_rate(),
+        };
+        if count == 0 { Err(FrameError::Truncated) } else { Ok(()) }
+    }
+
+    /// Called when the timer has fired.
+    fn check_rate(&mut self) -> Result<(), FrameError> {
+        self.stall_check = None;
+        match (&mut self.partial, &mut self.ahead, &self.admission) {
+            (Some(Partial { progress, buffer, share, .. }), ..) => {
+                progress.check(self.env.now(), buffer.len(), share.is_wanted())
+            }
+            (_, Some(ahead), Admission::NotRequested) if ahead.holds_memory() => {
+                let is_wanted = self.memory.allowance(ahead.progress.frame_size).waiting_count() > 0;
+                ahead.progress.check(self.env.now(), self.buffer.len(), is_wanted)
+            }
+            _ => Ok(()),
+        }
+    }
+
     fn reserve_capacity(&mut self) {
         if self.buffer.capacity() - self.buffer.len() < BUFFER_BYTES_MIN / 2 || self.buffer.is_empty() {
             self.buffer.reserve(self.buffer_size - self.buffer.len().min(self.buffer_size / 2));
@@ -309,6 +395,7 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         let arrived = self.buffer.split();
         let mut buffer = BytesMut::with_capacity(frame_size);
         buffer.extend_from_slice(&arrived);
+        self.end_read_ahead();
         let last_check = (self.env.now(), buffer.len());
         let queued = last_check.0.saturating_since(self.last_read);
         let mut rate_min = RATE_MIN;
@@ -316,7 +403,13 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             rate_min = RATE_MIN_AFTER_QUEUE;
             self.stall_check = Some(timer(&self.env, rate_min.within));
         }
-        self.partial = Some(Partial { buffer, frame_size, budget, share, last_check, rate_min, queued });
+        self.partial = Some(Partial {
+            buffer,
+            progress: Progress { frame_size, last_check, rate_min },
+            budget,
+            share,
+            queued,
+        });
     }
 
     /// Runs while reading is paused, so that the next frame's memory does not keep others waiting. Returns only if the
@@ -327,14 +420,14 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
                 self.admission = Admission::Granted(share.await);
                 self.stall_check = None;
             }
-            if self.partial.is_none() && matches!(self.admission, Admission::NotRequested) {
+            if self.partial.is_none()
+                && self.ahead.is_none()
+                && matches!(self.admission, Admission::NotRequested)
+            {
                 return std::future::pending().await;
             }
             self.stall_check.get_or_insert_with(|| timer(&self.env, STALL_MAX)).await;
-            self.stall_check = None;
-            if let Some(partial) = &mut self.partial
-                && let Err(stalled) = partial.check_rate(self.env.now())
-            {
+            if let Err(stalled) = self.check_rate() {
                 return stalled;
             }
             if let Admission::Granted(share) = &self.admission
@@ -347,26 +440,16 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
     }
 
     async fn finish_large_frame(&mut self) -> Result<Frame, FrameError> {
-        let Self { env, reader, partial, stall_check, .. } = self;
-        while let Some(partial) = partial
-            && partial.buffer.len() < partial.frame_size
+        while self.partial.as_ref().is_some_and(|partial| partial.buffer.len() < partial.progress.frame_size)
         {
-            tokio::select! {
-                biased;
-                count = reader.read(&mut partial.buffer) => {
-                    if count? == 0 {
-                        return Err(FrameError::Truncated);
-                    }
-                }
-                () = stall_check.get_or_insert_with(|| timer(env, STALL_MAX)) => {
-                    *stall_check = None;
-                    partial.check_rate(env.now())?;
-                }
-            }
+            self.read_large_frame().await?;
         }
-        let Some(Partial { mut buffer, frame_size, budget, share, queued, .. }) = partial.take() else {
+        let Some(Partial { mut buffer, progress: Progress { frame_size, .. }, budget, mut share, queued }) =
+            self.partial.take()
+        else {
             return Err(FrameError::Truncated);
         };
+        share.remove_added();
         // The allocator may have rounded the buffer up, and the next frame's start may lie in it.
         self.buffer.extend_from_slice(&buffer[frame_size..]);
         buffer.truncate(frame_size);

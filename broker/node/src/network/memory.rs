@@ -2,7 +2,7 @@
 //!
 //! A request takes its memory in three steps, always in this order, so that no two requests can wait for each other:
 //!
-//! 1. Its frame reserves a share before it is read.
+//! 1. Its frame reserves a share before it is read, or before it is decoded if it was read ahead.
 //! 2. Once it is decoded, a request with many entries reserves the memory for building its response ([`Demand`]).
 //! 3. Its encoded response counts as [unsent](UnsentResponses) until it is written.
 
@@ -31,6 +31,10 @@ pub(crate) struct RequestMemory(Arc<Budgets>);
 struct Budgets {
     /// In the order of [`Budget::ALL`].
     pools: [Pools; Budget::ALL.len()],
+    /// How much of the clients' pools for small and for large frames those that have not arrived yet may reserve.
+    allowances: [Arc<Pool>; 2],
+    /// For the bytes of clients' frames that are read without a reservation.
+    arriving: Arc<Pool>,
     unsent_to_clients: Arc<UnsentResponses>,
     unsent_to_nodes: Arc<UnsentResponses>,
 }
@@ -90,6 +94,8 @@ impl RequestMemory {
         });
         Self(Arc::new(Budgets {
             pools,
+            allowances: [(); 2].map(|()| Pool::new(client_bytes / 8 * 3)),
+            arriving: Pool::new(config.arriving_request_bytes),
             unsent_to_clients: UnsentResponses::new(config.unsent_response_bytes / 4 * 3),
             unsent_to_nodes: UnsentResponses::new(config.unsent_response_bytes / 4),
         }))
@@ -113,11 +119,18 @@ impl RequestMemory {
                 waiting_count,
             }
         };
-        let unsent = [
+        let Budgets { arriving, allowances, .. } = &*self.0;
+        let others = [
+            MemoryPoolView {
+                name: "arriving",
+                bytes_max: arriving.size_bytes(),
+                used_bytes: arriving.size_bytes() - arriving.free_bytes(),
+                waiting_count: allowances.iter().map(|allowance| allowance.waiting_count()).sum(),
+            },
             self.0.unsent_to_clients.view("unsent_to_clients"),
             self.0.unsent_to_nodes.view("unsent_to_nodes"),
         ];
-        Budget::ALL.into_iter().map(of_budget).chain(unsent).collect()
+        Budget::ALL.into_iter().map(of_budget).chain(others).collect()
     }
 
     pub(super) fn for_frame(&self, budget: Budget, frame_size: usize) -> &Arc<Pool> {
@@ -126,6 +139,15 @@ impl RequestMemory {
             Some((small_bytes_max, large)) if frame_size > *small_bytes_max => large,
             _ => &pools.frames,
         }
+    }
+
+    /// The allowance that a client's frame needs beside its share, until it has arrived.
+    pub(super) fn allowance(&self, frame_size: usize) -> &Arc<Pool> {
+        &self.0.allowances[usize::from(frame_size > SMALL_FRAME_BYTES_MAX)]
+    }
+
+    pub(super) fn for_arriving(&self) -> &Arc<Pool> {
+        &self.0.arriving
     }
 
     pub(super) fn for_response(&self, budget: Budget) -> &Arc<Pool> {

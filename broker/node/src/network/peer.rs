@@ -4,12 +4,15 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use env::Env;
+use image::MetadataImage;
 use model::{BrokerEpoch, Instant, NodeId};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::BoundListener;
 use super::memory::RequestMemory;
+use crate::context::NodeContext;
 
 /// What the requests of one connection share.
 #[derive(Debug)]
@@ -41,6 +44,16 @@ pub(crate) enum PeerKind {
     Consumer,
     /// It has made an authorized request that only nodes make.
     Node,
+}
+
+/// Whether a client id is `broker-<id>-…`, with the id of another registered broker.
+pub(crate) fn names_other_broker<E: Env>(
+    client_id: &str,
+    node: &NodeContext<E>,
+    image: &MetadataImage,
+) -> bool {
+    let id = client_id.strip_prefix("broker-").and_then(|rest| rest.split_once('-')?.0.parse().ok());
+    id.map(NodeId).is_some_and(|id| id != node.config.node_id && image.cluster.brokers.contains_key(&id))
 }
 
 impl Peer {

@@ -55,7 +55,7 @@ impl<E: Env> ActiveController<E> {
         }
     }
 
-    /// Runs a decision as the active controller, and waits until its records are committed and published.
+    /// Runs a decision as the active controller, and waits until its records are committed. This node may not act on them yet.
     pub(crate) async fn decide<R>(
         &self,
         decide: impl FnOnce(&Context<'_>) -> Decision<R>,
@@ -92,6 +92,7 @@ impl<E: Env> ActiveController<E> {
             (self.on_storage_error)(&at, error);
         }
         let (response, recorded) = outcome?;
+        mistakes::inject!(ControllerWaitsForItsBroker => self.raft.applied_from(Offset(0)).await);
         match self.raft.committed(recorded).await {
             true => Ok(response),
             false => Err(RecordError::NotLeader),

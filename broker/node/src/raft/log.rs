@@ -1,15 +1,17 @@
 //! The metadata log: `__cluster_metadata-0`, the Raft quorum that replicates it, and the image built from it.
 //!
 //! The quorum state machine decides what happens to the log, and one task, [`run`](MetadataLog::run), carries it out. It
-//! feeds events to the quorum, persists elections, appends and truncates, sends requests to other nodes, and publishes
-//! each commit before it wakes those who wait for it. An append by the leader changes the speculative image at once, and
-//! the task flushes it. The log is always flushed before it is committed. A disk failure here stops the node.
+//! feeds events to the quorum, persists elections, appends and truncates, sends requests to other nodes, and wakes those who
+//! wait for a commit, which another task [publishes](publication). An append by the leader changes the speculative image
+//! at once, and the task flushes it. The log is always flushed before it is committed.
+//! A disk failure here stops the node.
 
 mod discovery;
 mod identity;
 mod messages;
 mod open;
 mod peers;
+mod publication;
 mod replay;
 mod run;
 mod snapshots;
@@ -32,12 +34,14 @@ use super::status::{QuorumRole, QuorumState};
 use crate::context::StallLock;
 use crate::raft::commit_queue::CommitQueue;
 use peers::Peers;
+use publication::Publication;
 use run::QuorumInput;
 
 pub(crate) use messages::METADATA_TOPIC;
 pub use open::MetadataLogError;
 pub(crate) use open::OpenMetadataLog;
 pub(crate) use peers::ConnectionKind;
+pub(crate) use publication::Applying;
 pub(crate) use replay::read_parts;
 
 /// The maximum records per batch and therefore, as in Kafka, per atomic decision.
@@ -63,6 +67,7 @@ pub(crate) struct MetadataLog<E: Env> {
     /// Wakes that task when something was appended.
     work: Notify,
     committed: watch::Sender<Offset>,
+    publication: Publication,
     /// The log end offset after the quorum's last step.
     log_end: watch::Sender<Offset>,
     leader: watch::Sender<Leader>,
@@ -255,17 +260,19 @@ impl<E: Env> MetadataLog<E> {
         Ok((response, Recorded { epoch: leadership.epoch(), end: state.log.log_end_offset() }))
     }
 
-    /// Waits until a decision is committed and published. Returns `false` if the epoch changes first: the next leader may
+    /// Waits until a decision is committed. Returns `false` if the epoch changes first: the next leader may
     /// or may not have kept the records.
     pub(crate) async fn committed(&self, Recorded { epoch, end }: Recorded) -> bool {
         let (mut committed, mut leader) = (self.committed.subscribe(), self.leader.subscribe());
         mistakes::inject!(DecisionIsAnsweredBeforeItsCommit => let end = Offset(0));
         mistakes::inject!(AnotherLeadersCommitConfirms => return committed.wait_for(|at| *at >= end).await.is_ok());
-        tokio::select! {
+        let is_committed = tokio::select! {
             biased;
             _ = leader.wait_for(|leader|  leader.epoch != epoch) => false,
             committed = committed.wait_for(|committed| *committed >= end) => committed.is_ok(),
-        }
+        };
+        // The quorum's thread may have moved on between the two checks.
+        is_committed && self.leader.borrow().epoch == epoch
     }
 
     /// Makes [`MetadataLog::run`] end.
@@ -294,13 +301,12 @@ impl<E: Env> MetadataLog<E> {
     /// Waits until this node has published all that was committed when it joined its leader, or its own activation as the
     /// active controller.
     pub(crate) async fn caught_up(&self) {
-        let mut committed = self.committed.subscribe();
         let is_caught_up = |published: &Offset| {
             let state = self.state.lock();
             let knows_all = state.quorum.is_caught_up() && *published >= state.committed.0;
             state.is_active && *published >= state.activation_end || state.leadership.is_none() && knows_all
         };
-        let _ = committed.wait_for(is_caught_up).await;
+        let _ = self.publications().wait_for(is_caught_up).await;
     }
 
     /// The committed metadata, if this node is in contact with the quorum's leader and has all that it reported last.
@@ -324,12 +330,7 @@ impl<E: Env> MetadataLog<E> {
         self.log_end.subscribe()
     }
 
-    /// Watches [`MetadataLog::committed_offset`].
-    pub(crate) fn commits(&self) -> watch::Receiver<Offset> {
-        self.committed.subscribe()
-    }
-
-    /// Everything before this offset is committed and published.
+    /// Everything before this offset is committed.
     pub(crate) fn committed_offset(&self) -> Offset {
         *self.committed.borrow()
     }

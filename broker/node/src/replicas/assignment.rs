@@ -1,89 +1,156 @@
-//! Applies new metadata to this broker's replicas: opens, leads, follows, reconfigures and removes partitions.
+//! Applies new metadata to this broker's replicas: leads, follows, reconfigures, opens and removes partitions.
+//!
+//! Nothing here waits for a disk, so that no partition holds up the metadata of others. Logs are opened and removed by
+//! [other tasks](disk_work), and a partition whose lock is stalled is postponed. Either is compared with the newest
+//! metadata once it is ready. All these steps hold `logs.unopened`.
 
+mod disk_work;
+
+use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use controller::config::ConfigValue;
 use env::Env;
-use futures::StreamExt;
 use image::{
     ConfigResourceType, MetadataDelta, MetadataImage, PartitionRegistration, TopicChange, TopicImage,
 };
 use model::{NodeId, PartitionIndex, TopicPartition, Uuid};
-use storage::{LogAccess, LogConfig};
+use parking_lot::Mutex;
+use storage::LogConfig;
+use tokio::sync::Notify;
 
 use super::changes::log_changes;
-use super::truncation::Truncation;
 use super::{Partition, ReplicaManager};
-use crate::logs::{LogOwner, LogPlacement, Opening, ShutdownState};
+use crate::context::{STALL_CHECK_INTERVAL, Turn};
+use crate::logs::{LogOwner, Opening, PartitionKey, ShutdownState};
+use crate::raft::Applying;
 
 /// Receives each partition's role changes, so that it can keep state in the partitions that this broker leads.
-pub(crate) trait LeadershipListener<E: Env>: Sync {
+pub(crate) trait LeadershipListener<E: Env>: Send + Sync {
+    /// Whether the state of this broker's last leadership is out of use, so that it may lead again.
+    fn may_lead(&self, partition: &Partition<E>) -> bool;
+
     /// This broker has become the leader.
     fn on_elected(&self, partition: &Arc<Partition<E>>);
 
     /// This broker has stopped leading, or the replica is being removed.
-    fn on_resigned(&self, partition: &Partition<E>) -> impl Future<Output = ()> + Send;
+    fn on_resigned(&self, partition: &Partition<E>);
 }
 
-/// Replicas that are no longer assigned to this broker.
-struct Removed<E: Env> {
-    opened: Vec<Arc<Partition<E>>>,
-    unopened: Vec<TopicPartition>,
+/// Gives this broker's replicas the roles that the metadata assigns to them.
+pub(crate) struct Assigner<E: Env> {
+    replicas: Arc<ReplicaManager<E>>,
+    listener: Arc<dyn LeadershipListener<E>>,
+    /// The partitions whose role or configuration is behind the metadata.
+    postponed: Mutex<BTreeSet<PartitionKey>>,
+    has_postponed: Notify,
 }
 
-impl<E: Env> Default for Removed<E> {
-    fn default() -> Self {
-        Self { opened: Vec::new(), unopened: Vec::new() }
+/// The changes for one image, and the disk work that they need.
+pub(crate) struct Changes<E: Env> {
+    image: Arc<MetadataImage>,
+    /// Describes the logs that existed at the last shutdown.
+    shutdown_state: Arc<ShutdownState>,
+    applying: Option<Applying>,
+    /// The config and `min.insync.replicas` of the last topic.
+    config: Option<(Uuid, Arc<LogConfig>, usize)>,
+    openings: Vec<Opening>,
+    /// With their partition, if they are open.
+    removals: Vec<(TopicPartition, Option<Arc<Partition<E>>>)>,
+}
+
+impl<E: Env> Changes<E> {
+    pub(crate) fn new(
+        image: Arc<MetadataImage>,
+        shutdown_state: Arc<ShutdownState>,
+        applying: Option<Applying>,
+    ) -> Self {
+        Self { image, shutdown_state, applying, config: None, openings: Vec::new(), removals: Vec::new() }
     }
 }
 
 /// Callers of the two steps of a delta hold `logs.unopened`, and publish the new image between them.
-impl<E: Env> ReplicaManager<E> {
-    /// The first step: removes the replicas of deleted topics.
-    pub(crate) async fn apply_deletions(&self, delta: &MetadataDelta, listener: &impl LeadershipListener<E>) {
-        let mut removed = Removed::default();
-        for topic in delta.topics.iter().filter(|topic| matches!(topic.change, TopicChange::Deleted)) {
-            removed.opened.extend(self.logs.table.remove_topic(topic.topic.id));
-            removed.unopened.extend(self.logs.unopened.remove_topic(topic.topic.id));
-        }
-        self.remove(removed, listener).await;
+impl<E: Env> Assigner<E> {
+    pub(crate) fn new(replicas: Arc<ReplicaManager<E>>, listener: Arc<dyn LeadershipListener<E>>) -> Self {
+        Self { replicas, listener, postponed: Mutex::default(), has_postponed: Notify::new() }
     }
 
-    /// The second step: all other changes. `shutdown_state` describes the logs that existed at the last shutdown.
-    pub(crate) async fn apply_changes(
-        &self,
-        image: &MetadataImage,
-        delta: &MetadataDelta,
-        shutdown_state: Arc<ShutdownState>,
-        listener: &impl LeadershipListener<E>,
-    ) {
-        self.fetchers.resize(image);
-        let mut changed = Vec::new();
-        for topic in &delta.topics {
-            match &topic.change {
-                TopicChange::Deleted => {}
-                TopicChange::Created => {
-                    changed.extend(
-                        topic.topic.partitions.keys().map(|index| (Arc::clone(&topic.topic), *index)),
-                    );
-                }
-                TopicChange::Partitions(partitions) => {
-                    for (index, before, now) in partitions {
-                        changed.push((Arc::clone(&topic.topic), *index));
-                        if let Some(before) = before {
-                            self.report_change(&topic.topic, *index, before, now);
-                        }
-                    }
-                }
+    /// The first step: takes the replicas of deleted topics out of service.
+    pub(crate) async fn apply_deletions(&self, changes: &mut Changes<E>, delta: &MetadataDelta) {
+        let mut turn = Turn::default();
+        for topic in delta.topics.iter().filter(|topic| matches!(topic.change, TopicChange::Deleted)) {
+            for index in Vec::from_iter(topic.topic.partitions.keys().copied()) {
+                turn.step().await;
+                self.remove_unless(changes, &TopicPartition::new(&*topic.topic.name, index), None);
             }
         }
-        self.open_and_assign(image, changed, shutdown_state, listener).await;
+    }
+
+    /// The second step: all other changes since the image `before`.
+    pub(crate) async fn apply_changes(
+        self: &Arc<Self>,
+        mut changes: Changes<E>,
+        before: &MetadataImage,
+        delta: &MetadataDelta,
+    ) {
+        let (replicas, image, mut turn) = (&self.replicas, Arc::clone(&changes.image), Turn::default());
+        replicas.fetchers.resize(&image);
+        for topic in &delta.topics {
+            let changed: Vec<_> = match &topic.change {
+                TopicChange::Deleted => continue,
+                TopicChange::Created => topic.topic.partitions.keys().map(|index| (*index, None)).collect(),
+                TopicChange::Partitions(partitions) => partitions
+                    .iter()
+                    .map(|(index, before, now)| (*index, before.as_ref().zip(Some(now))))
+                    .collect(),
+            };
+            for (index, change) in changed {
+                turn.step().await;
+                if let Some((before, now)) = change {
+                    self.report_change(&topic.topic, index, before, now);
+                }
+                self.assign(&mut changes, &TopicPartition::new(&*topic.topic.name, index));
+            }
+        }
         // Only after former leaders have resigned: a smaller `min.insync.replicas` would let one of them commit alone.
-        self.reconfigure(image, delta);
+        for partition in self.reconfigured(&image, delta) {
+            turn.step().await;
+            let is_tiered = |image| replicas.node.configs(image).is_tiered(&partition.at.topic);
+            if is_tiered(before) != is_tiered(&image) {
+                self.assign(&mut changes, &partition.at);
+            }
+            self.reconfigure(&mut changes, &partition);
+        }
         if !delta.configs.is_empty() {
             // A topic may accept data loss now.
-            self.logs.failures.retry_repairs();
+            replicas.logs.failures.retry_repairs();
         }
+        self.start_disk_work(changes);
+    }
+
+    /// Brings postponed partitions up to date as soon as they are ready. Runs until the node stops.
+    pub(crate) async fn catch_up(self: Arc<Self>) {
+        let ReplicaManager { node, logs, .. } = &*self.replicas;
+        loop {
+            self.has_postponed.notified().await;
+            node.env.sleep(STALL_CHECK_INTERVAL).await;
+            let _exclusive = logs.unopened.hold().await;
+            if node.is_stopping() {
+                return;
+            }
+            let (mut changes, postponed) =
+                (self.current_changes(None), std::mem::take(&mut *self.postponed.lock()));
+            for partition in postponed.into_iter().filter_map(|key| logs.table.by_id(key.0, key.1)) {
+                self.assign(&mut changes, &partition.at);
+                self.reconfigure(&mut changes, &partition);
+            }
+            self.start_disk_work(changes);
+        }
+    }
+
+    fn current_changes(&self, applying: Option<Applying>) -> Changes<E> {
+        Changes::new(self.replicas.metadata.image(), Arc::default(), applying)
     }
 
     fn report_change(
@@ -93,173 +160,153 @@ impl<E: Env> ReplicaManager<E> {
         before: &PartitionRegistration,
         now: &PartitionRegistration,
     ) {
-        let own_id = self.node.config.node_id;
+        let own_id = self.replicas.node.config.node_id;
         if now.leader == own_id {
-            self.node.metrics.isr_changed(before, now);
+            self.replicas.node.metrics.isr_changed(before, now);
         }
         if before.replicas.contains(&own_id) || now.replicas.contains(&own_id) {
             log_changes(own_id, &TopicPartition::new(&*topic.name, index), before, now);
         }
     }
 
-    /// Retries the logs that could not be opened: a random one first, and the others if that succeeds. Trying all at once
-    /// could recover each of them in vain.
-    pub(crate) async fn retry_unopened(&self, listener: &impl LeadershipListener<E>) {
-        let (env, unopened) = (&self.node.env, &self.logs.unopened);
-        let _exclusive = unopened.hold().await;
-        let mut others = unopened.due(env.now());
-        if others.is_empty() || self.node.is_stopping() {
-            return;
-        }
-        let one = others.swap_remove((env.random_u64() % others.len() as u64) as usize);
-        let image = self.metadata.image();
-        for batch in [vec![one], others] {
-            let partitions = batch
-                .iter()
-                .filter_map(|at| Some((Arc::clone(image.topic(&at.topic)?), at.partition)))
-                .collect();
-            self.open_and_assign(&image, partitions, Arc::default(), listener).await;
-            if batch.iter().any(|at| unopened.contains(at)) {
-                return;
-            }
-        }
-    }
-
-    async fn open_and_assign(
+    /// The topic and the registration of a partition that has a replica on this broker.
+    fn assigned(
         &self,
         image: &MetadataImage,
-        changed: Vec<(Arc<TopicImage>, PartitionIndex)>,
-        shutdown_state: Arc<ShutdownState>,
-        listener: &impl LeadershipListener<E>,
-    ) {
-        let logs = &self.logs;
-        let mut configs: Option<(Uuid, Arc<LogConfig>)> = None;
-        let mut openings = Vec::new();
-        let mut removed = Removed::default();
-        for (topic, index) in changed {
-            let Some(registration) = topic.partitions.get(&index).cloned() else { continue };
-            if !registration.replicas.contains(&self.node.config.node_id) {
-                removed.opened.extend(logs.table.remove(topic.id, index.0));
-                removed.unopened.extend(logs.unopened.remove(&topic, index));
-                continue;
-            }
-            if let Some(partition) = logs.table.by_id(topic.id, index.0) {
-                self.lead_or_follow(image, &partition, &registration, listener).await;
-                continue;
-            }
-            let config = match &configs {
-                Some((id, config)) if *id == topic.id => Arc::clone(config),
-                _ => logs.topic_log_config(image, &topic.name),
-            };
-            configs = Some((topic.id, Arc::clone(&config)));
-            let shutdown_state =
-                logs.unopened.shutdown_state_of(&topic, index).unwrap_or_else(|| Arc::clone(&shutdown_state));
-            openings.push(Opening { topic, index, registration, config, shutdown_state });
-        }
-        let (placement, opens_any) = (LogPlacement::new(), !openings.is_empty());
-        let opened = futures::stream::iter(openings)
-            .map(|opening| self.open(&placement, opening, listener))
-            .buffer_unordered(self.node.config.recovery_concurrency.max(1));
-        opened.for_each(|()| std::future::ready(())).await;
-        if opens_any && logs.dirs.all.len() > 1 {
-            logs.dirs.report_due.notify_one();
-            logs.dirs.move_due.notify_one();
-        }
-        self.remove(removed, listener).await;
+        at: &TopicPartition,
+    ) -> Option<(Arc<TopicImage>, Arc<PartitionRegistration>)> {
+        let topic = image.topic(&at.topic)?;
+        let registration = topic.partitions.get(&at.partition)?;
+        let is_here = registration.replicas.contains(&self.replicas.node.config.node_id);
+        is_here.then(|| (Arc::clone(topic), Arc::clone(registration)))
     }
 
-    async fn open(&self, placement: &LogPlacement, opening: Opening, listener: &impl LeadershipListener<E>) {
-        let new_partition = |at, log| Partition::new(at, opening.topic.id, log);
-        let Some(partition) = self.logs.open(placement, &opening, new_partition).await else { return };
-        // Only once it is in the table: a checkpoint must find it in one of the two.
-        let is_late = self.logs.unopened.remove(&opening.topic, opening.index).is_some();
-        if is_late && !opening.shutdown_state.is_clean {
-            // Startup has already checkpointed the recovery of the other logs.
-            self.truncations.defer(Truncation::begin(&partition));
+    /// Makes the replica with this name what the metadata says, or begins to.
+    fn assign(&self, changes: &mut Changes<E>, at: &TopicPartition) {
+        let (logs, assigned) = (&self.replicas.logs, self.assigned(&changes.image, at));
+        self.remove_unless(changes, at, assigned.as_ref().map(|(topic, _)| topic.id));
+        let Some((topic, registration)) = assigned.filter(|_| !logs.unopened.is_busy(at)) else { return };
+        if let Some(partition) = logs.table.at(at) {
+            if !self.lead_or_follow(&changes.image, &partition, &registration) {
+                self.postpone(&partition);
+            }
+            return;
         }
-        self.lead_or_follow(&self.metadata.image(), &partition, &opening.registration, listener).await;
+        let (index, (config, _)) = (at.partition, self.config_of(changes, topic.id, &topic.name));
+        let shutdown_state = logs
+            .unopened
+            .shutdown_state_of(&topic, index)
+            .unwrap_or_else(|| Arc::clone(&changes.shutdown_state));
+        logs.unopened.set_busy(at, true);
+        changes.openings.push(Opening { topic, index, registration, config, shutdown_state });
     }
 
-    /// Gives a partition the role that the metadata assigns to this broker.
-    async fn lead_or_follow(
+    /// Takes the replica with this name out of service, unless it belongs to the topic `kept`.
+    fn remove_unless(&self, changes: &mut Changes<E>, at: &TopicPartition, kept: Option<Uuid>) {
+        let (logs, partition) = (&self.replicas.logs, self.replicas.logs.table.at(at));
+        let topic_id = partition.as_ref().map(|it| it.topic_id).or_else(|| logs.unopened.topic_id_of(at));
+        if topic_id.is_none() || topic_id == kept || logs.unopened.is_busy(at) {
+            return;
+        }
+        if let Some(partition) = &partition {
+            logs.table.remove(partition.topic_id, at.partition.0);
+            self.stop_leading(partition, || partition.resign());
+        }
+        logs.unopened.remove(at);
+        logs.unopened.set_busy(at, true);
+        changes.removals.push((at.clone(), partition));
+    }
+
+    /// Gives a partition the role that the metadata assigns to this broker. Returns `false` if it must be postponed.
+    fn lead_or_follow(
         &self,
         image: &MetadataImage,
         partition: &Arc<Partition<E>>,
         registration: &PartitionRegistration,
-        listener: &impl LeadershipListener<E>,
-    ) {
-        let (own_id, was_leader) = (self.node.config.node_id, partition.leader_epoch().is_some());
+    ) -> bool {
+        let (replicas, node, topic) = (&self.replicas, &self.replicas.node, &partition.at.topic);
+        let own_id = node.config.node_id;
+        // Its first local offset must not reach other brokers as the log start offset.
+        let leader = if node.configs(image).is_tiered(topic) { NodeId::NONE } else { registration.leader };
         // A leadership of this broker's previous process does not count: it may have had records that this one lacks.
-        let is_elected = registration.leader == own_id && self.node.is_registered_in(image);
+        let is_elected = leader == own_id && node.is_registered_in(image);
         if is_elected && registration.is_comparing_logs() {
-            self.log_comparison.due.notify_one();
+            replicas.log_comparison.due.notify_one();
         } else if is_elected {
-            let isr_min = self.isr_min(image, &partition.at.topic);
+            let was_leader = partition.leader_epoch().is_some();
             // A new leader must not accept writes after a link has drained the old one. The mark is not applied earlier,
             // because a deposed leader would then confirm a log end that is not final.
-            partition.with(|log| log.set_mirror_link(image.mirror_mark(&partition.at.topic).link));
-            partition.lead(own_id, registration, isr_min, self.node.env.now());
-            if !was_leader {
-                self.isr.changes.add(partition.key());
-                listener.on_elected(partition);
+            let leads = self.listener.may_lead(partition)
+                && partition.try_with(|log| log.set_mirror_link(image.mirror_mark(topic).link)).is_some()
+                && partition.lead(own_id, registration, self.isr_min(image, topic), node.env.now());
+            if leads && !was_leader {
+                replicas.isr.changes.add(partition.key());
+                self.listener.on_elected(partition);
             }
-            return;
+            return leads;
         }
-        if [NodeId::NONE, own_id].contains(&registration.leader) {
-            partition.resign();
-        } else {
-            partition.follow(registration.leader, registration.leader_epoch);
-            self.fetchers.fetch(partition, registration.leader);
+        if [NodeId::NONE, own_id].contains(&leader) {
+            return self.stop_leading(partition, || partition.resign());
         }
-        mistakes::inject!(FormerCoordinatorGoesOn => return);
+        let follows = self.stop_leading(partition, || partition.follow(leader, registration.leader_epoch));
+        if follows {
+            replicas.fetchers.fetch(partition, leader);
+        }
+        follows
+    }
+
+    /// Runs a change after which this broker does not lead, even if the change returns `false`.
+    fn stop_leading(&self, partition: &Partition<E>, change: impl FnOnce() -> bool) -> bool {
+        let (was_leader, is_done) = (partition.leader_epoch().is_some(), change());
+        mistakes::inject!(FormerCoordinatorGoesOn => return is_done);
         if was_leader {
-            listener.on_resigned(partition).await;
+            self.replicas.deposed_count.fetch_add(u64::from(!is_done), Ordering::Release);
+            self.listener.on_resigned(partition);
+        }
+        is_done
+    }
+
+    fn postpone(&self, partition: &Partition<E>) {
+        self.postponed.lock().insert(partition.key());
+        self.has_postponed.notify_one();
+    }
+
+    /// The open partitions whose configs may have changed.
+    fn reconfigured(&self, image: &MetadataImage, delta: &MetadataDelta) -> Vec<Arc<Partition<E>>> {
+        let table = &self.replicas.logs.table;
+        if delta.configs.iter().any(|resource| resource.kind == ConfigResourceType::Broker) {
+            return table.all();
+        }
+        let topics = delta.configs.iter().filter(|resource| resource.kind == ConfigResourceType::Topic);
+        topics
+            .filter_map(|resource| image.topic(&resource.name))
+            .flat_map(|topic| table.of_topic(topic.id))
+            .collect()
+    }
+
+    /// Applies its topic's config to a partition, unless its role is outdated.
+    fn reconfigure(&self, changes: &mut Changes<E>, partition: &Partition<E>) {
+        if self.postponed.lock().contains(&partition.key()) {
+            return;
+        }
+        let (config, isr_min) = self.config_of(changes, partition.topic_id, &partition.at.topic);
+        if !partition.reconfigure(config, isr_min) {
+            self.postpone(partition);
         }
     }
 
-    /// Takes partitions out of service at once, and deletes their files later.
-    async fn remove(&self, removed: Removed<E>, listener: &impl LeadershipListener<E>) {
-        if removed.opened.is_empty() && removed.unopened.is_empty() {
-            return;
-        }
-        for partition in &removed.opened {
-            partition.resign();
-            listener.on_resigned(partition).await;
-        }
-        self.logs.remove(removed.opened, removed.unopened).await;
-    }
-
-    /// Applies changed configs to the logs.
-    fn reconfigure(&self, image: &MetadataImage, delta: &MetadataDelta) {
-        let all_changed = delta.configs.iter().any(|resource| resource.kind == ConfigResourceType::Broker);
-        if all_changed {
-            let mut current: Option<(Uuid, Arc<LogConfig>)> = None;
-            for partition in self.logs.table.all() {
-                let config = match &current {
-                    Some((id, config)) if *id == partition.topic_id => Arc::clone(config),
-                    _ => self.logs.topic_log_config(image, &partition.at.topic),
-                };
-                current = Some((partition.topic_id, Arc::clone(&config)));
-                partition.reconfigure(config, self.isr_min(image, &partition.at.topic));
-            }
-            return;
-        }
-        for resource in &delta.configs {
-            if resource.kind != ConfigResourceType::Topic {
-                continue;
-            }
-            let Some(topic) = image.topic(&resource.name) else { continue };
-            let config = self.logs.topic_log_config(image, &topic.name);
-            let isr_min = self.isr_min(image, &topic.name);
-            for partition in self.logs.table.of_topic(topic.id) {
-                partition.reconfigure(Arc::clone(&config), isr_min);
-            }
-        }
+    fn config_of(&self, changes: &mut Changes<E>, id: Uuid, topic: &str) -> (Arc<LogConfig>, usize) {
+        let Changes { image, config, .. } = changes;
+        config.take_if(|(known, ..)| *known != id);
+        let (_, config, isr_min) = config.get_or_insert_with(|| {
+            (id, self.replicas.logs.topic_log_config(image, topic), self.isr_min(image, topic))
+        });
+        (Arc::clone(config), *isr_min)
     }
 
     /// `min.insync.replicas` of a topic.
     fn isr_min(&self, image: &MetadataImage, topic: &str) -> usize {
-        match self.node.configs(image).topic_value(topic, "min.insync.replicas") {
+        match self.replicas.node.configs(image).topic_value(topic, "min.insync.replicas") {
             Some(ConfigValue::Int(count)) => usize::try_from(count).unwrap_or(1),
             _ => 1,
         }

@@ -14,6 +14,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use image::{MetadataImage, TopicImage};
 use model::{BrokerEpoch, ErrorCode, Instant, NodeId, Uuid};
 use parking_lot::{Mutex, MutexGuard};
 use storage::Shards;
@@ -38,6 +39,15 @@ pub(crate) enum TopicKey {
     Name(Arc<str>),
     /// From version 13.
     Id(Uuid),
+}
+
+impl TopicKey {
+    pub(super) fn find<'a>(&self, image: &'a MetadataImage) -> Option<&'a Arc<TopicImage>> {
+        match self {
+            TopicKey::Id(id) => image.topic_by_id(*id),
+            TopicKey::Name(name) => image.topic(name),
+        }
+    }
 }
 
 /// The fetch parameters of one partition.
@@ -94,6 +104,8 @@ pub(crate) struct ReadConditions {
     pub(crate) preferred_brokers: Vec<NodeId>,
     /// How often the ACLs have changed, if they apply to the client.
     pub(crate) acl_version: Option<u64>,
+    /// How often a stalled partition has lost its leadership, which its watches cannot report.
+    pub(crate) deposed_count: u64,
 }
 
 #[derive(Debug)]

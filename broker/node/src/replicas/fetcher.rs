@@ -28,7 +28,7 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 
 use super::Logs;
-use super::partition::Partition;
+use super::partition::{FollowedLeader, Partition};
 use super::throttle::ReplicationThrottle;
 use super::truncation::Truncations;
 use crate::context::NodeContext;
@@ -36,10 +36,8 @@ use crate::logs::{LogOwner, PartitionKey};
 use crate::raft::MetadataCache;
 use rounds::Rounds;
 
-/// How long a follower waits after a failure (`replica.fetch.backoff.ms`).
-const BACKOFF: Duration = Duration::from_secs(1);
-/// A partition's first backoff, which doubles up to [`BACKOFF`]. It is short because the new leader usually just lacks
-/// the latest metadata, and writes wait meanwhile.
+/// A partition's first backoff, which doubles up to `replica.fetch.backoff.ms`. It is short because the new leader
+/// usually just lacks the latest metadata, and writes wait meanwhile.
 const BACKOFF_MIN: Duration = Duration::from_millis(20);
 /// The most fetchers for one leader. Each needs a connection and one of the leader's fetch sessions.
 const FETCHER_COUNT_MAX: i32 = 64;
@@ -155,8 +153,11 @@ impl<E: Env> FetcherManager<E> {
             self.node.spawn("retire-fetchers", async move { retired.closed().map(|()| drop(held)).await });
         }
         for partition in self.logs.table.all() {
-            if let Some(following) = partition.following() {
-                self.fetch(&partition, following.leader);
+            // The others are fetched when they get their new role.
+            if let Some(it) = image.partition(partition.topic_id, partition.at.partition)
+                && partition.follows(FollowedLeader { leader: it.leader, epoch: it.leader_epoch })
+            {
+                self.fetch(&partition, it.leader);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Shrinks and expands the ISRs of the partitions that this broker leads, with AlterPartition requests.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,6 +21,11 @@ use crate::raft::{ControllerChannel, MetadataCache, RecordError};
 
 /// How often the ISRs are checked.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Tells a leader what became of its request.
+type Outcome = Box<dyn Fn(&mut LeaderView) + Send>;
+/// The outcomes for stalled partitions, which make no further request meanwhile.
+type Undelivered<E> = BTreeMap<PartitionKey, (Arc<Partition<E>>, Outcome)>;
 
 /// Sends the ISR changes of all partitions that this broker leads.
 pub(super) struct IsrUpdater<E: Env> {
@@ -53,10 +58,11 @@ impl<E: Env> IsrUpdater<E> {
 
     /// Runs until the node stops.
     pub(super) async fn run(self: Arc<Self>) {
-        let mut unsettled = BTreeSet::new();
+        let (mut unsettled, mut undelivered) = (BTreeSet::new(), Undelivered::new());
         loop {
             env::timeout(&self.node.env, CHECK_INTERVAL, self.due.notified()).await;
-            let changes = self.isr_changes(&mut unsettled);
+            undelivered.retain(|_, (partition, outcome)| !partition.isr_not_changed(&**outcome));
+            let changes = self.isr_changes(&mut unsettled, &undelivered);
             if changes.is_empty() {
                 continue;
             }
@@ -72,12 +78,17 @@ impl<E: Env> IsrUpdater<E> {
             });
             let results: HashMap<(Uuid, i32), (ErrorCode, i32)> = results.collect();
             for IsrChange { partition, partition_epoch, isr, .. } in &changes {
+                let mut deliver = |outcome: Outcome| {
+                    if !partition.isr_not_changed(&*outcome) {
+                        undelivered.insert(partition.key(), (Arc::clone(partition), outcome));
+                    }
+                };
                 let hands_over = isr.iter().all(|(id, _)| *id != self.node.config.node_id);
                 let result = results.get(&(partition.topic_id, partition.at.partition.0)).copied();
                 let result = match result {
                     // Apache Kafka's controllers write no record if the ISR was and remains only the leader.
                     Some((ErrorCode::None, epoch)) if epoch == *partition_epoch => {
-                        partition.isr_not_changed(LeaderView::on_isr_confirmed);
+                        deliver(Box::new(LeaderView::on_isr_confirmed));
                         continue;
                     }
                     Some((ErrorCode::None, _)) => continue,
@@ -90,7 +101,8 @@ impl<E: Env> IsrUpdater<E> {
                         tracing::warn!(partition = %partition.at,
                             "the controller refused to take the leadership from this broker, whose log directory is full; \
                             retrying later. Free disk space, or upgrade the controllers");
-                        partition.isr_not_changed(|view| view.on_handover_refused(self.node.env.now()));
+                        let now = self.node.env.now();
+                        deliver(Box::new(move |view| view.on_handover_refused(now)));
                         continue;
                     }
                     result => result.map(|(error, _)| error),
@@ -98,10 +110,10 @@ impl<E: Env> IsrUpdater<E> {
                 self.node.metrics.isr_updates_failed.add(1);
                 tracing::debug!(partition = %partition.at, ?result, "the controller did not change the ISR");
                 // Other errors mean that the controller's metadata is newer or older than this leader's.
-                partition.isr_not_changed(match result {
+                deliver(Box::new(match result {
                     Some(ErrorCode::IneligibleReplica) => LeaderView::on_isr_rejected,
                     _ => LeaderView::on_isr_outcome_unknown,
-                });
+                }));
             }
         }
     }
@@ -138,7 +150,11 @@ impl<E: Env> IsrUpdater<E> {
     }
 
     /// Checks the partitions that may need another ISR. Those that are settled are watched instead from then on.
-    fn isr_changes(&self, unsettled: &mut BTreeSet<PartitionKey>) -> Vec<IsrChange<E>> {
+    fn isr_changes(
+        &self,
+        unsettled: &mut BTreeSet<PartitionKey>,
+        undelivered: &Undelivered<E>,
+    ) -> Vec<IsrChange<E>> {
         let (lag_max, now) = (self.node.config.cluster.replica_lag_max, self.node.env.now());
         let image = self.metadata.image();
         unsettled.extend(self.changes.take().into_iter().map(|(key, _)| key));
@@ -149,7 +165,11 @@ impl<E: Env> IsrUpdater<E> {
         unsettled.retain(|(topic_id, index)| {
             let Some(partition) = self.logs.table.by_id(*topic_id, *index) else { return false };
             let Some(epoch) = partition.leader_epoch() else { return false };
-            let Some(mut locked) = partition.try_lock() else { return true };
+            let Some(mut locked) =
+                partition.try_lock().filter(|_| !undelivered.contains_key(&partition.key()))
+            else {
+                return true;
+            };
             if let Some((isr, partition_epoch)) =
                 locked.next_isr(lag_max, now, |node, epoch| may_join(&image, node, epoch))
             {

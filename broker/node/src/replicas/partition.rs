@@ -3,6 +3,7 @@
 mod locked;
 mod mirror;
 mod refusals;
+mod role;
 mod transactions;
 
 use std::sync::Arc;
@@ -10,21 +11,20 @@ use std::sync::atomic::{AtomicI32, AtomicU32, Ordering};
 
 use bytes::Bytes;
 use env::{Env, FileOf};
-use image::PartitionRegistration;
 use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
 use parking_lot::Mutex;
 use records::Batches;
-use replication::{Assignment, LeaderLog, LeaderView};
+use replication::{LeaderLog, LeaderView};
 use storage::{
-    AppendError, AppendInfo, LeaderEpochs, Log, LogAccess, LogConfig, Pages, ProducedBatch, ReadError,
-    ReadRequest, ReadSlice, StorageError,
+    AppendError, AppendInfo, LeaderEpochs, Log, LogAccess, Pages, ProducedBatch, ReadError, ReadRequest,
+    ReadSlice, StorageError,
 };
 
 use super::purgatory::{FetchWaiter, WaiterList};
 use super::read_positions::ReadPositions;
 use super::watch::{Position, Watches};
-use crate::context::StallLock;
-use crate::logs::{LogOwner, PartitionKey, create_files_with};
+use crate::context::{NodeContext, StallLock};
+use crate::logs::{ChangeEntry, ChangedLogs, LogOwner, PartitionKey, create_files_with};
 use crate::metrics::{Gauge, TrafficCounters};
 use crate::raft::read_parts;
 pub(super) use locked::Locked;
@@ -33,6 +33,9 @@ use refusals::Refusals;
 
 /// The read size of a scan of the whole log.
 const VISIT_BYTES: u64 = 1 << 20;
+
+/// How many reads of one partition may outlive their requests.
+const LASTING_READ_COUNT_MAX: u32 = 4;
 
 /// The leader epoch of a partition that this node does not lead.
 const NOT_LEADING: i32 = -1;
@@ -46,7 +49,8 @@ pub(crate) struct Partition<E: Env> {
     leader_epoch: AtomicI32,
     /// The first epoch of this node's uninterrupted leadership, if it leads. The log has not been truncated since.
     led_since: AtomicI32,
-    /// The epoch of the leader that this node follows, or [`NOT_LEADING`]. Both change under the lock.
+    /// The epoch of the leader that this node follows, or [`NOT_LEADING`]. Both change under the lock, except
+    /// when a stalled replica is [deposed](Partition::depose).
     followed_epoch: AtomicI32,
     /// The number of [`Truncation`](crate::replicas::truncation::Truncation)s that block appends.
     pub(crate) truncation_count: AtomicU32,
@@ -62,6 +66,8 @@ pub(crate) struct Partition<E: Env> {
     /// The only leader from which this follower has copied a compacted log, until it has caught up; otherwise -1.
     pub(crate) first_copy_source: AtomicI32,
     pub(crate) read_positions: Mutex<ReadPositions>,
+    /// How many reads run in tasks of their own.
+    lasting_read_count: AtomicU32,
 }
 
 /// The state under the partition's lock, which is held only briefly unless the disk stalls.
@@ -76,6 +82,9 @@ pub(super) struct PartitionState<E: Env> {
     /// The position at the last release of the lock.
     position: Position,
     watches: Watches,
+    change_entry: ChangeEntry,
+    /// The high watermark in the last response to each follower. Empty unless consumers may read from followers.
+    announced: Vec<(NodeId, Offset)>,
 }
 
 /// This node's role for the partition.
@@ -122,7 +131,7 @@ impl<E: Env> LogOwner<E> for Partition<E> {
 }
 
 impl<E: Env> Partition<E> {
-    pub(crate) fn new(at: TopicPartition, topic_id: Uuid, log: Log<E>) -> Self {
+    pub(crate) fn new(at: TopicPartition, topic_id: Uuid, log: Log<E>, changed: &Arc<ChangedLogs>) -> Self {
         Self {
             at,
             topic_id,
@@ -135,6 +144,8 @@ impl<E: Env> Partition<E> {
                 role_version: 0,
                 position: Position::default(),
                 watches: Watches::default(),
+                change_entry: ChangeEntry::new(changed),
+                announced: Vec::new(),
             }),
             leader_epoch: AtomicI32::new(NOT_LEADING),
             led_since: AtomicI32::new(NOT_LEADING),
@@ -147,74 +158,8 @@ impl<E: Env> Partition<E> {
             stalled_fetch_count: AtomicU32::new(0),
             first_copy_source: AtomicI32::new(NodeId::NONE.0),
             read_positions: Mutex::default(),
+            lasting_read_count: AtomicU32::new(0),
         }
-    }
-
-    /// Becomes the leader, or updates the replicas and the ISR if this node already leads.
-    pub(crate) fn lead(
-        &self,
-        own_id: NodeId,
-        registration: &PartitionRegistration,
-        isr_min: usize,
-        now: Instant,
-    ) {
-        let assignment = Assignment {
-            replicas: registration.replicas.clone(),
-            isr: registration.isr.clone(),
-            partition_epoch: registration.partition_epoch,
-        };
-        let epoch = registration.leader_epoch;
-        let mut state = self.lock();
-        let log_end = state.log.log_end_offset();
-        if !matches!(state.role, Role::Leader(_)) {
-            self.led_since.store(epoch.0, Ordering::Release);
-        }
-        match &mut state.role {
-            Role::Leader(view) if self.leader_epoch() == Some(epoch) => {
-                view.reassign(assignment, log_end, now)
-            }
-            role => *role = Role::Leader(LeaderView::new(own_id, assignment, log_end, now)),
-        }
-        state.isr_min = isr_min;
-        state.on_role_changed();
-        state.log.assign_leader_epoch(epoch);
-        self.followed_epoch.store(NOT_LEADING, Ordering::Release);
-        self.leader_epoch.store(epoch.0, Ordering::Release);
-        state.commit();
-    }
-
-    /// Becomes a follower of `leader`.
-    pub(crate) fn follow(&self, leader: NodeId, epoch: LeaderEpoch) {
-        // Without the lock, so that a stalled follower does not hold up the metadata when it leaves the ISR.
-        if self.follows(FollowedLeader { leader, epoch }) {
-            return;
-        }
-        let mut state = self.lock();
-        state.role = Role::Follower(FollowedLeader { leader, epoch });
-        state.on_role_changed();
-        self.leader_epoch.store(NOT_LEADING, Ordering::Release);
-        self.followed_epoch.store(epoch.0, Ordering::Release);
-        drop(state);
-        self.wake_all();
-    }
-
-    /// The leader that this node follows, if any.
-    pub(crate) fn following(&self) -> Option<FollowedLeader> {
-        self.lock().following()
-    }
-
-    /// Whether this node still follows in the same epoch. May be called under the lock.
-    pub(crate) fn follows(&self, following: FollowedLeader) -> bool {
-        self.followed_epoch.load(Ordering::Acquire) == following.epoch.0
-    }
-
-    /// Applies a new topic config.
-    pub(crate) fn reconfigure(&self, config: Arc<LogConfig>, isr_min: usize) {
-        let mut state = self.lock();
-        state.log.set_config(config);
-        state.isr_min = isr_min;
-        state.on_role_changed();
-        state.commit();
     }
 
     /// Waits until all live replicas have deleted the records before `start`, and returns the low watermark.
@@ -234,13 +179,15 @@ impl<E: Env> Partition<E> {
         self.wait_until(env, deadline, low_watermark).await.unwrap_or(Err(ErrorCode::RequestTimedOut))
     }
 
-    /// Records the outcome of an AlterPartition request that is not known to have changed the ISR.
-    pub(crate) fn isr_not_changed(&self, outcome: impl FnOnce(&mut LeaderView)) {
-        let mut state = self.lock();
+    /// Records the outcome of an AlterPartition request that is not known to have changed the ISR. Returns `false` if the
+    /// partition is stalled.
+    pub(crate) fn isr_not_changed(&self, outcome: impl FnOnce(&mut LeaderView)) -> bool {
+        let Some(mut state) = self.try_lock() else { return false };
         if let Role::Leader(view) = &mut state.role {
             outcome(view);
         }
         state.commit();
+        true
     }
 
     /// Whether the high watermark covers everything that an earlier leader may have exposed to consumers.
@@ -308,18 +255,6 @@ impl<E: Env> Partition<E> {
             true => Err(AppendError::Truncating.into()),
             false => Ok(epoch),
         }
-    }
-
-    /// Stops leading or following, and wakes all waiting requests.
-    pub(crate) fn resign(&self) {
-        // Under the lock, so that no append that saw the leadership is still in progress.
-        let mut state = self.lock();
-        state.role = Role::Idle;
-        state.on_role_changed();
-        self.leader_epoch.store(NOT_LEADING, Ordering::Release);
-        self.followed_epoch.store(NOT_LEADING, Ordering::Release);
-        drop(state);
-        self.wake_all();
     }
 
     fn wake_all(&self) {
@@ -392,7 +327,7 @@ impl<E: Env> Partition<E> {
         batch: &ProducedBatch,
         needs_all: bool,
     ) -> Result<LeaderAppend, PartitionError> {
-        self.writable(env).await;
+        self.writable(env).await?;
         let append = async {
             let epoch = self.admit(&self.lock(), batch, needs_all)?;
             let access = self.with(|log| log.reserve_access_of(batch.header()));
@@ -485,6 +420,26 @@ impl<E: Env> Partition<E> {
         storage::read(self, request).await
     }
 
+    /// Runs a read that may have to scan a segment, to verify it or to derive its indexes. It goes on if its client gives
+    /// up, so that the client's next attempt does not start over.
+    pub(crate) async fn lasting_read<T: Send + 'static, F: Future<Output = T> + Send + 'static>(
+        self: &Arc<Self>,
+        node: &NodeContext<E>,
+        read: impl FnOnce(Arc<Self>) -> F,
+    ) -> T {
+        let (read, partition) = (Box::pin(read(Arc::clone(self))), Arc::clone(self));
+        if self.lasting_read_count.fetch_add(1, Ordering::Relaxed) >= LASTING_READ_COUNT_MAX {
+            self.lasting_read_count.fetch_sub(1, Ordering::Relaxed);
+            return read.await;
+        }
+        let task = async move {
+            let output = read.await;
+            partition.lasting_read_count.fetch_sub(1, Ordering::Relaxed);
+            output
+        };
+        node.spawn_with_output("read", task).await
+    }
+
     /// Calls `on_batch` for each batch before `end`, in order.
     pub(crate) async fn visit(
         &self,
@@ -546,6 +501,7 @@ pub(crate) struct LeaderAppend {
 impl<E: Env> PartitionState<E> {
     fn on_role_changed(&mut self) {
         self.role_version = self.role_version.wrapping_add(1);
+        self.announced.clear();
     }
 
     fn has_enough_in_sync(&self) -> bool {

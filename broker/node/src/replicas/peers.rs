@@ -51,6 +51,7 @@ pub(crate) async fn connect_to_broker<E: Env>(
     let config = ConnectionConfig {
         client_id: format!("broker-{}-{purpose}", node.config.node_id),
         sasl: node.config.security.broker_login.clone(),
+        connect_timeout: node.config.cluster.connect_timeout,
         ..ConnectionConfig::default()
     };
     let env = node.env.protected_as(&node.config.inter_broker_listener);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
-use model::{ErrorCode, Offset};
+use model::{ErrorCode, Offset, PartitionIndex};
 
 use super::fetch_session::{Activity, ReadConditions};
 use super::purgatory::FetchWaiter;
@@ -23,6 +23,8 @@ const ABORTED_COUNT_MAX: usize = 50_000;
 /// The size limits, wait time and isolation of a fetch.
 pub(crate) struct FetchParams {
     pub(crate) bytes_max: u64,
+    /// Whether the first batch is returned even if it is larger.
+    pub(crate) at_least_one: bool,
     pub(crate) bytes_min: i64,
     pub(crate) wait_max: Duration,
     pub(crate) conditions: ReadConditions,
@@ -66,8 +68,12 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
     limits: &FetchParams,
 ) -> Vec<PartitionRead<E>> {
     let mut denials = deny(&context.partitions);
+    let mut reads = read_all(replicas, context, &denials, limits).await;
+    // A follower retries soon instead: its leader usually just lacks the latest metadata, and writes wait meanwhile.
+    if limits.conditions.follower.is_none() {
+        deny_unknown(replicas, &context.partitions, &mut reads, &mut denials);
+    }
     let may_read_any = context.has_idle() || denials.iter().flatten().count() < context.partitions.len();
-    let reads = read_all(replicas, context, &denials, limits).await;
     if limits.wait_max.is_zero() || !may_read_any || is_enough(&reads, limits) {
         return reads;
     }
@@ -95,6 +101,11 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
         // Bytes appended between registering and reading count twice. An extra read is better than a delayed response.
         waiter.add(size_of_all(&reads));
         let mut left = deadline.saturating_since(replicas.node.env.now());
+        let throttled_until = reads.iter().filter_map(|read| read.throttled_until).min();
+        mistakes::inject!(ThrottledFetchSleepsOn => let throttled_until = None);
+        if let Some(until) = throttled_until {
+            left = left.min(until.saturating_since(replicas.node.env.now()));
+        }
         if reads.into_iter().any(|read| read.activity == Activity::Stalled) {
             left = left.min(STALL_CHECK_INTERVAL);
         }
@@ -102,6 +113,24 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
             biased;
             _ = env::timeout(&replicas.node.env, left, waiter.woken()) => {}
             () = memory_wanted() => deadline = replicas.node.env.now(),
+        }
+    }
+}
+
+/// Makes the fetch wait for its other partitions if some are not in the metadata, as Apache Kafka does.
+fn deny_unknown<E: Env>(
+    replicas: &ReplicaManager<E>,
+    partitions: &[PartitionFetch],
+    reads: &mut [PartitionRead<E>],
+    denials: &mut Vec<Option<ErrorCode>>,
+) {
+    for (index, read) in reads.iter_mut().enumerate().filter(|(_, read)| read.partition.is_none()) {
+        let (image, PartitionFetch { topic, partition, .. }) =
+            (replicas.metadata.image(), &partitions[index]);
+        if topic.find(&image).is_none_or(|topic| !topic.partitions.contains_key(&PartitionIndex(*partition)))
+        {
+            denials.resize(partitions.len(), None);
+            (denials[index], read.ends_wait) = (Some(read.error), false);
         }
     }
 }
@@ -123,7 +152,7 @@ async fn read_all<E: Env>(
 ) -> Vec<PartitionRead<E>> {
     let mut reads = Vec::with_capacity(context.partitions.len());
     let mut bytes_left = limits.bytes_max;
-    let mut has_records = false;
+    let mut at_least_one = limits.at_least_one;
     let mut aborted_count = 0;
     for (index, fetch) in context.partitions.iter().enumerate() {
         if let Some(Some(error)) = denials.get(index) {
@@ -132,15 +161,13 @@ async fn read_all<E: Env>(
         }
         let (conditions, watcher) = (&limits.conditions, context.watcher(index));
         let read =
-            PartitionQuery { replicas, fetch, conditions, watcher, bytes_left, at_least_one: !has_records }
-                .read()
-                .await;
+            PartitionQuery { replicas, fetch, conditions, watcher, bytes_left, at_least_one }.read().await;
         bytes_left = bytes_left.saturating_sub(read.size_bytes);
         aborted_count += read.aborted.as_ref().map_or(0, Vec::len);
         if aborted_count > ABORTED_COUNT_MAX {
             bytes_left = 0;
         }
-        has_records |= read.size_bytes > 0;
+        at_least_one &= read.size_bytes == 0;
         reads.push(read);
     }
     reads

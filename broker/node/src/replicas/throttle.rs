@@ -14,6 +14,8 @@ use crate::raft::MetadataCache;
 
 /// How often a throttled replica checks whether the rate has changed.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// How much unused time may be made up for. Without it, each round trip and each append would lower the rate.
+const CREDIT: Duration = Duration::from_millis(100);
 
 /// The throttle for one direction: leader or follower.
 pub(crate) struct ReplicationThrottle<E: Env> {
@@ -61,7 +63,7 @@ impl<E: Env> ReplicationThrottle<E> {
     /// The earliest time at which throttled replication may resume; `None` if it is within the rate.
     pub(crate) fn throttled_until(&self) -> Option<Instant> {
         let mut debt = self.debt.lock();
-        if debt.1 == 0.0 {
+        if debt.1 <= 0.0 {
             return None;
         }
         let rate = self.bytes_per_second_max();
@@ -101,12 +103,16 @@ impl<E: Env> ReplicationThrottle<E> {
 }
 
 fn remaining_debt((since, bytes): (Instant, f64), bytes_per_second: f64, now: Instant) -> (Instant, f64) {
-    (now, (bytes - now.saturating_since(since).as_secs_f64() * bytes_per_second).max(0.0))
+    (
+        now,
+        (bytes - now.saturating_since(since).as_secs_f64() * bytes_per_second)
+            .max(-bytes_per_second * CREDIT.as_secs_f64()),
+    )
 }
 
 /// How long `bytes` take at the rate, at most [`CHECK_INTERVAL`]; `None` if that rounds to zero.
 fn wait(bytes: f64, bytes_per_second: f64) -> Option<Duration> {
-    let seconds = (bytes / bytes_per_second).min(CHECK_INTERVAL.as_secs_f64());
+    let seconds = (bytes / bytes_per_second).clamp(0.0, CHECK_INTERVAL.as_secs_f64());
     Some(Duration::from_secs_f64(seconds)).filter(|wait| !wait.is_zero())
 }
 

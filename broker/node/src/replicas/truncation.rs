@@ -16,6 +16,7 @@ use storage::{LogAccess, LogError, OffsetCheckpoint};
 use super::partition::FollowedLeader;
 use super::{Logs, Partition};
 use crate::context::spawn_detached;
+use crate::logs::LogOwner;
 
 /// A guard that permits truncating a partition's log, and blocks appends while it exists. After truncating, pass it to
 /// [`Truncations::checkpoint`].
@@ -119,11 +120,12 @@ impl<E: Env> Truncations<E> {
             .rev()
             .flat_map(|truncation| dirs_of(truncation).map(move |dir| (dir, truncation)))
             .collect();
+        let keys: Vec<_> = truncations.iter().map(|Truncation(partition)| partition.key()).collect();
         for (dir, Truncation(first)) in dirs {
             for which in
                 [OffsetCheckpoint::RecoveryPoint, OffsetCheckpoint::Cleaner, OffsetCheckpoint::LogStart]
             {
-                if let Err(error) = self.logs.try_checkpoint(&self.logs.dirs.all[dir], which).await {
+                if let Err(error) = self.logs.try_checkpoint(&self.logs.dirs.all[dir], which, &keys).await {
                     self.logs.failures.storage_failed(&first.at, &error);
                     failed.insert(dir);
                     break;

@@ -23,6 +23,8 @@ pub(super) struct Position {
     pub(super) last_stable: Offset,
     /// See [`replication::LeaderView::is_settled`].
     pub(super) is_isr_settled: bool,
+    /// Whether followers learn of a new high watermark at once.
+    pub(super) announces_commits: bool,
 }
 
 /// Who watches a partition.
@@ -112,7 +114,10 @@ impl Watches {
             let (ends, is_reported) = match watch.interest {
                 Interest::Consumer => (has_new_role || has_new_start || has_committed, false),
                 // A follower learns of other changes with its next response.
-                Interest::Follower(_) => (has_new_role || has_new_end, has_new_start || has_committed),
+                Interest::Follower(_) => (
+                    has_new_role || has_new_end || has_committed && now.announces_commits,
+                    has_new_start || has_committed,
+                ),
                 Interest::Fetcher => (has_new_role || has_new_start || has_new_end, false),
                 Interest::Isr => (has_new_role || !now.is_isr_settled, false),
             };

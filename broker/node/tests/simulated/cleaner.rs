@@ -171,6 +171,88 @@ fn a_read_committed_fetch_lists_aborted_transactions() {
     });
 }
 
+#[test]
+fn the_cleaner_follows_its_dynamic_configs_and_reports_an_overdue_log() {
+    let world = World::new(1);
+    let (host, client) = (world.host(HOST), client_of(&world));
+    world.block_on(async {
+        format(&host).await;
+        let config = NodeConfig { cleaner_interval: Duration::from_secs(86_400), ..config() };
+        let node = Node::start(host.boot(), config).await.unwrap();
+        let set = async |key, value| {
+            super::dynamic_configs::set(&client, client::ConfigResource::broker(None), key, value).await
+        };
+        create(&client, &COMPACTED).await;
+        for timestamp in 1..20 {
+            assert_eq!(put(&client, "again", timestamp * 1_000).await, 0);
+        }
+        set("log.cleaner.io.max.bytes.per.second", "1").await;
+        set("log.cleaner.backoff.ms", "1000").await;
+        world.sleep(Duration::from_secs(60)).await;
+        let overdue = || node.metrics().compaction_overdue_seconds.get();
+        assert!((57..=60).contains(&overdue()), "{}", overdue());
+        assert_eq!(read_all(&client).await.len(), 19);
+        set("log.cleaner.io.max.bytes.per.second", "1000000").await;
+        world.sleep(Duration::from_secs(5)).await;
+        assert_eq!((read_all(&client).await.len(), overdue()), (2, 0));
+    });
+}
+
+/// After a restart, the first `read_committed` fetch from a segment with transactions needs a scan of that segment.
+#[test]
+fn a_derivation_outlives_the_fetch_that_started_it() {
+    const COUNT: i64 = 200;
+    let world = World::new(1);
+    let (host, client, consumer) = (world.host(HOST), client_of(&world), world.host("consumer").boot());
+    world.block_on(async {
+        format(&host).await;
+        start(&host);
+        create(&client, &[("retention.ms", "-1")]).await;
+        produce_one(&client).await;
+        host.kill();
+        let builder = |builder: BatchBuilder, base: i64, sequence: i32| {
+            let builder = builder.base_offset(Offset(base)).leader_epoch(LeaderEpoch(0)).transactional(true);
+            builder.producer(ProducerId(7), ProducerEpoch(0), sequence)
+        };
+        let mut log = Vec::new();
+        for base in 0..COUNT {
+            let mut batch = builder(BatchBuilder::new(), base, base as i32);
+            batch.push(TimestampMs(1), None, Some(&[0; 100_000]), &[]);
+            log.extend_from_slice(&batch.build());
+        }
+        let mut marker = builder(BatchBuilder::control(), COUNT, -1);
+        let value = EndTxnMarker { coordinator_epoch: CoordinatorEpoch(0) }.to_value();
+        marker.push_control(ControlRecordType::Commit, TimestampMs(1), &value);
+        log.extend_from_slice(&marker.build());
+        let path = Path::new(DIR).join(format!("{TOPIC}-0/00000000000000000000.log"));
+        host.boot()
+            .disk()
+            .open(&path, OpenMode::Write)
+            .unwrap()
+            .write_at(&mut [IoSlice::new(&log)], 0)
+            .unwrap();
+        assert!(Node::start(host.boot(), config()).await.unwrap().stop().await);
+        host.lose_power();
+        let _node = Node::start(host.boot(), config()).await.unwrap();
+        assert_eq!(fetch_at(&client, COUNT - 1, 0).await.high_watermark, COUNT + 1);
+
+        host.slow_disk(300);
+        let request = wire::FetchRequest { isolation_level: 1, ..fetch(COUNT - 1) };
+        for attempt in 0.. {
+            let mut socket = super::socket::Socket::connect(&consumer, HOST, 9092).await;
+            if let Some(response) =
+                env::timeout(&consumer, Duration::from_secs(1), socket.request(&request, 11)).await
+            {
+                let records = response.unwrap().responses.remove(0).partitions.remove(0).records.unwrap();
+                assert!(records.as_bytes().unwrap().len() > 100_000);
+                assert!(attempt > 1, "too fast to show anything");
+                break;
+            }
+            assert!(attempt < 200, "each fetch starts again");
+        }
+    });
+}
+
 async fn client_ready(client: &Client<SimEnv>) {
     while client.describe_topics(&[TOPIC.to_owned()]).await.remove(0).1.is_err() {}
 }

@@ -20,6 +20,7 @@ mod offsets;
 mod quorum;
 mod repair;
 mod replicas;
+mod slow_neighbours;
 mod throttle;
 mod transaction_coordinator;
 mod transactional_writes;
@@ -304,6 +305,7 @@ fn logs_that_open_slowly_cause_no_election() {
             for (_, created) in client.create_topics(&[topic], false).await {
                 created.unwrap();
             }
+            write(&client, TOPIC, 0..60).await;
             let took = world.now().saturating_since(started_at);
             assert!(took > Duration::from_secs(4), "seed {seed}: too fast to show anything: {took:?}");
             let after = client.describe_quorum().await.unwrap();

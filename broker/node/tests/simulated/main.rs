@@ -5,12 +5,15 @@ mod cluster;
 mod consumer_groups;
 #[path = "../../../wire/tests/counting/mod.rs"]
 mod counting;
+mod dynamic_configs;
 mod groups;
 mod log_dirs;
 mod logs;
 mod memory;
+mod request_shapes;
 mod security;
 mod socket;
+mod tiered_topics;
 
 use std::path::Path;
 use std::time::Duration;

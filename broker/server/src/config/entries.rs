@@ -26,6 +26,11 @@ impl<'a> Entries<'a> {
         self.properties.contains_key(key)
     }
 
+    /// Whether a key has Kafka's default value.
+    pub(super) fn has_default(&self, key: &str) -> bool {
+        self.value(key) == broker_key(key).and_then(ConfigKey::default_value)
+    }
+
     pub(super) fn given(&self) -> BTreeMap<String, String> {
         self.properties.iter().map(|(key, entry)| (key.clone(), entry.value.clone())).collect()
     }
@@ -135,10 +140,16 @@ impl<'a> Entries<'a> {
     /// Rejects unsupported settings that would be unsafe to ignore.
     pub(super) fn reject_unsupported(&self) -> Result<(), ConfigError> {
         for (name, what) in UNSUPPORTED {
-            let is_set = |key: &ConfigKey| self.value(name) != key.default_value();
             let is_given = self.properties.get(*name).is_some_and(|entry| !entry.value.is_empty());
-            if is_given && broker_key(name).is_some_and(is_set) {
-                return Err(self.error(name, format!("{name}: {what} not supported; remove this key")));
+            if is_given && !self.has_default(name) {
+                let remedy = match *name {
+                    "remote.log.storage.system.enable" => {
+                        "if a topic has remote.storage.enable=true, keep Apache Kafka on this node and copy the cluster with \
+                         a mirror link (docs/migrate/with-a-link.md), and otherwise set this key to false"
+                    }
+                    _ => "remove this key",
+                };
+                return Err(self.error(name, format!("{name}: {what} not supported; {remedy}")));
             }
         }
         Ok(())

@@ -1,6 +1,8 @@
 //! The known keys (Kafka's table and Ottla's own), and the remarks on those without an effect.
 
-use controller::config::{ConfigKey, broker_key, broker_key_of_name, has_effect, validate_topic_default};
+use controller::config::{
+    applies_per_listener, broker_key, broker_key_of_name, has_effect, validate_topic_default,
+};
 
 use super::{ConfigError, Remark, unknown_keys};
 use crate::properties::{Place, Properties, Property};
@@ -199,7 +201,6 @@ pub const UNSUPPORTED: &[(&str, &str)] = &[
     ("config.providers", "config providers are"),
     ("create.topic.policy.class.name", "policies are"),
     ("delegation.token.secret.key", "delegation tokens are"),
-    ("max.connections.per.ip.overrides", "per-address connection limits are"),
     ("remote.log.storage.system.enable", "tiered storage is"),
 ];
 
@@ -295,9 +296,11 @@ fn remarks(entries: &[(&String, &Property)]) -> Vec<Remark> {
         }
     }
     let without_effect = entries.iter().filter(|(name, entry)| !is_honoured(name, &entry.value));
-    let (harmless, ignored): (Vec<&str>, Vec<&str>) = without_effect
-        .map(|(name, _)| name.as_str())
-        .partition(|name| HARMLESS.iter().any(|harmless| name.starts_with(harmless)));
+    let (harmless, ignored): (Vec<&str>, Vec<&str>) =
+        without_effect.map(|(name, _)| name.as_str()).partition(|name| {
+            HARMLESS.iter().any(|harmless| name.starts_with(harmless))
+                || broker_key(name).is_some_and(|key| key.internal)
+        });
     if !ignored.is_empty() {
         remarks
             .push(Remark::Warning(format!("keys without an effect in this version: {}", ignored.join(", "))));
@@ -311,15 +314,11 @@ fn remarks(entries: &[(&String, &Property)]) -> Vec<Remark> {
 
 /// Whether the entry has an effect here, or would have none in Kafka either.
 fn is_honoured(name: &str, value: &str) -> bool {
-    // Only the security keys can be set per listener.
-    let is_security_key = |key: &&ConfigKey| {
-        ["ssl.", "sasl.", "connections.max.reauth.ms"].iter().any(|start| key.name.starts_with(start))
-    };
-    let of_listener = || broker_key_of_name(name).filter(is_security_key);
+    let of_listener = || broker_key_of_name(name).filter(|key| applies_per_listener(key));
     match broker_key(name).or_else(of_listener) {
         Some(key) => {
             let is_default = value.is_empty() || key.parse(value).ok() == key.default_value();
-            has_effect(key) || is_default || key.internal
+            has_effect(key) || is_default
         }
         None => own_key(name).is_some(),
     }

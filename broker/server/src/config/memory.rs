@@ -182,6 +182,7 @@ pub(super) fn node_limits(entries: &Entries<'_>, budget: Option<MemoryBudget>) -
             budget.share(4).max(entries.int(REQUEST_SIZE) as usize),
         ),
         uncounted_bytes_max: unlimited.uncounted_bytes_max,
+        arriving_request_bytes: budget.share(16).min(unlimited.arriving_request_bytes),
         node_request_bytes: budget.share(32).min(unlimited.node_request_bytes),
         login_request_bytes: budget.share(128).min(unlimited.login_request_bytes),
         response_building_bytes: budget.share(32).min(unlimited.response_building_bytes),

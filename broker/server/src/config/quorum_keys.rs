@@ -100,6 +100,10 @@ pub(super) fn static_voters(
 
 /// The timeouts between nodes, and whether this node joins the quorum automatically.
 pub(super) fn cluster(entries: &Entries<'_>) -> Result<ClusterConfig, ConfigError> {
+    // Earlier releases ignored these keys, so values that cannot work are adjusted instead of refused.
+    let positive = |key| Duration::from_millis(entries.long(key).max(1).unsigned_abs());
+    let (second, replica_lag_max) = (Duration::from_secs(1), entries.millis("replica.lag.time.max.ms")?);
+    let wait_max = positive("replica.fetch.wait.max.ms").min(positive("replica.lag.time.max.ms") / 2);
     Ok(ClusterConfig {
         joins_quorum: entries.boolean("controller.quorum.auto.join.enable"),
         quorum_timeouts: Timeouts {
@@ -110,6 +114,13 @@ pub(super) fn cluster(entries: &Entries<'_>) -> Result<ClusterConfig, ConfigErro
         },
         broker_session_timeout: entries.millis("broker.session.timeout.ms")?,
         broker_heartbeat_interval: entries.millis("broker.heartbeat.interval.ms")?,
-        replica_lag_max: entries.millis("replica.lag.time.max.ms")?,
+        replica_lag_max,
+        replica_fetch_wait_max: wait_max,
+        replica_fetch_bytes_min: entries.int("replica.fetch.min.bytes").max(1),
+        replica_fetch_backoff: positive("replica.fetch.backoff.ms"),
+        replica_fetch_timeout: positive("replica.socket.timeout.ms").max(wait_max + second),
+        connect_timeout: positive("socket.connection.setup.timeout.ms").max(second / 10),
+        quorum_request_timeout: positive("controller.quorum.request.timeout.ms").max(second),
+        has_controlled_shutdown: entries.boolean("controlled.shutdown.enable"),
     })
 }

@@ -205,7 +205,9 @@ fn unsupported_settings_are_rejected() {
     );
     assert_rejected(
         "remote.log.storage.system.enable=TRUE",
-        "line 5: remote.log.storage.system.enable: tiered storage is not supported; remove this key",
+        "line 5: remote.log.storage.system.enable: tiered storage is not supported; if a topic has \
+         remote.storage.enable=true, keep Apache Kafka on this node and copy the cluster with a mirror link \
+         (docs/migrate/with-a-link.md), and otherwise set this key to false",
     );
     assert_rejected(
         "log.dirs=/a,/a/b",
@@ -226,8 +228,8 @@ fn unsupported_settings_are_rejected() {
     );
     assert_eq!(with(&format!("{voters}=1@a:9093,2@b:9093")).node.static_voters.len(), 2);
     assert_rejected(
-        "max.connections.per.ip.overrides=a:1",
-        "line 5: max.connections.per.ip.overrides: per-address connection limits are not supported; remove this key",
+        "max.connections.per.ip.overrides=a",
+        "line 5: max.connections.per.ip.overrides must be a list of address:count pairs",
     );
 }
 

@@ -106,7 +106,7 @@ fn random_subset(nodes: &[NodeId], count: usize, rng: &mut Rng) -> Vec<i32> {
     (0..count).map(|_| left.swap_remove(rng.below(left.len() as u64) as usize)).collect()
 }
 
-async fn reassign(
+pub(super) async fn reassign(
     client: &Client<SimEnv>,
     partition: &TopicPartition,
     replicas: Option<Vec<i32>>,

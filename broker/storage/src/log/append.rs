@@ -212,7 +212,12 @@ impl<E: Env> Log<E> {
     pub(super) fn fits_after(&self, unwritten_bytes: usize, header: &BatchHeader) -> bool {
         let size_bytes = (unwritten_bytes + header.size_bytes()) as u64;
         let next = AppendedBatch { size_bytes, ..AppendedBatch::of(header) };
-        !self.segments[self.segments.len() - 1].should_roll(&next, &self.config, self.jitter_ms)
+        !self.should_roll(&next)
+    }
+
+    fn should_roll(&self, next: &AppendedBatch) -> bool {
+        let active_ms = || self.env.now().saturating_since(self.active_since).as_millis() as i64;
+        self.segments[self.segments.len() - 1].should_roll(next, &self.config, self.jitter_ms, active_ms)
     }
 
     pub(super) fn roll_if_needed(
@@ -223,7 +228,7 @@ impl<E: Env> Log<E> {
         let segment = self.segments.last_mut().expect("a log has a segment");
         segment.load(&self.location, pages)?;
         let is_early = segment.size_bytes > 0 && self.env.buggify(100);
-        if !is_early && !segment.should_roll(&AppendedBatch::of(header), &self.config, self.jitter_ms) {
+        if !is_early && !self.should_roll(&AppendedBatch::of(header)) {
             return Ok(false);
         }
         // A gap before the batch stays within a segment unless it is too large, so that it is not mistaken for a missing
@@ -233,7 +238,7 @@ impl<E: Env> Log<E> {
         Ok(self.roll_at(base)?)
     }
 
-    fn roll_at(&mut self, base: Offset) -> Result<bool, StorageError> {
+    pub(super) fn roll_at(&mut self, base: Offset) -> Result<bool, StorageError> {
         let active = self.segments.last_mut().expect("a log has a segment");
         if active.base == base {
             return Ok(false);
@@ -244,7 +249,7 @@ impl<E: Env> Log<E> {
         let segment = Segment::create(&self.location, base).map_err(|error| self.handle_error(error))?;
         self.segments.push(segment);
         self.unsynced.dir = true;
-        self.draw_jitter();
+        self.start_segment_age();
         Ok(true)
     }
 

@@ -122,7 +122,10 @@ impl<E: Env> Log<E> {
         let lag_ms = self.config.compaction_lag_min_ms;
         if lag_ms > 0 {
             for index in self.segment_of(first_dirty)..end {
-                let largest = self.segments[index].largest(&self.location, pages)?.timestamp;
+                let largest = match self.segments[index].largest(&self.location, pages)?.timestamp {
+                    ..0 => self.segments[index].modified(&self.location)?.0,
+                    largest => largest,
+                };
                 if largest > now.0.saturating_sub(lag_ms) {
                     return Ok(index);
                 }

@@ -121,6 +121,7 @@ impl<E: Env> OpenLog<E> {
             topic: None,
             is_created: true,
             jitter_ms: 0,
+            active_since: model::Instant::default(),
             unsynced: Unsynced::default(),
             syncing: Unsynced::default(),
             file_locks: Arc::default(),
@@ -131,7 +132,7 @@ impl<E: Env> OpenLog<E> {
             set_aside: std::mem::take(&mut listing.set_aside),
             future: None,
         };
-        log.draw_jitter();
+        log.start_segment_age();
         if log.segments.is_empty() {
             if self.is_clean && self.log_start_offset < self.recovery_point {
                 tracing::error!(dir = %log.location.dir.display(), flushed_offset = %self.recovery_point,

@@ -46,6 +46,7 @@ impl<E: Env> Log<E> {
         let scan = scan?;
         let is_retired = self.is_retired();
         let range = &rebuild.range;
+        let is_writable = self.active().base == range.base && self.check_writable().is_ok();
         let segment = self.segments.iter_mut().find(|segment| segment.base == range.base);
         match segment {
             Some(segment)
@@ -54,6 +55,10 @@ impl<E: Env> Log<E> {
                     && !is_retired =>
             {
                 segment.install_indexes(&self.location, scan.segment)
+            }
+            // Under a steady load, every scan of the active segment would be outdated when it ends.
+            Some(segment) if segment.size_bytes > range.size_bytes && is_writable => {
+                self.roll_at(self.log_end_offset).map(drop)
             }
             _ => Ok(()),
         }

@@ -24,12 +24,18 @@ pub(super) const DELETED_SUFFIX: &str = ".deleted";
 pub struct Removal {
     /// `file.delete.delay.ms`.
     pub delay_ms: i64,
+    /// Whether retention was not applied, because other work needs the segments.
+    pub is_postponed: bool,
     files: Vec<PathBuf>,
 }
 
 impl Removal {
     pub(super) fn new(files: Vec<PathBuf>, delay_ms: i64) -> Self {
-        Self { delay_ms, files }
+        Self { delay_ms, files, is_postponed: false }
+    }
+
+    pub(crate) fn postponed() -> Self {
+        Self { is_postponed: true, ..Self::default() }
     }
 
     /// Whether there is nothing to remove.
@@ -102,6 +108,15 @@ impl<E: Env> Log<E> {
             count = count.max(self.count_beyond_size()).max(self.count_expired(now, pages)?);
         }
         self.remove_oldest(count).map_err(ReadError::from)
+    }
+
+    /// No segment expires before this time, unless the log changes. `None` if none ever does.
+    pub fn earliest_expiry(&self) -> Option<TimestampMs> {
+        let retention_ms = self.config.retention_ms.filter(|_| self.config.cleanup_policy.delete)?;
+        self.is_removable(0).then(|| match self.segments[0].known_largest_timestamp() {
+            Some(largest @ 0..) => TimestampMs(largest.saturating_add(retention_ms)),
+            _ => TimestampMs(0),
+        })
     }
 
     /// Advances the log start offset to `offset`, which is at most the high watermark; `None` means the high watermark.

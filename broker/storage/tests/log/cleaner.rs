@@ -247,3 +247,56 @@ fn a_record_beyond_the_memory_limit_is_kept_and_is_not_corrupt() {
         assert_eq!(log.keys().await, keys(&[(1, "a")]));
     });
 }
+
+#[test]
+fn retention_waits_for_a_pass() {
+    simulate(|env| async move {
+        let cleanup_policy = CleanupPolicy { delete: true, compact: true };
+        let log =
+            open(&env, &LogConfig { cleanup_policy, retention_ms: Some(1_000), ..config() }, START, false)
+                .await;
+        for timestamp in [1, 2] {
+            log.put("a", Some(&"x".repeat(100_000)), timestamp).await;
+            log.log.lock().roll().unwrap();
+        }
+        let slowly = CleanerConfig { io_bytes_per_second_max: 1e4, ..CleanerConfig::default() };
+        let retaining = async {
+            env.sleep(Duration::from_secs(1)).await;
+            log.retain(10_000).await
+        };
+        let (cleaned, removal) =
+            futures::join!(ottla_storage::clean(&env, &log.log, &slowly, Offset(i64::MAX)), retaining);
+        assert!(cleaned.unwrap() && removal.is_postponed);
+        assert_eq!(log.keys().await, keys(&[(1, "a")]));
+        assert!(!log.retain(10_000).await.is_empty());
+        assert_eq!(log.keys().await, []);
+    });
+}
+
+#[test]
+fn records_without_timestamps_are_rolled_compacted_and_deleted_by_the_clock() {
+    simulate(|env| async move {
+        let config = LogConfig {
+            cleanup_policy: CleanupPolicy { delete: true, compact: true },
+            segment_ms: 10_000,
+            compaction_lag_min_ms: 60_000,
+            retention_ms: Some(100_000),
+            ..config()
+        };
+        let log = open(&env, &config, START, false).await;
+        for pause in [0, 5, 6] {
+            env.sleep(Duration::from_secs(pause)).await;
+            log.put("a", Some("1"), -1).await;
+        }
+        assert_eq!(log.bases(), [0, 2]);
+        assert!(!log.clean().await.unwrap(), "the segment is younger than the lag");
+        env.sleep(Duration::from_secs(60)).await;
+        assert!(log.clean().await.unwrap());
+        assert_eq!(log.keys().await, keys(&[(1, "a"), (2, "a")]));
+        assert!(
+            !log.retain(env.wall_clock().0 + 35_000).await.is_empty(),
+            "cleaning does not renew a segment"
+        );
+        assert_eq!(log.bases(), [2]);
+    });
+}

@@ -77,7 +77,11 @@ impl Cluster {
 
     /// A connection to node 1.
     pub fn probe_first(&self) -> Result<Probe> {
-        let address = SocketAddr::from((self.members[0].host.address(), 9092));
+        self.probe_node(1)
+    }
+
+    pub fn probe_node(&self, number: u8) -> Result<Probe> {
+        let address = SocketAddr::from((self.members[usize::from(number) - 1].host.address(), 9092));
         self.network.inside(|| Probe::connect(address, LIMIT))
     }
 }

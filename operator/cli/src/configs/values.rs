@@ -72,7 +72,8 @@ pub fn why_ignored(kind: ConfigResourceType, name: &str) -> Option<&'static str>
         (ConfigResourceType::Topic, Some(key)) => config::topic_key_has_effect(key),
         (ConfigResourceType::Group, Some(key)) => config::group_key_has_effect(key),
         (ConfigResourceType::Broker, Some(key)) if config::has_effect(key) => {
-            let is_live = key.name == name && config::applies_at_run_time(key);
+            let is_live =
+                (key.name == name || config::applies_per_listener(key)) && config::applies_at_run_time(key);
             return (!is_live && key.update != UpdateMode::ReadOnly).then_some(ONLY_STATIC);
         }
         // Ottla does not collect client metrics.
@@ -120,7 +121,9 @@ mod tests {
             (Broker, "log.retention.ms", None),
             (Broker, "num.replica.fetchers", None),
             (Broker, "num.io.threads", Some("only stored")),
-            (Broker, "max.connections", Some("restart")),
+            (Broker, "max.connections", None),
+            (Broker, "listener.name.external.max.connections", None),
+            (Broker, "ssl.client.auth", Some("restart")),
             (Broker, "log.retentoin.ms", Some("spelling")),
             (Group, "consumer.session.timeout.ms", None),
             (Group, "share.isolation.level", Some("only stored")),

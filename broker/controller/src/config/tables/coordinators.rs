@@ -71,7 +71,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("offsets.load.buffer.size", Int, value("5242880")).min(1),
     key("offsets.retention.check.interval.ms", Long, value("600000")).min(1).doc("Interval between checks for expired offsets."),
     key("offsets.retention.minutes", Int, value("10080")).min(1).doc("Retention time for the committed offsets of an empty group."),
-    key("offsets.topic.compression.codec", Int, value("0")),
+    key("offsets.topic.compression.codec", Int, value("0")).doc("Compression of the batches in `__consumer_offsets`: 0 for none, 1 for gzip, 2 for snappy, 3 for lz4, 4 for zstd."),
     key("offsets.topic.num.partitions", Int, value("50")).min(1).doc("Number of partitions of `__consumer_offsets`."),
     key("offsets.topic.replication.factor", Short, value("3")).min(1).doc("Replication factor of `__consumer_offsets`."),
     key("offsets.topic.segment.bytes", Int, value("104857600")).min(1).doc("Segment size of `__consumer_offsets`."),

@@ -17,7 +17,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("flush.ms", Long, value("9223372036854775807")).min(0).like(&[("log.flush.interval.ms", 1), ("log.flush.scheduler.interval.ms", 1)]).doc("The log is flushed to disk when its oldest unflushed record reaches this age."),
     key("follower.replication.throttled.replicas", List, value("")).valid(Valid::ThrottledReplicas).doc("Replicas whose replication is throttled on the follower side: `*`, or `partition:broker` pairs."),
     key("index.interval.bytes", Int, value("4096")).min(0).like(&[("log.index.interval.bytes", 1)]).doc("Approximate number of log bytes between index entries."),
-    key("internal.segment.bytes", Int, NULL).internal(),
+    key("internal.segment.bytes", Int, NULL).internal().doc("Like `segment.bytes`, without its minimum."),
     key("leader.replication.throttled.replicas", List, value("")).valid(Valid::ThrottledReplicas).doc("Replicas whose replication is throttled on the leader side: `*`, or `partition:broker` pairs."),
     key("local.retention.bytes", Long, value("-2")).min(-2).like(&[("log.local.retention.bytes", 1)]).doc("With tiered storage, the number of bytes retained on the broker's local disk; -2 uses `retention.bytes`."),
     key("local.retention.ms", Long, value("-2")).min(-2).like(&[("log.local.retention.ms", 1)]).doc("With tiered storage, the time records are retained on the broker's local disk; -2 uses `retention.ms`."),

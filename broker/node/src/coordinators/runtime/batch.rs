@@ -13,13 +13,16 @@ use records::{BatchBuilder, Compression};
 use storage::{AppendError, LogAccess, LogConfig, ProducedBatch};
 
 use super::{CoordinatorRuntime, StateMachine, TransactionalProducer};
+use crate::coordinators::OFFSETS_TOPIC;
 use crate::replicas::Partition;
 
 /// The Produce version whose rules apply to the batches that are built here.
 const PRODUCE_VERSION: i16 = 13;
 /// The size limit of a batch with a coordinator's own state, unless `max.message.bytes` is higher.
 const STATE_BATCH_BYTES_MAX: u64 = 16 << 20;
-/// Under a memory limit, such a batch takes at most one in this many bytes of it.
+/// More records are not compressed, because they could not be validated under the shard's lock.
+const COMPRESSED_BYTES_MAX: usize = 256 << 10;
+/// Under a memory limit, a batch with state takes at most one in this many bytes of it.
 const MEMORY_LIMIT_DIVISOR: u64 = 16;
 /// How often a group or transactional id whose batches are rejected again and again is logged.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
@@ -47,7 +50,17 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             return Ok(None);
         }
         let now = self.node.env.wall_clock();
-        let mut builder = BatchBuilder::new().compression(Compression::None, None);
+        let size_bytes = || {
+            records
+                .iter()
+                .map(|(key, value)| key.len() + value.as_ref().map_or(0, |it| it.len()))
+                .sum::<usize>()
+        };
+        let compression = match S::TOPIC == OFFSETS_TOPIC && size_bytes() <= COMPRESSED_BYTES_MAX {
+            true => self.node.config.offsets_topic_compression,
+            false => Compression::None,
+        };
+        let mut builder = BatchBuilder::new().compression(compression, None);
         if let Some(producer) = producer {
             builder = builder.producer(producer.id, producer.epoch, 0).transactional(true);
         }

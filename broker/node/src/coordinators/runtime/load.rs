@@ -26,8 +26,9 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if partition.at.topic != S::TOPIC {
             return;
         }
-        let (state, deadlines_changed) = Default::default();
-        let shard = Arc::new(Shard { partition: Arc::clone(partition), state, deadlines_changed });
+        let (state, deadlines_changed, listed_end) = Default::default();
+        let shard =
+            Arc::new(Shard { partition: Arc::clone(partition), state, deadlines_changed, listed_end });
         self.shards.write().insert(partition.at.partition, Arc::clone(&shard));
         let (load, after_load) = (Arc::clone(self).load(Arc::clone(&shard)), after_load(shard));
         self.node.spawn("load-coordinator", async move {
@@ -36,15 +37,23 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         });
     }
 
-    /// Unloads a partition of this runtime's topic.
-    pub(crate) async fn on_resigned(&self, partition: &Partition<E>) {
+    /// Unloads a partition of this runtime's topic, after the request that is using it.
+    pub(crate) fn on_resigned(self: &Arc<Self>, partition: &Partition<E>) {
         if partition.at.topic != S::TOPIC {
             return;
         }
-        let shard = self.shards.write().remove(&partition.at.partition);
-        if let Some(shard) = shard {
-            self.unload(&shard).await;
-        }
+        let (runtime, index) = (Arc::clone(self), partition.at.partition);
+        let Some(shard) = self.shards.write().remove(&index) else { return };
+        self.unloading.lock().insert(index);
+        self.node.spawn("unload-coordinator", async move {
+            runtime.unload(&shard).await;
+            runtime.unloading.lock().remove(&index);
+        });
+    }
+
+    /// Whether a request may still decide on the state of an earlier leadership. It must not be able to append.
+    pub(crate) fn is_unloading(&self, partition: &Partition<E>) -> bool {
+        partition.at.topic == S::TOPIC && self.unloading.lock().contains(&partition.at.partition)
     }
 
     pub(crate) async fn unload_all(&self) {

@@ -9,14 +9,13 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use env::Env;
-use model::NodeId;
 use wire::ApiKey;
 use wire::frame;
 
 use super::{CloseReason, Connection, ResponseState};
-use crate::network::SocketServer;
 use crate::network::client_quotas::ExcessConnection;
 use crate::network::frame_reader::Frame;
+use crate::network::{SocketServer, names_other_broker};
 
 /// The most requests with which a broker opens a connection, up to the first that only nodes make.
 const OPENING_REQUEST_COUNT_MAX: usize = 8;
@@ -76,12 +75,10 @@ impl<E: Env> Connection<E> {
         Ok(is_admitted)
     }
 
-    /// The frame's API, if its client id is `broker-<id>-…` with the id of another registered broker.
+    /// The frame's API, if its client id is that of another broker.
     fn api_of_broker(&self, frame: &Frame) -> Option<ApiKey> {
         let (head, _) = frame::decode_request(frame.bytes.clone()).ok()?;
-        let (id, _) = head.client_id.as_deref()?.strip_prefix("broker-")?.split_once('-')?;
-        let id = NodeId(id.parse().ok()?);
-        let is_registered = self.server.metadata.image().cluster.brokers.contains_key(&id);
-        (is_registered && id != self.server.node.config.node_id).then_some(head.api_key)
+        names_other_broker(head.client_id.as_deref()?, &self.server.node, &self.server.metadata.image())
+            .then_some(head.api_key)
     }
 }

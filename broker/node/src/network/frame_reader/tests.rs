@@ -80,12 +80,48 @@ fn frame(frame_size: usize) -> Vec<u8> {
     bytes
 }
 
+/// Runs a scenario in which no frame can be read ahead.
 fn check(scenario: impl AsyncFnOnce(SimEnv, RequestMemory)) {
+    check_with(0, scenario);
+}
+
+fn check_with(arriving_request_bytes: usize, scenario: impl AsyncFnOnce(SimEnv, RequestMemory)) {
     let world = World::new(1);
     let env = world.host("node").boot();
-    let memory = RequestMemory::new(MEMORY_BYTES, &MemoryConfig::default());
+    let memory =
+        RequestMemory::new(MEMORY_BYTES, &MemoryConfig { arriving_request_bytes, ..MemoryConfig::default() });
     world.block_on(scenario(env, memory.clone()));
-    assert_eq!(memory.free_bytes(), MEMORY_BYTES, "all memory is released");
+    assert!(memory.views().iter().all(|pool| pool.used_bytes == 0), "all memory is released");
+}
+
+/// Together the slow frames are several times as large as all pools.
+#[test]
+fn slow_senders_delay_no_quick_frame_and_all_complete() {
+    check_with(16 << 20, async |env, memory| {
+        let bytes = frame(1 << 20);
+        let slow = (0..60).map(async |_| {
+            let mut peer = Peer::new(&env, &memory);
+            let (wire, pieces) = (peer.wire.clone(), bytes.chunks(20_000));
+            let sending = async {
+                for piece in pieces {
+                    wire.send(Bytes::copy_from_slice(piece)).unwrap();
+                    env.sleep(Duration::from_millis(400)).await;
+                }
+            };
+            let reading =
+                async { assert!(peer.frames.next_frame().await.unwrap().unwrap().bytes == bytes[4..]) };
+            futures::join!(sending, reading);
+        });
+        let quick = async {
+            let mut peer = Peer::new(&env, &memory);
+            for frame_size in [100_000, 1 << 20].repeat(15) {
+                env.sleep(Duration::from_secs(1)).await;
+                peer.send(&frame(frame_size));
+                assert!(peer.takes(frame_size).bytes == frame(frame_size)[4..]);
+            }
+        };
+        futures::join!(futures::future::join_all(slow), quick);
+    });
 }
 
 #[test]

@@ -25,7 +25,8 @@ pub(crate) struct Pool {
 /// The memory that a request has reserved, possibly none. Clones share it: it is released when the last is dropped, or by
 /// [`RequestMemoryShare::release`].
 ///
-/// The first part is for the frame, and the second for the response.
+/// The first part is for the frame, and the second for the response. Until the frame has arrived, the second is its
+/// part of the allowance for incomplete frames.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestMemoryShare([Option<Arc<Held>>; 2]);
 
@@ -51,14 +52,10 @@ impl Pool {
 
     /// Reserves `bytes`, or queues for them.
     pub(crate) fn take(self: &Arc<Self>, bytes: usize) -> Result<RequestMemoryShare, PendingShare> {
-        if bytes == 0 {
-            return Ok(RequestMemoryShare::default());
-        }
-        let units = bytes.div_ceil(UNIT_BYTES).min(self.units) as u32;
-        match Arc::clone(&self.free).try_acquire_many_owned(units) {
-            Ok(permits) => Ok(RequestMemoryShare::new(Arc::clone(self), permits)),
-            Err(_) => {
-                let permits = Arc::clone(&self.free).acquire_many_owned(units);
+        match self.try_take(bytes) {
+            Some(share) => Ok(share),
+            None => {
+                let permits = Arc::clone(&self.free).acquire_many_owned(self.units_of(bytes));
                 let waiter = Waiter::new(Arc::clone(self));
                 Err(Box::pin(async move {
                     // The semaphore is never closed.
@@ -69,7 +66,28 @@ impl Pool {
         }
     }
 
-    pub(super) fn size_bytes(&self) -> usize {
+    /// Reserves `bytes` if they are free and nobody waits.
+    pub(crate) fn try_take(self: &Arc<Self>, bytes: usize) -> Option<RequestMemoryShare> {
+        if bytes == 0 {
+            return Some(RequestMemoryShare::default());
+        }
+        let permits = Arc::clone(&self.free).try_acquire_many_owned(self.units_of(bytes)).ok()?;
+        Some(RequestMemoryShare::new(Arc::clone(self), permits))
+    }
+
+    /// Reserves `bytes`, after waiting if necessary.
+    pub(crate) async fn wait_for(self: &Arc<Self>, bytes: usize) -> RequestMemoryShare {
+        match self.take(bytes) {
+            Ok(share) => share,
+            Err(queued) => queued.await,
+        }
+    }
+
+    fn units_of(&self, bytes: usize) -> u32 {
+        bytes.div_ceil(UNIT_BYTES).min(self.units) as u32
+    }
+
+    pub(crate) fn size_bytes(&self) -> usize {
         self.units * UNIT_BYTES
     }
 
@@ -77,7 +95,7 @@ impl Pool {
         self.free.available_permits() * UNIT_BYTES
     }
 
-    pub(super) fn waiting_count(&self) -> usize {
+    pub(crate) fn waiting_count(&self) -> usize {
         self.waiting_count.load(Ordering::Acquire)
     }
 }
@@ -92,6 +110,11 @@ impl RequestMemoryShare {
         if for_response.is_some() {
             self.0[1] = for_response;
         }
+    }
+
+    /// Releases what was added.
+    pub(crate) fn remove_added(&mut self) {
+        self.0[1] = None;
     }
 
     /// Releases the memory early, when the request no longer holds a significant amount.

@@ -67,7 +67,7 @@ impl ReachableBrokers {
 impl<E: Env> ActiveController<E> {
     /// Probes every other broker from its registration on. Runs on every controller.
     pub(super) async fn track_brokers(self: Arc<Self>) {
-        let mut commits = self.raft.commits();
+        let mut commits = self.raft.publications();
         // The first image may have been published before this task started.
         commits.mark_changed();
         while commits.changed().await.is_ok() {

@@ -21,6 +21,8 @@ const ATTEMPTS_MAX: usize = 4;
 pub(super) struct Identity {
     pub(super) cluster_id: String,
     pub(super) replica: ReplicaKey,
+    /// How long the others may take to respond.
+    pub(super) request_timeout: std::time::Duration,
 }
 
 impl Identity {
@@ -59,8 +61,15 @@ impl Identity {
                 log_end: LogEnd::default(),
                 is_pre_vote: true,
             };
-            let (reply, _) =
-                messages::send_request(connection, &self.cluster_id, &[], &request, &learn).await?;
+            let (reply, _) = messages::send_request(
+                connection,
+                &self.cluster_id,
+                &[],
+                &request,
+                self.request_timeout,
+                &learn,
+            )
+            .await?;
             attempts += 1;
             if reply.error != ErrorCode::FencedLeaderEpoch || attempts == ATTEMPTS_MAX {
                 return Ok(reply);

@@ -14,7 +14,6 @@ use wire::{
     vote_request,
 };
 
-use super::peers::REQUEST_LIMIT;
 use crate::config::ControllerAddress;
 
 /// The topic of the metadata log.
@@ -29,6 +28,7 @@ pub(super) async fn send_request<E: Env>(
     cluster_id: &str,
     own_endpoints: &[VoterEndpoint],
     request: &Request,
+    timeout: std::time::Duration,
     learn: impl Fn(NodeId, ControllerAddress),
 ) -> Result<(Reply, Bytes), ClientError> {
     let cluster_id = Some(cluster_id.to_owned());
@@ -49,7 +49,7 @@ pub(super) async fn send_request<E: Env>(
                 partitions: vec![partition],
             }];
             let request = VoteRequest { cluster_id, voter_id: voter.id.0, topics };
-            let response = connection.request(&request, REQUEST_LIMIT).await?;
+            let response = connection.request(&request, timeout).await?;
             for endpoint in response.node_endpoints {
                 learn(
                     NodeId(endpoint.node_id),
@@ -85,7 +85,7 @@ pub(super) async fn send_request<E: Env>(
             let leader_endpoints = own_endpoints.iter().map(endpoint).collect();
             let request =
                 BeginQuorumEpochRequest { cluster_id, topics, leader_endpoints, ..Default::default() };
-            let response = connection.request(&request, REQUEST_LIMIT).await?;
+            let response = connection.request(&request, timeout).await?;
             let partition = single_partition(
                 response.error_code,
                 response.topics.into_iter().flat_map(|topic| topic.partitions),
@@ -121,7 +121,7 @@ pub(super) async fn send_request<E: Env>(
             };
             let leader_endpoints = own_endpoints.iter().map(endpoint).collect();
             let request = EndQuorumEpochRequest { cluster_id, topics, leader_endpoints };
-            let response = connection.request(&request, REQUEST_LIMIT).await?;
+            let response = connection.request(&request, timeout).await?;
             let partition = single_partition(
                 response.error_code,
                 response.topics.into_iter().flat_map(|topic| topic.partitions),
@@ -154,7 +154,7 @@ pub(super) async fn send_request<E: Env>(
                 }],
                 ..Default::default()
             };
-            let response = connection.request(&request, REQUEST_LIMIT).await?;
+            let response = connection.request(&request, timeout).await?;
             for endpoint in response.node_endpoints {
                 let port = u16::try_from(endpoint.port).unwrap_or(0);
                 learn(NodeId(endpoint.node_id), ControllerAddress { host: endpoint.host, port });
@@ -195,13 +195,13 @@ pub(super) async fn send_request<E: Env>(
                     };
                     let request = AddRaftVoterRequest {
                         cluster_id,
-                        timeout_ms: REQUEST_LIMIT.as_millis() as i32,
+                        timeout_ms: timeout.as_millis() as i32,
                         voter_id: voter.key.id.0,
                         voter_directory_id: voter.key.directory_id,
                         listeners: voter.endpoints.iter().map(listener).collect(),
                         ack_when_committed: *stage == ChangeStage::Committed,
                     };
-                    (connection.request(&request, REQUEST_LIMIT).await?.error_code, -1, no_leader)
+                    (connection.request(&request, timeout).await?.error_code, -1, no_leader)
                 }
                 VoterChange::Remove(voter) => {
                     let request = RemoveRaftVoterRequest {
@@ -209,7 +209,7 @@ pub(super) async fn send_request<E: Env>(
                         voter_id: voter.id.0,
                         voter_directory_id: voter.directory_id,
                     };
-                    (connection.request(&request, REQUEST_LIMIT).await?.error_code, -1, no_leader)
+                    (connection.request(&request, timeout).await?.error_code, -1, no_leader)
                 }
                 VoterChange::Update(voter) => {
                     let listener = |endpoint: &VoterEndpoint| update_raft_voter_request::Listener {
@@ -228,7 +228,7 @@ pub(super) async fn send_request<E: Env>(
                             max_supported_version: *voter.kraft_versions.end(),
                         },
                     };
-                    let response = connection.request(&request, REQUEST_LIMIT).await?;
+                    let response = connection.request(&request, timeout).await?;
                     let leader = response.current_leader;
                     (response.error_code, leader.leader_epoch, leader.leader_id)
                 }

@@ -248,7 +248,11 @@ impl<E: Env> OpenMetadataLog<E> {
         Ok(Arc::new(MetadataLog {
             peers: Peers::new(
                 self.env.clone(),
-                Identity { cluster_id: self.cluster_id.clone(), replica },
+                Identity {
+                    cluster_id: self.cluster_id.clone(),
+                    replica,
+                    request_timeout: self.cluster.quorum_request_timeout,
+                },
                 self.static_voters.into_iter().chain(servers).collect(),
                 self.peer_domain,
                 self.login,
@@ -263,6 +267,7 @@ impl<E: Env> OpenMetadataLog<E> {
             fetching: tokio::sync::Mutex::default(),
             work: Notify::new(),
             committed: watch::Sender::new(Offset(0)),
+            publication: super::Publication::default(),
             log_end: watch::Sender::new(end),
             leader: watch::Sender::new(Leader::default()),
             has_leader: watch::Sender::new(false),

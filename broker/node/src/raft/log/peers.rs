@@ -19,9 +19,6 @@ use parking_lot::Mutex;
 use super::identity::Identity;
 use crate::config::{ControllerAddress, PeerDomain};
 
-/// `controller.quorum.request.timeout.ms`: how long another controller may take to respond.
-pub(super) const REQUEST_LIMIT: Duration = Duration::from_secs(2);
-
 /// The purpose of a connection. Responses arrive in order, so the quorum's long polls need their own connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ConnectionKind {
@@ -43,6 +40,7 @@ pub(super) struct Peers<E: Env> {
     env: E,
     identity: Identity,
     config: ConnectionConfig,
+    pub(super) request_timeout: Duration,
     /// Static voters, and bootstrap servers under negative IDs.
     configured: BTreeMap<NodeId, ControllerAddress>,
     /// Other addresses than the configured ones are used only within this domain.
@@ -67,9 +65,10 @@ impl<E: Env> Peers<E> {
         domain: PeerDomain,
         sasl: Option<client::Sasl>,
     ) -> Self {
+        let request_timeout = identity.request_timeout;
         let config = ConnectionConfig {
             client_id: format!("raft-client-{}", identity.replica.id),
-            connect_timeout: REQUEST_LIMIT,
+            connect_timeout: request_timeout,
             sasl,
             ..ConnectionConfig::default()
         };
@@ -77,6 +76,7 @@ impl<E: Env> Peers<E> {
             env,
             identity,
             config,
+            request_timeout,
             configured,
             domain,
             learned: Mutex::default(),

@@ -20,9 +20,9 @@ use storage::{AppendError, LeaderEpochs, LogAccess, LogError, StorageError, writ
 use tokio::sync::{mpsc, oneshot, watch};
 use wire::ApiVersionsRequest;
 
-use super::peers::{ConnectionKind, REQUEST_LIMIT};
+use super::peers::ConnectionKind;
 use super::replay::{Replayed, read_batch};
-use super::{Appended, Leader, MetadataLog, MetadataLogError, messages};
+use super::{Appended, Applying, Leader, MetadataLog, MetadataLogError, messages};
 use crate::config::ControllerAddress;
 
 /// The backoff after a write failed for lack of disk space or file descriptors.
@@ -45,7 +45,7 @@ impl<E: Env> MetadataLog<E> {
     /// Runs the quorum until the node stops. `publish` applies an image to the node. The quorum continues on its own task, and
     /// only the newest of the images committed in that time is published next. Nothing is published before the node has
     /// caught up once: its logs may be newer than its metadata, and would be mistaken for stray logs or another topic's.
-    pub(crate) async fn run<F>(self: Arc<Self>, mut publish: impl FnMut(Arc<MetadataImage>) -> F)
+    pub(crate) async fn run<F>(self: Arc<Self>, mut publish: impl FnMut(Arc<MetadataImage>, Applying) -> F)
     where
         F: Future<Output = ()>,
     {
@@ -61,8 +61,8 @@ impl<E: Env> MetadataLog<E> {
                 if !has_caught_up {
                     continue;
                 }
-                publish(image).await;
-                self.committed.send_replace(end);
+                publish(image, self.publication.begin(end, self.env.now())).await;
+                self.publication.end.send_replace(end);
             }
         };
         let log = Arc::clone(&self);
@@ -316,7 +316,9 @@ impl<E: Env> Driver<E> {
                 let mut state = log.state.lock();
                 if state.take_committed(offset) {
                     log.env.expose(&state.committed);
+                    let end = state.committed.0;
                     drop(state);
+                    log.committed.send_replace(end);
                     self.commits.send_replace(());
                 }
             }
@@ -477,6 +479,7 @@ impl<E: Env> Driver<E> {
             state.committed = (id.end_offset, Arc::new(replayed.image));
             voters.unwrap_or_else(|| state.quorum.voters().clone())
         };
+        self.log.committed.send_replace(id.end_offset);
         self.commits.send_replace(());
         Ok(Event::SnapshotInstalled(id, voters))
     }
@@ -525,7 +528,7 @@ impl<E: Env> MetadataLog<E> {
             client_software_version: env!("CARGO_PKG_VERSION").to_owned(),
             ..ApiVersionsRequest::default()
         };
-        let response = connection.request(&request, REQUEST_LIMIT).await?;
+        let response = connection.request(&request, self.peers.request_timeout).await?;
         ClientError::check(|| format!("controller {}", voter.key.id), response.error_code, None)?;
         let mut features = response.supported_features.iter();
         let levels = features.find(|feature| feature.name == KRAFT_VERSION_FEATURE);
@@ -537,8 +540,15 @@ impl<E: Env> MetadataLog<E> {
             let connection = self.connection(to, ConnectionKind::Quorum).await?;
             let learn = |node, address| self.peers.learn(node, address);
             let own = self.state.lock().quorum.endpoints().to_vec();
-            let (reply, records) =
-                messages::send_request(&connection, &self.cluster_id, &own, request, learn).await?;
+            let (reply, records) = messages::send_request(
+                &connection,
+                &self.cluster_id,
+                &own,
+                request,
+                self.peers.request_timeout,
+                learn,
+            )
+            .await?;
             if matches!(request, Request::Fetch { .. }) && reply.error.is_none() && reply.leader == Some(to) {
                 self.peers.mark_verified(to, &connection);
             }

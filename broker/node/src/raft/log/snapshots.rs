@@ -15,7 +15,7 @@ use wire::{FetchSnapshotRequest, Records, fetch_snapshot_request};
 
 use super::MetadataLog;
 use super::messages::METADATA_TOPIC;
-use super::peers::{ConnectionKind, REQUEST_LIMIT};
+use super::peers::ConnectionKind;
 use super::run::QuorumInput;
 
 /// How much of a snapshot is fetched at once.
@@ -137,8 +137,10 @@ impl<E: Env> MetadataLog<E> {
                     partitions: vec![partition],
                 }],
             };
-            let response =
-                connection.request(&request, REQUEST_LIMIT).await.map_err(|error| error.to_string())?;
+            let response = connection
+                .request(&request, self.peers.request_timeout)
+                .await
+                .map_err(|error| error.to_string())?;
             let part = response.topics.into_iter().flat_map(|topic| topic.partitions).next();
             let part = part.filter(|part| response.error_code == 0 && part.error_code == 0);
             let part =

@@ -2,6 +2,7 @@ use super::*;
 
 const SIZE_BYTES_MAX: usize = 64 << 20;
 static CONSUMER: ReadConditions = ReadConditions {
+    deposed_count: 0,
     reads_committed: false,
     follower: None,
     reads_followers: false,

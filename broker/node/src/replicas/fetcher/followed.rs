@@ -11,7 +11,7 @@ use wire::fetch_request::FetchPartition;
 
 use super::lanes::Lanes;
 use super::session::FollowerSession;
-use super::{BACKOFF, BACKOFF_MIN, FetcherManager};
+use super::{BACKOFF_MIN, FetcherManager};
 use crate::logs::PartitionKey;
 use crate::replicas::partition::{FollowedLeader, Locked, Partition};
 use crate::replicas::peers::FULL_FOLLOWER_BYTES_MAX;
@@ -90,17 +90,19 @@ impl<E: Env> Followed<E> {
         session: &mut FollowerSession,
     ) -> Paused {
         let now = manager.node.env.now();
-        self.backoff.retain(|_, (until, _)| *until + BACKOFF > now);
+        let backoff_max = manager.node.config.cluster.replica_fetch_backoff;
+        self.backoff.retain(|_, (until, _)| *until + backoff_max > now);
         for (key, has_failed) in lanes.take_ended() {
             self.busy.remove(&key);
             if has_failed {
-                let delay = self.backoff.get(&key).map_or(BACKOFF_MIN, |(_, delay)| BACKOFF.min(*delay * 2));
+                let delay =
+                    self.backoff.get(&key).map_or(BACKOFF_MIN, |(_, delay)| *delay * 2).min(backoff_max);
                 self.backoff.insert(key, (now + delay, delay));
             }
         }
         let mut paused = Paused {
             backoff_end: self.backoff.values().map(|(until, _)| *until).filter(|until| *until > now).min(),
-            throttled_until: manager.throttle.throttled_until(),
+            throttled_until: manager.throttle.throttled_until().filter(|_| !self.out_of_sync.is_empty()),
             ..Paused::default()
         };
         let mut due = std::mem::take(&mut self.due);

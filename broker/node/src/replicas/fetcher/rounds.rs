@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::{ClientError, Connection};
 use env::Env;
 use futures::FutureExt;
-use model::ErrorCode;
+use model::{ErrorCode, Instant};
 use tokio::sync::watch;
 use wire::fetch_request::ReplicaState;
 use wire::{FetchRequest, FetchResponse};
@@ -14,12 +14,9 @@ use wire::{FetchRequest, FetchResponse};
 use super::followed::{Followed, Paused};
 use super::lanes::{Job, Lanes};
 use super::session::FollowerSession;
-use super::{BACKOFF, BACKOFF_MIN, FetcherManager, ReplicaFetcher, jobs};
+use super::{BACKOFF_MIN, FetcherManager, ReplicaFetcher, jobs};
 use crate::context::STALL_CHECK_INTERVAL;
 use crate::replicas::connect_to_broker;
-
-/// How long the leader may wait for new records (`replica.fetch.wait.max.ms`).
-const WAIT_MAX: Duration = Duration::from_millis(500);
 
 /// The errors of a leader whose fetch session is lost or out of step. The next request is a full fetch.
 const SESSION_ERRORS: [ErrorCode; 2] =
@@ -54,6 +51,7 @@ impl<E: Env> Rounds<E> {
     /// Fetches until it is dropped. Jobs that have begun go on.
     pub(super) async fn run(mut self) {
         let node = Arc::clone(&self.manager.node);
+        let backoff = node.config.cluster.replica_fetch_backoff;
         // Fetches must carry the broker epoch, because a restarted follower may have lost records.
         node.registered().await;
         loop {
@@ -72,12 +70,12 @@ impl<E: Env> Rounds<E> {
             }
             match self.fetch_once(&paused).await {
                 Ok(()) if node.env.buggify(200) => self.connection = None,
-                Ok(()) if node.env.buggify(50) => node.env.sleep(BACKOFF / 8).await,
+                Ok(()) if node.env.buggify(50) => node.env.sleep(backoff / 8).await,
                 Ok(()) => {}
                 Err(error) => {
                     tracing::debug!(leader = self.fetcher.leader.0, %error, "failed to fetch from the leader; retrying");
                     self.connection = None;
-                    node.env.sleep(BACKOFF).await;
+                    node.env.sleep(backoff).await;
                 }
             }
         }
@@ -138,15 +136,17 @@ impl<E: Env> Rounds<E> {
         paused: &Paused,
     ) -> Result<FetchResponse, ClientError> {
         let node = &self.manager.node;
-        let wait_max = match paused.backoff_end {
-            _ if paused.has_stalled => STALL_CHECK_INTERVAL,
-            Some(at) => at.saturating_since(node.env.now()).clamp(BACKOFF_MIN, WAIT_MAX),
-            None => WAIT_MAX,
-        };
+        let (config, left) = (&node.config.cluster, |until: Instant| until.saturating_since(node.env.now()));
+        // The request must not outlast the pause of a partition that it lacks.
+        let throttled = paused.throttled_until.map(left);
+        mistakes::inject!(ThrottledFetchSleepsOn => let throttled = None);
+        let backoff = paused.backoff_end.map(|end| left(end).max(BACKOFF_MIN));
+        let pauses = [paused.has_stalled.then_some(STALL_CHECK_INTERVAL), backoff, throttled];
+        let wait_max = pauses.into_iter().flatten().fold(config.replica_fetch_wait_max, Duration::min);
         let request = self.session.build_request(FetchRequest {
             replica_state: ReplicaState { replica_id: node.config.node_id.0, replica_epoch: node.epoch().0 },
-            max_wait_ms: wait_max.as_millis() as i32,
-            min_bytes: 1,
+            max_wait_ms: wait_max.as_nanos().div_ceil(1_000_000) as i32,
+            min_bytes: config.replica_fetch_bytes_min,
             max_bytes: node.config.memory.replica_fetch_bytes(self.manager.fetcher_count()),
             ..FetchRequest::default()
         });
@@ -155,7 +155,7 @@ impl<E: Env> Rounds<E> {
             () = self.fetcher.restarted.notified() => {
                 Err(ClientError::NotAvailable(format!("broker {} was restarted", self.fetcher.leader)))
             }
-            response = connection.request(&request, node.config.request_timeout) => response,
+            response = connection.request(&request, config.replica_fetch_timeout) => response,
         }
     }
 }

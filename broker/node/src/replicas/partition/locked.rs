@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
-use env::Env;
+use env::{Disk, Env};
 use model::{BrokerEpoch, Instant, NodeId, Offset};
 use parking_lot::MutexGuard;
 use storage::Log;
 
-use super::{FollowedLeader, Partition, PartitionState, Role};
+use super::{FollowedLeader, Partition, PartitionError, PartitionState, Role};
 use crate::context::STALL_CHECK_INTERVAL;
-use crate::logs::{LogOwner, is_directory_stalled};
+use crate::logs::{LogOwner, is_directory_stalled, responsive};
 use crate::replicas::purgatory::WaiterList;
 use crate::replicas::watch::{Changes, Interest, Position};
 
@@ -38,12 +38,15 @@ pub(super) struct PublishedOffsets([AtomicI64; 3]);
 
 impl<E: Env> Partition<E> {
     pub(super) fn lock(&self) -> Locked<'_, E> {
-        self.locked(self.state.lock())
+        let state = self.state.lock();
+        state.log.env().disk().simulate_blocking(state.log.dir());
+        self.locked(state)
     }
 
     /// `None` while a disk call under the lock is stalled.
     pub(in crate::replicas) fn try_lock(&self) -> Option<Locked<'_, E>> {
-        self.state.try_lock().map(|state| self.locked(state))
+        let state = self.state.try_lock()?;
+        (!state.log.env().disk().simulates_stall(state.log.dir())).then(|| self.locked(state))
     }
 
     fn locked<'a>(&'a self, state: MutexGuard<'a, PartitionState<E>>) -> Locked<'a, E> {
@@ -62,16 +65,16 @@ impl<E: Env> Partition<E> {
 
     /// Waits until the lock is not stalled, without occupying a thread.
     pub(crate) async fn readable(&self, env: &E) {
-        while self.try_lock().is_none() {
-            env.sleep(STALL_CHECK_INTERVAL).await;
-        }
+        responsive(env, self).await;
     }
 
-    /// Waits until a write would not stall, without occupying a thread.
-    pub(crate) async fn writable(&self, env: &E) {
+    /// Waits until a write would not stall, without occupying a thread. The wait ends if this node does not lead.
+    pub(crate) async fn writable(&self, env: &E) -> Result<(), PartitionError> {
         while self.if_writable(|_| ()).is_none() {
+            self.leader_epoch().ok_or(PartitionError::NotLeader)?;
             env.sleep(STALL_CHECK_INTERVAL).await;
         }
+        Ok(())
     }
 
     /// The log start offset, last stable offset and high watermark, for when the lock is stalled.
@@ -118,6 +121,18 @@ impl<E: Env> Locked<'_, E> {
             self.to_wake.0 = Some(&self.partition.waiters);
         }
         Some(joins)
+    }
+
+    /// Whether the high watermark is new to a follower, which must then get a response at once. From the first call on,
+    /// each commit wakes the followers' fetches.
+    pub(in crate::replicas) fn announce_high_watermark(&mut self, follower: NodeId) -> bool {
+        let PartitionState { log, announced, .. } = &mut *self.state;
+        let high_watermark = log.high_watermark();
+        let Some((_, known)) = announced.iter_mut().find(|(id, _)| *id == follower) else {
+            announced.push((follower, high_watermark));
+            return true;
+        };
+        std::mem::replace(known, high_watermark) != high_watermark
     }
 
     /// Whether this node leads, and the follower is in the ISR.
@@ -179,6 +194,8 @@ impl<E: Env> Locked<'_, E> {
 
     /// Reports what has changed since the last call.
     fn publish(&mut self) {
+        let PartitionState { log, change_entry, role_version, .. } = &mut *self.state;
+        change_entry.update(self.partition.key(), log, *role_version);
         let log = &self.state.log;
         let now = Position {
             role_version: self.state.role_version,
@@ -187,6 +204,7 @@ impl<E: Env> Locked<'_, E> {
             high_watermark: log.high_watermark(),
             last_stable: log.last_stable_offset(),
             is_isr_settled: self.is_isr_settled(),
+            announces_commits: !self.state.announced.is_empty(),
         };
         let before = std::mem::replace(&mut self.state.position, now);
         if before == now {
@@ -196,7 +214,11 @@ impl<E: Env> Locked<'_, E> {
         let published =
             self.partition.published.0.iter().zip([now.log_start, now.last_stable, now.high_watermark]);
         published.rev().for_each(|(published, offset)| published.store(offset.0, Ordering::Release));
-        if (before.log_end, before.role_version) != (now.log_end, now.role_version) {
+        let must_announce = now.announces_commits && before.high_watermark != now.high_watermark;
+        if must_announce {
+            self.partition.followers.wake_all();
+        }
+        if must_announce || (before.log_end, before.role_version) != (now.log_end, now.role_version) {
             self.count_idle_fetches();
         }
         self.state.watches.report(self.partition.key(), &before, &now);

@@ -32,7 +32,7 @@ impl<E: Env> Partition<E> {
         expected_end: Offset,
         batches: &MirroredBatches,
     ) -> Result<(LeaderEpoch, AppendInfo), PartitionError> {
-        self.writable(env).await;
+        self.writable(env).await?;
         let epoch = self.with(|log| self.appending_epoch(log))?;
         self.lock().check_replicas()?;
         create_files(env, self).await.map_err(AppendError::from)?;

@@ -5,6 +5,9 @@ use records::BatchBuilder;
 use sim::{SimEnv, World};
 use storage::{FileCache, OpenLog};
 
+use image::PartitionRegistration;
+use storage::LogConfig;
+
 use super::*;
 use crate::replicas::truncation::Truncation;
 
@@ -28,7 +31,7 @@ async fn partition(env: &SimEnv, config: &Arc<LogConfig>) -> Partition<SimEnv> {
         first_dirty_offset: Offset(0),
     };
     let at = TopicPartition::new("t", PartitionIndex(0));
-    let partition = Partition::new(at, Uuid::default(), log.open().await.unwrap());
+    let partition = Partition::new(at, Uuid::default(), log.open().await.unwrap(), &Arc::default());
     storage::create(&partition).await.unwrap();
     partition
 }

@@ -32,7 +32,7 @@ impl<E: Env> Partition<E> {
         env: &E,
         marker: TransactionMarker,
     ) -> Result<LeaderAppend, PartitionError> {
-        self.writable(env).await;
+        self.writable(env).await?;
         let config = self.with(|log| Arc::clone(log.config()));
         let batch = ProducedBatch::marker(marker, &config, env.wall_clock())?;
         self.append_waiting(env, &batch, true).await

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use env::{Env, FileOf, Part};
-use model::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, Offset};
+use model::{BrokerEpoch, ErrorCode, Instant, LeaderEpoch, NodeId, Offset};
 use replication::EpochEnd;
 use storage::{AbortedTransaction, Pages, ReadError, ReadRequest, ReadSlice};
 
@@ -38,6 +38,8 @@ pub(crate) struct PartitionRead<E: Env> {
     pub(crate) ends_wait: bool,
     /// Where the next fetch continues; `None` if the log had nothing for this one.
     pub(super) end_offset: Option<Offset>,
+    /// When the throttle that withholds its records may end.
+    pub(super) throttled_until: Option<Instant>,
     pub(crate) activity: Activity,
 }
 
@@ -57,8 +59,15 @@ impl<E: Env> PartitionRead<E> {
             filled_bytes: 0,
             ends_wait: true,
             end_offset: None,
+            throttled_until: None,
             activity: Activity::Active,
         }
+    }
+
+    /// Leaves the records out of the response.
+    pub(crate) fn withhold_records(&mut self) {
+        (self.parts, self.size_bytes) = (Vec::new(), 0);
+        self.aborted.iter_mut().for_each(Vec::clear);
     }
 
     pub(super) fn denied(error: ErrorCode) -> Self {
@@ -97,12 +106,16 @@ impl<E: Env> PartitionQuery<'_, E> {
         let read = match self.attempt(&partition) {
             Attempt::Done(read) => read,
             Attempt::Read(request) => {
-                let read = match self.conditions.reads_committed {
-                    true => storage::read_committed(&*partition, &request)
-                        .await
-                        .map(|(slice, all)| (slice, Some(all))),
-                    false => partition.read(&request).await.map(|slice| (slice, None)),
-                };
+                let reads_committed = self.conditions.reads_committed;
+                let read = partition.lasting_read(&self.replicas.node, |partition| async move {
+                    match reads_committed {
+                        true => storage::read_committed(&*partition, &request)
+                            .await
+                            .map(|(slice, all)| (slice, Some(all))),
+                        false => partition.read(&request).await.map(|slice| (slice, None)),
+                    }
+                });
+                let read = read.await;
                 read.map_or_else(
                     |error| failed_read(self.replicas, &partition, &error),
                     |read| found(&request, read),
@@ -140,7 +153,8 @@ impl<E: Env> PartitionQuery<'_, E> {
             Ok(read) if read.0.is_verified() => {
                 let is_idle = request.offset == request.upper_bound && self.watch(&mut locked);
                 let activity = if is_idle { Activity::Idle } else { Activity::Active };
-                Attempt::Done(PartitionRead { activity, ..found(&request, read) })
+                let (is_news, read) = (self.announces_commit(&mut locked), found(&request, read));
+                Attempt::Done(PartitionRead { activity, ends_wait: read.ends_wait || is_news, ..read })
             }
             Ok(_) | Err(ReadError::Missing(_)) => Attempt::Read(request),
             Err(error) => {
@@ -148,6 +162,13 @@ impl<E: Env> PartitionQuery<'_, E> {
                 Attempt::Done(failed_read(self.replicas, partition, &error))
             }
         }
+    }
+
+    /// Whether a follower needs the response now, because its own consumers wait for the high watermark.
+    fn announces_commit(&self, locked: &mut Locked<'_, E>) -> bool {
+        let follower =
+            self.conditions.follower.filter(|_| self.replicas.node.config.has_rack_aware_replica_selector);
+        follower.is_some_and(|(id, _)| locked.announce_high_watermark(id))
     }
 
     /// The result for a partition that cannot be locked. Only a full fetch sends it.
@@ -198,7 +219,18 @@ impl<E: Env> PartitionQuery<'_, E> {
         let limits = match conditions.follower {
             // A fetch offset outside this log gets an error from the read, and does not count as progress.
             Some(follower) if (offsets[0]..=upper_bound).contains(&offset) => {
-                self.admit_follower(partition, locked, follower, upper_bound)
+                let (limits, throttle) =
+                    (self.admit_follower(locked, follower, upper_bound), &self.replicas.leader_throttle);
+                let throttled_until =
+                    throttle.throttled_until().filter(|_| throttle.applies_to(partition, follower.0));
+                if limits.is_ok() && throttled_until.is_some() {
+                    return Attempt::Done(PartitionRead {
+                        ends_wait: false,
+                        throttled_until,
+                        ..self.nothing(offsets)
+                    });
+                }
+                limits
             }
             _ => Ok(Some((upper_bound, self.fetch.max_bytes))),
         };
@@ -215,7 +247,6 @@ impl<E: Env> PartitionQuery<'_, E> {
     /// Records a follower's progress. Returns the offset and the size up to which it gets records, if it gets any.
     fn admit_follower(
         &self,
-        partition: &Partition<E>,
         locked: &mut Locked<'_, E>,
         follower: (NodeId, BrokerEpoch),
         mut upper_bound: Offset,
@@ -236,10 +267,8 @@ impl<E: Env> PartitionQuery<'_, E> {
                 _ => return Ok(None),
             }
         }
-        let throttle = &replicas.leader_throttle;
-        let is_throttled = throttle.throttled_until().is_some() && throttle.applies_to(partition, follower.0);
         let bytes_max = if is_full { replicas.node.config.replica_fetch_bytes_max } else { fetch.max_bytes };
-        Ok((!is_throttled).then_some((upper_bound, bytes_max)))
+        Ok(Some((upper_bound, bytes_max)))
     }
 
     /// Makes the session watch a partition that has nothing for it, and returns whether it does. The fetches of a

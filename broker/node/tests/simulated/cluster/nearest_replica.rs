@@ -76,7 +76,7 @@ fn a_consumer_reads_in_its_rack() {
     });
 }
 
-/// Goal: a fetch that waits at a follower returns new records once they are committed.
+/// Goal: a fetch that waits at a follower returns new records as soon as they are committed.
 #[test]
 fn a_consumer_waits_at_a_follower() {
     let (world, hosts) = new_world(2, 120);
@@ -90,8 +90,11 @@ fn a_consumer_waits_at_a_follower() {
         let writing = async {
             world.sleep(Duration::from_secs(1)).await;
             write(&client, TOPIC, 60..120).await;
+            world.now()
         };
-        let (fetched, ()) = futures::join!(fetch(&client, NodeId(near), near, end), writing);
+        let (fetched, acknowledged_at) = futures::join!(fetch(&client, NodeId(near), near, end), writing);
         assert!(has_records(&fetched), "{fetched:?}");
+        let delay = world.now().saturating_since(acknowledged_at);
+        assert!(delay < Duration::from_millis(50), "{delay:?}");
     });
 }

@@ -215,3 +215,29 @@ fn a_follower_connects_beyond_the_connection_rate_and_a_client_with_its_id_does_
         assert_eq!(produce(&producer).await, Ok(ErrorCode::None), "the follower has connected again");
     });
 }
+
+#[test]
+fn neither_a_replica_fetch_nor_a_new_connection_evades_the_consumer_quota() {
+    with_cluster(without_authorizer, async |cluster| {
+        let request = produce_of(TimestampMs(1), &[0; 50_000]);
+        cluster.shop().await.request_at(&request, PRODUCE_VERSION, LIMIT).await.unwrap();
+        set_default_quota(cluster, "user", "consumer_byte_rate", 1000.0).await;
+        let mut batch_count = 0;
+        for _ in 0..10 {
+            let connection = connect_as(cluster, BROKER, 9092, "consumer").await;
+            let failing = wire::FetchRequest { replica_id: 99, ..fetch(0) };
+            if batch_count == 0 {
+                connection.request_at(&failing, FETCH_VERSION, LIMIT).await.unwrap();
+            }
+            let response = connection.request_at(&fetch(0), FETCH_VERSION, LIMIT).await.unwrap();
+            assert!(response.throttle_time_ms > 0);
+            let records = response
+                .responses
+                .iter()
+                .flat_map(|it| &it.partitions)
+                .filter_map(|it| it.records.as_ref()?.as_bytes());
+            batch_count += records.filter(|bytes| !bytes.is_empty()).count();
+        }
+        assert_eq!(batch_count, 1);
+    });
+}

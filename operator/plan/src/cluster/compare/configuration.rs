@@ -13,7 +13,8 @@ use crate::cluster::names::{NODE_SPEC, Names, broker_pools, node_ids};
 use crate::cluster::{Facts, pods};
 use crate::object::ObjectExt;
 
-/// Keys that brokers accept dynamically, but apply only at startup (docs/reference/configuration.md).
+/// Keys that brokers accept dynamically, but apply only at startup (docs/reference/configuration.md). That includes
+/// the keys for which it is true of brokers up to 0.2.0, which this operator also runs.
 pub(in crate::cluster) const LATE_KEYS: [&str; 28] = [
     "group.consumer.assignment.interval.ms",
     "listener.security.protocol.map",

@@ -193,12 +193,15 @@ fn keys_that_cannot_be_cluster_defaults_restart_the_pod() {
 }
 
 #[test]
-fn late_keys_match_the_documentation() {
+fn late_keys_include_the_documented_ones() {
     let page = include_str!("../../../../../docs/reference/configuration.md");
     let (_, after) = page.split_once("in the file and a restart:\n\n").unwrap();
     let keys: Vec<&str> =
         after.lines().next().unwrap().split(", ").map(|key| key.trim_matches('`')).collect();
-    assert_eq!(configuration::LATE_KEYS[..], keys);
+    assert!(
+        keys.contains(&"listeners") && keys.iter().all(|key| configuration::LATE_KEYS.contains(key)),
+        "{keys:?}"
+    );
 }
 
 /// Otherwise the certificates could expire while the user looks for a typo.

@@ -1,0 +1,30 @@
+//! Logs the dynamic configs that are stored, but that this broker does not act on.
+
+use std::collections::BTreeSet;
+
+use controller::config::{NodeConfigs, broker_key_of_name, is_ignored};
+use image::{ConfigResourceType, MetadataDelta};
+
+/// Logs the keys that have been set between two images.
+pub(super) fn log(before: &NodeConfigs<'_>, now: &NodeConfigs<'_>, delta: &MetadataDelta) {
+    let mut ignored = BTreeSet::new();
+    for resource in &delta.configs {
+        let (kind, name) = (resource.kind, &resource.name);
+        if kind == ConfigResourceType::Topic && now.is_tiered(name) && !before.is_tiered(name) {
+            tracing::error!(
+                topic = name,
+                "tiered storage was enabled for a topic, which Ottla does not support; this broker neither leads nor follows \
+                 it, and will not start again. Delete the topic, or disable its tiered storage on an Apache Kafka controller"
+            );
+        }
+        let (earlier, is_broker) = (before.image.config(resource), kind == ConfigResourceType::Broker);
+        let has_no_effect =
+            |key: &str| is_ignored(kind, key) || is_broker && broker_key_of_name(key).is_none();
+        let set = now.image.configs.get(resource).into_iter().flatten();
+        let new = set.filter(|(key, value)| earlier.get(*key) != Some(value)).map(|(key, _)| key);
+        ignored.extend(new.filter(|key| has_no_effect(key)));
+    }
+    if !ignored.is_empty() {
+        tracing::info!(keys = ?ignored, "dynamic configs are stored, but have no effect in this version");
+    }
+}

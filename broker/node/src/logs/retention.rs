@@ -1,0 +1,76 @@
+//! The task that applies retention to the logs that have changed, or whose oldest segment may have expired.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use env::Env;
+use model::TimestampMs;
+
+use super::changes::Visits;
+use super::stalls::LOG_WAIT_MAX;
+use super::{LogManager, LogOwner};
+use crate::context::Turn;
+
+/// A log that waits for an expiry is visited at least this often, so that a deleted one is forgotten.
+const VISIT_INTERVAL_MS_MAX: i64 = 24 * 3_600_000;
+
+impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
+    pub(super) async fn retention_loop(self: Arc<Self>) {
+        let (env, interval) = (&self.node.env, self.node.config.retention_check_interval);
+        let (mut visits, mut turn) = (Visits::default(), Turn::default());
+        let mut delay = self.node.config.first_retention_delay;
+        loop {
+            if env::timeout(env, delay.take().unwrap_or(interval), self.dirs.retention_due.notified())
+                .await
+                .is_some()
+            {
+                // More may be deleted while space is low.
+                visits.repeat_all();
+            }
+            let now = env.wall_clock();
+            for key in visits.take_due(&self.changed, now) {
+                turn.step().await;
+                let Some(partition) = self.table.by_id(key.0, key.1) else { continue };
+                let is_applied = match partition.try_with(|log| log.has_files()) {
+                    Some(true) => {
+                        let applying = Arc::clone(&self).apply_retention(Arc::clone(&partition));
+                        let applying = self.node.spawn_with_output("retention", applying);
+                        env::timeout(env, LOG_WAIT_MAX, applying).await == Some(true)
+                    }
+                    Some(false) => continue,
+                    None => false,
+                };
+                match partition.try_with(|log| log.earliest_expiry()).filter(|_| is_applied) {
+                    Some(Some(time)) => {
+                        visits.repeat_at(key, time.min(TimestampMs(now.0 + VISIT_INTERVAL_MS_MAX)))
+                    }
+                    Some(None) => {}
+                    None => visits.repeat(key),
+                }
+            }
+        }
+    }
+
+    /// Deletes the segments that exceed the retention time or size. Returns `false` if that must be tried again.
+    pub(super) async fn apply_retention(self: Arc<Self>, partition: Arc<P>) -> bool {
+        match storage::delete_old_segments(&self.node.env, &*partition, self.node.env.wall_clock()).await {
+            Ok(removal) if removal.is_empty() => !removal.is_postponed,
+            Ok(removal) => {
+                let delay = Duration::from_millis(removal.delay_ms.max(0) as u64);
+                let (logs, dir) = (Arc::clone(&self), partition.with(|log| self.dirs.of(log).index));
+                self.node.spawn("remove-segments", async move {
+                    let _deleting = logs.delay_deletion(dir, delay).await;
+                    if let Err(error) = removal.purge(logs.node.env.disk()).await {
+                        tracing::warn!(%error, "failed to delete expired segment files; retrying at the next start");
+                    }
+                });
+                true
+            }
+            Err(error) => {
+                // Not reported if the topic has just been deleted.
+                self.failures.read_failed(partition.at(), &error);
+                false
+            }
+        }
+    }
+}

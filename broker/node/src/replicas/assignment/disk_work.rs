@@ -1,0 +1,159 @@
+//! The tasks that open and remove logs. A partition's name is busy meanwhile, so that a topic which is created again
+//! waits for the removal of its predecessor, and nothing else does. A shutdown lets these tasks end.
+
+use std::sync::Arc;
+
+use env::Env;
+use image::MetadataImage;
+use model::TopicPartition;
+use parking_lot::Mutex;
+use storage::Log;
+
+use super::{Assigner, Changes};
+use crate::context::{STALL_CHECK_INTERVAL, Turn};
+use crate::logs::{LogPlacement, Opening, Retired};
+use crate::raft::Applying;
+use crate::replicas::truncation::Truncation;
+use crate::replicas::{Partition, ReplicaManager};
+
+/// The most logs that share the fsyncs of one removal.
+const REMOVAL_COUNT_MAX: usize = 10_000;
+
+/// The logs that one image opens.
+struct Openings {
+    image: Arc<MetadataImage>,
+    queue: Mutex<std::vec::IntoIter<Opening>>,
+    placement: LogPlacement,
+    applying: Option<Applying>,
+}
+
+impl<E: Env> Assigner<E> {
+    /// Retries the logs that could not be opened: a random one first, and the others if that succeeds. Trying all at once
+    /// could recover each of them in vain.
+    pub(crate) async fn retry_unopened(self: Arc<Self>) {
+        let (node, unopened) = (&self.replicas.node, &self.replicas.logs.unopened);
+        let mut others = unopened.due(node.env.now());
+        if others.is_empty() {
+            return;
+        }
+        let one = others.swap_remove((node.env.random_u64() % others.len() as u64) as usize);
+        for batch in [vec![one], others] {
+            let (tasks, applying) = tokio::sync::watch::channel(());
+            {
+                let _exclusive = unopened.hold().await;
+                let mut changes = self.current_changes(Some(applying));
+                batch.iter().filter(|_| !node.is_stopping()).for_each(|at| self.assign(&mut changes, at));
+                self.start_disk_work(changes);
+            }
+            tasks.closed().await;
+            self.replicas.truncations.retry().await;
+            if batch.iter().any(|at| unopened.contains(at)) {
+                return;
+            }
+        }
+    }
+
+    pub(super) fn start_disk_work(self: &Arc<Self>, changes: Changes<E>) {
+        let (node, Changes { image, applying, openings, removals, .. }) = (&self.replicas.node, changes);
+        if !removals.is_empty() {
+            node.env.spawn("remove-logs", Arc::clone(self).remove_logs(removals, applying.clone()));
+        }
+        let task_count = node.dynamic.borrow().recovery_concurrency.min(openings.len());
+        let (queue, placement) = (Mutex::new(openings.into_iter()), LogPlacement::new());
+        let openings = Arc::new(Openings { image, queue, placement, applying });
+        for _ in 0..task_count {
+            node.env.spawn("open-logs", Arc::clone(self).open_logs(Arc::clone(&openings)));
+        }
+    }
+
+    async fn open_logs(self: Arc<Self>, openings: Arc<Openings>) {
+        let (logs, next) = (&self.replicas.logs, || openings.queue.lock().next());
+        while let Some(opening) = next() {
+            let log = logs.open(&openings.placement, &opening).await;
+            let exclusive = logs.unopened.hold().await;
+            let mut changes = self.current_changes(openings.applying.clone());
+            let added = self.on_opened(&mut changes, &openings.image, &opening, log);
+            self.start_disk_work(changes);
+            drop(exclusive);
+            if let Some(partition) = added {
+                logs.failures.queue_corrupt_segments(&*partition);
+            }
+        }
+        if logs.dirs.all.len() > 1 {
+            logs.dirs.report_due.notify_one();
+            logs.dirs.move_due.notify_one();
+        }
+    }
+
+    /// Ends an attempt to open a log for the image `before`. Returns its partition if that is in service now.
+    fn on_opened(
+        &self,
+        changes: &mut Changes<E>,
+        before: &MetadataImage,
+        opening: &Opening,
+        log: Option<Log<E>>,
+    ) -> Option<Arc<Partition<E>>> {
+        let ReplicaManager { node, logs, truncations, .. } = &*self.replicas;
+        let (at, topic_id) = (TopicPartition::new(&*opening.topic.name, opening.index), opening.topic.id);
+        let partition = log.map(|mut log| {
+            if !before.configs.ptr_eq(&changes.image.configs) {
+                log.set_config(self.config_of(changes, topic_id, &at.topic).0);
+            }
+            Arc::new(Partition::new(at.clone(), topic_id, log, &logs.changed))
+        });
+        if self.assigned(&changes.image, &at).is_none_or(|(topic, _)| topic.id != topic_id) {
+            logs.unopened.remove(&at);
+            changes.removals.push((at, partition));
+            return None;
+        }
+        logs.unopened.set_busy(&at, false);
+        let partition = partition?;
+        logs.table.insert(at.clone(), topic_id, Arc::clone(&partition));
+        if logs.unopened.remove(&at) && !opening.shutdown_state.is_clean {
+            // Startup has already checkpointed the recovery of the other logs.
+            truncations.defer(Truncation::begin(&partition));
+        }
+        if !node.is_stopping() {
+            self.assign(changes, &at);
+        }
+        Some(partition)
+    }
+
+    /// Removes all logs that are not stalled together, and the others later.
+    async fn remove_logs(
+        self: Arc<Self>,
+        removals: Vec<(TopicPartition, Option<Arc<Partition<E>>>)>,
+        applying: Option<Applying>,
+    ) {
+        let (ReplicaManager { node, logs, .. }, mut turn) = (&*self.replicas, Turn::default());
+        let (sender, mut retired) = tokio::sync::mpsc::unbounded_channel();
+        for (at, partition) in removals {
+            turn.step().await;
+            let (retiring, sender) = (Arc::clone(&self).retire(at, partition), sender.clone());
+            node.env.spawn("retire-log", async move { drop(sender.send(retiring.await)) });
+        }
+        drop(sender);
+        let mut group = Vec::new();
+        while retired.recv_many(&mut group, REMOVAL_COUNT_MAX).await > 0 {
+            logs.remove(&group).await;
+            let _exclusive = logs.unopened.hold().await;
+            let mut changes = self.current_changes(applying.clone());
+            for Retired { at, .. } in &std::mem::take(&mut group) {
+                turn.step().await;
+                logs.unopened.set_busy(at, false);
+                if !node.is_stopping() {
+                    self.assign(&mut changes, at);
+                }
+            }
+            self.start_disk_work(changes);
+        }
+    }
+
+    async fn retire(self: Arc<Self>, at: TopicPartition, partition: Option<Arc<Partition<E>>>) -> Retired {
+        let Some(partition) = partition else { return Retired::unopened(at) };
+        while !partition.resign() {
+            self.replicas.node.env.sleep(STALL_CHECK_INTERVAL).await;
+        }
+        self.replicas.logs.retire(&partition).await
+    }
+}
