@@ -330,8 +330,9 @@ fn remarks() {
     );
     assert_eq!(
         remarks("max.connection.creation.rate=5\nlistener.name.x.max.connections=5"),
-        warning("keys without an effect in this version: listener.name.x.max.connections")
+        warning("listener.name.x.max.connections has no effect, because there is no listener x")
     );
+    assert_eq!(remarks("listener.name.plaintext.max.connections=5"), []);
     assert_eq!(remarks("max.connection.creation.rate=2147483647"), [], "Kafka's default");
     assert_eq!(
         remarks("num.io.threads=16"),

@@ -49,6 +49,12 @@ impl Setup<'_> {
             });
         }
         let key = broker_key_of_name(name).map(|key| key.name).or_else(|| Some(own::own_key(name)?.name))?;
+        if ["max.connections", "max.connection.creation.rate"].contains(&key) {
+            let listener = name.strip_suffix(key)?.strip_prefix(LISTENER_PREFIX)?.strip_suffix('.')?;
+            let is_unknown = !self.listeners.mapped_names.contains(&listener.to_uppercase());
+            return is_unknown
+                .then(|| format!("{name} has no effect, because there is no listener {listener}"));
+        }
         if !(key.contains("ssl.") || key.contains("sasl.") || key == REAUTHENTICATION) {
             return None;
         }
