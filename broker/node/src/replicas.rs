@@ -153,9 +153,8 @@ impl<E: Env> ReplicaManager<E> {
         let known = topic.find(&image);
         let registration = known.and_then(|topic| topic.partitions.get(&PartitionIndex(partition)));
         match (registration, topic) {
-            (Some(registration), _) if registration.leader != self.node.config.node_id => {
-                ErrorCode::NotLeaderOrFollower
-            }
+            // Also on the leader, while it creates the log.
+            (Some(_), _) => ErrorCode::NotLeaderOrFollower,
             (None, TopicKey::Id(_)) if known.is_none() => ErrorCode::UnknownTopicId,
             _ => ErrorCode::UnknownTopicOrPartition,
         }

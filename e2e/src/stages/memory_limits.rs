@@ -84,7 +84,7 @@ fn reported(context: &Context, volume: &Volume, broker: &Process, limit_bytes: u
     let configs = loads::ottla(context, volume, &["configs", "describe", "broker", "1", "--all"])?;
     let line = configs.lines().find(|line| line.starts_with("log.cleaner.dedupe.buffer.size"));
     let words: Vec<&str> = line.unwrap_or_default().split_whitespace().skip(1).collect();
-    ensure!(words == [&(limit_bytes / 8).to_string(), "DEFAULT_CONFIG"], "DescribeConfigs has {line:?}");
+    ensure!(words == [&(limit_bytes / 16).to_string(), "DEFAULT_CONFIG"], "DescribeConfigs has {line:?}");
     Ok(())
 }
 

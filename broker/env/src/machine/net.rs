@@ -20,7 +20,7 @@ use tokio::runtime::Handle;
 
 use super::disk::MachineFile;
 use super::resolver::Resolver;
-use super::socket_buffers::{self, Side, copy_bytes};
+use super::socket_buffers::{self, copy_bytes};
 use super::threads::registering_with;
 use super::tls::{Tls, TlsReader, TlsWriter};
 use crate::{Conn, ConnReader, ConnWriter, File, Listener, Net, Part};
@@ -79,7 +79,7 @@ impl Net<MachineFile> for MachineNet {
 
     async fn listen(&self, host: &str, port: u16) -> io::Result<MachineListener> {
         let listener = registering_with(self.runtime.as_ref(), self.bind(host, port)).await?;
-        socket_buffers::apply_backlog(&listener)?;
+        socket_buffers::configure_listener(&listener)?;
         Ok(MachineListener { listener, tls: self.tls.clone() })
     }
 
@@ -89,8 +89,8 @@ impl Net<MachineFile> for MachineNet {
 
     async fn connect(&self, host: &str, port: u16) -> io::Result<MachineConn> {
         let addresses = self.resolver.resolve(host, port).await?;
-        let stream = registering_with(self.runtime.as_ref(), TcpStream::connect(&addresses[..])).await?;
-        let (stream, peer_addr) = configure_stream(stream, Side::Connecting)?;
+        let stream = registering_with(self.runtime.as_ref(), socket_buffers::connect(&addresses)).await?;
+        let (stream, peer_addr) = configure_stream(stream)?;
         let stream = match &self.tls {
             None => Stream::Plain(stream),
             Some(tls) => Stream::Tls(tls.connect(host, stream).await?),
@@ -113,12 +113,7 @@ impl Listener<MachineConn> for MachineListener {
 
     async fn accept(&mut self) -> io::Result<MachineConn> {
         loop {
-            match self
-                .listener
-                .accept()
-                .await
-                .and_then(|(stream, _)| configure_stream(stream, Side::Accepting))
-            {
+            match self.listener.accept().await.and_then(|(stream, _)| configure_stream(stream)) {
                 // The peer closed the connection before it was accepted.
                 Err(error)
                     if matches!(
@@ -154,10 +149,9 @@ enum Stream {
     Tls((TlsReader, TlsWriter)),
 }
 
-/// Sets `TCP_NODELAY` and the buffer sizes, and returns the stream with its peer address.
-fn configure_stream(stream: TcpStream, side: Side) -> io::Result<(TcpStream, SocketAddr)> {
+/// Sets `TCP_NODELAY`, and returns the stream with its peer address.
+fn configure_stream(stream: TcpStream) -> io::Result<(TcpStream, SocketAddr)> {
     stream.set_nodelay(true)?;
-    socket_buffers::apply(&stream, side)?;
     let peer_addr = canonical(stream.peer_addr()?);
     Ok((stream, peer_addr))
 }

@@ -7,7 +7,7 @@ use controller::config::{ConfigValue, NodeConfigs, connection_overrides};
 use image::MetadataImage;
 use storage::CleanerConfig;
 
-use super::NodeConfig;
+use super::{ListenerConfig, NodeConfig};
 
 /// The most logs that are compacted at the same time.
 const CLEANER_COUNT_MAX: usize = 64;
@@ -47,10 +47,17 @@ impl DynamicConfig {
         let dynamic = |key: &str| usize::try_from(configs.dynamic_broker(key)?.as_i64()?).ok();
         let given = |key: &str| dynamic(key).or_else(|| config.static_config.get(key)?.trim().parse().ok());
         let rate = |count: usize| (count < i32::MAX as usize).then(|| count.max(1) as f64);
-        let of_listener = |name: &str| {
-            let given = |key| given(&format!("listener.name.{}.{key}", name.to_lowercase()));
+        let given_for =
+            |name: &str, key: &str| given(&format!("listener.name.{}.{key}", name.to_lowercase()));
+        let of_listener = |listener: &ListenerConfig| {
+            let given = |key| given_for(&listener.name, key);
+            let mut peers = config.listeners.iter().filter(|it| it.role == listener.role);
+            let has_open_listener = peers.any(|it| given_for(&it.name, "max.connections") != Some(0));
             ConnectionLimits {
-                count_max: given("max.connections").unwrap_or(usize::MAX),
+                // Nobody could connect to reopen the last listener.
+                count_max: given("max.connections")
+                    .filter(|count| *count > 0 || has_open_listener)
+                    .unwrap_or(usize::MAX),
                 rate_max: given("max.connection.creation.rate").and_then(rate),
             }
         };
@@ -69,7 +76,7 @@ impl DynamicConfig {
             listener_connections: config
                 .listeners
                 .iter()
-                .map(|it| (it.name.clone(), of_listener(&it.name)))
+                .map(|it| (it.name.clone(), of_listener(it)))
                 .collect(),
             connection_count_per_ip_max: match dynamic("max.connections.per.ip")
                 .unwrap_or(config.connection_count_per_ip_max)

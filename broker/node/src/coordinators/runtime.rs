@@ -175,7 +175,12 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     pub(super) async fn read_all<R>(&self, read: impl Fn(&S) -> R) -> Result<Vec<R>, ErrorCode> {
         let (image, env) = (self.metadata.image(), &self.node.env);
         let partitions = image.topic(S::TOPIC).into_iter().flat_map(|topic| &topic.partitions);
-        let led = partitions.filter(|(_, registration)| registration.leader == self.node.config.node_id);
+        let own = self.node.config.node_id;
+        // A broker that is starting or stopping also answers for the partitions that no other could take over.
+        let is_active = image.cluster.brokers.get(&own).is_some_and(|broker| broker.is_active());
+        let led = partitions.filter(|(_, it)| {
+            it.leader == own || !is_active && it.leader == model::NodeId::NONE && it.replicas.contains(&own)
+        });
         let led: Vec<PartitionIndex> = led.map(|(index, _)| *index).collect();
         let lists = futures::future::join_all(led.into_iter().map(|index| self.read_list(index, &read)));
         let lists = env::timeout(env, self.commit_timeout(), lists).await;

@@ -29,7 +29,7 @@ fn connection_limits_apply_without_a_restart() {
     let (host, client, other) = (world.host(HOST), client_of(&world), world.host("other").boot());
     world.block_on(async {
         format(&host).await;
-        let _node = Node::start(host.boot(), config()).await.unwrap();
+        let node = Node::start(host.boot(), config()).await.unwrap();
         // The admin client's connections count towards the listener's limit.
         for (key, broker, counts) in [
             ("max.connections.per.ip", None, 10..=10),
@@ -43,6 +43,15 @@ fn connection_limits_apply_without_a_restart() {
             set(&client, ConfigResource::broker(broker), key, "100").await;
             assert_eq!(served_count(&world, &other).await, 20, "{key} of {broker:?}");
         }
+        let key = "listener.name.plaintext.max.connections";
+        set(&client, ConfigResource::broker(Some(NodeId(1))), key, "0").await;
+        assert_eq!(served_count(&world, &other).await, 20, "the only listener stays open");
+
+        set(&client, ConfigResource::broker(Some(NodeId(1))), "max.connections.per.ip", "5").await;
+        assert!(node.stop().await);
+        host.kill();
+        let _node = Node::start(host.boot(), config()).await.unwrap();
+        assert_eq!(served_count(&world, &other).await, 5, "after a restart");
     });
 }
 

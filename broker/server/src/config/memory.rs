@@ -116,7 +116,7 @@ impl MemoryBudget {
             (REQUEST_POOL, self.share(4)),
             (REQUEST_SIZE, request_bytes),
             (CONNECTIONS, connection_count),
-            (OFFSET_MAP, self.share(8)),
+            (OFFSET_MAP, self.share(16)),
             (REPLICA_RESPONSE, self.share(64)),
         ];
         let lower = shares.into_iter().filter(|(key, share)| *share < kafkas(key));
@@ -139,6 +139,7 @@ impl MemoryBudget {
             node.cleaner.map_or(0, |cleaner| usize::try_from(cleaner.key_bytes_max).unwrap_or(usize::MAX)),
             // The responses of two leaders, in buffers that grow by doubling.
             node.memory.replica_response_bytes_max * 4,
+            node.memory.arriving_request_bytes,
             node.memory.fetch_session_bytes,
             node.memory.node_request_bytes,
             node.memory.login_request_bytes,
@@ -225,9 +226,9 @@ mod tests {
     fn defaults_follow_the_limit_and_always_fit() {
         let unlimited = [200, 100, 128, i32::MAX as usize];
         assert_eq!(pools(None, ""), unlimited);
-        assert_eq!(pools(Some(64), ""), [16, 8, 8, 1024]);
-        assert_eq!(pools(Some(128), "queued.max.request.bytes=-1"), [32, 16, 16, 2048]);
-        assert_eq!(pools(Some(1024), ""), [200, 100, 128, 6553]);
+        assert_eq!(pools(Some(64), ""), [16, 8, 4, 1024]);
+        assert_eq!(pools(Some(128), "queued.max.request.bytes=-1"), [32, 16, 8, 2048]);
+        assert_eq!(pools(Some(1024), ""), [200, 100, 64, 6553]);
         assert_eq!(pools(Some(4096), ""), unlimited);
         assert!(read(Some(4096), "").unwrap().node.memory.derived_defaults.is_empty());
         for mib in (32..5000).step_by(7).chain([1 << 30]) {
@@ -257,7 +258,7 @@ mod tests {
     #[test]
     fn keys_that_are_set_win_with_a_warning_if_they_cannot_fit() {
         let fitting = "queued.max.request.bytes=4194304\nmax.connections=10";
-        assert_eq!(pools(Some(64), fitting), [4, 4, 8, 10]);
+        assert_eq!(pools(Some(64), fitting), [4, 4, 4, 10]);
         assert_eq!(read(Some(64), fitting).unwrap().remarks, []);
         assert_eq!(pools(Some(128), "message.max.bytes=20971520")[1], 21);
         for key in

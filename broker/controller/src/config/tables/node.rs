@@ -55,7 +55,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("listener.security.protocol.map", String, value("SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT")).per_broker().doc("Maps listener names to security protocols."),
     key("listeners", List, value("PLAINTEXT://:9092")).per_broker().doc("Addresses to listen on, as `name://host:port`."),
     key("max.connection.creation.rate", Int, value("2147483647")).min(0).cluster_wide().doc("Maximum number of new connections accepted per second. With the prefix `listener.name.<listener>.`, it limits one listener."),
-    key("max.connections", Int, value("2147483647")).min(0).cluster_wide().doc("Maximum number of open connections. With the prefix `listener.name.<listener>.`, it limits one listener. The default is lower under a [memory limit](../concepts/memory.md)."),
+    key("max.connections", Int, value("2147483647")).min(0).cluster_wide().doc("Maximum number of open connections. With the prefix `listener.name.<listener>.`, it limits one listener; 0 closes that listener, unless all would be closed. The default is lower under a [memory limit](../concepts/memory.md)."),
     key("max.connections.per.ip", Int, value("2147483647")).min(0).cluster_wide().doc("Maximum number of open connections from one IP address."),
     key("max.connections.per.ip.overrides", String, value("")).cluster_wide().doc("Overrides of `max.connections.per.ip` for IP addresses or host names, such as `10.0.0.7:500,backup:0`. Names are resolved when the key is set."),
     key("max.incremental.fetch.session.cache.slots", Int, value("1000")).min(0).doc("Maximum number of cached incremental fetch sessions."),

@@ -114,3 +114,31 @@ fn a_group_is_listed_while_its_commit_waits_for_a_paused_follower() {
         futures::join!(commit(&client, 2), listing);
     });
 }
+
+#[test]
+fn a_partition_whose_log_is_being_created_is_not_unknown() {
+    let (world, hosts) = new_world(1, 120);
+    world.block_on(async {
+        let client = start_all(&world, &hosts).await;
+        let node = client.describe_quorum().await.unwrap().leader.0 % 3 + 1;
+        hosts[node as usize - 1].slow_disk(30);
+        let connection = client.broker(NodeId(node), Lane::Fetch).await.unwrap();
+        let topic = wire::describe_producers_request::TopicRequest {
+            name: TOPIC.into(),
+            partition_indexes: vec![0, 1, 2],
+        };
+        let request = wire::DescribeProducersRequest { topics: vec![topic] };
+        let first_known = async {
+            loop {
+                let response = connection.request(&request, 30 * SECOND).await.unwrap();
+                let errors =
+                    response.topics[0].partitions.iter().map(|it| ErrorCode::from_code(it.error_code));
+                if errors.clone().any(|error| error != ErrorCode::UnknownTopicOrPartition) {
+                    return errors.collect::<Vec<_>>();
+                }
+            }
+        };
+        let (errors, ()) = futures::join!(first_known, create(&client, TOPIC, 3));
+        assert_eq!(errors, [ErrorCode::NotLeaderOrFollower; 3]);
+    });
+}
