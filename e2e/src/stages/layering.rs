@@ -2,6 +2,7 @@
 
 mod injected_bugs;
 mod node;
+mod plan;
 mod unrun_tests;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -106,6 +107,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
     checks.check("the table has no cycle", acyclic(&rows));
     checks.check("no folder of node uses one above it", node::check(&context.root().join("broker/node/src")));
+    checks.check(
+        "no step of a plan uses a later one",
+        plan::check(&context.root().join("operator/plan/src/cluster")),
+    );
     checks.check(
         "injected bugs stand on lines of their own",
         injected_bugs::check(&context.root().join("broker")),

@@ -1,27 +1,56 @@
 //! The second step of a plan: the desired objects, and what they would change in the running cluster.
 
 pub(super) mod budgets;
-pub(super) mod certificates;
+pub(super) mod configuration;
 pub(super) mod exposure;
 pub(super) mod extra_metadata;
-pub(super) mod identity;
-pub(super) mod image;
 pub(super) mod listeners;
 pub(super) mod pod_settings;
 pub(super) mod pod_template;
+pub(super) mod pvcs;
+pub(super) mod registry;
+pub(super) mod restarts;
+pub(super) mod retention;
+pub(super) mod secrets;
 pub(super) mod service_account;
 pub(super) mod services;
 pub(super) mod stateful_set;
+pub(super) mod upkeep;
 
-use super::compare::{configuration, pvcs, restarts};
+use std::collections::BTreeSet;
+
+use super::change::ObjectChange;
+use super::live::{certificates, identity};
 use super::validate::Valid;
 use super::validate::conflicts::Conflicts;
-use super::{Facts, Held, Identity, ObjectChange, Restart, stopped_sets};
+use super::{Facts, Identity, Restart, stopped_sets};
 use crate::object::Object;
+use configuration::ConfigChange;
+use exposure::{placement, policy};
+
+/// Changes to the running cluster that are deferred.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Held {
+    /// Dynamic config changes.
+    pub configs: Vec<ConfigChange>,
+    /// PVC expansions.
+    pub volumes: Vec<ObjectChange>,
+    /// Descriptions of changed listener certificate sources.
+    pub certificates: Vec<String>,
+    /// Descriptions of changed advertised addresses.
+    pub addresses: Vec<String>,
+    /// Whether the cluster would be stopped.
+    pub stops: bool,
+    /// Nodes that would be removed.
+    pub leaving: BTreeSet<i32>,
+}
 
 /// What the spec asks for, whether or not it may happen now.
+#[derive(Default)]
 pub(super) struct Desired {
     pub(super) objects: Vec<Object>,
+    /// The objects of the schema registry.
+    pub(super) registry: Vec<Object>,
     /// The pods that differ from the objects.
     pub(super) restarts: Vec<Restart>,
     /// The changes to the running cluster that need no restart.
@@ -30,7 +59,12 @@ pub(super) struct Desired {
     pub(super) marks: Vec<ObjectChange>,
 }
 
-pub(super) fn build(facts: &Facts, valid: &Valid) -> Desired {
+/// An invalid spec asks for nothing.
+pub(super) fn build(facts: &Facts, valid: Option<&Valid>) -> (Desired, upkeep::Upkeep) {
+    (valid.map(|valid| of_spec(facts, valid)).unwrap_or_default(), upkeep::upkeep(facts))
+}
+
+fn of_spec(facts: &Facts, valid: &Valid) -> Desired {
     let objects = objects(facts, valid.identity.as_ref(), &valid.conflicts);
     let (volumes, marks) =
         pvcs::changes(facts, valid.identity.as_ref()).into_iter().partition(pvcs::is_growth);
@@ -38,23 +72,29 @@ pub(super) fn build(facts: &Facts, valid: &Valid) -> Desired {
         configs: configuration::changes(facts),
         volumes,
         certificates: listeners::pending_sources(facts),
-        addresses: exposure::placement::pending(facts),
+        addresses: placement::pending(facts),
         stops: !stopped_sets(facts).is_empty(),
         leaving: facts.leaving.clone(),
     };
-    Desired { restarts: restarts::restarts(facts, &objects), objects, changes, marks }
+    Desired {
+        restarts: restarts::restarts(facts, &objects),
+        objects,
+        registry: registry::desired(facts),
+        changes,
+        marks,
+    }
 }
 
 /// All objects that can be built so far, in dependency order.
 fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) -> Vec<Object> {
     let cluster = &facts.cluster;
     let mut objects: Vec<Object> =
-        identity.map(|identity| identity::to_secret(facts, identity).into()).into_iter().collect();
-    objects.extend(certificates::secret(facts).map(Object::from));
+        identity.map(|identity| secrets::of_identity(facts, identity).into()).into_iter().collect();
+    objects.extend(secrets::of_certificates(facts).map(Object::from));
     objects.push(services::service_account(cluster).into());
     objects.extend(exposure::objects(facts));
     objects.extend(budgets::budgets(facts).into_iter().map(Object::from));
-    objects.extend(exposure::policy::network_policy(cluster).map(Object::from));
+    objects.extend(policy::network_policy(cluster).map(Object::from));
     let is_known =
         |identity: &&Identity| identity::is_stored(facts, identity) && certificates::are_stored(facts);
     if let Some(identity) = identity.filter(is_known) {

@@ -1,46 +1,87 @@
 //! The last step of a plan: compares the desired objects with the live ones, as far as changes are allowed.
 
-pub(super) mod adoption;
-pub(super) mod configuration;
-pub(super) mod corrections;
-pub(super) mod fence;
-pub(super) mod log_level;
-pub(super) mod ownership;
-pub(super) mod pvcs;
+pub(super) mod node_ports;
 pub(super) mod racks;
-pub(super) mod restarts;
-pub(super) mod retention;
+pub(super) mod registry;
 pub(super) mod revisions;
-pub(super) mod roll;
-pub(super) mod rollout;
-pub(super) mod stale;
 
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::discovery::v1::EndpointSlice;
 
-use super::build::{
-    Desired, budgets, certificates, exposure, extra_metadata, image, pod_settings, stateful_set,
-};
-use super::decide::{Allowed, Pods, approval, features};
-use super::validate::{Valid, security};
-use super::{Facts, Owner, Plan, Restart, expansions, owned, owner, registry, scale};
+use super::build::configuration::ConfigChange;
+use super::build::upkeep::Upkeep;
+use super::build::{Desired, Held, budgets, exposure, extra_metadata, stateful_set};
+use super::change::ObjectChange;
+use super::decide::features::{self, FeatureChange};
+use super::decide::{Allowed, restarts};
+use super::live::corrections::of_pool;
+use super::live::{self, adoption, approval, fence, ownership, pools, stale};
+use super::names::Names;
+use super::validate::Valid;
+use super::{Facts, Problem, Restart, expansions, owned};
 use crate::object::{Object, TypedObject};
 use crate::{Kind, ObjectId};
 
+/// The actions to take, in this order.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Plan {
+    /// The Kafka cluster ID, once it is known.
+    pub cluster_id: Option<String>,
+    /// Patches of PVCs and pods.
+    pub changes: Vec<ObjectChange>,
+    /// Dynamic config changes.
+    pub configs: Vec<ConfigChange>,
+    /// The objects to apply.
+    pub objects: Vec<(ObjectId, Object)>,
+    /// The objects to delete.
+    pub deletions: Vec<ObjectId>,
+    /// The feature levels to update now.
+    pub features: Vec<FeatureChange>,
+    /// The pods that need a restart.
+    pub restarts: Vec<Restart>,
+    /// Whether scale-down, partition reassignment and feature updates are allowed now.
+    pub may_scale: bool,
+    /// Whether voters may be added to or removed from the quorum now.
+    pub may_change_voters: bool,
+    /// The changes that wait for approval, a maintenance window or the end of a pause. Restarts wait with them.
+    pub held: Option<Held>,
+    /// The problems, most important first.
+    pub problems: Vec<Problem>,
+}
+
+pub(super) fn compare(
+    facts: &Facts,
+    valid: Result<Valid, Problem>,
+    desired: Desired,
+    upkeep: Upkeep,
+    allowed: &Allowed,
+) -> Plan {
+    let plan = match valid {
+        Ok(valid) => of_spec(facts, valid, desired, allowed),
+        Err(problem) => Plan { problems: vec![problem], ..Plan::default() },
+    };
+    with_upkeep(facts, plan, upkeep)
+}
+
 /// Problems are added in the order of their importance.
-pub(super) fn compare(facts: &Facts, valid: Valid, desired: Desired, allowed: &Allowed) -> Plan {
-    let Desired { objects, restarts, changes, marks } = desired;
+fn of_spec(facts: &Facts, valid: Valid, desired: Desired, allowed: &Allowed) -> Plan {
+    let (listed, refusals) = restarts::listed(facts, &desired, allowed.restarts);
+    let Desired { objects, registry: of_registry, restarts, changes, marks } = desired;
     let mut plan = Plan {
         cluster_id: valid.identity.map(|it| it.cluster_id).filter(|id| id != render::UNKNOWN_CLUSTER_ID),
         changes: marks,
-        restarts,
+        restarts: listed,
         may_scale: allowed.scales,
         may_change_voters: allowed.changes_voters,
         problems: valid.identity_problems,
         ..Plan::default()
     };
-    plan.changes.extend(adoption::changes(facts, &mut plan.problems));
+    match adoption::changes(facts) {
+        Ok(changes) => plan.changes.extend(changes),
+        Err(problem) => plan.problems.push(problem),
+    }
     plan.changes.extend(extra_metadata::pvc_changes(facts));
     plan.changes.extend(racks::changes(facts, &mut plan.problems));
     plan.problems.extend(valid.settings_problems);
@@ -51,42 +92,39 @@ pub(super) fn compare(facts: &Facts, valid: Valid, desired: Desired, allowed: &A
         plan.problems.extend(approval::hold(facts));
         plan.held = Some(changes);
     }
-    features::plan(facts, &mut plan);
-    plan.problems.extend(
-        features::stranded_groups(facts).filter(|_| plan.restarts.iter().any(Restart::has_new_image)),
-    );
+    if allowed.scales {
+        match features::due(facts, !restarts.is_empty()) {
+            Ok(due) => plan.features = due,
+            Err(problem) => plan.problems.push(problem),
+        }
+    }
+    plan.problems
+        .extend(features::stranded_groups(facts).filter(|_| restarts.iter().any(Restart::has_new_image)));
     plan.problems.extend(fence::problem(facts));
-    plan.restarts.retain(|restart| {
-        allowed.restarts == Pods::All || allowed.restarts == Pods::Failing && restart.is_failing
-    });
-    pod_settings::keep_irreplaceable_pods(facts, &objects, &mut plan);
+    plan.problems.extend(refusals);
 
     let ids: BTreeSet<ObjectId> =
-        objects.iter().map(Object::id).chain(registry::ids(&facts.cluster)).collect();
+        objects.iter().map(Object::id).chain(live::registry::ids(&facts.cluster)).collect();
     objects.into_iter().for_each(|object| add_object(facts, object, allowed, &mut plan));
     if allowed.updates {
         plan.deletions = ownership::obsolete_objects(facts, &ids);
-        plan.deletions.extend(scale::empty_sets(facts));
+        plan.deletions.extend(pools::empty_sets(facts));
     }
     plan.problems.extend(exposure::problems(facts));
-    registry::plan(facts, allowed, &mut plan);
+    registry::add(facts, of_registry, allowed, &mut plan);
     // This does not wait for approval: the pods that both PDBs select cannot be evicted.
     plan.deletions.extend(budgets::obsolete(facts));
-    corrections::replace(facts, &mut plan, !allowed.updates);
+    add_corrections(facts, &mut plan, !allowed.updates);
     plan
 }
 
 /// Adds as much of a desired object as is allowed, or the problem of its name.
 pub(super) fn add_object(facts: &Facts, object: Object, allowed: &Allowed, plan: &mut Plan) {
     let id = object.id();
-    let live = facts.objects.get(&id);
-    let written = match (live.map(|live| (owner(facts, live), live)), id.kind) {
-        (Some((Owner::Former, _)), _) => {
-            return plan.problems.push(ownership::waiting_for_deletion(facts, &id));
-        }
-        (Some((Owner::Other, live)), _) => {
-            return plan.problems.push(ownership::name_taken(facts, &id, live));
-        }
+    if let Some(problem) = ownership::conflict(facts, &id) {
+        return plan.problems.push(problem);
+    }
+    let written = match (facts.objects.get(&id), id.kind) {
         // The certificates and the record of formed nodes cannot wait.
         (_, Kind::Secret) => Some(object),
         _ if !allowed.creates => None,
@@ -94,7 +132,7 @@ pub(super) fn add_object(facts: &Facts, object: Object, allowed: &Allowed, plan:
         // Pod templates do not depend on a PDB.
         (None, _) | (_, Kind::PodDisruptionBudget) => Some(object),
         _ if allowed.updates => Some(object),
-        (Some((_, live)), _) => {
+        (Some(live), _) => {
             let sets = StatefulSet::of(live).zip(StatefulSet::of(&object));
             sets.and_then(|(live, desired)| stateful_set::held_update(&id, live, desired, allowed.grows))
                 .map(Object::from)
@@ -103,27 +141,47 @@ pub(super) fn add_object(facts: &Facts, object: Object, allowed: &Allowed, plan:
     plan.objects.extend(written.map(|object| (id, owned(facts, object))));
 }
 
-/// Adds what keeps the data and the running pods intact. It applies whatever the spec's problems are.
-pub(super) fn maintain(facts: &Facts, plan: &mut Plan) {
-    plan.changes.splice(..0, retention::changes(facts));
-    for (id, live) in facts.objects_of::<StatefulSet>().filter(|(_, live)| owner(facts, *live) == Owner::Us) {
-        if let Some(object) = stateful_set::with_retention(id, live) {
-            plan.objects.retain(|(planned, _)| planned != id);
-            plan.objects.push((id.clone(), owned(facts, object)));
+/// The plan with what is never held, which overrides what the spec asks for.
+fn with_upkeep(facts: &Facts, mut plan: Plan, upkeep: Upkeep) -> Plan {
+    plan.changes = [upkeep.retention, plan.changes, upkeep.patches].concat();
+    plan.changes.extend(expansions(facts, &plan.changes));
+    for set in upkeep.sets.into_iter().map(|set| owned(facts, set)) {
+        plan.objects.retain(|(planned, _)| *planned != set.id());
+        plan.objects.push((set.id(), set));
+    }
+    let mut wanted = Vec::new();
+    for slice in upkeep.slices.into_iter().map(|slice| owned(facts, slice)) {
+        wanted.push(slice.id());
+        match ownership::conflict(facts, &slice.id()) {
+            Some(problem) => plan.problems.push(problem),
+            None => plan.objects.push((slice.id(), slice)),
         }
     }
-    plan.changes.extend(security::refreshes(facts));
-    plan.changes.extend(registry::refreshes(facts));
-    exposure::follow(facts, plan);
-    plan.changes.extend(image::changes(facts));
-    plan.changes.extend(expansions(facts, &plan.changes));
-    stale::replace(facts, plan);
-    // Certificates are renewed even if the spec is invalid: nodes with expired ones cannot connect to each other.
-    if let Some(secret) = certificates::secret(facts).filter(|_| certificates::are_stored(facts)) {
-        let secret = owned(facts, secret);
-        let id = secret.id();
-        if plan.objects.iter().all(|(planned, _)| *planned != id) {
-            plan.objects.push((id, secret));
+    let slices = facts.objects_of::<EndpointSlice>().map(|(id, _)| id);
+    plan.deletions.extend(slices.filter(|id| !wanted.contains(id) && facts.own(id).is_some()).cloned());
+    for id in stale::ids(facts) {
+        plan.objects.retain(|(planned, _)| planned != id);
+        plan.restarts.retain(|restart| id.kind != Kind::Pod || restart.pod != id.name);
+        plan.deletions.retain(|planned| planned != id);
+        plan.deletions.push(id.clone());
+    }
+    if let Some(secret) = upkeep.certificates.map(|secret| owned(facts, secret))
+        && plan.objects.iter().all(|(planned, _)| *planned != secret.id())
+    {
+        plan.objects.push((secret.id(), secret));
+    }
+    plan
+}
+
+/// Adds the next step of each pool's correction to a plan. The pool's StatefulSet is not written meanwhile.
+pub(in crate::cluster) fn add_corrections(facts: &Facts, plan: &mut Plan, is_held: bool) {
+    // Running pods must not be left without a StatefulSet, nor get a template that has to wait.
+    let is_settled = !is_held && plan.problems.is_empty();
+    for pool in &facts.cluster.spec.pools {
+        let set = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
+        for correction in of_pool(facts, pool).into_iter().filter(|one| is_settled || !one.keeps_pods) {
+            plan.objects.retain(|(id, _)| *id != set);
+            plan.deletions.push(correction.id);
         }
     }
 }

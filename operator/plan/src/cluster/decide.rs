@@ -1,15 +1,14 @@
 //! The third step of a plan: what may change now.
 
-pub(super) mod approval;
 pub(super) mod features;
-pub(super) mod windows;
+pub(super) mod restarts;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 
-use super::build::Desired;
-use super::status::diagnosis;
+use super::build::{Desired, Held};
+use super::live::{approval, diagnosis, pools};
 use super::validate::{Config, Valid};
-use super::{Facts, Held, Restart, RestartReason, is_reassigning, scale};
+use super::{Facts, Restart, RestartReason, is_reassigning};
 use crate::Reason;
 use crate::object::{Object, StatefulSetExt, TypedObject};
 
@@ -22,8 +21,9 @@ pub(super) enum Hold {
 }
 
 /// Some of the pods that need a restart.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Pods {
+    #[default]
     None,
     Failing,
     All,
@@ -31,7 +31,7 @@ pub(super) enum Pods {
 
 /// Everything that decides what may change.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Situation {
+struct Situation {
     hold: Option<Hold>,
     config: Config,
     can_start_pods: bool,
@@ -45,7 +45,7 @@ pub(super) struct Situation {
 }
 
 /// What a plan may do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Allowed {
     /// Whether the changes are listed as waiting for the hold to end.
     pub(super) defers: bool,
@@ -67,8 +67,13 @@ pub(super) struct Allowed {
     pub(super) changes_voters: bool,
 }
 
+/// An invalid spec is allowed nothing.
+pub(super) fn decide(facts: &Facts, valid: Option<&Valid>, desired: &Desired) -> Allowed {
+    valid.map(|valid| allowed(&Situation::of(facts, valid, desired))).unwrap_or_default()
+}
+
 impl Situation {
-    pub(super) fn of(facts: &Facts, valid: &Valid, desired: &Desired) -> Self {
+    fn of(facts: &Facts, valid: &Valid, desired: &Desired) -> Self {
         let hold = approval::hold(facts).map(|problem| match problem.reason {
             Reason::Paused => Hold::Paused,
             Reason::WaitingForWindow => Hold::Window,
@@ -97,12 +102,12 @@ impl Situation {
                 && !restarts().any(is_disturbing)
                 && desired.changes.addresses.is_empty(),
             image_waits: with_image.map(|restart| restart.is_failing).max(),
-            loses_controllers: scale::loses_controllers(facts),
+            loses_controllers: pools::loses_controllers(facts),
         }
     }
 }
 
-pub(super) fn allowed(situation: &Situation) -> Allowed {
+fn allowed(situation: &Situation) -> Allowed {
     let Situation { hold, config, can_start_pods, .. } = *situation;
     let is_paused = hold == Some(Hold::Paused);
     // Failing pods are restarted even outside a maintenance window, but nothing else changes then.

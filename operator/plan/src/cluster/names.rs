@@ -37,7 +37,6 @@ pub const CLUSTER: &str = "ottla.dev/cluster";
 pub const POOL: &str = "ottla.dev/pool";
 /// The label of pods that clients can connect to.
 pub const SERVES_CLIENTS: &str = "ottla.dev/serves-clients";
-
 /// The port of the metadata quorum.
 pub(crate) const CONTROLLER_PORT: u16 = 9090;
 /// The port of the inter-broker listener, which the operator and the agents use too.
@@ -222,7 +221,7 @@ pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
         ObjectId::new(Kind::Secret, names.identity()),
         ObjectId::new(Kind::Secret, names.certificates()),
         ObjectId::new(Kind::ServiceAccount, name),
-        super::build::service_account::fallback(cluster),
+        fallback_account(cluster),
         ObjectId::new(Kind::Service, names.pods()),
         ObjectId::new(Kind::Service, names.bootstrap()),
         ObjectId::new(Kind::PodDisruptionBudget, name),
@@ -232,13 +231,7 @@ pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
     if cluster.spec.is_secured() {
         ids.push(ObjectId::new(Kind::Secret, crate::security_names::listener_files(name)));
     }
-    ids.extend(
-        cluster
-            .spec
-            .listeners
-            .iter()
-            .flat_map(|listener| super::build::exposure::service_ids(cluster, listener)),
-    );
+    ids.extend(cluster.spec.listeners.iter().flat_map(|listener| service_ids(cluster, listener)));
     for pool in &cluster.spec.pools {
         ids.push(ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
         for node_id in node_ids(pool) {
@@ -247,4 +240,28 @@ pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
         }
     }
     ids
+}
+
+/// The Services of one listener.
+pub(in crate::cluster) fn service_ids(cluster: &KafkaCluster, listener: &Listener) -> Vec<ObjectId> {
+    let names = Names(cluster);
+    let names = match listener.kind {
+        ListenerType::Internal => Vec::new(),
+        _ if listener.is_shared() => vec![names.shared(listener)],
+        _ => {
+            let of_brokers = brokers(cluster).map(|(_, id)| names.external(listener, id));
+            [names.external_bootstrap(listener)].into_iter().chain(of_brokers).collect()
+        }
+    };
+    names.into_iter().map(|name| ObjectId::new(Kind::Service, name)).collect()
+}
+
+/// The node ID of each broker, with its pool.
+pub(super) fn brokers(cluster: &KafkaCluster) -> impl Iterator<Item = (&Pool, i32)> {
+    broker_pools(cluster).flat_map(|pool| node_ids(pool).map(move |id| (pool, id)))
+}
+
+/// The ServiceAccount of a cluster whose name is taken.
+pub(in crate::cluster) fn fallback_account(cluster: &KafkaCluster) -> ObjectId {
+    ObjectId::new(Kind::ServiceAccount, Names(cluster).pods())
 }

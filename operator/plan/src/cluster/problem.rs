@@ -1,5 +1,9 @@
 //! What keeps a cluster from matching its spec, by concern.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::TopicPartition;
+
 use super::{Facts, names};
 use crate::{Kind, ObjectId, Reason};
 
@@ -93,5 +97,34 @@ impl Problem {
     /// Assigns the problem to `concern`.
     pub fn of(self, concern: Concern) -> Self {
         Self { concern, ..self }
+    }
+}
+
+/// Formats partitions with one entry per topic, such as `orders-0,3,4`. Long lists are truncated.
+pub fn summarize_partitions<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Vec<String> {
+    const COUNT_MAX: usize = 10;
+    let mut topics: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
+    for at in partitions {
+        topics.entry(&at.topic).or_default().insert(at.partition.0);
+    }
+    let beyond = |count: usize| count.checked_sub(COUNT_MAX).filter(|more| *more > 0);
+    let names = topics.iter().take(COUNT_MAX).map(|(topic, indexes)| {
+        let first: Vec<String> = indexes.iter().take(COUNT_MAX).map(ToString::to_string).collect();
+        let more = beyond(indexes.len()).map(|more| format!(" and {more} more"));
+        format!("{topic}-{}{}", first.join(","), more.unwrap_or_default())
+    });
+    names.chain(beyond(topics.len()).map(|more| format!("partitions of {more} more topic(s)"))).collect()
+}
+
+/// How many PVCs a status message names.
+const NAME_COUNT_MAX: usize = 20;
+
+/// The names of PVCs for a message.
+pub(in crate::cluster) fn listed_pvcs(ids: &[&ObjectId]) -> String {
+    let names: Vec<&str> = ids.iter().take(NAME_COUNT_MAX).map(|id| id.name.as_str()).collect();
+    let kind = if ids.len() == 1 { "PersistentVolumeClaim" } else { "PersistentVolumeClaims" };
+    match ids.len() - names.len() {
+        0 => format!("{kind} {}", names.join(", ")),
+        more => format!("{kind} {} and {more} more", names.join(", ")),
     }
 }

@@ -11,20 +11,18 @@ pub(super) mod reassignment;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{ClusterState, KafkaCluster, Pool, RebalanceMode, Role, Storage};
-use k8s_openapi::api::apps::v1::StatefulSet;
+use api::{RebalanceMode, Role};
 use model::{NodeId, TopicPartition};
-use render::{Address, NodeRole, NodeSpec};
-use serde_json::json;
+use render::Address;
 
-use super::build::pod_template::BrokerRequest;
-use super::compare::pvcs;
-use super::names::{
-    CLUSTER_ID, DRAINED, FORMED, NODE_SPEC, Names, POOL, broker_pools, controller_pools, node_ids,
-};
-use super::{Facts, ObjectChange, Problem, pods, were_all_nodes_ready};
+use super::build::stateful_set;
+use super::change::ObjectChange;
+use super::live::pods;
+use super::live::pools::is_reassigning;
+use super::names::{CLUSTER_ID, DRAINED, FORMED, Names, broker_pools, controller_pools, node_ids};
+use super::{Facts, Problem, owned, were_all_nodes_ready};
 use crate::balance::{LogDirs, Moves, PlacedPartition, TooFewBrokers, balance, resize};
-use crate::object::{Object, ObjectExt, Patch, StatefulSetExt, requested_storage, string_map};
+use crate::object::{Object, ObjectExt, Patch, string_map};
 use crate::{Kind, ObjectId, Reason};
 
 /// A StatefulSet scaled down by the nodes that are being removed.
@@ -56,154 +54,11 @@ pub struct Retired {
 }
 
 impl Facts {
-    /// Adds the nodes that still run although they were removed from the spec. This extends [`super::object_ids`].
-    pub(super) fn retain_running_nodes(&mut self) {
-        let is_wanted = |pool: &Pool| self.cluster.spec.pools.iter().any(|wanted| wanted.name == pool.name);
-        let removed: Vec<Pool> =
-            self.own_stateful_sets().filter_map(removed_pool).filter(|pool| !is_wanted(pool)).collect();
-        self.cluster.spec.pools.extend(removed);
-        let sizes: Vec<u32> = self.cluster.spec.pools.iter().map(|pool| self.size(pool)).collect();
-        for (pool, size) in sizes.into_iter().enumerate() {
-            self.keep(pool, size);
-        }
-    }
-
     /// Restores a removed node that turned out to have replicas.
     pub fn bring_back(&mut self, retired: &Retired) {
         let first = self.cluster.spec.pools[retired.pool].first_node_id;
         self.keep(retired.pool, u32::try_from(retired.node.0 - first + 1).unwrap_or_default());
     }
-
-    /// The current size of a pool: the replicas of its StatefulSet or, if there are none because the cluster was stopped
-    /// or deleted, the number of nodes whose PVCs are marked as formed.
-    fn size(&self, pool: &Pool) -> u32 {
-        let id = ObjectId::new(Kind::StatefulSet, Names(&self.cluster).stateful_set(pool));
-        let running = self.running(pool).unwrap_or_default();
-        if running > 0 || self.own(&id).is_some_and(|set| set.annotation(DRAINED).is_some()) {
-            return running;
-        }
-        let pvc = |id: i32| {
-            let id = Names(&self.cluster).pvc(pool, id, 0);
-            self.own(&id).filter(|pvc| pvc.annotation(FORMED) == Some("true"))
-        };
-
-        let Some(first) = pvc(pool.first_node_id) else { return 0 };
-        let ids = pool.first_node_id..;
-        let of_cluster =
-            |id: &i32| pvc(*id).is_some_and(|pvc| pvc.annotation(CLUSTER_ID) == first.annotation(CLUSTER_ID));
-        ids.take_while(of_cluster).count() as u32
-    }
-
-    /// The replicas of the pool's StatefulSet; `None` if the cluster has no such StatefulSet.
-    pub(super) fn running(&self, pool: &Pool) -> Option<u32> {
-        let id = ObjectId::new(Kind::StatefulSet, Names(&self.cluster).stateful_set(pool));
-        u32::try_from(self.own_as::<StatefulSet>(&id)?.replicas()?).ok()
-    }
-
-    fn keep(&mut self, pool: usize, size: u32) {
-        let pool = &mut self.cluster.spec.pools[pool];
-        if size > pool.replicas {
-            let wanted = pool.replicas;
-            pool.replicas = size;
-            self.leaving.extend(node_ids(pool).skip(wanted as usize));
-        }
-    }
-
-    /// The cluster as its spec defines it, without the nodes that are being removed.
-    pub(super) fn desired_cluster(&self) -> KafkaCluster {
-        let mut desired = self.cluster.clone();
-        desired.spec.pools.iter_mut().for_each(|pool| pool.replicas = self.desired_replicas(pool));
-        // A spec cannot have an empty pool.
-        desired.spec.pools.retain(|pool| pool.replicas > 0);
-        desired
-    }
-
-    /// The number of nodes that the spec requests for a pool.
-    pub(super) fn desired_replicas(&self, pool: &Pool) -> u32 {
-        let leaving = node_ids(pool).filter(|id| self.leaving.contains(id)).count();
-        pool.replicas - leaving as u32
-    }
-}
-
-/// Reconstructs a pool from its StatefulSet, with zero replicas.
-fn removed_pool(set: &StatefulSet) -> Option<Pool> {
-    let template = set.template()?;
-    let spec = NodeSpec::from_json(template.annotation(NODE_SPEC)?).ok()?;
-    let broker = BrokerRequest::of(template)?;
-    let role = |role: &NodeRole| match role {
-        NodeRole::Broker => Role::Broker,
-        NodeRole::Controller => Role::Controller,
-    };
-    let pvc = set.claim_templates().first()?;
-    Some(Pool {
-        name: set.label(POOL).unwrap_or_default().to_owned(),
-        roles: spec.roles.iter().map(role).collect(),
-        replicas: 0,
-        template: None,
-        storage: Storage {
-            metadata: None,
-            auto_expand: None,
-            size: requested_storage(pvc)?.parse().ok()?,
-            class: pvc.spec.as_ref()?.storage_class_name.clone(),
-            volumes: u8::try_from(set.claim_templates().len()).ok()?,
-        },
-        first_node_id: set.first_ordinal()?,
-        resources: serde_json::from_value(json!(broker.resources)).ok()?,
-    })
-}
-
-/// The StatefulSets of removed pools that have no pods and no PVCs left.
-pub(super) fn empty_sets(facts: &Facts) -> impl Iterator<Item = ObjectId> {
-    let pools = facts.cluster.spec.pools.iter().filter(|pool| pool.replicas == 0);
-    let sets =
-        pools.map(|pool| (ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool)), pool));
-    let is_empty = |(id, pool): &(ObjectId, &Pool)| {
-        let status = facts.own_as::<StatefulSet>(id).and_then(|set| set.status.as_ref());
-        let has_no_pods = status.is_some_and(|status| status.replicas == 0);
-        has_no_pods && pvcs::all(facts).all(|pvc| pvc.pool != pool.name)
-    };
-    sets.filter(is_empty).map(|(id, _)| id)
-}
-
-/// The problem of a pool whose name or node IDs are still used by a removed pool. The ambiguity blocks the whole spec.
-pub(super) fn pool_conflict(facts: &Facts) -> Option<Problem> {
-    let (pools, names) = (&facts.cluster.spec.pools, Names(&facts.cluster));
-    let set_of = |pool: &Pool| {
-        facts.own_as::<StatefulSet>(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)))
-    };
-    // A removed pool has a StatefulSet and no desired nodes.
-    let is_new = |pool: &&Pool| facts.desired_replicas(pool) > 0 || set_of(pool).is_none();
-    let problem = |message| Some(Problem::stalled(Reason::PoolTaken, message));
-    for pool in pools.iter().filter(is_new) {
-        let before = set_of(pool).and_then(removed_pool);
-        let is_other = |before: &Pool| {
-            let roles = |pool: &Pool| pool.roles.iter().copied().collect::<BTreeSet<Role>>();
-            (before.first_node_id, before.storage.volumes, roles(before))
-                != (pool.first_node_id, pool.storage.volumes, roles(pool))
-        };
-        if before.is_some_and(|before| is_other(&before)) {
-            return problem(format!(
-                "pool {} still has a StatefulSet with different node IDs, roles or volumes: remove the \
-                pool from spec.pools until its StatefulSet is deleted, or use another name",
-                pool.name
-            ));
-        }
-        // The nodes of a removed pool, and their remaining PVCs.
-        let uses_id = |other: &&Pool, id| {
-            node_ids(other).any(|pool_conflict| pool_conflict == id)
-                || names.pvcs(other, id).any(|pvc| facts.own(&pvc).is_some())
-        };
-        let others = pools.iter().filter(|other| !is_new(other));
-        if let Some(other) = others.into_iter().find(|other| node_ids(pool).any(|id| uses_id(other, id))) {
-            let free = pools.iter().filter_map(|pool| node_ids(pool).last()).max().unwrap_or_default() + 1;
-            return problem(format!(
-                "pool {} reuses node IDs of pool {}, which is still being removed: take the new pool out of spec.pools, \
-                and add it again after the removal or with firstNodeId: {free}",
-                pool.name, other.name
-            ));
-        }
-    }
-    None
 }
 
 /// The removed nodes that still have PVCs, last first. Their IDs directly follow those of a pool.
@@ -253,39 +108,15 @@ pub fn shrinks(facts: &Facts) -> Vec<Shrink> {
         let nodes: BTreeSet<NodeId> = leaving.map(NodeId).collect();
         if let Some(live) = facts.own_as(&id).filter(|_| !nodes.is_empty()) {
             let replicas = facts.desired_replicas(pool);
-            let mut object = super::build::stateful_set::with_replicas(&id, live, replicas.cast_signed());
+            let mut object = stateful_set::with_replicas(&id, live, replicas.cast_signed());
             if replicas == 0 {
                 object.metadata.annotations = Some(string_map([(DRAINED, "true")]));
             }
-            let object = super::owned(facts, object);
+            let object = owned(facts, object);
             shrinks.push(Shrink { id, object, nodes });
         }
     }
     shrinks
-}
-
-/// The StatefulSets to scale to zero for a stopped cluster; empty once that is done. Controllers stop after the brokers,
-/// which need them to shut down.
-pub fn stopped_sets(facts: &Facts) -> Vec<(ObjectId, Object)> {
-    let (names, spec) = (Names(&facts.cluster), &facts.cluster.spec);
-    if spec.state == ClusterState::Running {
-        return Vec::new();
-    }
-    let is_broker_only = |pool: &&Pool| !pool.roles.contains(&Role::Controller);
-    let mut broker_pods = spec
-        .pools
-        .iter()
-        .filter(is_broker_only)
-        .flat_map(|pool| node_ids(pool).map(|id| names.pod(pool, id)));
-    let has_broker_pods = broker_pods.any(|pod| pods::find(facts, &pod).is_some());
-    let pools = spec.pools.iter().filter(|pool| !has_broker_pods || is_broker_only(pool));
-    let sets = pools.map(|pool| ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
-    let ends = sets.filter_map(|id| {
-        let live = facts.own_as::<StatefulSet>(&id).filter(|live| live.replicas() != Some(0))?;
-        let object = super::owned(facts, super::build::stateful_set::with_replicas(&id, live, 0));
-        Some((id, object))
-    });
-    ends.collect()
 }
 
 /// The brokers whose StatefulSets still have pods, except `spec.fencedBroker`.
@@ -306,11 +137,6 @@ pub fn may_need_reassignment(facts: &Facts) -> bool {
         }
 }
 
-/// Whether the stored status reports a reassignment.
-pub fn is_reassigning(facts: &Facts) -> bool {
-    facts.status.plan.as_ref().is_some_and(|plan| plan.moves.is_some())
-}
-
 /// The brokers that have their share of partitions; all desired brokers if the partitions `have_arrived`. The status
 /// stores them, so a new broker is rebalanced even if the operator missed its start or a new topic already uses it.
 pub fn balanced_brokers(facts: &Facts, have_arrived: bool) -> Vec<i32> {
@@ -328,10 +154,6 @@ fn gains_brokers(facts: &Facts) -> bool {
 
 fn loses_brokers(facts: &Facts) -> bool {
     broker_pools(&facts.cluster).flat_map(node_ids).any(|id| facts.leaving.contains(&id))
-}
-
-pub(super) fn loses_controllers(facts: &Facts) -> bool {
-    controller_pools(&facts.cluster).flat_map(node_ids).any(|id| facts.leaving.contains(&id))
 }
 
 /// The address of each controller's quorum listener, including controllers that are being removed.

@@ -1,18 +1,31 @@
 //! Builds the status of a `KafkaCluster`.
 
-pub(super) mod diagnosis;
-mod failed_volumes;
-pub(super) mod health;
+pub(super) mod plan;
 pub(super) mod preview;
+pub(super) mod registry;
 pub(super) mod served;
 
-use api::{ClusterState, KafkaClusterStatus, PoolStatus};
+use api::{ClusterState, KafkaClusterStatus, MovesStatus, PoolStatus};
 
-use super::compare::{configuration, corrections};
+use super::build::listeners;
+use super::compare::Plan;
+use super::live::pods::{PodFailure, PodState, find, state, stuck_terminating};
+use super::live::{corrections, diagnosis, failed_volumes, health, image, rollout};
 use super::names::{Names, node_ids};
-use super::pods::{PodFailure, PodState, find, state, stuck_terminating};
-use super::{Concern, Facts, Plan, Problem, Progress, registry};
+use super::validate::configuration;
+use super::{Concern, Facts, Problem, balanced_brokers};
 use crate::{Health, Reason, condition, conditions};
+
+/// The outcome of applying a [`Plan`], for the status.
+#[derive(Clone, Debug, Default)]
+pub struct Progress {
+    /// The problems that came up, beside those of the plan.
+    pub problems: Vec<Problem>,
+    /// Partitions that are unavailable while one of their brokers restarts, as [`summarize_partitions`] lists them.
+    pub unavailable: Vec<String>,
+    /// The partition reassignments that are not complete.
+    pub moves: Option<MovesStatus>,
+}
 
 /// The status after a plan has been applied as far as possible.
 pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterStatus {
@@ -26,7 +39,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         .map(|(pool, (bound_size, bound_class))| PoolStatus {
             bound_size,
             bound_class,
-            ignored_restarted_at: Some(super::compare::rollout::ignored(facts, pool).to_owned()),
+            ignored_restarted_at: Some(rollout::ignored(facts, pool).to_owned()),
             name: pool.name.clone(),
             replicas: facts.desired_replicas(pool),
             ready: node_ids(pool)
@@ -65,32 +78,27 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
             &facts.now,
         ));
     }
-    conditions.extend(registry::status::condition(facts));
+    conditions.extend(registry::condition(facts));
     KafkaClusterStatus {
         observed_generation: facts.generation,
         conditions,
         cluster_id: plan.cluster_id.clone().or_else(|| facts.status.cluster_id.clone()),
         listeners: served::statuses(facts),
-        certificate_authorities: super::build::listeners::ca_statuses(facts),
-        schema_registry: registry::status::status(facts),
+        certificate_authorities: listeners::ca_statuses(facts),
+        schema_registry: registry::status(facts),
         failed_volumes: failed_volumes::statuses(facts),
         nodes: Some(format!("{ready}/{all}")),
         pools,
-        image: super::build::image::last_ready_image(facts),
+        image: image::last_ready_image(facts),
         features: facts.features.as_ref().unwrap_or(&facts.status.features).clone(),
-        plan: super::decide::approval::plan_status(facts, plan, progress),
+        plan: plan::plan_status(facts, plan, progress),
         // The reconciler fills this in, because it needs requests to the brokers.
         preview: None,
         // The reconciler fills this in when it chooses the next pod to restart.
         upgrading_to: None,
         // The reconciler updates this when the reassignments are complete.
-        balanced_brokers: super::balanced_brokers(facts, false),
+        balanced_brokers: balanced_brokers(facts, false),
     }
-}
-
-/// Whether all nodes were ready when a status was written.
-pub fn were_all_nodes_ready(status: &KafkaClusterStatus) -> bool {
-    !status.pools.is_empty() && status.pools.iter().all(|pool| pool.ready == pool.replicas)
 }
 
 /// The status of a cluster whose spec this operator version cannot parse. The other fields keep their previous values.
@@ -185,7 +193,7 @@ fn verdict(
         };
     }
     if ready == all {
-        if let Some(problem) = registry::status::problem(facts) {
+        if let Some(problem) = registry::problem(facts) {
             let health = if problem.is_stalled { Health::Stalled } else { Health::Reconciling };
             return (health, Cause::Own(problem.reason), problem.message);
         }

@@ -27,10 +27,10 @@ use model::ConfigType;
 use render::Placement;
 use serde_json::{Value, json};
 
-use super::build::identity;
-use super::compare::configuration;
+use super::live::configuration;
+use super::live::identity;
 use super::*;
-use crate::{Kind, NamespacePolicy, Objects, Reason};
+use crate::{Kind, NamespacePolicy, ObjectId, Objects, Reason};
 use json::{Editor, annotation, list, text, typed};
 
 const QUICKSTART: &str = include_str!("../../../../examples/quickstart.yaml");

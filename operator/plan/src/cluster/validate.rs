@@ -1,15 +1,16 @@
 //! The first step of a plan: whether the spec can be applied to this cluster, and what stands in its way.
 
+pub(super) mod configuration;
 pub(super) mod conflicts;
 pub(super) mod known_keys;
+pub(super) mod pools;
 pub(super) mod security;
+pub(super) mod templates;
 
 use api::AnyResource;
 
-use super::build::{identity, pod_settings};
-use super::compare::{configuration, corrections, log_level};
-use super::decide::windows;
-use super::{Concern, Facts, Identity, Problem, registry, scale};
+use super::live::{identity, windows};
+use super::{Concern, Facts, Identity, Problem};
 use crate::Reason;
 use conflicts::Conflicts;
 
@@ -39,14 +40,14 @@ pub(super) enum Config {
 /// Fails if nothing can be planned from the spec.
 pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
     let mut violations = AnyResource::KafkaCluster(facts.desired_cluster()).violations();
-    violations.extend(pod_settings::violations(facts));
-    violations.extend(registry::violations(facts));
+    violations.extend(templates::of_pools(facts));
+    violations.extend(templates::of_registry(facts));
     if !violations.is_empty() {
         let message = violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
         return Err(Problem::stalled(Reason::InvalidSpec, message));
     }
     windows::next_opening(&facts.cluster.spec.changes.windows, &facts.now)?;
-    scale::pool_conflict(facts).or_else(|| corrections::class_conflict(facts)).map_or(Ok(()), Err)?;
+    pools::pool_conflict(facts).or_else(|| pools::class_conflict(facts)).map_or(Ok(()), Err)?;
 
     let mut identity_problems = Vec::new();
     let identity = identity::identity(facts)
@@ -58,7 +59,7 @@ pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
         identity.filter(|identity| conflicts.problems.is_empty() || identity::is_stored(facts, identity));
     identity_problems.extend_from_slice(&conflicts.problems);
 
-    let mut settings_problems = Vec::from_iter(log_level::image_too_old(facts));
+    let mut settings_problems = Vec::from_iter(configuration::image_too_old(facts));
     let config = config(facts, &mut settings_problems);
     let (too_old, missing_files) = (security::running_image_too_old(facts), security::missing_files(facts));
     let can_start_pods = too_old.is_none() && missing_files.is_none();

@@ -12,8 +12,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::Kind;
+use crate::cluster::Facts;
+use crate::cluster::change::ObjectChange;
 use crate::cluster::names::{CLUSTER, Names, node_ids};
-use crate::cluster::{Facts, ObjectChange};
 use crate::object::{Object, ObjectExt, Patch, StringMap};
 
 /// On a PVC: the [`Keys`] that came from `storage.metadata`.

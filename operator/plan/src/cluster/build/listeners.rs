@@ -13,18 +13,20 @@ mod secrets;
 
 use api::{CaStatus, Listener, ListenerStatus};
 use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Secret;
 use render::ListenerFile;
 
-use super::exposure;
+use super::exposure::{self, addresses};
 use crate::ca::{Ca, CaRole};
+use crate::cluster::live::listeners::{self, Files, entries, secret_id};
 use crate::cluster::{Concern, Facts, Problem, owned};
 use crate::object::{Object, secret_bytes};
 use crate::pki::{self, CertificateInfo, CertifiedKey, PkiError};
 use crate::security_names::{CA_CERTIFICATE, CA_STORE, CA_STORE_PASSWORD, cert_manager_certificate};
 use crate::{Kind, ObjectId, Reason};
-pub(in crate::cluster) use files::{Files, pending_sources};
-use k8s_openapi::api::core::v1::Secret;
-use secrets::{entries, secret, secret_id, writable};
+use secrets::{secret, writable};
+
+pub(in crate::cluster) use files::pending_sources;
 
 /// The next writes that secured listeners need.
 #[derive(Debug, Default)]
@@ -154,7 +156,7 @@ pub(in crate::cluster) fn ca_statuses(facts: &Facts) -> Vec<CaStatus> {
 /// The wait of a listener whose new addresses are not advertised until its issuer has added them to the certificate.
 pub(in crate::cluster) fn missing_names(facts: &Facts, listener: &Listener) -> Option<Problem> {
     let is_issued = listener.certificate.as_ref().is_none_or(|it| it.secret_name.is_none());
-    if !is_issued || exposure::addresses::source(listener).is_none() || facts.cluster.spec.paused {
+    if !is_issued || listeners::address_source(listener).is_none() || facts.cluster.spec.paused {
         return None;
     }
     let missing = with_bootstrap(facts, listener, String::new()).missing_names;
@@ -168,7 +170,7 @@ pub(in crate::cluster) fn missing_names(facts: &Facts, listener: &Listener) -> O
 
 /// The status of a listener; `None` until its bootstrap address is known.
 pub(in crate::cluster) fn status(facts: &Facts, listener: &Listener) -> Option<ListenerStatus> {
-    Some(with_bootstrap(facts, listener, exposure::addresses::bootstrap(facts, listener)?))
+    Some(with_bootstrap(facts, listener, addresses::bootstrap(facts, listener)?))
 }
 
 fn with_bootstrap(facts: &Facts, listener: &Listener, bootstrap: String) -> ListenerStatus {

@@ -1,41 +1,19 @@
 //! What a pool's `template` and the namespace's policy change in the pool's pods.
 
-use api::{Pool, Violation};
+use api::Pool;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{EnvVar, PodSpec, PodTemplateSpec};
-use render::{Placement, volume_name};
+use render::Placement;
 
-use super::pod_template::{START_SECONDS_MAX, pod_spec};
+use crate::cluster::Facts;
 use crate::cluster::names::{Names, node_ids};
-use crate::cluster::{Concern, Facts, Plan, Problem};
-use crate::object::{Object, StatefulSetExt, TypedObject};
-use crate::pod_spec::policy::{AGENT_LIMITS, Defaults, MAIN_LIMITS, MissingLimit, existing_limits};
-use crate::pod_spec::template::{self, Target};
-use crate::{Kind, ObjectId, Reason};
+use crate::object::StatefulSetExt;
+use crate::pod_spec::policy::{AGENT_LIMITS, Defaults, MAIN_LIMITS, existing_limits};
+use crate::pod_spec::template;
+use crate::{Kind, ObjectId};
 
-/// The shortest grace period in which a broker can hand over its leaderships and close its logs.
-const GRACE_SECONDS_MIN: i64 = 10;
 /// The default wait of the preStop hook. It gets at most a third of the grace period.
 const PRE_STOP_SECONDS: i64 = 20;
-
-/// The violations in the pod specs of the pools' templates.
-pub(in crate::cluster) fn violations(facts: &Facts) -> Vec<Violation> {
-    let mut violations = Vec::new();
-    for (index, pool) in facts.cluster.spec.pools.iter().enumerate() {
-        let Some(template) = &pool.template else { continue };
-        let pvcs: Vec<String> = (0..pool.storage.volumes).map(volume_name).collect();
-        let target = Target {
-            path: &format!("spec.pools[{index}]"),
-            resources: pool.resources.as_ref(),
-            pod: &pod_spec(facts, pool, START_SECONDS_MAX),
-            claims: &pvcs,
-            grace_seconds_min: GRACE_SECONDS_MIN,
-            may_read_secrets: true,
-        };
-        violations.extend(template::violations(template, &target));
-    }
-    violations
-}
 
 /// Applies the pool's template and the namespace's policy to the operator's pod template.
 pub(in crate::cluster) fn apply(
@@ -78,32 +56,6 @@ fn fit_pre_stop(spec: &mut PodSpec) {
     }
 }
 
-/// Drops the restarts of running pods whose replacements the namespace would refuse, and reports why.
-pub(in crate::cluster) fn keep_irreplaceable_pods(facts: &Facts, planned: &[Object], plan: &mut Plan) {
-    for (index, pool) in facts.cluster.spec.pools.iter().enumerate() {
-        let id = set_id(facts, pool);
-        let set = planned.iter().find(|object| object.id() == id).and_then(StatefulSet::of);
-        let missing =
-            set.and_then(|set| facts.namespace_policy.missing_limit(set.template()?.spec.as_ref()?));
-        let Some(MissingLimit { container, resource, required_by }) = missing else { continue };
-        let count = plan.restarts.len();
-        plan.restarts.retain(|restart| !restart.is_running || node_ids(pool).all(|id| id != restart.node_id));
-        if plan.restarts.len() == count {
-            continue;
-        }
-        let field = match container.as_str() {
-            "broker" => format!("spec.pools[{index}].resources.limits.{resource}"),
-            _ => format!("the limit in spec.pools[{index}].template"),
-        };
-        let message = format!(
-            "the pods of pool {} are not restarted, because {required_by} would refuse new ones: it requires \
-             limits.{resource} for container {container}; set {field}",
-            pool.name
-        );
-        plan.problems.push(Problem::stalled(Reason::Refused, message).of(Concern::Restarts));
-    }
-}
-
-fn set_id(facts: &Facts, pool: &Pool) -> ObjectId {
+pub(in crate::cluster) fn set_id(facts: &Facts, pool: &Pool) -> ObjectId {
     ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool))
 }

@@ -3,21 +3,14 @@
 //! It is the cluster's name, unless another owner has a ServiceAccount of that name: Helm gives the operator's own the name
 //! of the release. The pods must not run under that identity.
 
-use api::KafkaCluster;
-
-use crate::cluster::names::Names;
+use crate::cluster::names::fallback_account;
 use crate::cluster::{Facts, Owner, owner};
 use crate::object::Object;
 use crate::{Kind, ObjectId};
 
-/// The ServiceAccount of a cluster whose name is taken.
-pub(in crate::cluster) fn fallback(cluster: &KafkaCluster) -> ObjectId {
-    ObjectId::new(Kind::ServiceAccount, Names(cluster).pods())
-}
-
-/// Makes the planned objects use the [`fallback`] if the cluster's name is taken, or was taken before.
+/// Makes the planned objects use the [`fallback_account`] if the cluster's name is taken, or was taken before.
 pub(in crate::cluster) fn avoid_conflict(facts: &Facts, objects: &mut [Object]) {
-    let (usual, fallback) = (&facts.cluster.metadata.name, fallback(&facts.cluster));
+    let (usual, fallback) = (&facts.cluster.metadata.name, fallback_account(&facts.cluster));
     let live = facts.objects.get(&ObjectId::new(Kind::ServiceAccount, usual));
     if live.is_none_or(|live| owner(facts, live) != Owner::Other) && facts.own(&fallback).is_none() {
         return;

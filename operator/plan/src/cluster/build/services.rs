@@ -1,41 +1,13 @@
-//! A cluster's identity Secret, ServiceAccount and internal Services.
-
-use std::collections::BTreeSet;
+//! A cluster's ServiceAccount and internal Services.
 
 use api::{KafkaCluster, Listener, ListenerType};
-use k8s_openapi::api::core::v1::{Secret, Service, ServiceAccount, ServicePort, ServiceSpec};
+use k8s_openapi::api::core::v1::{Service, ServiceAccount, ServicePort, ServiceSpec};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
-use super::identity::Identity;
 use crate::cluster::names::{
     CONTROLLER_PORT, Names, REPLICATION_PORT, broker_selector, cluster_selector, labels, listeners,
 };
-use crate::object::{StringMap, metadata, secret_data};
-
-/// A Secret with the cluster's labels.
-pub(in crate::cluster) fn opaque_secret(
-    cluster: &KafkaCluster,
-    name: String,
-    data: impl IntoIterator<Item = (impl Into<String>, impl AsRef<[u8]>)>,
-) -> Secret {
-    Secret {
-        metadata: metadata(name, labels(cluster)),
-        type_: Some("Opaque".into()),
-        data: Some(secret_data(data)),
-        ..Default::default()
-    }
-}
-
-/// The Secret with the cluster ID, the formed nodes and the initial controllers.
-pub(in crate::cluster) fn identity(cluster: &KafkaCluster, identity: &Identity) -> Secret {
-    let ids = |ids: &BTreeSet<i32>| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
-    let data = [
-        ("clusterId", identity.cluster_id.clone()),
-        ("formedNodes", ids(&identity.formed_nodes)),
-        ("initialControllers", ids(&identity.initial_controllers)),
-    ];
-    opaque_secret(cluster, Names(cluster).identity(), data)
-}
+use crate::object::{StringMap, metadata};
 
 /// The pods' ServiceAccount. It has no permissions, because the pods do not use the Kubernetes API.
 pub(in crate::cluster) fn service_account(cluster: &KafkaCluster) -> ServiceAccount {

@@ -2,8 +2,7 @@
 
 use api::{ClusterState, KafkaCluster, Pool, Role};
 use k8s_openapi::api::apps::v1::{
-    StatefulSet, StatefulSetOrdinals, StatefulSetPersistentVolumeClaimRetentionPolicy as RetentionPolicy,
-    StatefulSetSpec, StatefulSetUpdateStrategy,
+    StatefulSet, StatefulSetOrdinals, StatefulSetSpec, StatefulSetUpdateStrategy,
 };
 use k8s_openapi::api::core::v1::{
     PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements,
@@ -12,16 +11,18 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use model::NodeId;
 use render::{Address, PLACEMENT_VERSION, Placement, initial_controllers, volume_name};
 
-use super::exposure;
-use super::identity::Identity;
 use super::pod_template::pod_template;
-use crate::cluster::Facts;
-use crate::cluster::compare::retention::NO_PRUNE;
+use super::retention::NO_PRUNE;
+use super::{exposure, extra_metadata};
+use crate::cluster::live::identity::Identity;
+use crate::cluster::live::pods;
+use crate::cluster::live::pvcs::{retains_pvcs, retention};
 use crate::cluster::names::{
     CLUSTER_ID, CONTROLLER_PORT, DRAINED, HTTP_PORT, Names, PLACEMENT, REPLICATION_PORT, controller_pools,
     node_ids, pool_labels, pool_selector,
 };
 use crate::cluster::validate::conflicts::Conflicts;
+use crate::cluster::{Facts, owned};
 use crate::object::{
     Object, ObjectExt, StatefulSetExt, TypedObject, match_labels, metadata, string_map, strings,
 };
@@ -67,16 +68,6 @@ pub(in crate::cluster) fn stateful_set(
         ..Default::default()
     };
     Some(StatefulSet { metadata: metadata(name, pool_labels(cluster, pool)), spec: Some(spec), status: None })
-}
-
-/// A StatefulSet never deletes PVCs, whatever the cluster's `deletionPolicy` is: see [`crate::cluster::compare::retention`].
-fn retention() -> RetentionPolicy {
-    RetentionPolicy { when_deleted: Some("Retain".into()), when_scaled: Some("Retain".into()) }
-}
-
-/// Whether a live StatefulSet leaves its PVCs alone.
-pub(in crate::cluster) fn retains_pvcs(live: &StatefulSet) -> bool {
-    live.spec.as_ref().is_some_and(|spec| spec.persistent_volume_claim_retention_policy == Some(retention()))
 }
 
 /// A live StatefulSet that would delete its PVCs, changed only in that it retains them; `None` if it already does.
@@ -204,7 +195,7 @@ fn claim_template(
         annotations: Some(annotations),
         ..metadata(volume_name(volume), pool_labels(cluster, pool))
     };
-    super::extra_metadata::apply_to_pvc(pool, &mut metadata);
+    extra_metadata::apply_to_pvc(pool, &mut metadata);
     PersistentVolumeClaim { metadata, spec: Some(spec), status: None }
 }
 
@@ -223,4 +214,28 @@ fn existing_claim_template(live: &PersistentVolumeClaim) -> PersistentVolumeClai
         }),
         status: None,
     }
+}
+
+/// The StatefulSets to scale to zero for a stopped cluster; empty once that is done. Controllers stop after the brokers,
+/// which need them to shut down.
+pub fn stopped_sets(facts: &Facts) -> Vec<(ObjectId, Object)> {
+    let (names, spec) = (Names(&facts.cluster), &facts.cluster.spec);
+    if spec.state == ClusterState::Running {
+        return Vec::new();
+    }
+    let is_broker_only = |pool: &&Pool| !pool.roles.contains(&Role::Controller);
+    let mut broker_pods = spec
+        .pools
+        .iter()
+        .filter(is_broker_only)
+        .flat_map(|pool| node_ids(pool).map(|id| names.pod(pool, id)));
+    let has_broker_pods = broker_pods.any(|pod| pods::find(facts, &pod).is_some());
+    let pools = spec.pools.iter().filter(|pool| !has_broker_pods || is_broker_only(pool));
+    let sets = pools.map(|pool| ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
+    let ends = sets.filter_map(|id| {
+        let live = facts.own_as::<StatefulSet>(&id).filter(|live| live.replicas() != Some(0))?;
+        let object = owned(facts, with_replicas(&id, live, 0));
+        Some((id, object))
+    });
+    ends.collect()
 }

@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::core::v1::Pod;
 
-use super::configuration::running_spec;
+use crate::cluster::change::ObjectChange;
+use crate::cluster::live::configuration::running_spec;
+use crate::cluster::live::pods;
 use crate::cluster::names::{Names, RACK, broker_pools, node_ids};
-use crate::cluster::{Concern, Facts, ObjectChange, Problem, pods};
+use crate::cluster::{Concern, Facts, Problem};
 use crate::object::{ObjectExt, Patch, PodExt, string_map};
 use crate::{Kind, ObjectId, Reason};
 

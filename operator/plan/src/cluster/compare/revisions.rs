@@ -6,9 +6,11 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 
-use super::restarts;
+use crate::cluster::Facts;
+use crate::cluster::build::restarts;
+use crate::cluster::change::ObjectChange;
+use crate::cluster::live::pods;
 use crate::cluster::names::{Names, node_ids};
-use crate::cluster::{Facts, ObjectChange, pods};
 use crate::object::{ObjectExt, Patch, StatefulSetExt, string_map};
 use crate::pod_spec::template::SAFE_TO_EVICT;
 use crate::{Kind, ObjectId};

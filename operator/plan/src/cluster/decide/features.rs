@@ -8,7 +8,8 @@ use std::fmt;
 use api::ClusterState;
 
 use crate::Reason;
-use crate::cluster::{Concern, Facts, Plan, Problem, pods};
+use crate::cluster::live::pods;
+use crate::cluster::{Concern, Facts, Problem};
 
 const GROUP_VERSION: &str = "group.version";
 
@@ -82,23 +83,19 @@ pub(in crate::cluster) fn stranded_groups(facts: &Facts) -> Option<Problem> {
     Some(stalled(message))
 }
 
-/// Adds the changes that are due to a plan that already has its restarts. They are announced in the status first.
-pub(in crate::cluster) fn plan(facts: &Facts, plan: &mut Plan) {
-    let is_settled = plan.restarts.is_empty() && facts.leaving.is_empty() && pods::are_all_ready(facts);
+/// The changes that are due, or what they wait for. They are announced in the status first.
+pub(in crate::cluster) fn due(facts: &Facts, has_restarts: bool) -> Result<Vec<FeatureChange>, Problem> {
+    let is_settled = !has_restarts && facts.leaving.is_empty() && pods::are_all_ready(facts);
     let mut due = changes(facts);
     due.retain(|change| is_settled || change.to < change.from);
-    if due.is_empty() || !plan.may_scale {
-        return;
-    }
     let descriptions: Vec<String> = due.iter().map(ToString::to_string).collect();
     let announced = facts.status.plan.as_ref().map_or(&[][..], |plan| &plan.without_restart);
-    if facts.features.is_none() {
+    if facts.features.is_none() && !due.is_empty() {
         let message = format!("no broker is reachable; pending: {}", descriptions.join(", "));
-        plan.problems.push(Problem::transient(Reason::BrokerUnreachable, message).of(Concern::Features));
+        Err(Problem::transient(Reason::BrokerUnreachable, message).of(Concern::Features))
     } else if descriptions.iter().all(|change| announced.contains(change)) {
-        plan.features = due;
+        Ok(due)
     } else {
-        plan.problems
-            .push(Problem::transient(Reason::FeaturesChange, descriptions.join(", ")).of(Concern::Features));
+        Err(Problem::transient(Reason::FeaturesChange, descriptions.join(", ")).of(Concern::Features))
     }
 }

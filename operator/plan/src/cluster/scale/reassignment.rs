@@ -1,7 +1,9 @@
 //! The next step of a cluster's partition reassignments.
 
 use crate::Reason;
-use crate::cluster::{Facts, Plan, Problem, pods};
+use crate::cluster::compare::Plan;
+use crate::cluster::live::pods;
+use crate::cluster::{Facts, Problem};
 
 /// The partitions that are not where they should be.
 #[derive(Clone, Copy, Debug, Default)]

@@ -6,11 +6,13 @@ use api::{KafkaClusterSpec, MovesStatus, PreviewStatus};
 use model::{NodeId, TopicPartition};
 use serde_json::json;
 
+use super::{Progress, plan};
 use crate::Reason;
 use crate::balance::{LogDirs, PlacedPartition};
-use crate::cluster::build::exposure;
+use crate::cluster::build::exposure::services;
+use crate::cluster::compare::Plan;
 use crate::cluster::names::PREVIEW;
-use crate::cluster::{Facts, Plan, Progress, owned};
+use crate::cluster::{Facts, lost_rack, owned, scale, summarize_partitions};
 
 /// The value of the [`PREVIEW`] annotation that requests a preview of a spec, and the checksum that identifies the
 /// response.
@@ -37,7 +39,7 @@ pub fn preview_request(facts: &Facts) -> Option<(String, Result<Facts, String>)>
         proposed.cluster.spec.paused = true;
         proposed.retain_running_nodes();
         // StatefulSets are planned only once their Services have node ports, so use placeholders.
-        for mut service in exposure::services::all(&proposed) {
+        for mut service in services::all(&proposed) {
             if service.spec.as_ref().and_then(|spec| spec.type_.as_deref()) != Some("NodePort") {
                 continue;
             }
@@ -63,22 +65,20 @@ pub fn preview(
 ) -> PreviewStatus {
     // New brokers would be ready by then, in unknown racks.
     let mut all = brokers.clone();
-    crate::cluster::scale::desired_brokers(proposed).for_each(|id| {
+    scale::desired_brokers(proposed).for_each(|id| {
         all.entry(id).or_default();
     });
     plan.problems.retain(|problem| !matches!(problem.reason, Reason::Paused | Reason::Fenced));
     let mut progress = Progress { unavailable, ..Progress::default() };
-    if crate::cluster::scale::rebalances(proposed, partitions) {
-        let moves = crate::cluster::scale::moves(proposed, &all, (partitions, log_dirs));
-        match moves
-            .and_then(|moves| crate::cluster::lost_rack(proposed, &all, partitions).map_or(Ok(moves), Err))
-        {
+    if scale::rebalances(proposed, partitions) {
+        let moves = scale::moves(proposed, &all, (partitions, log_dirs));
+        match moves.and_then(|moves| lost_rack(proposed, &all, partitions).map_or(Ok(moves), Err)) {
             Ok(moves) if moves.partitions().is_empty() => {}
             Ok(moves) => {
                 let partitions = moves.partitions().len() as u64;
                 progress.moves = Some(MovesStatus {
                     partitions,
-                    names: crate::cluster::summarize_partitions(moves.partitions()),
+                    names: summarize_partitions(moves.partitions()),
                     bytes: moves.bytes,
                     rebalance: true,
                     ..MovesStatus::default()
@@ -88,9 +88,5 @@ pub fn preview(
         }
     }
     let problems = plan.problems.iter().map(|problem| problem.message.clone()).collect();
-    PreviewStatus {
-        of,
-        plan: crate::cluster::decide::approval::plan_status(proposed, &plan, &progress),
-        problems,
-    }
+    PreviewStatus { of, plan: plan::plan_status(proposed, &plan, &progress), problems }
 }

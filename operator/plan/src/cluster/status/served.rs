@@ -6,9 +6,11 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use render::{NodeSpec, Placement};
 use serde_json::json;
 
+use super::registry;
 use crate::cluster::build::listeners;
+use crate::cluster::live::pods;
 use crate::cluster::names::{NODE_SPEC, Names, PLACEMENT, broker_pools, node_ids};
-use crate::cluster::{Facts, clients_ca, pods, registry};
+use crate::cluster::{Facts, clients_ca};
 use crate::managed::Grants;
 use crate::object::{ObjectExt, StatefulSetExt};
 use crate::users::ClusterFacts;
@@ -101,7 +103,7 @@ pub fn facts_for_users(facts: &Facts, statuses: &[ListenerStatus]) -> ClusterFac
     let (cluster, brokers) = (&facts.cluster, brokers(facts));
     let mut users = ClusterFacts::new(&cluster.metadata.name, &cluster.spec, statuses, clients_ca(facts));
     users.serve(&served(facts, &brokers), statuses);
-    users.registry = registry::status::for_users(facts);
+    users.registry = registry::for_users(facts);
     if !brokers.is_empty() {
         let enforces =
             |broker: &Settings| broker.0.security.authorization.as_ref().is_some_and(|it| it.enforce);

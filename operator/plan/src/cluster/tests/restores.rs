@@ -4,7 +4,7 @@ use render::{UNKNOWN_CLUSTER_ID, VolumeContents, VolumeReport};
 
 use super::rolls::three_nodes;
 use super::*;
-use crate::cluster::compare::adoption::ADOPT_VOLUMES;
+use crate::cluster::live::adoption::ADOPT_VOLUMES;
 use crate::object::ObjectExt;
 use crate::pki::CertifiedKey;
 

@@ -10,18 +10,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::Pool;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 
-use crate::cluster::build::identity;
-use crate::cluster::compare::ownership::{is_being_deleted, name_taken, other_cluster};
-use crate::cluster::compare::pvcs::{self, Pvc};
+use crate::cluster::live::identity;
+use crate::cluster::live::ownership::{is_being_deleted, name_taken, other_cluster};
+use crate::cluster::live::pvcs::{self, Pvc};
 use crate::cluster::names::{CLUSTER, CLUSTER_ID, FORMED, Names, POOL, node_ids};
+use crate::cluster::problem::listed_pvcs;
 use crate::cluster::{Concern, Facts, Owner, Problem, owner};
 use crate::object::ObjectExt;
 use crate::{Kind, ObjectId, Reason};
 
 /// The label of Strimzi's PVCs, which have the same form of name as Ottla's.
 const STRIMZI_CLUSTER: &str = "strimzi.io/cluster";
-/// How many PVCs a status message names.
-const NAME_COUNT_MAX: usize = 20;
 
 /// The conflicts of a cluster, and what they block.
 #[derive(Debug, Default)]
@@ -82,7 +81,7 @@ impl Conflicts {
                 "pool {pool} needs the same PVC names as KafkaCluster {other}, which has data on {}: recreate this \
                  cluster with another cluster or pool name; or, to take over the data of a deleted cluster, label the \
                  PVCs {CLUSTER}={name} and {POOL}={pool}",
-                listed(&ids)
+                listed_pvcs(&ids)
             )
         });
         let of_other_id = by_id.into_iter().map(|(found, ids)| {
@@ -90,14 +89,14 @@ impl Conflicts {
                 "pool {pool} has cluster ID {}, but the data on {} has cluster ID {found}: give the cluster or the \
                  pool another name; to run the cluster that the data belongs to, see docs/runbooks/restore.md",
                 cluster_id.unwrap_or_default(),
-                listed(&ids)
+                listed_pvcs(&ids)
             )
         });
         let of_strimzi = (!of_strimzi.is_empty()).then(|| {
             format!(
                 "pool {pool} needs the same PVC names as a Strimzi cluster, which has data on {}: create this cluster \
                  in another namespace, or with another cluster or pool name",
-                listed(&of_strimzi)
+                listed_pvcs(&of_strimzi)
             )
         });
         let problem = |message| Problem::stalled(Reason::ForeignVolume, message).of(Concern::Storage);
@@ -133,7 +132,7 @@ impl Conflicts {
         let message = format!(
             "no pool in spec.pools uses the data on {}: {remedy}; to keep it unused, \
              remove their label {CLUSTER}",
-            listed(&ids)
+            listed_pvcs(&ids)
         );
         self.problems.push(Problem::stalled(Reason::OrphanedVolume, message).of(Concern::Storage));
     }
@@ -158,15 +157,5 @@ fn may_have_data(pvc: &PersistentVolumeClaim) -> bool {
         None => {
             pvc.spec.as_ref().and_then(|spec| spec.volume_name.as_ref()).is_some_and(|name| !name.is_empty())
         }
-    }
-}
-
-/// The names of PVCs for a message.
-pub(in crate::cluster) fn listed(ids: &[&ObjectId]) -> String {
-    let names: Vec<&str> = ids.iter().take(NAME_COUNT_MAX).map(|id| id.name.as_str()).collect();
-    let kind = if ids.len() == 1 { "PersistentVolumeClaim" } else { "PersistentVolumeClaims" };
-    match ids.len() - names.len() {
-        0 => format!("{kind} {}", names.join(", ")),
-        more => format!("{kind} {} and {more} more", names.join(", ")),
     }
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use model::ConfigType;
 
-use crate::cluster::Facts;
-use crate::cluster::compare::configuration::{self, PLUGIN_PREFIXES};
+use crate::cluster::live::configuration::{self, PLUGIN_PREFIXES};
+use crate::cluster::{Facts, validate};
 
 /// The keys of this version's broker, one on each line: its name, and the name of its type.
 const KEYS: &str = include_str!("known_keys.txt");
@@ -18,8 +18,10 @@ pub(in crate::cluster) fn refused(facts: &Facts) -> BTreeMap<String, String> {
         return BTreeMap::new();
     }
     let keys = config.iter().filter(|(key, _)| !configuration::has_prefix(key, &PLUGIN_PREFIXES));
-    keys.filter_map(|(key, value)| Some((key.clone(), configuration::error(kind(key).map(Some), value)?)))
-        .collect()
+    keys.filter_map(|(key, value)| {
+        Some((key.clone(), validate::configuration::error(kind(key).map(Some), value)?))
+    })
+    .collect()
 }
 
 /// The type of a key, which may have the prefixes of a listener and of a SASL mechanism; `None` for an unknown key.

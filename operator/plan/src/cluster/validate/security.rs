@@ -1,16 +1,15 @@
 //! What pods need before they are rolled out: their files, and an image that knows the settings.
 
 use api::{KafkaClusterSpec, Listener};
-use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
-use render::{NodeSecurity, NodeSpec, RELOAD_ADDRESSES_KEY};
+use k8s_openapi::api::core::v1::ContainerStatus;
+use render::{NodeSecurity, RELOAD_ADDRESSES_KEY};
 
 use crate::Reason;
-use crate::cluster::build::exposure::addresses;
-use crate::cluster::build::image;
-use crate::cluster::build::listeners::Files;
-use crate::cluster::names::{NODE_SPEC, Names, broker_pools, node_ids};
-use crate::cluster::{BrokerConfigs, Concern, Facts, ObjectChange, Problem, pods};
-use crate::object::{ObjectExt, Patch, PodExt, termination_messages};
+use crate::cluster::live::listeners::{self, Files};
+use crate::cluster::live::{image, pods};
+use crate::cluster::names::{Names, broker_pools, node_ids};
+use crate::cluster::{BrokerConfigs, Concern, Facts, Problem};
+use crate::object::{PodExt, termination_messages};
 
 /// Settings that the images of older releases do not support.
 struct Feature {
@@ -24,7 +23,6 @@ struct Feature {
 }
 
 const ENABLED_PROTOCOLS: &str = "ssl.enabled.protocols";
-
 const FEATURES: [Feature; 4] = [
     Feature {
         name: "tls, authentication and authorization",
@@ -49,7 +47,7 @@ const FEATURES: [Feature; 4] = [
     },
     Feature {
         name: "listeners of other types than internal and nodeport, and for their advertised addresses and fixed node ports",
-        is_used: |spec| spec.listeners.iter().any(|listener| addresses::source(listener).is_some()),
+        is_used: |spec| spec.listeners.iter().any(|listener| listeners::address_source(listener).is_some()),
         is_supported: |configs| configs.known_keys.contains_key(RELOAD_ADDRESSES_KEY),
         refusal: Some(["placement version", "is newer than"]),
     },
@@ -63,9 +61,6 @@ fn restricts_tls(spec: &KafkaClusterSpec) -> bool {
         || given(ENABLED_PROTOCOLS)
             .is_some_and(|list| list.split(',').all(|version| version.trim() != "TLSv1.2"))
 }
-
-/// On a pod: the version of the Secret with the listeners' files.
-const FILES_VERSION: &str = "ottla.dev/listener-files";
 
 /// Why pods with the current spec could not start. A paused cluster starts none.
 pub(in crate::cluster) fn missing_files(facts: &Facts) -> Option<Problem> {
@@ -114,20 +109,4 @@ fn too_old(facts: &Facts, Feature { name, .. }: &Feature, effect: &str) -> Probl
         facts.image()
     );
     Problem::stalled(Reason::ImageTooOld, message)
-}
-
-/// Annotates the pods whose files have changed. That makes the kubelet update their volumes at once, instead of at its
-/// next periodic sync.
-pub(in crate::cluster) fn refreshes(facts: &Facts) -> Vec<ObjectChange> {
-    let Some(secret) = facts.own(&Files::id(facts)) else { return Vec::new() };
-    let version = secret.resource_version();
-    let is_stale = |pod: &Pod| {
-        let spec = pod.annotation(NODE_SPEC).and_then(|text| NodeSpec::from_json(text).ok());
-        spec.is_some_and(|spec| spec.security.files().next().is_some())
-            && pod.annotation(FILES_VERSION).unwrap_or_default() != version
-            && !pod.is_terminating()
-    };
-    let patch = Patch::annotate(FILES_VERSION, version);
-    let stale = pods::all(facts).filter(|(_, pod)| is_stale(pod));
-    stale.map(|(id, _)| ObjectChange { id: id.clone(), patch: patch.clone() }).collect()
 }

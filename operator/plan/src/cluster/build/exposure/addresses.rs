@@ -2,43 +2,21 @@
 
 use std::collections::BTreeSet;
 
-use api::{Listener, ListenerEndpoint, ListenerType, NodeAddressType, Pool, canonical_host};
+use api::{Listener, ListenerType, NodeAddressType, Pool, canonical_host};
 use k8s_openapi::api::core::v1::{Pod, Service};
 use render::Address;
-use serde_json::json;
 
-use super::{brokers, first_of, placement, service_ids, spelling};
-use crate::cluster::compare::ownership::other_cluster;
-use crate::cluster::names::Names;
-use crate::cluster::{Facts, Owner, Problem, REGISTRY, owner, pods};
+use super::{first_of, placement, spelling};
+use crate::cluster::live::listeners::address_source;
+use crate::cluster::live::ownership::other_cluster;
+use crate::cluster::live::pods;
+use crate::cluster::names::{Names, brokers, service_ids};
+use crate::cluster::{Facts, Owner, Problem, REGISTRY, owner};
 use crate::object::{ObjectExt, PodExt};
 use crate::{Kind, ObjectId, Reason};
 
 /// How many nodes the bootstrap address of a `nodeport` listener names: enough for a client to find a reachable one.
 const BOOTSTRAP_COUNT_MAX: usize = 3;
-
-/// A checksum of the fields that decide a listener's addresses; `None` for an `internal` or `nodeport` listener without
-/// any. It tells a change of the spec, which may need approval, from a change by Kubernetes, which does not.
-pub(in crate::cluster) fn source(listener: &Listener) -> Option<String> {
-    let fields = |it: &ListenerEndpoint| {
-        let is_set = it.host.is_some() || it.port.or(it.node_port).is_some() || it.load_balancer_ip.is_some();
-        is_set.then(|| json!([it.host, it.port, it.node_port, it.load_balancer_ip]))
-    };
-    let mut of_brokers: Vec<_> =
-        listener.brokers.iter().filter_map(|it| Some((it.node_id, fields(&it.endpoint)?))).collect();
-    of_brokers.sort_by_key(|(id, _)| *id);
-    let given = json!([
-        listener.advertised.as_ref().filter(|advertised| **advertised != Default::default()),
-        listener.bootstrap.as_ref().and_then(fields),
-        Some(of_brokers).filter(|brokers| !brokers.is_empty()),
-        listener.service.as_ref().and_then(|service| service.base_node_port),
-        listener.is_shared().then_some(true),
-        listener.route_kind(),
-        Some(listener.kind).filter(|kind| !matches!(kind, ListenerType::Internal | ListenerType::NodePort)),
-    ]);
-    let is_set = given.as_array().is_some_and(|all| all.iter().any(|one| !one.is_null()));
-    is_set.then(|| format!("{:08x}", crc32c::crc32c(given.to_string().as_bytes())))
-}
 
 pub(super) fn node_address_type(listener: &Listener) -> Option<NodeAddressType> {
     listener.advertised.as_ref()?.node_address_type
@@ -67,7 +45,8 @@ pub(super) fn of_broker(facts: &Facts, listener: &Listener, pool: &Pool, id: i32
             let service =
                 if listener.is_shared() { names.shared(listener) } else { names.external(listener, id) };
             // A load balancer that loses its address may get it back.
-            let last = || Some(applied().filter(|at| at.source == source(listener))?.address(id)?.host);
+            let last =
+                || Some(applied().filter(|at| at.source == address_source(listener))?.address(id)?.host);
             balancer_host(facts, service).or_else(last)
         }
         ListenerType::NodePort | ListenerType::Gateway | ListenerType::Ingress => None,
@@ -132,7 +111,7 @@ pub(in crate::cluster) fn of_bootstrap(facts: &Facts, listener: &Listener) -> Ve
             [service_host(facts, listener, &service)].into()
         }
         (None, ListenerType::LoadBalancer) => balancer_host(facts, service).into_iter().collect(),
-        (None, ListenerType::NodePort) if source(listener).is_none() => {
+        (None, ListenerType::NodePort) if address_source(listener).is_none() => {
             let pods = facts
                 .objects_of::<Pod>()
                 .filter(|(_, pod)| other_cluster(facts, *pod).is_none() && pod.label(REGISTRY).is_none());

@@ -11,10 +11,11 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use render::{Address, ListenerPlacement, Placement, RELOAD_ADDRESSES_KEY};
 
-use super::{addresses, brokers, spelling};
-use crate::cluster::build::image;
-use crate::cluster::names::{Names, PLACEMENT, broker_pools, node_ids};
-use crate::cluster::{Facts, ObjectChange, pods};
+use super::{addresses, spelling};
+use crate::cluster::Facts;
+use crate::cluster::change::ObjectChange;
+use crate::cluster::live::{image, listeners, pods};
+use crate::cluster::names::{Names, PLACEMENT, broker_pools, brokers, node_ids};
 use crate::object::{ObjectExt, Patch, PodExt, StatefulSetExt, string_map};
 use crate::{Kind, ObjectId};
 
@@ -39,7 +40,7 @@ pub(in crate::cluster) fn listeners(
     for listener in &facts.cluster.spec.listeners {
         let mut at = ListenerPlacement { port: listener.port, ..ListenerPlacement::default() };
         if pool.roles.contains(&Role::Broker) {
-            at.source = addresses::source(listener);
+            at.source = listeners::address_source(listener);
             at.node_address_type = addresses::node_address_type(listener).map(spelling);
             for id in node_ids(pool) {
                 if listener.kind == ListenerType::NodePort {
@@ -69,7 +70,7 @@ pub(in crate::cluster) fn update_held(held: &mut Placement, wanted: &Placement) 
 
 /// Whether the spec gives an existing listener other addresses than the pod templates have.
 pub(super) fn is_pending(facts: &Facts, listener: &Listener) -> bool {
-    let wanted = (addresses::source(listener), listener.kind == ListenerType::NodePort);
+    let wanted = (listeners::address_source(listener), listener.kind == ListenerType::NodePort);
     let pools = broker_pools(&facts.cluster).filter(|pool| pool.replicas > 0);
     let mut applied = pools.filter_map(|pool| applied(facts, pool)?.listeners.remove(&listener.name));
     applied.any(|at| (at.source, !at.node_ports.is_empty()) != wanted)
@@ -101,7 +102,7 @@ fn broker_pods(facts: &Facts) -> impl Iterator<Item = (&Pool, i32, String, &Pod)
     })
 }
 
-/// The Kubernetes nodes whose addresses are needed, for [`super::Exposure::node_addresses`].
+/// The Kubernetes nodes whose addresses are needed, for [`crate::cluster::live::listeners::Exposure::node_addresses`].
 pub fn nodes_with_addresses(facts: &Facts) -> BTreeSet<String> {
     let is_wanted =
         facts.cluster.spec.listeners.iter().any(|listener| addresses::node_address_type(listener).is_some());
@@ -147,7 +148,7 @@ pub(in crate::cluster) fn needs_restart(
 }
 
 /// The patches that give running pods the addresses of their template, and those of their Kubernetes nodes.
-pub(super) fn pod_changes(facts: &Facts) -> Vec<ObjectChange> {
+pub(in crate::cluster) fn pod_changes(facts: &Facts) -> Vec<ObjectChange> {
     let change = |(pool, id, name, pod): (&Pool, i32, String, &Pod)| {
         let (was, template) = (of(pod).filter(|_| !pod.is_terminating())?, applied(facts, pool)?);
         let mut is = was.clone();

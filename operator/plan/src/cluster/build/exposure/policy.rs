@@ -6,10 +6,11 @@ use k8s_openapi::api::networking::v1::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 
+use crate::cluster::build::exposure;
+use crate::cluster::live::registry;
 use crate::cluster::names::{
     AGENT_PORT, CONTROLLER_PORT, HTTP_PORT, Names, REPLICATION_PORT, cluster_selector, labels,
 };
-use crate::cluster::registry;
 use crate::links::link_preference;
 use crate::object::{match_labels, metadata, string_map, strings};
 use crate::pod_spec::policy_port;
@@ -123,7 +124,7 @@ pub(in crate::cluster) fn peer(peer: &api::NetworkPolicyPeer) -> NetworkPolicyPe
 fn selector(selector: &api::LabelSelector) -> LabelSelector {
     let requirement = |it: &api::LabelRequirement| LabelSelectorRequirement {
         key: it.key.clone(),
-        operator: super::spelling(it.operator),
+        operator: exposure::spelling(it.operator),
         values: listed(it.values.clone()),
     };
     LabelSelector {

@@ -8,16 +8,12 @@ use k8s_openapi::api::networking::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use render::Address;
 
-use super::{addresses, brokers, first_of, spelling};
-use crate::cluster::names::{Names, labels};
-use crate::cluster::{Facts, Problem};
+use super::{addresses, first_of, spelling};
+use crate::cluster::names::{Names, brokers, labels};
+use crate::cluster::{Facts, Problem, ROUTE_VERSIONS};
 use crate::object::route::{BackendRef, RouteRule, RouteSpec};
 use crate::object::{Object, ObjectExt, StringMap, metadata, string_map, strings};
 use crate::{Kind, ObjectId, Reason};
-
-/// The API versions of TLSRoutes and of TCPRoutes. The first one that the API server serves is used.
-pub const ROUTE_VERSIONS: [[Kind; 2]; 2] =
-    [[Kind::TlsRoute, Kind::AlphaTlsRoute], [Kind::TcpRoute, Kind::AlphaTcpRoute]];
 
 /// Ingress has no field for TLS passthrough. These request it from ingress-nginx and the two HAProxy controllers.
 const PASSTHROUGH: [(&str, &str); 4] = [
@@ -26,10 +22,6 @@ const PASSTHROUGH: [(&str, &str); 4] = [
     ("haproxy.org/ssl-passthrough", "true"),
     ("haproxy-ingress.github.io/ssl-passthrough", "true"),
 ];
-
-pub(super) fn is_route(kind: Kind) -> bool {
-    kind == Kind::Ingress || ROUTE_VERSIONS.as_flattened().contains(&kind)
-}
 
 /// The routes and Ingresses that the spec needs.
 pub fn route_ids(facts: &Facts) -> Vec<ObjectId> {

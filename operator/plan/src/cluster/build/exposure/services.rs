@@ -3,10 +3,11 @@
 use api::{Listener, ListenerEndpoint, ListenerType, expand_placeholders};
 use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 
-use super::{LISTENER, addresses, brokers};
+use super::{LISTENER, addresses};
 use crate::cluster::Facts;
+use crate::cluster::build::exposure;
 use crate::cluster::build::services::port;
-use crate::cluster::names::{Names, broker_selector, cluster_selector, labels, pool_labels};
+use crate::cluster::names::{Names, broker_selector, brokers, cluster_selector, labels, pool_labels};
 use crate::object::{StringMap, metadata};
 
 /// The name of the bootstrap port of a shared load balancer.
@@ -112,9 +113,9 @@ fn service(
         load_balancer_class: settings.load_balancer_class,
         load_balancer_source_ranges: listed(settings.load_balancer_source_ranges),
         allocate_load_balancer_node_ports: settings.allocate_load_balancer_node_ports,
-        external_traffic_policy: settings.external_traffic_policy.map(super::spelling),
-        ip_family_policy: settings.ip_family_policy.map(super::spelling),
-        ip_families: listed(settings.ip_families.into_iter().map(super::spelling).collect()),
+        external_traffic_policy: settings.external_traffic_policy.map(exposure::spelling),
+        ip_family_policy: settings.ip_family_policy.map(exposure::spelling),
+        ip_families: listed(settings.ip_families.into_iter().map(exposure::spelling).collect()),
         ..spec
     };
     let mut metadata = metadata(name, labels);

@@ -9,36 +9,21 @@ use k8s_openapi::api::core::v1::{ObjectReference, Pod, Service};
 use k8s_openapi::api::discovery::v1::{Endpoint, EndpointConditions, EndpointPort, EndpointSlice};
 
 use super::services::{BOOTSTRAP_PORT, BROKER_PORT};
-use super::{LISTENER, brokers, placement};
-use crate::cluster::compare::ownership;
-use crate::cluster::names::{Names, labels};
-use crate::cluster::{Facts, Owner, Plan, owned, owner, pods};
+use super::{LISTENER, placement};
+use crate::cluster::Facts;
+use crate::cluster::live::pods;
+use crate::cluster::names::{Names, brokers, labels};
 use crate::object::{ObjectExt, PodExt, metadata, string_map, strings};
-use crate::{Kind, ObjectId};
 
 /// The label of the operator's EndpointSlices, and its value.
 pub const SLICE_MANAGER: (&str, &str) = ("endpointslice.kubernetes.io/managed-by", "ottla.dev");
 /// Enough for bootstrapping, and within Kubernetes' limit for one slice.
 const ENDPOINT_COUNT_MAX: usize = 100;
 
-/// Adds the writes and deletions of slices.
-pub(super) fn plan(facts: &Facts, plan: &mut Plan) {
+/// The slices of all Services of the cluster.
+pub(in crate::cluster) fn all(facts: &Facts) -> Vec<EndpointSlice> {
     let services = facts.objects_of::<Service>().filter(|(id, _)| facts.own(id).is_some());
-    let mut wanted = Vec::new();
-    for slice in services.flat_map(|(_, service)| of_service(facts, service)) {
-        let id = ObjectId::new(Kind::EndpointSlice, slice.name());
-        match facts.objects.get(&id).filter(|live| owner(facts, *live) != Owner::Us) {
-            Some(live) if owner(facts, live) == Owner::Other => {
-                plan.problems.push(ownership::name_taken(facts, &id, live))
-            }
-            Some(_) => plan.problems.push(ownership::waiting_for_deletion(facts, &id)),
-            None => plan.objects.push((id.clone(), owned(facts, slice))),
-        }
-        wanted.push(id);
-    }
-    let obsolete =
-        facts.objects_of::<EndpointSlice>().filter(|(id, _)| !wanted.contains(id) && facts.own(id).is_some());
-    plan.deletions.extend(obsolete.map(|(id, _)| id.clone()));
+    services.flat_map(|(_, service)| of_service(facts, service)).collect()
 }
 
 /// A slice for each port and IP family of a shared load balancer; none for another Service.

@@ -3,10 +3,10 @@
 use api::{IssuerRef, Listener};
 use render::ListenerFile;
 
-use super::files::Files;
-use super::secrets::{secret_id, writable};
+use super::secrets::writable;
 use super::{CertificateStep, hosts};
-use crate::cluster::compare::ownership;
+use crate::cluster::live::listeners::{Files, secret_id};
+use crate::cluster::live::{approval, ownership};
 use crate::cluster::names::labels;
 use crate::cluster::{Facts, Problem};
 use crate::object::certificate::{CertificateSpec, PrivateKey};
@@ -42,7 +42,7 @@ pub(super) fn certificates(facts: &Facts, step: &mut CertificateStep) -> Vec<Obj
             }
         }
     }
-    if crate::cluster::decide::approval::hold(facts).is_none() {
+    if approval::hold(facts).is_none() {
         step.deletions = requested_before(facts);
         step.deletions.retain(|id| !wanted.contains(id) && facts.own(id).is_some());
     }

@@ -9,50 +9,25 @@ use k8s_openapi::api::core::v1::Secret;
 use render::{ListenerFile, NodeSecurity, NodeSpec, REGISTRY_LISTENER};
 use serde_json::json;
 
-use super::secrets::{entries, secret, secret_id};
+use super::secrets::secret;
 use super::{cert_manager, hosts, stored_ca};
-use crate::ObjectId;
-use crate::Reason;
 use crate::ca::CaRole;
-use crate::cluster::decide::approval;
+use crate::cluster::live::listeners::{Files, SOURCES, entries, secret_id};
+use crate::cluster::live::{approval, pods, registry};
 use crate::cluster::names::{NODE_SPEC, Names, RENEW_CERTIFICATES};
-use crate::cluster::{Facts, Problem, pods, registry};
+use crate::cluster::{Facts, Problem};
 use crate::object::{ObjectExt, StatefulSetExt, TypedObject, string_map};
 use crate::pki::{self, CertificateInfo, CertifiedKey, Usage};
-use crate::security_names::{CA_CERTIFICATE, cert_manager_certificate, listener_files};
+use crate::security_names::{CA_CERTIFICATE, cert_manager_certificate};
+use crate::{ObjectId, Reason};
 
-/// The annotation with [`Files::sources`] as JSON.
-const SOURCES: &str = "ottla.dev/sources";
 const CERT_MANAGER: &str = "cert-manager";
-
 const VALID_DAYS: u32 = 365;
 const RENEWED_BEFORE: SignedDuration = SignedDuration::from_hours(24 * 185);
-
-/// The content of the Secret.
-#[derive(Clone, Default, PartialEq, Eq)]
-pub(in crate::cluster) struct Files {
-    texts: BTreeMap<String, String>,
-    /// Where each file that a broker reads came from, by file name.
-    sources: BTreeMap<String, String>,
-    /// The last value of [`RENEW_CERTIFICATES`] that was acted on.
-    renewal: Option<String>,
-}
 
 type Written = Vec<(ListenerFile, String)>;
 
 impl Files {
-    pub(in crate::cluster) fn id(facts: &Facts) -> ObjectId {
-        secret_id(listener_files(&facts.cluster.metadata.name))
-    }
-
-    /// What the API server has.
-    pub(in crate::cluster) fn stored(facts: &Facts) -> Self {
-        let Some(secret) = facts.own_as::<Secret>(&Self::id(facts)) else { return Self::default() };
-        let sources = secret.annotation(SOURCES).and_then(|text| serde_json::from_str(text).ok());
-        let renewal = secret.annotation(RENEW_CERTIFICATES).map(str::to_owned);
-        Self { texts: entries(secret), sources: sources.unwrap_or_default(), renewal }
-    }
-
     pub(super) fn to_secret(&self, facts: &Facts) -> Secret {
         let mut secret = secret(facts, &Self::id(facts), &self.texts);
         let sources = json!(self.sources).to_string();
@@ -60,10 +35,6 @@ impl Files {
         secret.metadata.annotations =
             Some(string_map([(SOURCES, sources.as_str())].into_iter().chain(renewal)));
         secret
-    }
-
-    pub(in crate::cluster) fn get(&self, listener: &str, file: ListenerFile) -> Option<&str> {
-        self.texts.get(&file.name(listener)).map(String::as_str)
     }
 
     pub(super) fn listeners_of_cert_manager(&self) -> impl Iterator<Item = &str> {

@@ -6,9 +6,10 @@ use std::net::IpAddr;
 use api::{Listener, ListenerType};
 use render::Address;
 
+use crate::cluster::Facts;
 use crate::cluster::build::exposure::{addresses, placement};
+use crate::cluster::live::{listeners, pods};
 use crate::cluster::names::Names;
-use crate::cluster::{Facts, pods};
 use crate::object::PodExt;
 
 /// How many addresses of Kubernetes nodes that have no pod of the cluster stay in a certificate.
@@ -31,7 +32,7 @@ pub(super) fn assigned(facts: &Facts, listener: &Listener) -> BTreeSet<String> {
     for (at, ids) in &in_use {
         hosts.extend(ids.iter().filter_map(|id| at.address(*id)).map(|address| address.host));
     }
-    if addresses::source(listener).is_some() {
+    if listeners::address_source(listener).is_some() {
         hosts.extend(advertised(facts, listener));
     }
     if in_use.iter().any(|(at, _)| at.source.is_some()) {

@@ -1,0 +1,77 @@
+//! Dynamic changes of the broker configuration.
+//!
+//! A running broker has the configuration that its pod was created with. If a desired value differs and the key is
+//! dynamic, it is set as a cluster-wide default, which overrides the file. Once every file has the value, the default is
+//! removed. The operator owns these defaults, and removes any that the spec does not have.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use api::LogLevel;
+use render::NodeSpec;
+
+use crate::cluster::live::configuration::{ignores_log_level, is_live, running_spec};
+use crate::cluster::names::{Names, node_ids};
+use crate::cluster::{BrokerConfigs, Facts};
+
+/// Suffixes of the throttle keys, which reassignments manage.
+const THROTTLES: [&str; 2] = [".replication.throttled.rate", ".log.dirs.io.max.bytes.per.second"];
+/// Once it is a default of the whole cluster, a cluster with eligible leader replicas refuses to remove it (KIP-966).
+const MIN_ISR: &str = "min.insync.replicas";
+
+/// A cluster-wide default to set or remove.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConfigChange {
+    /// The key.
+    pub key: String,
+    /// The new value; `None` removes it.
+    pub value: Option<String>,
+}
+
+impl fmt::Display for ConfigChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let value = self.value.as_deref().unwrap_or("the value that the brokers started with");
+        write!(f, "config {} becomes {value}", self.key)
+    }
+}
+
+pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ConfigChange> {
+    let Some(configs) = &facts.configs else { return Vec::new() };
+    let cluster = &facts.cluster;
+    let mut defaults: BTreeMap<String, String> = BTreeMap::new();
+    for pool in &cluster.spec.pools {
+        let wanted = NodeSpec::of_pool(cluster, pool).config;
+        for node_id in node_ids(pool) {
+            let Some(running) = running_spec(facts, &Names(cluster).pod(pool, node_id)) else { continue };
+            let differing = wanted.iter().filter(|(key, value)| running.config.get(*key) != Some(*value));
+            let live = differing.filter(|(key, value)| is_live(facts, key, Some(value)));
+            defaults.extend(live.map(|(key, value)| (key.clone(), value.clone())));
+        }
+        if let Some(live) = configs.defaults.get(MIN_ISR) {
+            // Adding brokers adds no replicas to existing topics, so the value never increases automatically.
+            let by_count = || {
+                let count = NodeSpec::of_pool(cluster, pool).default_min_isr();
+                live.parse().map_or(count, |live: u32| live.min(count)).to_string()
+            };
+            defaults.insert(MIN_ISR.to_owned(), wanted.get(MIN_ISR).cloned().unwrap_or_else(by_count));
+        }
+    }
+    defaults.extend(log_level(facts, configs));
+    let keys: BTreeSet<&String> = defaults.keys().chain(configs.defaults.keys()).collect();
+    keys.into_iter()
+        .filter(|key| defaults.get(*key) != configs.defaults.get(*key))
+        // Keep the throttles of a reassignment in progress.
+        .filter(|key| defaults.contains_key(*key) || !THROTTLES.iter().any(|end| key.ends_with(end)))
+        .filter(|key| !facts.refused_configs.contains_key(*key))
+        .map(|key| ConfigChange { key: key.clone(), value: defaults.get(key).cloned() })
+        .collect()
+}
+
+/// `spec.logLevel`, as a cluster-wide default. It is never in a pod's files: the metadata log brings it to every node,
+/// controllers included, and keeps it over restarts.
+pub(in crate::cluster) fn log_level(facts: &Facts, configs: &BrokerConfigs) -> Option<(String, String)> {
+    let level = facts.cluster.spec.log_level?;
+    // A hidden value would be set again for ever. It is corrected after the upgrade.
+    let hidden = configs.defaults.get(LogLevel::KEY).filter(|_| ignores_log_level(configs));
+    Some((LogLevel::KEY.to_owned(), hidden.map_or(level.name(), String::as_str).to_owned()))
+}

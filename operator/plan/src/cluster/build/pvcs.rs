@@ -1,0 +1,84 @@
+//! The patches of PVCs: the operator expands them, and marks whose data they hold.
+
+use api::{Pool, Quantity};
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+
+use crate::cluster::change::ObjectChange;
+use crate::cluster::live::image::{IMAGE, last_ready_image, pvcs_with_data};
+use crate::cluster::live::pods::{find, is_ready};
+use crate::cluster::live::pvcs::{capacity, is_unused, requested};
+use crate::cluster::names::{CLUSTER, CLUSTER_ID, FORMED, Names, node_ids, pool_selector};
+use crate::cluster::{Facts, Identity};
+use crate::object::{ObjectExt, Patch, StringMap};
+
+/// The patches of the PVCs. Without an identity they are only expanded.
+pub(in crate::cluster) fn changes(facts: &Facts, identity: Option<&Identity>) -> Vec<ObjectChange> {
+    let names = Names(&facts.cluster);
+    let mut changes = Vec::new();
+    // Until a pool has its StatefulSet, a PVC with a matching name is not known to be the pool's.
+    for pool in facts.cluster.spec.pools.iter().filter(|pool| facts.running(pool).is_some()) {
+        let pvcs = |node_id| names.pvcs(pool, node_id).map(move |id| (node_id, id));
+        for (node_id, id) in node_ids(pool).flat_map(pvcs) {
+            let Some(pvc) = facts.own_as::<PersistentVolumeClaim>(&id) else { continue };
+            let found = pvc.annotation(CLUSTER_ID);
+            if found.zip(identity).is_some_and(|(found, identity)| found != identity.cluster_id) {
+                continue;
+            }
+            // The data is known to be this cluster's once a broker is ready on the volume.
+            let is_pod_ready = find(facts, &names.pod(pool, node_id)).is_some_and(is_ready);
+            let is_labelled = pvc.label(CLUSTER).is_some();
+            let (mut labels, mut annotations) = (StringMap::new(), StringMap::new());
+            if let Some(identity) = identity.filter(|_| is_pod_ready) {
+                if found.is_none() {
+                    annotations.insert(CLUSTER_ID.into(), identity.cluster_id.clone());
+                }
+                if pvc.annotation(FORMED) != Some("true") {
+                    annotations.insert(FORMED.into(), "true".into());
+                }
+                // A PVC that a user has created needs the label too, or another cluster could take it over.
+                if !is_labelled {
+                    labels = pool_selector(&facts.cluster, pool);
+                }
+            }
+            // The remaining PVCs of a node that starts empty must not keep its new volume from being formatted.
+            if !is_pod_ready
+                && facts.starting_empty.contains(&node_id)
+                && pvc.annotation(FORMED) == Some("true")
+            {
+                annotations.insert(FORMED.into(), "false".into());
+            }
+            if !labels.is_empty() || !annotations.is_empty() {
+                let patch = Patch::Metadata { uid: None, labels, annotations };
+                changes.push(ObjectChange { id: id.clone(), patch });
+            }
+            // Growth cannot be undone, so an unmarked PVC waits until a broker has accepted it.
+            if let Some(size) = growth(pool, pvc).filter(|_| is_labelled || found.is_some()) {
+                changes.push(ObjectChange { id, patch: Patch::Storage(size.to_string()) });
+            }
+        }
+    }
+    changes
+}
+
+/// Whether a change expands a PVC.
+pub(in crate::cluster) fn is_growth(change: &ObjectChange) -> bool {
+    matches!(change.patch, Patch::Storage(_))
+}
+
+/// The size to expand to. A PVC that is already larger than the spec stays as it is.
+fn growth<'a>(pool: &'a Pool, pvc: &PersistentVolumeClaim) -> Option<&'a Quantity> {
+    let (requested, wanted) = (requested(pvc)?.bytes(), pool.storage.size.bytes());
+    // Kubernetes allows lowering the request of an expansion that has not happened, if it stays above the capacity.
+    let is_lowered = pool.storage.auto_expand.is_none()
+        && requested > wanted
+        && capacity(pvc).is_some_and(|capacity| capacity.bytes() < wanted);
+    // It expands only a bound PVC.
+    ((requested < wanted || is_lowered) && !is_unused(pvc)).then_some(&pool.storage.size)
+}
+
+/// The patches that record the image on the PVCs.
+pub(in crate::cluster) fn image_marks(facts: &Facts) -> Vec<ObjectChange> {
+    let Some(image) = last_ready_image(facts) else { return Vec::new() };
+    let outdated = pvcs_with_data(facts).filter(|pvc| pvc.object.annotation(IMAGE) != Some(image.as_str()));
+    outdated.map(|pvc| ObjectChange { id: pvc.id.clone(), patch: Patch::annotate(IMAGE, &image) }).collect()
+}

@@ -1,0 +1,143 @@
+//! The registry's Service, NetworkPolicy, PodDisruptionBudget and Deployment.
+
+pub(in crate::cluster) mod pod;
+
+use api::{ClusterState, KafkaCluster, SchemaRegistry};
+use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment};
+use k8s_openapi::api::core::v1::{Service, ServiceSpec};
+use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicySpec};
+use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+
+use super::exposure::policy;
+use super::{extra_metadata, services};
+use crate::cluster::Facts;
+use crate::cluster::change::ObjectChange;
+use crate::cluster::live::listeners::Files;
+use crate::cluster::live::registry::{Security, active_pods, awaited, id, selector};
+use crate::cluster::names::{Names, labels};
+use crate::cluster::own_pods::registry::{self, HTTP_PORT};
+use crate::object::{Object, ObjectExt, Patch, match_labels, metadata, strings};
+use crate::pod_spec::policy_port;
+use crate::{Kind, ObjectId};
+
+/// The metadata of all four. With the cluster's label they are watched, and taken over after a restore.
+fn meta(cluster: &KafkaCluster) -> ObjectMeta {
+    let mut labels = labels(cluster);
+    labels.insert("app.kubernetes.io/name".into(), registry::PROGRAM.into());
+    metadata(Names(cluster).registry(), labels)
+}
+
+pub(super) fn service(cluster: &KafkaCluster) -> Object {
+    let spec = ServiceSpec {
+        type_: Some("ClusterIP".into()),
+        selector: Some(selector(cluster)),
+        // A service mesh would take a name that starts with `http` for plaintext.
+        ports: Some(vec![services::named_port(registry::API_PORT_NAME, SchemaRegistry::PORT)]),
+        ..Default::default()
+    };
+    let mut service = Object::from(Service { metadata: meta(cluster), spec: Some(spec), status: None });
+    extra_metadata::apply(cluster, std::slice::from_mut(&mut service));
+    service
+}
+
+/// Opens the API to the clients that some listener admits, and the metrics port as the nodes' are opened. `None` if the
+/// cluster's policy is switched off.
+pub(super) fn network_policy(cluster: &KafkaCluster) -> Option<NetworkPolicy> {
+    let settings = cluster.spec.network_policy.as_ref();
+    if settings.is_some_and(|settings| settings.enabled == Some(false)) {
+        return None;
+    }
+    let of_listeners: Option<Vec<_>> =
+        cluster.spec.listeners.iter().map(|listener| listener.network_policy_peers.clone()).collect();
+    let metrics_peers = settings.and_then(|settings| settings.metrics_peers.clone());
+    let rules = [(SchemaRegistry::PORT, of_listeners.map(|all| all.concat())), (HTTP_PORT, metrics_peers)];
+    // A rule with an empty list of peers would admit all.
+    let rules = rules.into_iter().filter(|(_, peers)| peers.as_ref().is_none_or(|peers| !peers.is_empty()));
+    let rules = rules.map(|(port, peers)| NetworkPolicyIngressRule {
+        from: peers.map(|peers| peers.iter().map(policy::peer).collect()),
+        ports: Some(vec![policy_port(port)]),
+    });
+    let spec = NetworkPolicySpec {
+        pod_selector: Some(match_labels(selector(cluster))),
+        policy_types: Some(strings(["Ingress"])),
+        ingress: Some(rules.collect()),
+        egress: None,
+    };
+    Some(NetworkPolicy { metadata: meta(cluster), spec: Some(spec) })
+}
+
+/// Lets one pod be evicted at a time. The pods have no state, so an unready one never blocks a drain.
+pub(super) fn budget(cluster: &KafkaCluster) -> PodDisruptionBudget {
+    let spec = PodDisruptionBudgetSpec {
+        max_unavailable: Some(IntOrString::Int(1)),
+        min_available: None,
+        unhealthy_pod_eviction_policy: Some("AlwaysAllow".into()),
+        selector: Some(match_labels(selector(cluster))),
+    };
+    PodDisruptionBudget { metadata: meta(cluster), spec: Some(spec), status: None }
+}
+
+pub(super) fn deployment(facts: &Facts, registry: &SchemaRegistry) -> Deployment {
+    let cluster = &facts.cluster;
+    // Pods with other security settings stop whether or not the new ones become ready. A quota may not admit an additional
+    // pod, so only a single replica relies on one.
+    let is_security_changed =
+        active_pods(facts).any(|(_, pod)| Security::of(pod) != Security::desired(cluster));
+    let max_unavailable = match (is_security_changed, registry.replicas) {
+        (true, _) => IntOrString::String("100%".into()),
+        (false, 1) => IntOrString::Int(0),
+        (false, _) => IntOrString::Int(1),
+    };
+    let rolling_update = RollingUpdateDeployment {
+        max_unavailable: Some(max_unavailable),
+        max_surge: Some(IntOrString::Int(1)),
+    };
+    let spec = DeploymentSpec {
+        replicas: Some(if cluster.spec.state == ClusterState::Stopped {
+            0
+        } else {
+            registry.replicas.into()
+        }),
+        selector: match_labels(selector(cluster)),
+        revision_history_limit: Some(1),
+        strategy: Some(DeploymentStrategy {
+            type_: Some("RollingUpdate".into()),
+            rolling_update: Some(rolling_update),
+        }),
+        template: pod::template(facts, registry),
+        ..Default::default()
+    };
+    Deployment { metadata: meta(cluster), spec: Some(spec), status: None }
+}
+
+/// The registry's objects, as far as they can be built.
+pub(super) fn desired(facts: &Facts) -> Vec<Object> {
+    let cluster = &facts.cluster;
+    let Some(registry) = cluster.spec.enabled_registry() else { return Vec::new() };
+    let mut all = vec![service(cluster)];
+    all.extend(network_policy(cluster).map(Object::from));
+    all.push(budget(cluster).into());
+    // Another owner's Service would get the passwords of the registry's users.
+    if facts.own(&id(cluster, Kind::Service)).is_some() && awaited(facts).is_none() {
+        all.push(deployment(facts, registry).into());
+    }
+    all
+}
+
+/// On the registry's pods: the versions of the Secrets that they mount.
+const FILES_VERSION: &str = "ottla.dev/registry-files";
+
+/// Annotates the pods whose Secrets have changed, so that the kubelet updates their files at once. A rotation of the node
+/// certificates waits only for the nodes.
+pub(super) fn refreshes(facts: &Facts) -> Vec<ObjectChange> {
+    let secrets = [ObjectId::new(Kind::Secret, Names(&facts.cluster).certificates()), Files::id(facts)];
+    let versions: Vec<&str> =
+        secrets.iter().filter_map(|id| Some(facts.own(id)?.resource_version())).collect();
+    let version = versions.join(",");
+    let stale = active_pods(facts).filter(|(_, pod)| pod.annotation(FILES_VERSION) != Some(version.as_str()));
+    stale
+        .map(|(id, _)| ObjectChange { id: id.clone(), patch: Patch::annotate(FILES_VERSION, &version) })
+        .collect()
+}

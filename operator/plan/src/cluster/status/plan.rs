@@ -1,0 +1,87 @@
+//! `status.plan`: the effects of a change on a running cluster.
+
+use api::{PlanStatus, RestartStatus};
+
+use super::Progress;
+use crate::cluster::build::Held;
+use crate::cluster::change::ObjectChange;
+use crate::cluster::compare::Plan;
+use crate::cluster::decide::features;
+use crate::cluster::live::approval::hash;
+use crate::cluster::{Facts, RestartReason};
+use crate::object::Patch;
+
+/// The plan for `status.plan`; `None` if there is nothing to do.
+pub(in crate::cluster) fn plan_status(facts: &Facts, plan: &Plan, progress: &Progress) -> Option<PlanStatus> {
+    let restarts = plan.restarts.iter().map(|restart| RestartStatus {
+        pod: restart.pod.clone(),
+        reasons: restart.reasons.iter().map(ToString::to_string).collect(),
+    });
+    let restarts: Vec<RestartStatus> = restarts.collect();
+    let features = features::changes(facts).into_iter().map(|change| change.to_string());
+    let without_restart: Vec<String> = plan.held.iter().flat_map(without_restart).chain(features).collect();
+    let moves = progress.moves.clone();
+    if restarts.is_empty() && without_restart.is_empty() && moves.is_none() {
+        return None;
+    }
+    let unavailable = if restarts.is_empty() { Vec::new() } else { progress.unavailable.clone() };
+    Some(PlanStatus {
+        hash: hash(facts),
+        restarts,
+        without_restart,
+        moves,
+        unavailable,
+        clients: client_impact(facts, plan, progress),
+    })
+}
+
+/// The effects on clients, apart from unavailable partitions.
+fn client_impact(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String> {
+    let brokers = || plan.restarts.iter().filter(|restart| restart.is_broker);
+    let all = [
+        (brokers().next().is_some(), "see leaders move before each restart, and resume after a brief pause"),
+        (
+            brokers().any(|restart| restart.reasons.contains(&RestartReason::Listeners)),
+            "need another address if their listener is changed or removed: see status.listeners",
+        ),
+        (
+            brokers().any(|restart| restart.reasons.contains(&RestartReason::ListenerSecurity)),
+            "need new security settings if those of their listener change: see status.listeners",
+        ),
+        (
+            facts.cluster.spec.authorization.as_ref().is_some_and(|authorization| authorization.enforce)
+                && brokers().any(|restart| restart.reasons.contains(&RestartReason::Authorization)),
+            "are denied every request that no ACL allows, unless they are super users",
+        ),
+        (
+            progress.moves.as_ref().is_some_and(|moves| moves.partitions > 0),
+            "share disk and network bandwidth with the reassignment, and follow partitions to other brokers",
+        ),
+        (
+            plan.held.as_ref().is_some_and(|held| !held.addresses.is_empty()),
+            "reconnect to the new addresses, and may need another bootstrap address: see status.listeners",
+        ),
+        (plan.held.as_ref().is_some_and(|held| held.stops), "can neither read nor write"),
+    ];
+    all.into_iter().filter(|(applies, _)| *applies).map(|(_, effect)| effect.to_owned()).collect()
+}
+
+fn without_restart(held: &Held) -> impl Iterator<Item = String> {
+    let leaving = held
+        .leaving
+        .iter()
+        .map(|id| format!("node {id} is removed once it has no replicas and is not a voter"));
+    let stops = held.stops.then(|| "all pods are deleted; the PVCs are kept".to_owned());
+    held.configs
+        .iter()
+        .map(ToString::to_string)
+        .chain(held.volumes.iter().filter_map(volume))
+        .chain(held.certificates.iter().chain(&held.addresses).cloned())
+        .chain(leaving)
+        .chain(stops)
+}
+
+fn volume(change: &ObjectChange) -> Option<String> {
+    let Patch::Storage(size) = &change.patch else { return None };
+    Some(format!("{} grows to {size}", change.id))
+}
