@@ -1,6 +1,8 @@
 //! The coordinators of this broker, which keep their state in the partitions of internal topics that it leads.
 
+mod brokers;
 mod groups;
+mod lag;
 mod markers;
 mod producer_ids;
 mod runtime;
@@ -14,9 +16,11 @@ use env::Env;
 
 use crate::raft::ControllerChannel;
 use crate::replicas::{LeadershipListener, Partition, ReplicaManager};
+use lag::LagReader;
 use producer_ids::ProducerIds;
 
 pub(crate) use groups::{Caller, Groups, ImageTopics, OFFSETS_TOPIC, TopicFilter};
+pub use lag::GroupPositions;
 pub(crate) use markers::write_markers;
 pub(crate) use transactions::{TRANSACTIONS_TOPIC, TransactionPartitions, Transactions};
 pub(crate) use verification::{Admission, TransactionalWrite};
@@ -24,6 +28,7 @@ pub(crate) use verification::{Admission, TransactionalWrite};
 /// All coordinators. They load and unload as the leadership of their partitions changes.
 pub(crate) struct Coordinators<E: Env> {
     pub(crate) groups: Groups<E>,
+    pub(crate) lag: LagReader<E>,
     pub(crate) producer_ids: Arc<ProducerIds<E>>,
     pub(crate) transactions: Transactions<E>,
 }
@@ -33,6 +38,7 @@ impl<E: Env> Coordinators<E> {
         let producer_ids = Arc::new(ProducerIds::new(&replicas.node, controller));
         Self {
             groups: Groups::new(replicas),
+            lag: LagReader::new(replicas),
             transactions: Transactions::new(replicas, &producer_ids),
             producer_ids,
         }

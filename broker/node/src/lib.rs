@@ -30,6 +30,7 @@ pub use config::{
     ListenerSecurity, Loggers, MemoryConfig, NodeConfig, PeerDomain, QuotaWindows,
     REQUEST_MEMORY_BYTES_DEFAULT, SecurityConfig, SecurityProtocol,
 };
+pub use coordinators::GroupPositions;
 pub use lifecycle::{ClusterView, LogDirView, Node, NodeView, PartitionView, RecordFailure, StartError};
 pub use metrics::{
     ApiMetrics, Counter, Durations, Gauge, Metrics, Phase, RequestTimes, Traffic, TrafficCounters,

@@ -9,7 +9,10 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use model::{NodeId, TopicPartition};
-use node::{Counter, MemoryPoolView, Metrics, NodeConfig, NodeView, PartitionView, Traffic, TrafficCounts};
+use node::{
+    Counter, GroupPositions, MemoryPoolView, Metrics, NodeConfig, NodeView, PartitionView, Traffic,
+    TrafficCounts,
+};
 use wire::ApiKey;
 
 use ::process::metrics::Text;
@@ -61,6 +64,8 @@ impl Limits {
 pub struct Sources<'a> {
     /// A snapshot of the node's state.
     pub view: &'a NodeView,
+    /// The groups that it coordinates.
+    pub positions: &'a GroupPositions,
     /// The node's counters and gauges.
     pub metrics: &'a Metrics,
     /// The node's limits.
@@ -73,7 +78,7 @@ pub struct Sources<'a> {
 
 /// All series of a running node and of its process.
 pub fn render(sources: &Sources<'_>) -> String {
-    let Sources { view, metrics, limits, workers, recent } = *sources;
+    let Sources { view, positions, metrics, limits, workers, recent } = *sources;
     let mut text = Text::default();
     broker_topics(&mut text, view, metrics);
     replica_manager(&mut text, view, metrics);
@@ -86,7 +91,7 @@ pub fn render(sources: &Sources<'_>) -> String {
     groups(&mut text, view);
     transactions(&mut text, view);
     exporter(&mut text, view);
-    consumer_lag(&mut text, view);
+    consumer_lag(&mut text, view, positions);
     raft(&mut text, view);
     limits_and_usage(&mut text, view, metrics, limits);
     process_series(&mut text, BrokerState::Running);
@@ -444,10 +449,10 @@ fn exporter(text: &mut Text, view: &NodeView) {
     }
 }
 
-/// kafka-exporter's series about groups. Lag is reported only for partitions that this node leads.
-fn consumer_lag(text: &mut Text, view: &NodeView) {
+/// kafka-exporter's series about groups.
+fn consumer_lag(text: &mut Text, view: &NodeView, positions: &GroupPositions) {
     let mut family = text.gauge("kafka_consumergroup_members", "Members of a group.");
-    for group in &view.group_offsets {
+    for group in &positions.groups {
         family.sample(&[("consumergroup", &group.group_id)], group.member_count);
     }
     let high_watermarks: BTreeMap<(&str, i32), i64> = view
@@ -457,10 +462,11 @@ fn consumer_lag(text: &mut Text, view: &NodeView) {
         .map(|view| {
             ((view.topic_partition.topic.as_str(), view.topic_partition.partition.0), view.high_watermark.0)
         })
+        .chain(positions.remote_ends.iter().map(|((topic, partition), end)| ((&**topic, *partition), *end)))
         .collect();
     let mut family =
         text.gauge("kafka_consumergroup_current_offset", "A group's committed offset for a partition.");
-    for group in &view.group_offsets {
+    for group in &positions.groups {
         for (topic, partition, offset) in &group.offsets {
             family.sample(
                 &[("consumergroup", &group.group_id), ("topic", topic), ("partition", partition)],
@@ -472,10 +478,14 @@ fn consumer_lag(text: &mut Text, view: &NodeView) {
         "kafka_consumergroup_lag",
         "A group's lag on a partition: the high watermark minus the committed offset.",
     );
+    let mut unknown_count = 0_usize;
     let mut sums: BTreeMap<(&str, &str), i64> = BTreeMap::new();
-    for group in &view.group_offsets {
+    for group in &positions.groups {
         for (topic, partition, offset) in &group.offsets {
-            let Some(end) = high_watermarks.get(&(&**topic, *partition)) else { continue };
+            let Some(end) = high_watermarks.get(&(&**topic, *partition)) else {
+                unknown_count += 1;
+                continue;
+            };
             let lag = (end - offset).max(0);
             *sums.entry((&group.group_id, topic)).or_default() += lag;
             family.sample(
@@ -484,13 +494,16 @@ fn consumer_lag(text: &mut Text, view: &NodeView) {
             );
         }
     }
-    let mut family = text.gauge(
-        "kafka_consumergroup_lag_sum",
-        "A group's lag, summed over a topic's partitions that this node leads.",
-    );
+    let mut family =
+        text.gauge("kafka_consumergroup_lag_sum", "A group's lag, summed over a topic's partitions.");
     for ((group, topic), lag) in sums {
         family.sample(&[("consumergroup", &group), ("topic", &topic)], lag);
     }
+    text.gauge(
+        "ottla_consumergroup_lag_unknown_partitions",
+        "Committed offsets that the lag series lack, because no leader has reported the partition's end.",
+    )
+    .sample(&[], unknown_count);
 }
 
 /// MBeans `raft-metrics`, `broker-metadata-metrics` and `MetadataLoader`.

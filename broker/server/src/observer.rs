@@ -49,9 +49,16 @@ impl<E: Env> Observer<E> {
 
 impl<E: Env> Observed for Observer<E> {
     fn metrics(&self) -> String {
+        let positions = match &*self.state.read() {
+            State::Running(node) => Some(node.group_positions()),
+            State::Starting | State::Stopping(_) => None,
+        };
+        // Outside the lock, which a worker may be waiting for.
+        let positions = positions.and_then(|positions| positions.blocking_recv().ok()).unwrap_or_default();
         match &*self.state.read() {
             State::Running(node) => metrics::render(&Sources {
                 view: &node.view(),
+                positions: &positions,
                 metrics: node.metrics(),
                 limits: &self.limits,
                 workers: self.idle.load(),

@@ -131,6 +131,8 @@ fn healthy(lab: &Lab) -> Result<()> {
     produce(&shop)?;
     // The lag is complete although the group's coordinator leads only some of the partitions.
     prometheus.wait(r#"ottla:consumergroup_lag:sum{kafka_cluster="main", consumergroup="billing"} == 30"#)?;
+    prometheus
+        .wait(r#"sum(kafka_consumergroup_lag{kafka_cluster="main", consumergroup="billing"}) == 30"#)?;
     let dashboards = dashboards::read(lab)?;
     wait_for_none("data for every dashboard query and alert", || {
         // A mean request time needs recent requests.

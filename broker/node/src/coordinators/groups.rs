@@ -10,8 +10,8 @@ use bytes::Bytes;
 use controller::config::NodeConfigs;
 use coordinator::{
     ClusterMetadata, ConsumerGroupSettings, Decision, GroupCoordinator, GroupCoordinatorConfig, GroupCounts,
-    GroupOffsetsView, GroupRecord, GroupRequest, GroupResponse, Job, LogRecord, Now, PendingReplies,
-    RecordPosition, Reply, RequestContext, RequestToken, TopicInfo, TopicLookup, error_of_append,
+    GroupRecord, GroupRequest, GroupResponse, Job, LogRecord, Now, PendingReplies, RecordPosition, Reply,
+    RequestContext, RequestToken, TopicInfo, TopicLookup, error_of_append,
 };
 use env::Env;
 use image::{MetadataImage, TopicsImage};
@@ -147,13 +147,6 @@ impl<E: Env> Groups<E> {
             sum.offsets += counts.offsets;
         });
         sum
-    }
-
-    /// The committed offsets, for metrics.
-    pub(crate) fn offsets(&self) -> Vec<GroupOffsetsView> {
-        let mut views = Vec::new();
-        self.runtime.for_each_idle(|coordinator| views.extend(coordinator.offsets_view()));
-        views
     }
 
     /// Deletes the offsets of deleted topics, with a task for each partition because one may be stalled.

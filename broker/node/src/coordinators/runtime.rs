@@ -218,6 +218,19 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         }
     }
 
+    /// Visits the shards that are loaded, and waits for busy ones until `deadline`; for metrics.
+    pub(super) async fn for_each_until(&self, deadline: model::Instant, mut visit: impl FnMut(&S)) {
+        let env = &self.node.env;
+        for shard in self.shards() {
+            if let Some(locked) =
+                env::timeout(env, deadline.saturating_since(env.now()), shard.state.lock()).await
+            {
+                locked.iter().for_each(&mut visit);
+            }
+            records::pause().await;
+        }
+    }
+
     /// Appends a decision's records and applies it.
     async fn apply(
         &self,

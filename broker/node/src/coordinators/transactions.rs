@@ -1,7 +1,6 @@
 //! The transaction coordinator on the shared runtime: one state machine for each partition of `__transaction_state`.
 
 mod batcher;
-mod brokers;
 mod completion;
 mod registration;
 mod state_machine;

@@ -8,9 +8,10 @@ use controller::config::ConfigValue;
 use env::{Disk, Env};
 use image::{MetadataImage, MetadataVersion};
 use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition, Uuid};
+use tokio::sync::oneshot;
 
 use super::Node;
-use crate::coordinators::Groups;
+use crate::coordinators::{GroupPositions, Groups};
 use crate::metrics::{Metrics, TrafficCounts};
 use crate::network::MemoryPoolView;
 use crate::raft::QuorumState;
@@ -112,8 +113,6 @@ pub struct NodeView {
     pub session_lock_wait_count: u64,
     /// Groups by state.
     pub groups: coordinator::GroupCounts,
-    /// Groups with members or committed offsets.
-    pub group_offsets: Vec<coordinator::GroupOffsetsView>,
     /// The transactional ids that this node coordinates.
     pub transactions: transactions::TransactionCounts,
     /// How long ago the oldest of their open transactions began; 0 without one.
@@ -169,6 +168,18 @@ impl<E: Env> Node<E> {
     /// The node's counters and gauges.
     pub fn metrics(&self) -> &Metrics {
         &self.context.metrics
+    }
+
+    /// Starts to read the positions of the groups that this node coordinates. The channel closes without a value on a
+    /// node that is not a broker, or that stops.
+    pub fn group_positions(&self) -> oneshot::Receiver<GroupPositions> {
+        let (sender, receiver) = oneshot::channel();
+        if let Some(coordinators) = self.broker.as_ref().map(|broker| Arc::clone(&broker.coordinators)) {
+            self.context.spawn("group-positions", async move {
+                drop(sender.send(coordinators.lag.read(&coordinators.groups).await));
+            });
+        }
+        receiver
     }
 
     /// Takes a snapshot of the node's state.
@@ -267,7 +278,6 @@ impl<E: Env> Node<E> {
                 .as_ref()
                 .map_or(0, |broker| broker.replicas.fetch_sessions.lock_wait_count()),
             groups: groups.map(Groups::counts).unwrap_or_default(),
-            group_offsets: groups.map(Groups::offsets).unwrap_or_default(),
             metadata_version: image.features.metadata_version(),
             quorum_state: self.raft.quorum_state(self.context.config.node_id),
             quorum: self.raft.describe(),

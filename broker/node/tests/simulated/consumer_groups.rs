@@ -160,7 +160,7 @@ fn a_group_is_loaded_from_a_compacted_log() {
         // The metrics see the group, whose member lasts for the group's own session timeout.
         for (seconds, member_count) in [(50, 1), (10, 0)] {
             world.sleep(Duration::from_secs(seconds)).await;
-            let view = node.view().group_offsets.remove(0);
+            let view = node.group_positions().await.unwrap().groups.remove(0);
             assert_eq!((view.member_count, view.offsets), (member_count, vec![(TOPIC.into(), 0, 20)]));
         }
     });

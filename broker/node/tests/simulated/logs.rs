@@ -303,7 +303,7 @@ fn logs_that_cannot_be_opened_on_a_full_disk_are_kept() {
             world.sleep(Duration::from_secs(61)).await;
             let mut unopened_count = 0;
             for index in 0..PARTITION_COUNT {
-                let refused = produce_to(&client, index).await == ErrorCode::UnknownTopicOrPartition;
+                let refused = produce_to(&client, index).await == ErrorCode::NotLeaderOrFollower;
                 unopened_count += usize::from(refused);
             }
             assert!(unopened_count > 0, "there was enough space for every log");

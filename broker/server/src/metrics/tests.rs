@@ -6,7 +6,8 @@ use std::sync::Arc;
 use coordinator::{GroupCounts, GroupOffsetsView};
 use model::{LeaderEpoch, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition, Uuid};
 use node::{
-    MemoryPoolView, Metrics, NodeView, PartitionView, QuorumRole, QuorumState, Traffic, TrafficCounters,
+    GroupPositions, MemoryPoolView, Metrics, NodeView, PartitionView, QuorumRole, QuorumState, Traffic,
+    TrafficCounters,
 };
 use quorum::{QuorumDescription, ReplicaDescription, ReplicaKey};
 use wire::ApiKey;
@@ -94,6 +95,22 @@ fn partition(topic: &str, index: i32, high_watermark: i64) -> PartitionView {
     }
 }
 
+fn positions() -> GroupPositions {
+    GroupPositions {
+        groups: vec![GroupOffsetsView {
+            group_id: "bill\"ing\\\n".into(),
+            member_count: 2,
+            offsets: vec![
+                (Arc::from("orders"), 0, 60),
+                (Arc::from("orders"), 1, 51),
+                (Arc::from("orders"), 2, 1),
+                (Arc::from("deleted"), 0, 9),
+            ],
+        }],
+        remote_ends: [((Arc::from("orders"), 2), 8)].into(),
+    }
+}
+
 fn view() -> NodeView {
     let replica = ReplicaDescription {
         key: ReplicaKey { id: NodeId(1), directory_id: Uuid::ZERO },
@@ -141,16 +158,6 @@ fn view() -> NodeView {
         transactions: transactions::TransactionCounts { ids: 3, open: 1, oldest_start: None },
         oldest_transaction_age_ms: 1500,
         groups: GroupCounts { total: 2, stable: 1, empty: 1, offsets: 3, ..GroupCounts::default() },
-        group_offsets: vec![GroupOffsetsView {
-            group_id: "bill\"ing\\\n".into(),
-            member_count: 2,
-            offsets: vec![
-                (Arc::from("orders"), 0, 60),
-                (Arc::from("orders"), 1, 51),
-                (Arc::from("orders"), 2, 1),
-                (Arc::from("deleted"), 0, 9),
-            ],
-        }],
         metadata_version: Some(image::MetadataVersion(29)),
         quorum_state: QuorumState {
             role: QuorumRole::Leader,
@@ -180,7 +187,14 @@ fn page(view: &NodeView, metrics: &Metrics) -> Page {
     };
     let workers =
         WorkerLoad { thread_count: 2, busy: std::time::Duration::from_millis(1500), idle: Some(0.75) };
-    parse(&render(&Sources { view, metrics, limits: &limits, workers, recent: &RecentTimes::default() }))
+    parse(&render(&Sources {
+        positions: &positions(),
+        view,
+        metrics,
+        limits: &limits,
+        workers,
+        recent: &RecentTimes::default(),
+    }))
 }
 
 #[test]
@@ -258,8 +272,10 @@ fn offsets_and_lag() {
         |partition| format!("kafka_consumergroup_lag{{{group},topic=\"orders\",partition=\"{partition}\"}}");
     page.check(&lag(0), 40.0);
     page.check(&lag(1), 0.0);
-    page.check(&format!("kafka_consumergroup_lag_sum{{{group},topic=\"orders\"}}"), 40.0);
-    assert_eq!(page.count("kafka_consumergroup_lag"), 2, "none for followed or deleted partitions");
+    page.check(&format!("kafka_consumergroup_lag_sum{{{group},topic=\"orders\"}}"), 47.0);
+    page.check(&lag(2), 7.0);
+    page.check("ottla_consumergroup_lag_unknown_partitions", 1.0);
+    assert_eq!(page.count("kafka_consumergroup_lag"), 3, "none for a partition without a leader");
     assert_eq!(page.count("kafka_consumergroup_current_offset"), 4);
 }
 

@@ -14,8 +14,8 @@ use model::NodeId;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use super::brokers::BrokerConnections;
 use crate::context::NodeContext;
+use crate::coordinators::brokers::BrokerConnections;
 use crate::raft::MetadataCache;
 
 /// Requests in flight to one broker, besides the slow ones.

@@ -97,3 +97,26 @@ fn a_commit_for_a_recreated_topic_is_kept() {
         assert_eq!(fetched[&partition].offset, Offset(7));
     });
 }
+
+#[test]
+fn a_coordinator_knows_the_ends_of_the_partitions_that_others_lead() {
+    let (world, hosts) = new_world(1, 120);
+    world.block_on(async {
+        let (nodes, client) = start_all_into(&world, &hosts).await;
+        create(&client, TOPIC, 1).await;
+        write(&client, TOPIC, 0..60).await;
+        let start =
+            |index| (TopicPartition::new(TOPIC, PartitionIndex(index)), OffsetCommit::from(Offset(0)));
+        client.commit_offsets("group", &(0..PARTITION_COUNT).map(start).collect()).await;
+        let mut lags = Vec::new();
+        for index in 0..NODES.len() {
+            let positions = nodes.lock().unwrap()[index].group_positions();
+            let positions = positions.await.unwrap();
+            let view = nodes.lock().unwrap()[index].view();
+            let led = view.partitions.iter().filter(|it| it.topic_partition.topic == TOPIC);
+            let ends = led.map(|it| it.high_watermark.0).chain(positions.remote_ends.into_values());
+            lags.extend(positions.groups.first().map(|_| ends.sum::<i64>()));
+        }
+        assert_eq!(lags, [60]);
+    });
+}
