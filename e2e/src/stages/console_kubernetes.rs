@@ -18,7 +18,7 @@ const CLUSTER: &str = "kafkacluster/main";
 const SCENARIOS: &[Scenario] = &[
     INSTALL,
     scenario("the deployed console needs a login, and is read-only", deployed),
-    scenario("with writes and one watched namespace, it leaves owned topics alone", writable),
+    scenario("with writes and a deleted watched namespace, it leaves owned topics alone", writable),
     scenario("it shows a plan and the progress of its rolling restart", rolling_restart),
     scenario("ottla console reaches internal listeners and the registry through kubectl", through_kubectl),
     scenario("without the resources, it changes no topic of the operator's cluster", without_resources),
@@ -96,8 +96,12 @@ fn deployed(lab: &Lab) -> Result<()> {
 
 fn writable(lab: &Lab) -> Result<()> {
     let values = "--set=console.enabled=true,console.allowWrites=true,console.allowAnonymous=true";
-    lab.install(&[values, &format!("--set=watchNamespaces={{{NAMESPACE}}}")])?;
+    lab.kubectl(&["create", "namespace", "gone"])?;
+    lab.install(&[values, &format!("--set=watchNamespaces={{gone,{NAMESPACE}}}")])?;
+    lab.kubectl(&["delete", "namespace", "gone"])?;
     let browser = Browser::at_pod(lab)?;
+    let site = browser.call("main", "clusters", None)?;
+    ensure!(site["unlistedNamespaces"]["gone"].is_string(), "the deleted namespace is not named: {site}");
     ensure!(browser.call("open", "topics", None)?["count"] == 0, "open is not shown");
     browser.log_in("admin")?;
     browser.expect("produce?topic=orders", Some(record()), "/offset", "0")?;

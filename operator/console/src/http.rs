@@ -77,10 +77,14 @@ async fn route(console: &Console, request: Request<Incoming>) -> Result<Response
     }
     let targets = console.targets().await?;
     if name == "clusters" {
+        let unlisted = console.unlisted().await;
         let clusters: Vec<_> = targets.iter().map(|target| describe(console, target, headers)).collect();
-        return Ok(reply(
-            &json!({"version": env!("CARGO_PKG_VERSION"), "writes": console.allows_writes, "clusters": clusters}),
-        ));
+        return Ok(reply(&json!({
+            "version": env!("CARGO_PKG_VERSION"),
+            "writes": console.allows_writes,
+            "clusters": clusters,
+            "unlistedNamespaces": unlisted,
+        })));
     }
     let query: BTreeMap<String, String> =
         form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).into_owned().collect();

@@ -30,7 +30,7 @@ use error::{Kind, Result};
 use guard::Hosts;
 use logins::Logins;
 use resources::Resources;
-pub use resources::{ApiServer, Manifest, ObjectKind, POD_SELECTOR, Source};
+pub use resources::{ApiServer, Manifest, ObjectKind, POD_SELECTOR, Source, Unlisted};
 use target::Target;
 
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
@@ -129,10 +129,18 @@ impl Console {
         }
     }
 
+    /// The namespaces whose clusters may be missing or out of date.
+    async fn unlisted(&self) -> Unlisted {
+        match &self.resources {
+            Some(resources) => resources.clusters().await.unlisted,
+            None => Unlisted::new(),
+        }
+    }
+
     /// The clusters, in the order in which they are offered.
     async fn targets(&self) -> Result<Vec<Target>> {
         let Some(resources) = &self.resources else { return Ok(self.given.iter().cloned().collect()) };
-        let listed = resources.clusters().await;
+        let listed = resources.clusters().await.objects;
         let clusters = listed.as_ref().as_ref().map_err(|error| {
             Kind::Unavailable.error(format!("The console {error}. Check its access to Kubernetes."))
         })?;

@@ -3,10 +3,11 @@
 mod api_server;
 mod owners;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use admin::objects::Listed;
+use admin::objects::{Listed, items, text};
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use tokio::sync::Mutex;
@@ -52,6 +53,19 @@ impl ObjectKind {
         Duration::from_secs(if matches!(self, Self::Topic | Self::User) { 30 } else { 2 })
     }
 
+    /// Whether a cluster may have objects of this kind in a namespace.
+    fn may_be_in(self, namespace: &str, cluster: &Value) -> bool {
+        let fields: &[&str] = match self {
+            Self::Topic => &["topicNamespaces", "userNamespaces"],
+            Self::User => &["userNamespaces"],
+            Self::Link => &["mirrorNamespaces"],
+            Self::Cluster | Self::Pod => &[],
+        };
+        let mut grants = fields.iter().flat_map(|field| items(&cluster["spec"][field]));
+        cluster["metadata"]["namespace"] == namespace
+            || grants.any(|grant| grant == "*" || grant == namespace || grant["namespace"] == namespace)
+    }
+
     /// Keeps only what the console reads of an object.
     fn trim(self, object: &Value) -> Value {
         let pick = |from: &Value, keys: &[&str]| {
@@ -63,7 +77,10 @@ impl ObjectKind {
             pick(&object["metadata"], &["namespace", "name", "generation", "deletionTimestamp"]);
         let (spec, status) = (&object["spec"], &object["status"]);
         let (spec, status) = match self {
-            Self::Cluster => (pick(spec, &["listeners"]), status.clone()),
+            Self::Cluster => (
+                pick(spec, &["listeners", "topicNamespaces", "userNamespaces", "mirrorNamespaces"]),
+                status.clone(),
+            ),
             Self::Topic => {
                 (pick(spec, &["cluster", "clusterNamespace", "topicName"]), pick(status, &["topicId"]))
             }
@@ -80,14 +97,17 @@ impl ObjectKind {
     }
 }
 
+/// The namespaces that a list lacks, each with its error.
+pub type Unlisted = BTreeMap<String, String>;
+
 /// Where the objects come from.
 pub trait Source: Send + Sync {
-    /// Calls `visit` with each object of a kind.
+    /// Calls `visit` with each object of a kind. Fails if no namespace can be listed.
     fn list<'a>(
         &'a self,
         kind: ObjectKind,
         visit: &'a mut (dyn FnMut(&Value) + Send),
-    ) -> BoxFuture<'a, Result<(), String>>;
+    ) -> BoxFuture<'a, Result<Unlisted, String>>;
 
     /// Whether an operator acts on them. Otherwise they are those of a manifest.
     fn is_kubernetes(&self) -> bool {
@@ -103,9 +123,9 @@ impl Source for Manifest {
         &'a self,
         kind: ObjectKind,
         visit: &'a mut (dyn FnMut(&Value) + Send),
-    ) -> BoxFuture<'a, Result<(), String>> {
+    ) -> BoxFuture<'a, Result<Unlisted, String>> {
         admin::objects::items(&self.0[kind.plural()]).iter().for_each(visit);
-        Box::pin(std::future::ready(Ok(())))
+        Box::pin(std::future::ready(Ok(Unlisted::new())))
     }
 
     fn is_kubernetes(&self) -> bool {
@@ -113,15 +133,20 @@ impl Source for Manifest {
     }
 }
 
-/// A list, and when it was read.
-type TimedList = (Instant, Arc<Listed>);
+/// The objects of one kind.
+#[derive(Clone)]
+pub(crate) struct List {
+    pub objects: Arc<Listed>,
+    pub unlisted: Unlisted,
+    read_at: Instant,
+}
 
 /// A source, and its last list of each kind.
 pub(crate) struct Resources {
     source: Box<dyn Source>,
-    lists: [Mutex<Option<TimedList>>; 5],
+    lists: [Mutex<Option<List>>; 5],
     /// The last list of clusters that could be read.
-    clusters: parking_lot::Mutex<Option<Arc<Listed>>>,
+    clusters: parking_lot::Mutex<Option<List>>,
 }
 
 impl Resources {
@@ -134,41 +159,83 @@ impl Resources {
     }
 
     /// The clusters. While Kubernetes is slow or down, they are the last known ones, so that Kafka can still be seen.
-    pub async fn clusters(&self) -> Arc<Listed> {
+    pub async fn clusters(&self) -> List {
         let known = self.clusters.lock().clone();
         let is_listing = self.lists[ObjectKind::Cluster as usize].try_lock().is_err();
         if let Some(known) = known.clone().filter(|_| is_listing) {
             return known;
         }
-        let listed = self.list(ObjectKind::Cluster).await;
-        if listed.is_ok() {
-            *self.clusters.lock() = Some(Arc::clone(&listed));
+        let mut list = self.list_within(ObjectKind::Cluster, ObjectKind::Cluster.age_max()).await;
+        let Ok(listed) = &*list.objects else { return known.unwrap_or(list) };
+        if let Some(known) = known.filter(|_| !list.unlisted.is_empty()) {
+            let is_unlisted =
+                |cluster: &&Value| list.unlisted.contains_key(text(&cluster["metadata"]["namespace"]));
+            let current = listed.iter().filter(|cluster| !is_unlisted(cluster));
+            let all = current.chain(known.objects.iter().flatten().filter(is_unlisted));
+            list.objects = Arc::new(Ok(all.cloned().collect()));
         }
-        known.filter(|_| listed.is_err()).unwrap_or(listed)
+        self.clusters.lock().insert(list).clone()
     }
 
-    /// A recent list.
-    pub async fn list(&self, kind: ObjectKind) -> Arc<Listed> {
-        self.list_within(kind, kind.age_max()).await
+    /// A recent list that has all objects of a cluster.
+    pub async fn list(&self, kind: ObjectKind, cluster: &Value) -> Arc<Listed> {
+        self.list_for(kind, cluster, kind.age_max()).await
     }
 
-    async fn list_within(&self, kind: ObjectKind, age_max: Duration) -> Arc<Listed> {
+    async fn list_for(&self, kind: ObjectKind, cluster: &Value, age_max: Duration) -> Arc<Listed> {
+        let List { objects, unlisted, .. } = self.list_within(kind, age_max).await;
+        match unlisted.iter().find(|(namespace, _)| kind.may_be_in(namespace, cluster)) {
+            Some((namespace, error)) => {
+                Arc::new(Err(format!("cannot list {} in namespace {namespace}: {error}", kind.plural())))
+            }
+            None => objects,
+        }
+    }
+
+    async fn list_within(&self, kind: ObjectKind, age_max: Duration) -> List {
         let mut last = self.lists[kind as usize].lock().await;
         let age_max =
-            |list: &Listed| if list.is_ok() || age_max.is_zero() { age_max } else { RETRY_INTERVAL };
-        if let Some((_, list)) = last.as_ref().filter(|(time, list)| time.elapsed() < age_max(list)) {
-            return Arc::clone(list);
+            |list: &List| if list.objects.is_ok() || age_max.is_zero() { age_max } else { RETRY_INTERVAL };
+        if let Some(list) = last.as_ref().filter(|list| list.read_at.elapsed() < age_max(list)) {
+            return list.clone();
         }
         let mut objects = Vec::new();
         let listed = self.source.list(kind, &mut |object| objects.push(kind.trim(object))).await;
-        let listed = listed.map(|()| objects).map_err(|error| {
-            tracing::warn!(
-                kind = kind.plural(),
-                error,
-                "failed to list resources; retrying when a page needs them"
-            );
-            format!("cannot list {}: {error}", kind.plural())
+        let (kind, unlisted) = (kind.plural(), listed.clone().unwrap_or_default());
+        for (namespace, error) in &unlisted {
+            if last.as_ref().is_none_or(|last| !last.unlisted.contains_key(namespace)) {
+                tracing::warn!(
+                    kind,
+                    namespace,
+                    error,
+                    "failed to list resources; showing the other namespaces"
+                );
+            }
+        }
+        let objects = listed.map(|_| objects).map_err(|error| {
+            tracing::warn!(kind, error, "failed to list resources; retrying when a page needs them");
+            format!("cannot list {kind}: {error}")
         });
-        Arc::clone(&last.insert((Instant::now(), Arc::new(listed))).1)
+        last.insert(List { objects: Arc::new(objects), unlisted, read_at: Instant::now() }).clone()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_namespace_that_cannot_be_listed_matters_only_to_clusters_that_it_may_use() {
+        let kinds = [ObjectKind::Topic, ObjectKind::User, ObjectKind::Link, ObjectKind::Pod];
+        for (own, spec, expected) in [
+            ("gone", json!({}), [true; 4]),
+            ("shop", json!({"topicNamespaces": ["other"]}), [false; 4]),
+            ("shop", json!({"topicNamespaces": ["*"]}), [true, false, false, false]),
+            ("shop", json!({"userNamespaces": [{"namespace": "gone"}]}), [true, true, false, false]),
+            ("shop", json!({"mirrorNamespaces": [{"namespace": "gone"}]}), [false, false, true, false]),
+        ] {
+            let cluster = ObjectKind::Cluster.trim(&json!({"metadata": {"namespace": own}, "spec": spec}));
+            assert_eq!(kinds.map(|kind| kind.may_be_in("gone", &cluster)), expected, "{cluster}");
+        }
     }
 }

@@ -3,7 +3,7 @@
 import { fill, h } from "./lib/dom.js";
 import { field, select } from "./lib/forms.js";
 import { View, address, asFailure, pause } from "./lib/view.js";
-import { badge, code, empty, failure } from "./lib/widgets.js";
+import { badge, code, empty, failure, notice } from "./lib/widgets.js";
 import { accessPage } from "./pages/access.js";
 import { brokersPage } from "./pages/brokers.js";
 import { changesPage } from "./pages/changes.js";
@@ -16,7 +16,7 @@ import { topicsPage } from "./pages/topics.js";
 
 /** @import { Content } from "./lib/dom.js" */
 /** @typedef {{key: string, methods: string[], user: string | null}} Cluster */
-/** @typedef {{version: string, writes: boolean, clusters: Cluster[]}} Site */
+/** @typedef {{version: string, writes: boolean, clusters: Cluster[], unlistedNamespaces: Record<string, string>}} Site */
 
 /** @type {[string, string, (view: View) => Content][]} */
 const PAGES = [
@@ -105,6 +105,16 @@ function content(view, known) {
 }
 
 /**
+ * @param {Site} known
+ * @returns {Content}
+ */
+function unlisted({ unlistedNamespaces }) {
+  return Object.entries(unlistedNamespaces).map(([name, error]) =>
+    notice("warning", `The clusters of namespace ${name} cannot be listed. If it was deleted, remove it from `, code("watchNamespaces"), `. ${error}`),
+  );
+}
+
+/**
  * Shows the view that the address names.
  * @param {Site} [known] Without it, the clusters and logins are read first.
  * @returns {Promise<void>}
@@ -128,7 +138,7 @@ async function open(known) {
   }
   view.writes = known.writes;
   main.replaceChildren();
-  fill(main, content(view, known));
+  fill(main, unlisted(known), content(view, known));
   scrollTo(0, 0);
   const first = main.querySelector("[autofocus]");
   if (first instanceof HTMLElement) first.focus();

@@ -161,12 +161,12 @@ impl Source for ThroughKubectl {
         &'a self,
         kind: ObjectKind,
         visit: &'a mut (dyn FnMut(&Value) + Send),
-    ) -> Pin<Box<dyn Future<Output = Result<(), String>> + Send + 'a>> {
+    ) -> Pin<Box<dyn Future<Output = Result<console::Unlisted, String>> + Send + 'a>> {
         Box::pin(async move {
             items(&self.objects(kind).await.map_err(|failure| failure.message)?["items"])
                 .iter()
                 .for_each(visit);
-            Ok(())
+            Ok(console::Unlisted::new())
         })
     }
 }

@@ -25,7 +25,7 @@ pub async fn summary(call: &Call<'_>) -> Result<Option<Value>> {
     }
     let objects = Objects {
         clusters: Vec::new(),
-        pods: resources.list(ObjectKind::Pod).await.as_ref().clone(),
+        pods: resources.list(ObjectKind::Pod, cluster).await.as_ref().clone(),
         topics: Ok(Vec::new()),
         users: Ok(Vec::new()),
         links: Ok(Vec::new()),

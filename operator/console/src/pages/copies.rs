@@ -41,7 +41,7 @@ pub async fn read(call: &Call<'_>, snapshot: &Snapshot, is_for_change: bool) -> 
 async fn unmarked(call: &Call<'_>, snapshot: &Snapshot) -> Copies {
     let (mut copies, mut prefixes) = (Copies::default(), BTreeMap::new());
     if let Some((resources, cluster)) = call.resources() {
-        let listed = resources.list(ObjectKind::Link).await;
+        let listed = resources.list(ObjectKind::Link, cluster).await;
         copies.failure = listed.as_ref().as_ref().err().cloned();
         let is_copying = |link: &&Value| {
             let spec = &link["spec"];

@@ -63,7 +63,7 @@ fn report(call: &Call<'_>, link: &Link) -> Value {
 /// The resources by their links' ids, and why they are missing.
 async fn declared(call: &Call<'_>) -> (BTreeMap<String, Value>, Option<String>) {
     let Some((resources, cluster)) = call.resources() else { return Default::default() };
-    let listed = resources.list(ObjectKind::Link).await;
+    let listed = resources.list(ObjectKind::Link, cluster).await;
     let describe = |link: &Value| {
         let (metadata, spec, status) = (&link["metadata"], &link["spec"], &link["status"]);
         let is_side = |side: &str| names_cluster(link, &spec[side], cluster);

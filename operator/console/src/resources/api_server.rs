@@ -1,6 +1,7 @@
 //! Lists objects from inside a pod, with its service account.
 
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use admin::objects::{items, text};
 use credentials::{Endpoint, TlsSettings};
@@ -8,17 +9,19 @@ use env::machine::{ClientAuth, TlsPolicy};
 use futures::future::BoxFuture;
 use serde_json::Value;
 
-use super::{ObjectKind, POD_SELECTOR, Source};
+use super::{ObjectKind, POD_SELECTOR, Source, Unlisted};
 
 const ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
+/// A later failure is a timeout, which would take as long for each other namespace.
+const REFUSAL_TIME_MAX: Duration = Duration::from_millis(4900);
 const PAGE_OBJECTS_MAX: usize = 250;
 const PAGE_BYTES_MAX: usize = 32 << 20;
 
 /// The API server of the Kubernetes cluster that the console runs in.
 pub struct ApiServer {
     url: String,
-    /// `namespaces/NAME/` for each namespace, or one empty prefix for all.
-    scopes: Vec<String>,
+    /// Empty for all.
+    namespaces: Vec<String>,
 }
 
 impl ApiServer {
@@ -32,9 +35,24 @@ impl ApiServer {
             .zip(variable("KUBERNETES_SERVICE_PORT"))
             .ok_or("this process is not in a pod with a service account token")?;
         let host = if host.contains(':') { format!("[{host}]") } else { host };
-        let mut scopes: Vec<String> = namespaces.iter().map(|name| format!("namespaces/{name}/")).collect();
-        scopes.resize(scopes.len().max(1), String::new());
-        Ok(Self { url: format!("https://{host}:{port}"), scopes })
+        Ok(Self { url: format!("https://{host}:{port}"), namespaces: namespaces.to_vec() })
+    }
+
+    /// `scope` is `namespaces/NAME/`, or empty for all.
+    async fn pages(
+        &self,
+        scope: &str,
+        kind: ObjectKind,
+        visit: &mut (dyn FnMut(&Value) + Send),
+    ) -> Result<(), String> {
+        let mut page = Value::Null;
+        loop {
+            page = self.page(scope, kind, text(&page["metadata"]["continue"])).await?;
+            items(&page["items"]).iter().for_each(&mut *visit);
+            if text(&page["metadata"]["continue"]).is_empty() {
+                return Ok(());
+            }
+        }
     }
 
     async fn page(&self, scope: &str, kind: ObjectKind, next: &str) -> Result<Value, String> {
@@ -60,19 +78,23 @@ impl Source for ApiServer {
         &'a self,
         kind: ObjectKind,
         visit: &'a mut (dyn FnMut(&Value) + Send),
-    ) -> BoxFuture<'a, Result<(), String>> {
+    ) -> BoxFuture<'a, Result<Unlisted, String>> {
         Box::pin(async move {
-            for scope in &self.scopes {
-                let mut page = Value::Null;
-                loop {
-                    page = self.page(scope, kind, text(&page["metadata"]["continue"])).await?;
-                    items(&page["items"]).iter().for_each(&mut *visit);
-                    if text(&page["metadata"]["continue"]).is_empty() {
-                        break;
-                    }
-                }
+            let mut unlisted = Unlisted::new();
+            if self.namespaces.is_empty() {
+                self.pages("", kind, visit).await?;
             }
-            Ok(())
+            for namespace in &self.namespaces {
+                let began = Instant::now();
+                let Err(error) = self.pages(&format!("namespaces/{namespace}/"), kind, visit).await else {
+                    continue;
+                };
+                if began.elapsed() > REFUSAL_TIME_MAX || unlisted.len() + 1 == self.namespaces.len() {
+                    return Err(error);
+                }
+                unlisted.insert(namespace.clone(), error);
+            }
+            Ok(unlisted)
         })
     }
 }

@@ -32,7 +32,8 @@ impl Resources {
     /// The `KafkaTopic`s of a cluster. Before a change they are listed again.
     pub async fn topic_owners(&self, cluster: &Value, is_for_change: bool) -> Owners {
         let kind = ObjectKind::Topic;
-        let list = self.list_within(kind, if is_for_change { Duration::ZERO } else { kind.age_max() }).await;
+        let list =
+            self.list_for(kind, cluster, if is_for_change { Duration::ZERO } else { kind.age_max() }).await;
         Ok(owners("KafkaTopic", list.as_deref()?, cluster, |topic| {
             topic["spec"]["topicName"].as_str().or(topic["metadata"]["name"].as_str())
         }))
@@ -40,7 +41,7 @@ impl Resources {
 
     /// The `KafkaUser`s of a cluster, by their principals without `User:`.
     pub async fn user_owners(&self, cluster: &Value) -> Owners {
-        let list = self.list(ObjectKind::User).await;
+        let list = self.list(ObjectKind::User, cluster).await;
         Ok(owners("KafkaUser", list.as_deref()?, cluster, |user| user["status"]["username"].as_str()))
     }
 }
