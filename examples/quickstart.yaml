@@ -33,5 +33,5 @@ metadata:
 spec:
   cluster: quickstart                 # name of the KafkaCluster above
   partitions: 3                       # can be increased later, but not decreased
-  config:                             # Kafka topic configs; quote boolean values
+  config:                             # Kafka topic configs
     retention.ms: 604800000           # retain records for 7 days

@@ -43,6 +43,18 @@ replicas: 1
 # Name of the leader election Lease. By default the first operator in a namespace uses ottla-operator, and
 # any other uses <its Deployment>-leader.
 leaseName: ""
+# Each time must be shorter than the one before it. Raise the first two if a write to the API server can take
+# half of the deadline.
+lease:
+  # A standby takes over after this time without a renewal.
+  durationSeconds: 15
+  # A leader exits after this time without a renewal.
+  renewDeadlineSeconds: 10
+  renewIntervalSeconds: 5
+
+# A topic is deleted this long after its KafkaTopic, and kept if its cluster is deleted or another KafkaTopic
+# declares it meanwhile.
+topicDeletionDelaySeconds: 15
 
 timeouts:
   # A request to the API server fails after this time.

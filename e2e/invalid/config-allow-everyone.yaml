@@ -1,4 +1,4 @@
-# refused: spec.config[allow.everyone.if.no.acl.found]: this key is set by Ottla
+# stalled: spec.config[allow.everyone.if.no.acl.found]: this key is set by Ottla
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

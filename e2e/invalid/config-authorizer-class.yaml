@@ -1,4 +1,4 @@
-# refused: spec.config[authorizer.class.name]: this key is set by Ottla: use spec.authorization
+# stalled: spec.config[authorizer.class.name]: this key is set by Ottla: use spec.authorization
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

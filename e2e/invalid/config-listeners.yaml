@@ -1,4 +1,4 @@
-# refused: spec.config[advertised.listeners]: this key is set by Ottla: use spec.listeners
+# stalled: spec.config[advertised.listeners]: this key is set by Ottla: use spec.listeners
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

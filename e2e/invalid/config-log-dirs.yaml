@@ -1,4 +1,4 @@
-# refused: spec.config[log.dirs]: this key is set by Ottla: use spec.pools[].storage
+# stalled: spec.config[log.dirs]: this key is set by Ottla: use spec.pools[].storage
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

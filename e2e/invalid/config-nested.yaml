@@ -1,9 +1,9 @@
-# refused: spec.config.auto.create.topics.enable: put booleans, decimals and comma-separated lists in quotes
+# refused: spec.config.retention: must have at most 0
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}
 spec:
-  config: {auto.create.topics.enable: false}
+  config: {retention: {ms: 1}}
   pools:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:

@@ -1,4 +1,4 @@
-# refused: spec.config[node.id]: this key is set by Ottla: use spec.pools[].firstNodeId
+# stalled: spec.config[node.id]: this key is set by Ottla: use spec.pools[].firstNodeId
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

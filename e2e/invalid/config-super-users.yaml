@@ -1,4 +1,4 @@
-# refused: spec.config[super.users]: this key is set by Ottla: use spec.authorization.superUsers
+# stalled: spec.config[super.users]: this key is set by Ottla: use spec.authorization.superUsers
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

@@ -8,7 +8,10 @@ spec:
   listeners:
   - {name: internal, port: 9092, type: internal}
   config:
-    auto.create.topics.enable: "false"
+    auto.create.topics.enable: false
+    delete.topic.enable: "true"
+    log.cleaner.min.cleanable.ratio: 0.5
+    log.cleanup.policy: [compact, delete]
     log.flush.interval.messages: 9223372036854775807
     log.retention.bytes: -1
     log.retention.ms: 6.048e+08

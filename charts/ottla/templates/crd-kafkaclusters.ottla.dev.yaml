@@ -180,21 +180,10 @@ spec:
                 type: object
               config:
                 additionalProperties:
-                  anyOf:
-                  - enum:
-                    - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
-                  - maxItems: 0
-                    maxProperties: 0
-                    multipleOf: 1
-                    not:
-                      enum:
-                      - true
-                      - false
                   maxLength: 4096
-                  x-kubernetes-int-or-string: true
-                description: |-
-                  Broker configuration, as keys of `server.properties`. A value is an integer or a string: put
-                  booleans, decimals and lists in quotes (`"true"`, `"0.5"`, `"a,b"`).
+                  maxProperties: 0
+                  x-kubernetes-preserve-unknown-fields: true
+                description: Broker configuration, as keys of `server.properties`. A value is a string, a number, a boolean or a list.
                 maxProperties: 200
                 type: object
               deletionPolicy:
@@ -1251,6 +1240,15 @@ spec:
                   If true, the operator makes no changes to the running cluster, except to renew certificates.
                   `status.plan` lists the pending changes.
                 type: boolean
+              podDisruptionBudget:
+                description: Settings of the PodDisruptionBudgets of the nodes and the schema registry.
+                properties:
+                  enabled:
+                    description: |-
+                      Whether the operator creates them. If false, it deletes those that it has created, and a drain can evict
+                      several brokers at once unless you provide a budget. Defaults to true.
+                    type: boolean
+                type: object
               pools:
                 description: |-
                   Node pools: groups of nodes with the same roles, storage and resources. At least one pool must have
@@ -1430,6 +1428,13 @@ spec:
                           - message: not a quantity of bytes, such as 10Gi, 500M or 1073741824
                             reason: FieldValueForbidden
                             rule: matches(string(self), '^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
+                        volumeAttributesClassName:
+                          description: |-
+                            Name of the VolumeAttributesClass of the PVCs, which sets parameters such as IOPS. A change restarts no
+                            pod. If it is removed, existing PVCs keep their class. Needs Kubernetes 1.34, or its feature gate.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
                         volumes:
                           description: |-
                             Number of PVCs per node (JBOD). Each is a separate log directory, and the node's partitions are
@@ -1876,10 +1881,6 @@ spec:
               message: 'no listener is of type internal: add one, for clients inside the Kubernetes cluster'
               reason: FieldValueForbidden
               rule: self.listeners.exists(listener, listener.type == 'internal')
-            - fieldPath: .config
-              message: 'per-listener settings (listener.name.…) are not supported in this version of Ottla: remove them'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || self.config.all(key, !key.startsWith(''listener.name.''))'
             - fieldPath: .image
               message: 'invalid image reference: use a form such as registry.example.com/ottla:0.1.0'
               reason: FieldValueForbidden
@@ -1896,122 +1897,10 @@ spec:
               message: 'a pool reuses the node IDs of an existing pool, whose volumes hold data: give it another firstNodeId, or restore the old pool name'
               reason: FieldValueForbidden
               rule: self.pools.all(pool, oldSelf.pools.all(old, old.name == pool.name || pool.firstNodeId >= old.firstNodeId + old.replicas || old.firstNodeId >= pool.firstNodeId + pool.replicas))
-            - fieldPath: .config
-              message: 'ssl.* and sasl.* keys would override the secured listeners: remove them, and use tls, certificate and authentication in spec.listeners'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !self.listeners.exists(listener, listener.tls || has(listener.authentication)) || self.config.all(key, !(key.startsWith(''ssl.'') || key.startsWith(''sasl.'') || key.startsWith(''ottla.ssl.'') || key.startsWith(''ottla.sasl.'')) || key in [''ssl.cipher.suites'', ''ssl.enabled.protocols'', ''sasl.server.max.receive.size'', ''sasl.oauthbearer.clock.skew.seconds'', ''sasl.oauthbearer.jwks.endpoint.refresh.ms'', ''sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'', ''sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms''])'
             - fieldPath: .schemaRegistry
               message: 'the cluster has authentication or authorization, so the schema registry requires logins, but no internal listener checks passwords or tokens: add one to spec.listeners, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}'
               reason: FieldValueForbidden
               rule: '!has(self.schemaRegistry) || !self.schemaRegistry.enabled || !(has(self.authorization) || self.listeners.exists(listener, has(listener.authentication))) || self.listeners.exists(listener, listener.type == ''internal'' && has(listener.authentication) && listener.authentication.type != ''tls'')'
-            - fieldPath: .config['process.roles']
-              message: 'this key is set by Ottla: use spec.pools[].roles'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''process.roles'' in self.config)'
-            - fieldPath: .config['node.id']
-              message: 'this key is set by Ottla: use spec.pools[].firstNodeId'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''node.id'' in self.config)'
-            - fieldPath: .config['broker.id']
-              message: 'this key is set by Ottla: use spec.pools[].firstNodeId'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''broker.id'' in self.config)'
-            - fieldPath: .config['listeners']
-              message: 'this key is set by Ottla: use spec.listeners'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''listeners'' in self.config)'
-            - fieldPath: .config['advertised.listeners']
-              message: 'this key is set by Ottla: use spec.listeners'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''advertised.listeners'' in self.config)'
-            - fieldPath: .config['listener.security.protocol.map']
-              message: 'this key is set by Ottla: use spec.listeners'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''listener.security.protocol.map'' in self.config)'
-            - fieldPath: .config['inter.broker.listener.name']
-              message: 'this key is set by Ottla: remove it'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''inter.broker.listener.name'' in self.config)'
-            - fieldPath: .config['security.inter.broker.protocol']
-              message: 'this key is set by Ottla: remove it'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''security.inter.broker.protocol'' in self.config)'
-            - fieldPath: .config['early.start.listeners']
-              message: 'this key is set by Ottla: remove it'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''early.start.listeners'' in self.config)'
-            - fieldPath: .config['controller.listener.names']
-              message: 'this key is set by Ottla: remove it'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''controller.listener.names'' in self.config)'
-            - fieldPath: .config['controller.quorum.voters']
-              message: 'this key is set by Ottla: remove it'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''controller.quorum.voters'' in self.config)'
-            - fieldPath: .config['controller.quorum.bootstrap.servers']
-              message: 'this key is set by Ottla: remove it'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''controller.quorum.bootstrap.servers'' in self.config)'
-            - fieldPath: .config['controller.quorum.auto.join.enable']
-              message: 'this key is set by Ottla: use spec.pools[].replicas'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''controller.quorum.auto.join.enable'' in self.config)'
-            - fieldPath: .config['log.dirs']
-              message: 'this key is set by Ottla: use spec.pools[].storage'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''log.dirs'' in self.config)'
-            - fieldPath: .config['log.dir']
-              message: 'this key is set by Ottla: use spec.pools[].storage'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''log.dir'' in self.config)'
-            - fieldPath: .config['metadata.log.dir']
-              message: 'this key is set by Ottla: use spec.pools[].storage'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''metadata.log.dir'' in self.config)'
-            - fieldPath: .config['cordoned.log.dirs']
-              message: 'this key is set by Ottla: use spec.pools[].replicas'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''cordoned.log.dirs'' in self.config)'
-            - fieldPath: .config['broker.rack']
-              message: 'this key is set by Ottla: use spec.rack'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''broker.rack'' in self.config)'
-            - fieldPath: .config['ottla.http.listener']
-              message: 'this key is set by Ottla: remove it'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''ottla.http.listener'' in self.config)'
-            - fieldPath: .config['ottla.log.level']
-              message: 'this key is set by Ottla: use spec.logLevel'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''ottla.log.level'' in self.config)'
-            - fieldPath: .config['ottla.peer.domain']
-              message: 'this key is set by Ottla: remove it'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''ottla.peer.domain'' in self.config)'
-            - fieldPath: .config['ottla.advertised.listeners.reload']
-              message: 'this key is set by Ottla: remove it'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''ottla.advertised.listeners.reload'' in self.config)'
-            - fieldPath: .config['ottla.authorizer.enforce']
-              message: 'this key is set by Ottla: use spec.authorization.enforce'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''ottla.authorizer.enforce'' in self.config)'
-            - fieldPath: .config['ottla.internal.listeners']
-              message: 'this key is set by Ottla: remove it'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''ottla.internal.listeners'' in self.config)'
-            - fieldPath: .config['super.users']
-              message: 'this key is set by Ottla: use spec.authorization.superUsers'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''super.users'' in self.config) || !has(self.authorization)'
-            - fieldPath: .config['allow.everyone.if.no.acl.found']
-              message: 'this key is set by Ottla: use spec.authorization.enforce'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''allow.everyone.if.no.acl.found'' in self.config) || !has(self.authorization)'
-            - fieldPath: .config['authorizer.class.name']
-              message: 'this key is set by Ottla: use spec.authorization'
-              reason: FieldValueForbidden
-              rule: '!has(self.config) || !(''authorizer.class.name'' in self.config) || (!has(self.authorization) && self.config[''authorizer.class.name''] == '''')'
           status:
             default: {}
             description: Observed state of a `KafkaCluster`.
@@ -2197,6 +2086,9 @@ spec:
               plan:
                 description: Pending changes to the running cluster.
                 properties:
+                  approved:
+                    description: Whether the plan was approved and has begun. It then finishes even if the approval annotation is removed.
+                    type: boolean
                   clients:
                     description: Other effects of the plan on clients.
                     items:
@@ -2333,6 +2225,9 @@ spec:
                   plan:
                     description: Changes that the proposed spec would make to the running cluster. Absent if there are none.
                     properties:
+                      approved:
+                        description: Whether the plan was approved and has begun. It then finishes even if the approval annotation is removed.
+                        type: boolean
                       clients:
                         description: Other effects of the plan on clients.
                         items:

@@ -54,6 +54,19 @@ spec:
         {{- with .Values.leaseName }}
         - {name: OTTLA_LEASE_NAME, value: {{ . | quote }}}
         {{- end }}
+        {{- /* With --reuse-values, the values of an older chart lack these. */}}
+        {{- $duration := (.Values.lease).durationSeconds | default 15 | int }}
+        {{- $deadline := (.Values.lease).renewDeadlineSeconds | default 10 | int }}
+        {{- $interval := (.Values.lease).renewIntervalSeconds | default 5 | int }}
+        {{- if or (ge $interval $deadline) (ge $deadline $duration) }}
+        {{- fail (printf "lease.renewIntervalSeconds (%d) must be less than lease.renewDeadlineSeconds (%d), and that less than lease.durationSeconds (%d)" $interval $deadline $duration) }}
+        {{- end }}
+        - {name: OTTLA_LEASE_DURATION_SECONDS, value: {{ $duration | quote }}}
+        - {name: OTTLA_LEASE_RENEW_DEADLINE_SECONDS, value: {{ $deadline | quote }}}
+        - {name: OTTLA_LEASE_RENEW_INTERVAL_SECONDS, value: {{ $interval | quote }}}
+        {{- if not (kindIs "invalid" .Values.topicDeletionDelaySeconds) }}
+        - {name: OTTLA_TOPIC_DELETION_DELAY_SECONDS, value: {{ .Values.topicDeletionDelaySeconds | quote }}}
+        {{- end }}
         {{- with (.Values.timeouts).requestSeconds }}
         - {name: OTTLA_REQUEST_TIMEOUT_SECONDS, value: {{ . | quote }}}
         {{- end }}

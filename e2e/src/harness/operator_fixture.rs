@@ -286,7 +286,7 @@ impl Fixture {
             command.args(["--namespaces", NAMESPACE]);
         }
         command.args(["--lease-namespace", NAMESPACE, "--image", self.image]);
-        command.arg("--upgrade-clusters");
+        command.args(["--upgrade-clusters", "--topic-deletion-delay-seconds=2"]);
         command.args(["--name", name, "--log-format", "text", "--http", &address.to_string()]);
         let process = Process::spawn(name, &mut command, &self.log())?;
         Ok(Operator { process, http })

@@ -273,9 +273,13 @@ impl Api<'_> {
         })
     }
 
-    /// The file's first line names the field and the expected message.
+    /// The file's first line names the field and the expected message, or says that the operator rejects it instead.
     fn rejects(&self, file: &Path) -> Result<()> {
         let text = std::fs::read_to_string(file)?;
+        if text.starts_with("# stalled: ") {
+            let arguments = ["--dry-run=server", "-f", &file.to_string_lossy()];
+            return self.0.apply_without_warning(&arguments).map(drop);
+        }
         let expected = text.lines().next().and_then(|line| line.strip_prefix("# refused: "));
         let (field, words) =
             expected.and_then(|line| line.split_once(": ")).context("no '# refused: FIELD: WORDS'")?;

@@ -1,12 +1,16 @@
-//! The stage `gitops`: repeated applies, the chart as a subchart and installed twice, the example fleet, and an operator
-//! whose requests hang.
+//! The stage `gitops`: repeated applies, the chart as a subchart and installed twice, the example fleet, Flux's
+//! pruning and drift correction, and a platform that is slow or has policies.
 //!
 //! `OTTLA_RECORD=DIR` writes the resources whose health is checked to that directory, for `e2e/health`.
 
 mod chart;
+mod flux;
 mod leadership;
+mod platform;
 mod resources;
 mod stuck;
+
+use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
@@ -15,7 +19,8 @@ use super::scenarios::lab::{LIMIT, Lab, text};
 use super::scenarios::runner::{self, INSTALL, scenario};
 use crate::harness::context::Context;
 use crate::harness::process;
-use crate::harness::tally::Tally;
+use crate::harness::programs::BUILD_LIMIT;
+use crate::harness::tally::{Checks, Tally};
 
 pub fn run(context: &Context) -> Result<Tally> {
     runner::run(
@@ -31,6 +36,19 @@ pub fn run(context: &Context) -> Result<Tally> {
                 .isolated("partitions"),
             scenario("the operator reads no Secret that it does not need", resources::secrets)
                 .isolated("secrets"),
+            scenario("records survive a rename, and the pruning of their cluster", flux::pruning)
+                .isolated("pruning"),
+            scenario("a restart finishes after Flux has removed its request", flux::restart)
+                .isolated("restart"),
+            scenario("a failover that Flux reverts stalls the link", flux::failover).isolated("failover"),
+            scenario("the operator leads although writes of its Lease are slow", platform::slow_leases)
+                .isolated("slow"),
+            scenario("the platform has its own PodDisruptionBudgets", platform::budgets).isolated("budgets"),
+            scenario(
+                "a VolumeAttributesClass is stored, or reported as dropped",
+                platform::volume_attributes,
+            )
+            .isolated("attributes"),
             scenario("the API server accepts the example fleet", chart::fleet).isolated("fleet"),
             scenario("the chart is a conditional subchart with aliases", chart::subchart).isolated("parent"),
             scenario("the roles view and edit include Ottla's resources", chart::roles).isolated("roles"),
@@ -43,6 +61,15 @@ pub fn run(context: &Context) -> Result<Tally> {
             scenario("the rendered chart is applied twice", chart::applied_twice).isolated("rendered"),
         ],
     )
+}
+
+/// The stage `gitops-lint`.
+pub fn lint(context: &Context) -> Result<Tally> {
+    let mut vet = Command::new("go");
+    vet.current_dir(context.root().join("e2e/gitops")).args(["vet", "."]);
+    let mut checks = Checks::new();
+    checks.check("go vet", process::run("go", &mut vet, BUILD_LIMIT)?.success("go vet").map(drop));
+    Ok(checks.tally())
 }
 
 /// Writes a manifest to a file, and returns its path.

@@ -1,4 +1,4 @@
-# The operator, and one application for each environment of ../fleet. Replace the repository and the image.
+# The operator, and one application for each environment of ../fleet. Replace the repository, the image and its tag.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:
@@ -13,7 +13,9 @@ spec:
     helm:
       releaseName: ottla
       valuesObject:
-        image: {repository: registry.example.com/ottla}
+        image:
+          repository: registry.example.com/ottla
+          tag: 0.3.0-3f9a1c0b7e52     # replace it with the tag that you pushed (docs/start/kubernetes.md)
   destination: {server: https://kubernetes.default.svc, namespace: ottla}
   syncPolicy:
     automated: {selfHeal: true}       # no pruning: a pruned CRD takes all its resources with it

@@ -1,4 +1,4 @@
-# The operator, and one Kustomization for each environment of ../fleet. Replace the repository and the image.
+# The operator, and one Kustomization for each environment of ../fleet. Replace the repository, the image and its tag.
 # Flux reads the conditions of Ottla's resources itself, so `wait: true` needs no custom health check.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: GitRepository
@@ -21,7 +21,9 @@ spec:
       chart: charts/ottla
       sourceRef: {kind: GitRepository, name: ottla}
   values:
-    image: {repository: registry.example.com/ottla}
+    image:
+      repository: registry.example.com/ottla
+      tag: 0.3.0-3f9a1c0b7e52     # replace it with the tag that you pushed (docs/start/kubernetes.md)
 ---
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization

@@ -1,8 +1,7 @@
 //! The values of `spec.config`.
 //!
 //! The API server evaluates CEL rules only on maps whose values have a type, and its only type for more than one kind
-//! of scalar is int-or-string. A `KafkaCluster` has rules on its config keys, so it accepts integers and strings and
-//! rejects the rest with advice on quoting. A `KafkaTopic` has no such rules, and accepts every form.
+//! of scalar is int-or-string. Configs accept every form, so the operator checks their keys.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -92,12 +91,16 @@ impl JsonSchema for ConfigValue {
     }
 }
 
-/// Reads a topic's config without its null values, which the API server's validation lets through in an untyped map.
+/// Reads a config without its null values, which the API server's validation lets through in an untyped map.
 pub(crate) fn without_nulls<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, ConfigValue>, D::Error> {
-    let config = BTreeMap::<String, Option<ConfigValue>>::deserialize(deserializer)?;
-    Ok(config.into_iter().filter_map(|(key, value)| Some((key, value?))).collect())
+    let config = BTreeMap::<String, Value>::deserialize(deserializer)?;
+    let entry = |(key, value): (String, Value)| match ConfigValue::from_json(&value) {
+        Ok(value) => Ok((key, value)),
+        Err(advice) => Err(D::Error::custom(format!("config {key}: {advice}"))),
+    };
+    config.into_iter().filter(|(_, value)| !value.is_null()).map(entry).collect()
 }
 
 /// The schema of a [`ConfigValue`] that may also be a boolean, a decimal or a list.

@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::config_value::{AnyConfigValue, without_nulls};
 use crate::rule::validations;
 use crate::{ConfigValue, ExtraMetadata, PodTemplate, Quantity};
 
+mod config_rules;
 mod listener;
 mod listener_rules;
 mod log_level;
@@ -61,16 +63,18 @@ pub struct KafkaClusterSpec {
     /// Settings of the cluster's NetworkPolicy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub network_policy: Option<NetworkPolicySettings>,
+    /// Settings of the PodDisruptionBudgets of the nodes and the schema registry.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pod_disruption_budget: Option<BudgetSettings>,
     /// Labels and annotations of all Services of the cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub services: Option<ExtraMetadata>,
     /// Labels and annotations of the pods' ServiceAccount.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service_account: Option<ExtraMetadata>,
-    /// Broker configuration, as keys of `server.properties`. A value is an integer or a string: put
-    /// booleans, decimals and lists in quotes (`"true"`, `"0.5"`, `"a,b"`).
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("maxProperties" = 200))]
+    /// Broker configuration, as keys of `server.properties`. A value is a string, a number, a boolean or a list.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "without_nulls")]
+    #[schemars(with = "BTreeMap<String, AnyConfigValue>", extend("maxProperties" = 200))]
     pub config: BTreeMap<String, ConfigValue>,
     /// Log level of all brokers and controllers. A change restarts no pod. If not set, `INFO`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -126,6 +130,22 @@ pub struct KafkaClusterSpec {
     /// What happens to the PersistentVolumeClaims (PVCs) when the `KafkaCluster` is deleted.
     #[serde(default)]
     pub deletion_policy: DeletionPolicy,
+}
+
+impl KafkaClusterSpec {
+    /// Whether the operator creates PodDisruptionBudgets.
+    pub fn has_budgets(&self) -> bool {
+        self.pod_disruption_budget.as_ref().is_none_or(|settings| settings.enabled != Some(false))
+    }
+}
+
+/// Settings of the PodDisruptionBudgets that the operator creates for a cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct BudgetSettings {
+    /// Whether the operator creates them. If false, it deletes those that it has created, and a drain can evict
+    /// several brokers at once unless you provide a budget. Defaults to true.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub enabled: Option<bool>,
 }
 
 /// Whether a cluster is running or stopped.

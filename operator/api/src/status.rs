@@ -201,6 +201,9 @@ pub struct PlanStatus {
     /// Hash of the desired state. With `spec.changes.mode: Approve`, set the `ottla.dev/approved-plan`
     /// annotation to this value to approve the plan.
     pub hash: String,
+    /// Whether the plan was approved and has begun. It then finishes even if the approval annotation is removed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approved: Option<bool>,
     /// Pending pod restarts, with their reasons.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pod"]))]

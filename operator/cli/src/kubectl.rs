@@ -34,6 +34,13 @@ impl Kubectl {
         self.run_with_stdin(arguments, std::process::Stdio::null()).await
     }
 
+    /// Sets an annotation, given as `KEY=VALUE`. Flux would remove it if kubectl were its field manager.
+    pub async fn annotate(&self, resource: &str, annotation: &str) -> Result<(), Failure> {
+        self.run(&["annotate", "--overwrite", resource, annotation, ::plan::FIELD_MANAGER_FLAG])
+            .await
+            .map(drop)
+    }
+
     /// `kubectl` with these options and arguments. Its process is killed when it is dropped.
     pub fn command(&self, arguments: &[&str]) -> Command {
         let options = [("--namespace", &self.namespace), ("--context", &self.context)];

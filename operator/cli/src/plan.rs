@@ -83,7 +83,7 @@ async fn request_preview(
     }
     let (request, of) = ::plan::cluster::preview_annotation(&cluster.spec);
     let annotation = format!("{}={request}", ::plan::cluster::PREVIEW);
-    kubectl.run(&["annotate", "--overwrite", &name, &annotation]).await?;
+    kubectl.annotate(&name, &annotation).await?;
     let condition = format!("--for=jsonpath={{.status.preview.of}}={of}");
     let waited = kubectl.run(&["wait", &name, &condition, "--timeout=30s"]).await;
     let resource = kubectl.run(&["get", &name, "-o", "json"]).await;

@@ -3,6 +3,7 @@
 use std::time::SystemTime;
 
 use clap::Args;
+use plan::cluster::{CANCEL_RESTART, RESTART};
 
 use crate::failure::{Outcome, note};
 use crate::kubectl::Kubectl;
@@ -20,19 +21,27 @@ pub struct Restart {
     /// Restart only this pod
     #[arg(long, value_name = "NAME")]
     pod: Option<String>,
+    /// Cancel the cluster's requested restart for the pods that have not restarted yet
+    #[arg(long, conflicts_with = "pod")]
+    cancel: bool,
     #[command(flatten)]
     kubectl: Kubectl,
 }
 
 pub async fn run(args: Restart) -> Outcome {
-    let Restart { cluster, pod, kubectl } = args;
+    let Restart { cluster, pod, cancel, kubectl } = args;
     let resource = match pod {
         Some(pod) => format!("pod/{pod}"),
         None => format!("kafkacluster/{cluster}"),
     };
+    if cancel {
+        kubectl.annotate(&resource, &format!("{RESTART}={CANCEL_RESTART}")).await?;
+        note(&format!("cancelled any requested restart of {resource}; a changed spec still restarts pods"));
+        return Ok(0);
+    }
     let now_ms = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_millis();
-    let annotation = format!("{}={now_ms}", plan::cluster::RESTART);
-    kubectl.run(&["annotate", "--overwrite", &resource, &annotation]).await?;
+    let annotation = format!("{RESTART}={now_ms}");
+    kubectl.annotate(&resource, &annotation).await?;
     note(&format!(
         "requested a restart of {resource}; to see the progress: kubectl get kafkacluster {cluster} --watch"
     ));

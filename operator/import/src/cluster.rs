@@ -90,7 +90,7 @@ fn note_disruption_budget(budget: &Field<'_>) {
     if *budget.peek() == json!({"maxUnavailable": 1}) {
         budget.omit();
     } else {
-        budget.dropped("the operator derives the PodDisruptionBudgets from the state of the partitions");
+        budget.dropped("the operator's PodDisruptionBudgets allow one eviction; to use your own, set spec.podDisruptionBudget.enabled to false");
     }
 }
 

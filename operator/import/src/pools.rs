@@ -272,9 +272,15 @@ fn storage<'a>(storage: &Field<'a>, delete_claims: &mut Vec<Field<'a>>) -> Value
     if sizes.iter().any(|size| bytes(size) != bytes(&largest)) {
         storage.changed("a node's volumes have one size: they all get the largest");
     }
+    let attributes: Vec<Value> =
+        volumes.iter().map(|volume| volume.get("volumeAttributesClass").take()).collect();
+    if attributes.iter().any(|class| *class != attributes[0]) {
+        storage.changed("a node's volumes have one VolumeAttributesClass: they all get that of the first");
+    }
     object([
         ("size", largest),
         ("class", classes.first().cloned().unwrap_or_default()),
+        ("volumeAttributesClassName", attributes.first().cloned().unwrap_or_default()),
         ("volumes", Some(volumes.len()).filter(|count| *count > 1).into()),
     ])
 }

@@ -241,6 +241,9 @@ impl Resources {
             if pool.storage.class.is_some() {
                 fields.push(format!("spec.pools[{index}].storage.class"));
             }
+            if pool.storage.volume_attributes_class_name.is_some() {
+                fields.push(format!("spec.pools[{index}].storage.volumeAttributesClassName"));
+            }
             if pool.storage.volumes > 1 {
                 fields.push(format!("spec.pools[{index}].storage.volumes"));
             }
@@ -280,6 +283,7 @@ impl Resources {
             ("schemaRegistry.template", registry.is_some_and(|registry| registry.template.is_some())),
             ("image", spec.image.is_some()),
             ("networkPolicy", spec.network_policy.is_some()),
+            ("podDisruptionBudget", spec.pod_disruption_budget.is_some()),
             ("fencedBroker", spec.fenced_broker.is_some()),
             ("topicNamespaces", !spec.topic_namespaces.is_empty()),
             ("changes", spec.changes != Changes::default()),

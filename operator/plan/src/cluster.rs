@@ -50,7 +50,9 @@ pub use live::pods::{
 pub(crate) use live::pods::{PodState, state as pod_state};
 pub use live::pools::is_reassigning;
 pub use live::registry::{REGISTRY, registry_ids};
+pub use live::restart_request::{CANCEL_RESTART, cancelled_restart};
 pub use live::stale::is_stale;
+pub use live::volume_attributes::dropped_attributes_class;
 pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};
 pub use problem::{Concern, Problem, summarize_partitions};
 pub use roll::{restart_candidates, restart_group};

@@ -24,3 +24,6 @@ pub use conditions::{Health, condition, conditions};
 pub use object::{Certificate, Kind, Object, ObjectExt, ObjectId, Objects, Patch, TypedObject};
 pub use pod_spec::policy::NamespacePolicy;
 pub use reason::Reason;
+
+/// The flag of the kubectl commands that Ottla runs or suggests. Flux removes what kubectl's own field managers have set.
+pub const FIELD_MANAGER_FLAG: &str = "--field-manager=ottla-cli";

@@ -133,6 +133,8 @@ reasons! {
         Fenced,
         /// The pods of a new cluster check whether existing volumes hold data.
         InspectingVolumes,
+        /// The storage driver is applying a VolumeAttributesClass.
+        ModifyingVolume,
         /// A voter is being added to or removed from the metadata quorum.
         QuorumChanges,
         /// Partitions are being reassigned.
@@ -188,6 +190,8 @@ reasons! {
         BrokerInUse,
         /// A ready broker does not respond to the operator. Check for a NetworkPolicy between them.
         BrokerUnreachable,
+        /// [Another PDB](../operations/drain-a-node.md#your-own-budgets) selects a pod too, so it cannot be evicted.
+        BudgetConflict,
         /// A listener has an `issuerRef`, and cert-manager is not installed.
         CertManagerMissing,
         /// The active controller rejected a level in `spec.features`, or groups still use a feature that a rollback
@@ -270,6 +274,8 @@ reasons! {
         /// A node that has had data has an empty volume. Bind the original, or [replace
         /// it](../operations/replace-a-volume.md).
         VolumeLost,
+        /// A PVC does not get [its VolumeAttributesClass](../runbooks/volume-problems.md#a-volume-is-not-modified).
+        VolumeNotModified,
         /// A volume [cannot be attached or mounted](../runbooks/volume-problems.md#a-volume-is-not-mounted).
         VolumeNotMounted,
         /// The storage driver [creates no volume](../runbooks/volume-problems.md).
@@ -280,6 +286,8 @@ reasons! {
     }
 
     "Topics" {
+        /// The resource is deleted, and its topic [will be shortly](../concepts/topics.md#deleting-topics).
+        DeletionDelayed,
         /// The topic is a [link's copy](../concepts/topics.md#copies-of-mirror-links), and keeps values that differ
         /// from the spec. `Ready` stays `True`.
         ManagedByLink,
@@ -366,6 +374,9 @@ reasons! {
         TopicNotSelected,
         /// Some topics are not being copied yet.
         TopicsPending,
+        /// The spec asks to copy topics that were promoted or have failed over, which is
+        /// [final](../concepts/mirroring.md#switching-to-the-target).
+        TopicsSwitched,
         /// A pod cannot be created, scheduled or started. The message has the cause.
         WorkersFailing,
         /// The workers are starting.
@@ -460,6 +471,8 @@ reasons! {
         PodRestarts,
         /// A link with `onGap: Skip` left out records.
         RecordsSkipped,
+        /// A requested restart was [cancelled](../operations/restart.md#cancel-a-restart). The event names the pods left.
+        RestartCancelled,
         /// The cluster does not allow the user any more, and its credentials, ACLs and quotas were deleted.
         Revoked,
         /// A topic has [settings that can lose records or availability](../concepts/topics.md#risky-settings).

@@ -244,7 +244,6 @@ fn triggers<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static
     let kinds = [
         Kind::ServiceAccount,
         Kind::Service,
-        Kind::PodDisruptionBudget,
         Kind::NetworkPolicy,
         Kind::PersistentVolumeClaim,
         Kind::StatefulSet,
@@ -262,5 +261,42 @@ fn triggers<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static
             Update::Event(Event::Init | Event::InitApply(_)) | Update::Failed => None,
         })
     });
-    stream::select_all([of_clusters].into_iter().chain(of_objects))
+    stream::select_all([of_clusters, budget_triggers(context)].into_iter().chain(of_objects))
+}
+
+/// A PDB of another owner may select the pods of any cluster in its namespace. Changes of its status trigger nothing.
+fn budget_triggers<E: Env>(context: &Context<E>) -> BoxStream<'static, Trigger> {
+    let (catalog, mut generations) = (context.clusters.watch(), HashMap::new());
+    let mut triggers = move |update: Update<PartialObjectMeta>| {
+        let (is_changed, metadata) = match update {
+            Update::Event(Event::Apply(PartialObjectMeta { metadata, .. })) => (
+                generations.insert(metadata.uid.clone(), metadata.generation) != Some(metadata.generation),
+                metadata,
+            ),
+            Update::Event(Event::Delete(PartialObjectMeta { metadata, .. })) => {
+                generations.remove(&metadata.uid);
+                (true, metadata)
+            }
+            Update::Event(Event::InitDone) => {
+                generations.clear();
+                return vec![Trigger::Listed { clusters_of: None }];
+            }
+            Update::Event(Event::Init | Event::InitApply(_)) | Update::Failed => return Vec::new(),
+        };
+        let namespace = metadata.namespace.unwrap_or_default();
+        if let Some(name) = metadata.labels.and_then(|mut labels| labels.remove(CLUSTER)) {
+            return vec![Trigger::Changed(Key { namespace, name })];
+        }
+        let known = catalog.borrow();
+        known
+            .clusters
+            .keys()
+            .filter(|key| is_changed && key.namespace == namespace)
+            .cloned()
+            .map(Trigger::Changed)
+            .collect()
+    };
+    let updates =
+        watch::all(context, "KafkaCluster", &of_kind(Kind::PodDisruptionBudget), watcher::Config::default());
+    updates.flat_map(move |(_, update)| stream::iter(triggers(update))).boxed()
 }

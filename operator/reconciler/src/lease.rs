@@ -27,24 +27,20 @@ use crate::apply::FIELD_MANAGER;
 use crate::context::Context;
 use crate::managed::visible;
 
-/// How long the lease stays valid without a renewal.
-const DURATION: Duration = Duration::from_secs(15);
-/// How often a leader renews.
-const RENEW_INTERVAL: Duration = Duration::from_secs(5);
-/// How long a leader may fail to renew before it exits. The rest of [`DURATION`] lets its in-flight requests finish.
-const RENEW_LIMIT: Duration = Duration::from_secs(10);
 /// How often a standby polls the lease, and a leader retries a failed renewal.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
-/// How long one request may take.
-const REQUEST_LIMIT: Duration = Duration::from_secs(3);
 /// The timeout for releasing the lease. A shutdown must not wait long for an unavailable API server.
 const RELEASE_LIMIT: Duration = Duration::from_secs(1);
+const SLOW_SERVER_ADVICE: &str = "if the API server is slow, raise the times in the chart value `lease`";
 
 /// This replica's handle on the lease.
 pub(crate) struct Lease<E: Env> {
     context: Arc<Context<E>>,
     api: Api<coordination::Lease>,
     holder: String,
+    /// How long a leader may fail to renew before it exits. The rest of the lease's duration lets its requests finish.
+    renew_limit: Duration,
+    renew_interval: Duration,
     /// The lease as this replica last wrote it; `None` unless it is the leader.
     held: Mutex<Option<coordination::Lease>>,
 }
@@ -57,13 +53,39 @@ struct ObservedLease {
     duration: Duration,
 }
 
+/// The outcome of an attempt to acquire the lease.
+enum Attempt {
+    /// With a time from before the write.
+    Acquired(Instant),
+    HeldBy(String),
+}
+
 impl<E: Env> Lease<E> {
     /// A lease that is not held yet.
-    pub(crate) fn new(context: &Arc<Context<E>>) -> Self {
+    pub(crate) fn new(context: &Arc<Context<E>>) -> anyhow::Result<Self> {
+        let options = &context.options;
+        let [renew_interval, renew_limit, duration] = [
+            options.lease_renew_interval_seconds,
+            options.lease_renew_deadline_seconds,
+            options.lease_duration_seconds,
+        ]
+        .map(Duration::from_secs);
+        anyhow::ensure!(
+            renew_interval < renew_limit && renew_limit < duration,
+            "the lease's renew interval ({renew_interval:?}) must be shorter than its renew deadline ({renew_limit:?}), \
+             and that shorter than its duration ({duration:?}): correct the --lease-*-seconds options"
+        );
         let api = Api::namespaced(context.kube.clone(), &context.options.lease_namespace);
         let random_name = || format!("ottla-operator-{:016x}", context.env.random_u64());
         let holder = context.options.name.clone().unwrap_or_else(random_name);
-        Self { context: Arc::clone(context), api, holder, held: Mutex::default() }
+        Ok(Self {
+            context: Arc::clone(context),
+            api,
+            holder,
+            renew_limit,
+            renew_interval,
+            held: Mutex::default(),
+        })
     }
 
     /// This replica's holder identity.
@@ -81,10 +103,9 @@ impl<E: Env> Lease<E> {
         let mut seen = None;
         let mut logged_leader = None;
         loop {
-            let tried = self.context.env.now();
-            match self.with_timeout(REQUEST_LIMIT, self.try_acquire(&mut seen)).await {
-                Ok(None) => return tried,
-                Ok(Some(other)) => {
+            match self.try_acquire(&mut seen).await {
+                Ok(Attempt::Acquired(tried)) => return tried,
+                Ok(Attempt::HeldBy(other)) => {
                     self.context.metrics.set_started();
                     if logged_leader.as_ref() != Some(&other) {
                         tracing::info!(
@@ -94,7 +115,9 @@ impl<E: Env> Lease<E> {
                         logged_leader = Some(other);
                     }
                 }
-                Err(error) => tracing::warn!(%error, "failed to acquire the leader election lease; retrying"),
+                Err(error) => {
+                    tracing::warn!(%error, "failed to acquire the leader election lease; retrying; {SLOW_SERVER_ADVICE}")
+                }
             }
             self.context.env.sleep(RETRY_INTERVAL).await;
         }
@@ -117,9 +140,9 @@ impl<E: Env> Lease<E> {
         })
     }
 
-    /// Acquires the lease if it is free; otherwise returns its holder.
-    async fn try_acquire(&self, seen: &mut Option<ObservedLease>) -> kube::Result<Option<String>> {
-        let (name, found) = self.find().await?;
+    /// Acquires the lease if it is free.
+    async fn try_acquire(&self, seen: &mut Option<ObservedLease>) -> kube::Result<Attempt> {
+        let (name, found) = self.with_timeout(self.renew_limit, self.find()).await?;
         let now = self.context.env.now();
         match (&found, found.as_ref().and_then(holder).filter(|holder| **holder != self.holder)) {
             (Some(found), Some(other)) => {
@@ -140,7 +163,7 @@ impl<E: Env> Lease<E> {
         }
         if let Some(seen) = seen {
             if now.saturating_since(seen.since) < seen.duration {
-                return Ok(Some(seen.holder.clone()));
+                return Ok(Attempt::HeldBy(seen.holder.clone()));
             }
             tracing::info!(
                 former = seen.holder,
@@ -155,19 +178,19 @@ impl<E: Env> Lease<E> {
         let annotations = metadata.annotations.get_or_insert_default();
         annotations
             .extend(self.context.options.deployment.clone().map(|own| (name::DEPLOYMENT.to_owned(), own)));
-        self.take(match exists {
-            true => self.api.replace(&name, &params(), &lease).await,
-            false => self.api.create(&params(), &lease).await,
-        })
-    }
-
-    fn take(&self, written: kube::Result<coordination::Lease>) -> kube::Result<Option<String>> {
-        match written {
+        let write = async {
+            match exists {
+                true => self.api.replace(&name, &params(), &lease).await,
+                false => self.api.create(&params(), &lease).await,
+            }
+        };
+        let tried = self.context.env.now();
+        match self.with_timeout(self.renew_limit, write).await {
             Ok(lease) => {
                 *self.held.lock() = Some(lease);
-                Ok(None)
+                Ok(Attempt::Acquired(tried))
             }
-            Err(error) if is_conflict(&error) => Ok(Some("unknown".to_owned())),
+            Err(error) if is_conflict(&error) => Ok(Attempt::HeldBy("unknown".to_owned())),
             Err(error) => Err(error),
         }
     }
@@ -176,7 +199,7 @@ impl<E: Env> Lease<E> {
     pub(crate) async fn renew_until_lost(&self, mut renewed: Instant) -> anyhow::Error {
         let env = &self.context.env;
         loop {
-            let deadline = renewed + RENEW_LIMIT;
+            let (due, deadline) = (renewed + self.renew_interval, renewed + self.renew_limit);
             let mut timer = pin!(env.sleep_until(deadline));
             // After the process was suspended, the clock is ahead of the timers.
             let expired = poll_fn(|context| match env.now() >= deadline {
@@ -185,8 +208,13 @@ impl<E: Env> Lease<E> {
             });
             let outcome = tokio::select! {
                 biased;
-                () = expired => Err(anyhow::anyhow!("failed to renew the leader election lease within {RENEW_LIMIT:?}")),
-                outcome = self.renew(renewed + RENEW_INTERVAL) => outcome,
+                () = expired => Err(anyhow::anyhow!(
+                    "failed to renew the leader election lease within {:?}; {SLOW_SERVER_ADVICE}",
+                    self.renew_limit
+                )),
+                outcome = self.renew(due) => outcome,
+                // A slow request may use all the time that is left, but its connection may be dead.
+                outcome = self.renew(due + (self.renew_limit - self.renew_interval) / 2) => outcome,
             };
             match outcome {
                 Ok(at) => renewed = at,
@@ -202,28 +230,25 @@ impl<E: Env> Lease<E> {
         loop {
             let tried = env.now();
             let renewal = self.claimed(self.held.lock().clone().unwrap_or_default());
-            let error =
-                match self.with_timeout(REQUEST_LIMIT, self.api.replace(&name, &params(), &renewal)).await {
-                    Ok(lease) => {
-                        *self.held.lock() = Some(lease);
-                        return Ok(tried);
+            let error = match self.api.replace(&name, &params(), &renewal).await {
+                Ok(lease) => {
+                    *self.held.lock() = Some(lease);
+                    return Ok(tried);
+                }
+                // Our own write may have succeeded although its response was lost.
+                Err(error) if is_conflict(&error) => match self.api.get_opt(&name).await {
+                    Ok(Some(found)) if holder(&found) == Some(&self.holder) => {
+                        *self.held.lock() = Some(found);
+                        continue;
                     }
-                    // Our own write may have succeeded although its response was lost.
-                    Err(error) if is_conflict(&error) => {
-                        match self.with_timeout(REQUEST_LIMIT, self.api.get_opt(&name)).await {
-                            Ok(Some(found)) if holder(&found) == Some(&self.holder) => {
-                                *self.held.lock() = Some(found);
-                                continue;
-                            }
-                            Ok(found) => {
-                                let holder = found.as_ref().and_then(holder).map_or("none", String::as_str);
-                                anyhow::bail!("lost the leader election lease (current holder: {holder})");
-                            }
-                            Err(error) => error,
-                        }
+                    Ok(found) => {
+                        let holder = found.as_ref().and_then(holder).map_or("none", String::as_str);
+                        anyhow::bail!("lost the leader election lease (current holder: {holder})");
                     }
                     Err(error) => error,
-                };
+                },
+                Err(error) => error,
+            };
             tracing::warn!(%error, "failed to renew the leader election lease; retrying");
             env.sleep(RETRY_INTERVAL).await;
         }
@@ -266,7 +291,7 @@ impl<E: Env> Lease<E> {
             spec.acquire_time = Some(now.clone());
             spec.lease_transitions = Some(spec.lease_transitions.unwrap_or(0).saturating_add(1));
         }
-        spec.lease_duration_seconds = i32::try_from(DURATION.as_secs()).ok();
+        spec.lease_duration_seconds = i32::try_from(self.context.options.lease_duration_seconds).ok();
         spec.renew_time = Some(now);
         lease
     }

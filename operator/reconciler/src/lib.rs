@@ -37,9 +37,9 @@ pub use crate::options::Options;
 /// Acquires the lease and runs the controllers, until `shutdown` completes.
 ///
 /// # Errors
-/// If the lease is lost. The process must then exit.
+/// If the lease's times are invalid, or it is lost. The process must then exit.
 pub async fn run<E: Env>(context: Arc<Context<E>>, shutdown: impl Future<Output = ()>) -> anyhow::Result<()> {
-    let lease = Lease::new(&context);
+    let lease = Lease::new(&context)?;
     tokio::select! {
         biased;
         () = shutdown => {}

@@ -34,6 +34,15 @@ pub struct Options {
     /// has that Lease.
     #[arg(long, env = "OTTLA_LEASE_NAME")]
     pub(crate) lease_name: Option<String>,
+    /// How long a standby waits for a leader that has stopped renewing the Lease.
+    #[arg(long, env = "OTTLA_LEASE_DURATION_SECONDS", default_value_t = 15, value_parser = seconds())]
+    pub(crate) lease_duration_seconds: u64,
+    /// How long after the start of its last renewal a leader exits.
+    #[arg(long, env = "OTTLA_LEASE_RENEW_DEADLINE_SECONDS", default_value_t = 10, value_parser = seconds())]
+    pub(crate) lease_renew_deadline_seconds: u64,
+    /// How often a leader renews the Lease.
+    #[arg(long, env = "OTTLA_LEASE_RENEW_INTERVAL_SECONDS", default_value_t = 5, value_parser = seconds())]
+    pub(crate) lease_renew_interval_seconds: u64,
     /// The operator's own Deployment, in the namespace of the Lease. The Lease is deleted with it.
     #[arg(long, env = "OTTLA_DEPLOYMENT")]
     pub(crate) deployment: Option<String>,
@@ -49,6 +58,10 @@ pub struct Options {
     /// How long a reconciliation may take before it is cancelled and retried.
     #[arg(long, env = "OTTLA_RECONCILE_TIMEOUT_SECONDS", default_value_t = 180, value_parser = seconds())]
     pub(crate) reconcile_timeout_seconds: u64,
+    /// How long after the deletion of a KafkaTopic its topic is deleted.
+    #[arg(long, env = "OTTLA_TOPIC_DELETION_DELAY_SECONDS", default_value_t = 15)]
+    #[arg(value_parser = clap::value_parser!(u64).range(..=86_400))]
+    pub(crate) topic_deletion_delay_seconds: u64,
     /// The logging options.
     #[command(flatten)]
     pub log: LogOptions,

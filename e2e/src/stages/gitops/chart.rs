@@ -43,6 +43,12 @@ pub fn fleet(lab: &Lab) -> Result<()> {
             }
             let values = object.pointer("/spec/values").or(object.pointer("/spec/source/helm/valuesObject"));
             if let Some(values) = values {
+                // Only the packaged chart knows the tag that the install guide pushes.
+                let version = concat!(env!("CARGO_PKG_VERSION"), "-");
+                ensure!(
+                    text(values, "/image/tag").starts_with(version),
+                    "{example} needs image.tag: {version}HASH"
+                );
                 lab.helm(&["template", "ottla", &lab.chart(), "--values", &file(lab, &values.to_string())?])?;
             }
         }

@@ -11,7 +11,7 @@ use super::{apply_twice, file, wait_reason, wait_until};
 use crate::stages::health_checks;
 use crate::stages::scenarios::lab::{Lab, text};
 
-fn manifest(kind: &str, name: &str, spec: Value) -> String {
+pub fn manifest(kind: &str, name: &str, spec: Value) -> String {
     let object =
         json!({"apiVersion": "ottla.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec});
     format!("---\n{object}\n")
@@ -19,22 +19,25 @@ fn manifest(kind: &str, name: &str, spec: Value) -> String {
 
 /// A cluster of one node, whose topics have 5 partitions by default.
 pub fn cluster(name: &str) -> String {
-    let spec = json!({
+    manifest("KafkaCluster", name, cluster_spec())
+}
+
+pub fn cluster_spec() -> Value {
+    json!({
         "pools": [{"name": "nodes", "roles": ["broker", "controller"], "replicas": 1, "storage": {"size": "1Gi"}}],
         "listeners": [
             {"name": "internal", "port": 9092, "type": "internal"},
             {"name": "external", "port": 9094, "type": "nodeport"},
         ],
         "config": {"num.partitions": 5},
-    });
-    manifest("KafkaCluster", name, spec)
+    })
 }
 
-fn user(name: &str, cluster: &str) -> String {
+pub fn user(name: &str, cluster: &str) -> String {
     manifest("KafkaUser", name, json!({"cluster": cluster, "authentication": {"type": "scram-sha-512"}}))
 }
 
-fn change(lab: &Lab, resource: &str, spec: Value) -> Result<()> {
+pub fn change(lab: &Lab, resource: &str, spec: Value) -> Result<()> {
     lab.kubectl(&["patch", resource, "--type=merge", "-p", &json!({"spec": spec}).to_string()]).map(drop)
 }
 

@@ -119,12 +119,6 @@ fn all_violations_of_a_document_are_reported() {
 fn errors_use_manifest_terms_and_not_parser_terms() {
     let check = |from: &str, to: &str, expected: &str| assert_eq!(edited(from, to), [expected]);
     check(
-        "\"false\"",
-        "false",
-        "f.yaml:10: spec.config.auto.create.topics.enable: expected a string or an integer: put it in quotes, as \
-         \"false\"",
-    );
-    check(
         "  partitions: 3\n",
         "  partitions: 3\n  partitions: 4\n",
         "f.yaml:18: spec.partitions: 'partitions' is also on line 17: remove one",
@@ -142,7 +136,8 @@ fn errors_use_manifest_terms_and_not_parser_terms() {
     );
 }
 
-/// `cargo verify crds` checks that an API server rejects the same files with the same messages.
+/// `cargo verify crds` checks that an API server rejects the same files with the same messages, except those marked
+/// `stalled`, which it leaves to the operator.
 #[test]
 fn local_validation_rejects_what_the_api_server_rejects() {
     let rules: String = crate::crds().map(|crd| crd.to_string()).concat();
@@ -151,8 +146,8 @@ fn local_validation_rejects_what_the_api_server_rejects() {
         let file = entry.unwrap().path();
         let name = file.file_stem().unwrap().to_string_lossy().into_owned();
         let text = std::fs::read_to_string(&file).unwrap();
-        let expected = text.lines().next().and_then(|line| line.strip_prefix("# refused: "));
-        let (field, message) = expected.and_then(|line| line.split_once(": ")).expect(&name);
+        let (outcome, expected) = text.lines().next().and_then(|line| line.split_once(": ")).expect(&name);
+        let (field, message) = expected.split_once(": ").expect(&name);
         let errors = match read_documents(&name, &text) {
             Ok(_) => panic!("{name} is accepted"),
             Err(errors) => errors,
@@ -171,7 +166,7 @@ fn local_validation_rejects_what_the_api_server_rejects() {
         // Where the API server gives general advice on quotes, the message here shows the value itself in quotes.
         if message.ends_with("in quotes") {
             assert!(reported.is_some_and(|e| e.message.contains("in quotes, as \"")), "{name}: {errors:?}");
-        } else if rules.contains(message) {
+        } else if outcome == "# stalled" || rules.contains(message) {
             assert!(
                 reported.is_some_and(|e| e.message.contains(message)),
                 "{name} has no error with «{message}»: {errors:?}"

@@ -7,11 +7,11 @@ use std::sync::LazyLock;
 use serde_json::Value;
 
 use super::{
-    KafkaClusterSpec, ListenerType, Pool, Rack, Rebalance, Resources, Role, Window, listener_rules,
-    schema_registry, security_rules, storage,
+    KafkaClusterSpec, ListenerType, Pool, Rack, Rebalance, Resources, Role, Window, config_rules,
+    listener_rules, schema_registry, security_rules, storage,
 };
 use crate::quantity::{cel_at_least, cel_text, thousandths};
-use crate::rule::{Rule, Transition, check, unsupported, validation, validations};
+use crate::rule::{Rule, Transition, check, unsupported, validations};
 use crate::schema::{schema_of, schema_violations};
 use crate::{ConfigValue, KafkaCluster, Violation};
 
@@ -82,12 +82,6 @@ const SPEC: &[Rule<KafkaClusterSpec>] = &[
         holds: |spec| spec.listeners.iter().any(|listener| listener.kind == ListenerType::Internal),
     },
     Rule {
-        field: "config",
-        message: unsupported!("per-listener settings (listener.name.…) are", "remove them"),
-        cel: "!has(self.config) || self.config.all(key, !key.startsWith('listener.name.'))",
-        holds: |spec| !spec.config.keys().any(|key| key.starts_with("listener.name.")),
-    },
-    Rule {
         field: "image",
         message: "invalid image reference: use a form such as registry.example.com/ottla:0.1.0",
         cel: "!has(self.image) || self.image.matches('^[A-Za-z0-9._/:@-]+$')",
@@ -130,51 +124,6 @@ const SPEC_CHANGES: &[Transition] = &[Transition {
     cel: "self.pools.all(pool, oldSelf.pools.all(old, old.name == pool.name || \
               pool.firstNodeId >= old.firstNodeId + old.replicas || old.firstNodeId >= pool.firstNodeId + pool.replicas))",
 }];
-
-/// Config keys that Ottla derives from the rest of the resource, each with advice on what to do instead.
-const OWNED_KEYS: &[(&str, &str)] = &[
-    ("process.roles", "use spec.pools[].roles"),
-    ("node.id", "use spec.pools[].firstNodeId"),
-    ("broker.id", "use spec.pools[].firstNodeId"),
-    ("listeners", "use spec.listeners"),
-    ("advertised.listeners", "use spec.listeners"),
-    ("listener.security.protocol.map", "use spec.listeners"),
-    ("inter.broker.listener.name", "remove it"),
-    ("security.inter.broker.protocol", "remove it"),
-    ("early.start.listeners", "remove it"),
-    ("controller.listener.names", "remove it"),
-    ("controller.quorum.voters", "remove it"),
-    ("controller.quorum.bootstrap.servers", "remove it"),
-    ("controller.quorum.auto.join.enable", "use spec.pools[].replicas"),
-    ("log.dirs", "use spec.pools[].storage"),
-    ("log.dir", "use spec.pools[].storage"),
-    ("metadata.log.dir", "use spec.pools[].storage"),
-    ("cordoned.log.dirs", "use spec.pools[].replicas"),
-    ("broker.rack", "use spec.rack"),
-    ("ottla.http.listener", "remove it"),
-    ("ottla.log.level", "use spec.logLevel"),
-    ("ottla.peer.domain", "remove it"),
-    ("ottla.advertised.listeners.reload", "remove it"),
-    ("ottla.authorizer.enforce", "use spec.authorization.enforce"),
-    ("ottla.internal.listeners", "remove it"),
-];
-
-/// Config keys that Ottla derives from `spec.authorization`. Without it they are accepted and have no effect.
-const AUTHORIZER_KEYS: &[(&str, &str)] = &[
-    ("super.users", "use spec.authorization.superUsers"),
-    ("allow.everyone.if.no.acl.found", "use spec.authorization.enforce"),
-];
-
-/// Without `spec.authorization`, this key is accepted with its default value, which is empty.
-const AUTHORIZER_CLASS: (&str, &str) = ("authorizer.class.name", "use spec.authorization");
-
-impl KafkaClusterSpec {
-    /// The keys in `config` that have no effect, because `authorization` is not set.
-    pub fn ignored_config_keys(&self) -> impl Iterator<Item = &'static str> {
-        let keys = AUTHORIZER_KEYS.iter().map(|(key, _)| *key);
-        keys.filter(|key| self.authorization.is_none() && self.config.contains_key(*key))
-    }
-}
 
 pub(super) const POOL: &[Rule<Pool>] = &[Rule {
     field: "name",
@@ -299,13 +248,7 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     for (index, window) in spec.changes.windows.iter().enumerate() {
         check(WINDOW, &format!("spec.changes.windows[{index}]"), window, violations);
     }
-    let owned_keys = OWNED_KEYS.iter().chain(AUTHORIZER_KEYS.iter().filter(|_| spec.authorization.is_some()));
-    let has_authorizer = spec.authorization.is_some()
-        || spec.config.get(AUTHORIZER_CLASS.0).is_some_and(|class| !class.to_string().is_empty());
-    let owned_keys = owned_keys.chain(has_authorizer.then_some(&AUTHORIZER_CLASS));
-    for (key, advice) in owned_keys.filter(|(key, _)| spec.config.contains_key(*key)) {
-        violations.push(Violation::new(format!("spec.config.{key}"), owned_key_message(advice)));
-    }
+    config_rules::check_config(spec, violations);
     for (index, pool) in spec.pools.iter().enumerate() {
         let path = format!("spec.pools[{index}]");
         check(POOL, &path, pool, violations);
@@ -336,10 +279,6 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     found
 }
 
-fn owned_key_message(advice: &str) -> String {
-    format!("this key is set by Ottla: {advice}")
-}
-
 /// Whether `name` is an RFC 1123 label, apart from its length.
 pub(super) fn is_label(name: &str) -> bool {
     let inside = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
@@ -359,18 +298,7 @@ pub(crate) fn is_label_key(key: &str) -> bool {
         && is_end(name.last())
 }
 
-/// The CEL rules of the spec, including those for the config keys that Ottla sets.
+/// The CEL rules of the spec.
 pub(super) fn spec_validations() -> Vec<Value> {
-    let owned_key = |unless: &str, (key, advice): &(&str, &str)| {
-        let cel = format!("!has(self.config) || !('{key}' in self.config){unless}");
-        validation(&format!("config['{key}']"), &owned_key_message(advice), &cel)
-    };
-    let mut all = validations(SPEC, SPEC_CHANGES);
-    all.extend(validations(security_rules::SPEC, &[]));
-    all.extend(validations(schema_registry::SPEC, &[]));
-    all.extend(OWNED_KEYS.iter().map(|key| owned_key("", key)));
-    all.extend(AUTHORIZER_KEYS.iter().map(|key| owned_key(" || !has(self.authorization)", key)));
-    let is_empty = format!(" || (!has(self.authorization) && self.config['{}'] == '')", AUTHORIZER_CLASS.0);
-    all.push(owned_key(&is_empty, &AUTHORIZER_CLASS));
-    all
+    [validations(SPEC, SPEC_CHANGES), validations(schema_registry::SPEC, &[])].concat()
 }

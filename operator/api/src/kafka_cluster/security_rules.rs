@@ -8,39 +8,6 @@ use super::{
 use crate::Violation;
 use crate::rule::{Rule, check};
 
-/// Keys with these prefixes could change how a secured listener authenticates.
-const SECURITY_PREFIXES: [&str; 4] = ["ssl.", "sasl.", "ottla.ssl.", "ottla.sasl."];
-/// Keys with those prefixes that only tune a listener.
-const TUNING_KEYS: [&str; 7] = [
-    "ssl.cipher.suites",
-    "ssl.enabled.protocols",
-    "sasl.server.max.receive.size",
-    "sasl.oauthbearer.clock.skew.seconds",
-    "sasl.oauthbearer.jwks.endpoint.refresh.ms",
-    "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms",
-    "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms",
-];
-
-pub(super) const SPEC: &[Rule<KafkaClusterSpec>] = &[Rule {
-    field: "config",
-    message: "ssl.* and sasl.* keys would override the secured listeners: remove them, and use tls, certificate and \
-              authentication in spec.listeners",
-    cel: "!has(self.config) || !self.listeners.exists(listener, listener.tls || has(listener.authentication)) || \
-          self.config.all(key, !(key.startsWith('ssl.') || key.startsWith('sasl.') || key.startsWith('ottla.ssl.') || \
-          key.startsWith('ottla.sasl.')) || key in [\
-          'ssl.cipher.suites', 'ssl.enabled.protocols', \
-          'sasl.server.max.receive.size', 'sasl.oauthbearer.clock.skew.seconds', \
-          'sasl.oauthbearer.jwks.endpoint.refresh.ms', 'sasl.oauthbearer.jwks.endpoint.retry.backoff.ms', \
-          'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'])",
-    holds: |spec| {
-        let overrides = |key: &String| {
-            SECURITY_PREFIXES.iter().any(|prefix| key.starts_with(prefix))
-                && !TUNING_KEYS.contains(&key.as_str())
-        };
-        !spec.listeners.iter().any(|listener| listener.is_secured()) || !spec.config.keys().any(overrides)
-    },
-}];
-
 const NOT_A_SECRET_NAME: &str =
     "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'";
 
@@ -240,7 +207,6 @@ pub(super) const CERTIFICATE_AUTHORITIES: &[Rule<CertificateAuthorities>] = &[Ru
 
 /// Adds the violations of the security settings in `spec`.
 pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation>) {
-    check(SPEC, "spec", spec, violations);
     for (index, listener) in spec.listeners.iter().enumerate() {
         if let Some(certificate) = &listener.certificate {
             check(CERTIFICATE, &format!("spec.listeners[{index}].certificate"), certificate, violations);

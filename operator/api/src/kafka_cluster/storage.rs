@@ -21,6 +21,11 @@ pub struct Storage {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub class: Option<String>,
+    /// Name of the VolumeAttributesClass of the PVCs, which sets parameters such as IOPS. A change restarts no
+    /// pod. If it is removed, existing PVCs keep their class. Needs Kubernetes 1.34, or its feature gate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub volume_attributes_class_name: Option<String>,
     /// Number of PVCs per node (JBOD). Each is a separate log directory, and the node's partitions are
     /// distributed across them. Defaults to 1. Immutable.
     #[serde(default = "one", skip_serializing_if = "is_one")]

@@ -140,7 +140,7 @@ fn wrong_type(schema: &Value, value: &Value) -> Option<String> {
         };
         return (!value.is_i64() && !value.is_string()).then(advice);
     }
-    // The config of a topic.
+    // A config value.
     if schema["x-kubernetes-preserve-unknown-fields"] == true && schema["maxProperties"] == 0 {
         return ConfigValue::from_json(value).err().map(str::to_owned);
     }

@@ -33,7 +33,7 @@ use exposure::{placement, policy};
 pub struct Held {
     /// Dynamic config changes.
     pub configs: Vec<ConfigChange>,
-    /// PVC expansions.
+    /// Expansions and modifications of volumes.
     pub volumes: Vec<ObjectChange>,
     /// Descriptions of changed listener certificate sources.
     pub certificates: Vec<String>,
@@ -67,7 +67,7 @@ pub(super) fn build(facts: &Facts, valid: Option<&Valid>) -> (Desired, upkeep::U
 fn of_spec(facts: &Facts, valid: &Valid) -> Desired {
     let objects = objects(facts, valid.identity.as_ref(), &valid.conflicts);
     let (volumes, marks) =
-        pvcs::changes(facts, valid.identity.as_ref()).into_iter().partition(pvcs::is_growth);
+        pvcs::changes(facts, valid.identity.as_ref()).into_iter().partition(pvcs::changes_volume);
     let changes = Held {
         configs: configuration::changes(facts),
         volumes,

@@ -28,7 +28,8 @@ pub struct Facts {
     pub upgrades_clusters: bool,
     /// Image pull Secrets in the cluster's namespace, in addition to those of its ServiceAccount.
     pub image_pull_secrets: Vec<String>,
-    /// The live objects of [`super::object_ids`], and the Services, PVCs and StatefulSets with the cluster's label.
+    /// The live objects of [`super::object_ids`], the Services, PVCs and StatefulSets with the cluster's label, and all
+    /// PDBs of the namespace.
     pub objects: Objects,
     /// The labels of the Kubernetes nodes in [`super::nodes_of_rackless_pods`], if they could be read.
     pub node_labels: BTreeMap<String, BTreeMap<String, String>>,

@@ -2,6 +2,7 @@
 
 pub(super) mod adoption;
 pub(super) mod approval;
+pub(super) mod budgets;
 pub(super) mod certificates;
 pub(super) mod configuration;
 pub(super) mod corrections;
@@ -17,6 +18,8 @@ pub(super) mod pods;
 pub(super) mod pools;
 pub(super) mod pvcs;
 pub(super) mod registry;
+pub(super) mod restart_request;
 pub(super) mod rollout;
 pub(super) mod stale;
+pub(super) mod volume_attributes;
 pub(super) mod windows;

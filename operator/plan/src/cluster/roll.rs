@@ -49,6 +49,10 @@ pub fn restart_group<'a>(
     others: &[&'a Restart],
 ) -> Vec<&'a Restart> {
     let mut group = vec![first];
+    // The others would be deleted, which bypasses the user's own PDB.
+    if !facts.cluster.spec.has_budgets() {
+        return group;
+    }
     let mut pools = facts.cluster.spec.pools.iter().filter(|pool| !pool.roles.contains(&Role::Controller));
     let pool = pools.find(|pool| node_ids(pool).any(|id| id == first.node_id));
     let names = Names(&facts.cluster);

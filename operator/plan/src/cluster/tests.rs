@@ -5,6 +5,7 @@ mod budgets;
 mod configs;
 mod conflicts;
 mod diagnosis;
+mod gitops;
 mod health;
 mod interleavings;
 mod json;
@@ -19,6 +20,7 @@ mod security;
 mod served;
 mod texts;
 mod upgrades;
+mod volume_attributes;
 
 use std::collections::{BTreeMap, BTreeSet};
 

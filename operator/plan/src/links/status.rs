@@ -19,6 +19,8 @@ const REFRESH: SignedDuration = SignedDuration::from_secs(30);
 const MESSAGE_BYTES_MAX: usize = 1024;
 /// The most topics that `status.recopy` names.
 const RECOPY_TOPICS_MAX: usize = 1000;
+/// The most topics that a message names.
+const NAMED_TOPICS_MAX: usize = 5;
 const SOURCE_WARNING: &str =
     "the old source may still accept writes, which are not copied: stop its producers";
 
@@ -87,6 +89,10 @@ impl KafkaMirrorLink {
         let is_switched = matches!(state, State::Promoted | State::FailedOver);
         if state == State::Promoted && count(&status, TopicState::FailedOver) == 0 {
             (status.lag_records, status.lag_seconds) = (Some(0), Some(0));
+        }
+        if state == State::Mirroring && self.switched_against_spec(observed).is_some() {
+            // The lag of those topics is not measured.
+            (status.lag_records, status.lag_seconds, status.lag_measured_at) = (None, None, None);
         }
         if is_switched && self.is_finished(observed) {
             (status.problems, status.problem_count, status.recopy) = (Vec::new(), None, None);
@@ -268,6 +274,9 @@ impl KafkaMirrorLink {
             };
             return Verdict::reconciling(Reason::WorkersStarting, message);
         };
+        if let Some(verdict) = self.switched_against_spec(observed) {
+            return verdict;
+        }
         let is_selected = |name: &&String| report.topics.values().any(|topic| topic.target == **name);
         let mut read_only = observed.stored.into_iter().flatten().filter(|(_, state)| !is_switched(state));
         if state == State::Promoting
@@ -321,6 +330,25 @@ impl KafkaMirrorLink {
                 ),
             },
         }
+    }
+
+    /// The stall of a link whose spec asks it to copy topics that have become writable, as after a revert in Git.
+    fn switched_against_spec(&self, observed: &Observed<'_>) -> Option<Verdict> {
+        let is_stored_as_switched =
+            |name| observed.stored.and_then(|stored| stored.get(name)).is_some_and(is_switched);
+        let topics = observed.report?.topics.iter().filter(|(name, topic)| {
+            (is_switched(&topic.state) || is_stored_as_switched(*name))
+                && self.spec.settings.state_of(name) == LinkState::Mirroring
+        });
+        let names: Vec<&str> = topics.map(|(name, _)| name.as_str()).collect();
+        let (named, more) = names.split_at(names.len().min(NAMED_TOPICS_MAX));
+        let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
+        let message = format!(
+            "these topics were promoted or have failed over, and are never copied again although the spec asks for \
+             it: {}{more}; restore spec.state, give them their state in spec.topics.overrides, or exclude them",
+            named.join(", ")
+        );
+        (!names.is_empty()).then(|| Verdict::stalled(Reason::TopicsSwitched, message))
     }
 
     fn events(&self, status: &KafkaMirrorLinkStatus) -> Vec<ResourceEvent> {

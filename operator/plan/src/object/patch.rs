@@ -30,6 +30,8 @@ pub enum Patch {
     Owners(Vec<OwnerReference>),
     /// Sets the size that a PVC requests.
     Storage(String),
+    /// Sets the VolumeAttributesClass of a PVC.
+    AttributesClass(String),
 }
 
 impl Patch {
@@ -54,6 +56,7 @@ impl Patch {
                 json!({"metadata": {"ownerReferences": Some(owners).filter(|owners| !owners.is_empty())}})
             }
             Patch::Storage(size) => json!({"spec": {"resources": {"requests": {"storage": size}}}}),
+            Patch::AttributesClass(name) => json!({"spec": {"volumeAttributesClassName": name}}),
         }
     }
 }

@@ -198,6 +198,16 @@ impl KafkaTopic {
         }
     }
 
+    /// The verdict on a deleted resource whose topic is kept until `due`. A GitOps tool may be about to delete its
+    /// cluster too, or to create it under another name.
+    pub fn deletion_delayed(&self, due: jiff::Timestamp) -> Verdict {
+        let message = format!(
+            "the topic '{}' and its records will be deleted at {due}; to keep them, set spec.deletionPolicy to Retain",
+            self.topic_name()
+        );
+        Verdict::reconciling(Reason::DeletionDelayed, message)
+    }
+
     /// Of several resources for one topic name, the smallest comes first.
     fn precedence(&self) -> (bool, bool, i64, &str, &str) {
         (!self.has_finalizer, self.status.topic_id.is_none(), self.created_at, &self.namespace, &self.name)
@@ -206,6 +216,11 @@ impl KafkaTopic {
     fn taken_by(&self, rival: &KafkaTopic) -> Verdict {
         let (topic, theirs) = (self.topic_name(), rival.topic_name());
         let name = self.name_of(rival);
+        if topic == theirs && rival.is_deleting {
+            let message =
+                format!("waiting for the deleted KafkaTopic '{name}' to release the topic '{topic}'");
+            return Verdict::reconciling(Reason::TopicTaken, message);
+        }
         if topic == theirs {
             let message = format!(
                 "KafkaTopic '{name}' already claims the topic '{topic}': change that resource instead, or give this \

@@ -62,7 +62,12 @@ pub(super) async fn act<E: Env>(
     let plan = if has_written { plan::cluster::plan(&facts) } else { plan };
 
     let expansions = plan::cluster::expansions(&facts, &[]);
+    let cancelled = plan::cluster::cancelled_restart(&facts);
     let (plan, mut problems) = apply(worker, key, resource, &mut facts, plan, brokers).await;
+    if let Some(note) = cancelled.filter(|_| plan::cluster::cancelled_restart(&facts).is_none()) {
+        let reason = Reason::RestartCancelled.as_str();
+        worker.context.events.warning(&resource.object, &kafka_clusters(), reason, &note).await;
+    }
     volumes::report_expansions(&worker.context, resource, &facts, &expansions).await;
     problems.extend(observed_problems.with_listeners(listener_problems));
 
@@ -169,8 +174,13 @@ async fn carry_out<E: Env>(
         }
         match merge(worker, key, facts, change).await {
             Ok(object) => {
-                tracing::info!(cluster = key.name, object = %id, patch = %patch.to_json(), "patched an object");
+                let dropped = plan::cluster::dropped_attributes_class(change, &object);
                 facts.objects.insert(id.clone(), object);
+                if let Some(problem) = dropped {
+                    problems.extend((!problems.contains(&problem)).then_some(problem));
+                    continue;
+                }
+                tracing::info!(cluster = key.name, object = %id, patch = %patch.to_json(), "patched an object");
                 has_written = true;
             }
             // A cluster that reports `Ready` under `deletionPolicy: Retain` must be safe to delete.

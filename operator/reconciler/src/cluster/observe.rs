@@ -242,17 +242,19 @@ tracing::info!(cluster = key.name, node_id, %error, "failed to describe a broker
 }).ok()
 }
 
-/// Those of `ids` that exist, and the Services, PVCs and StatefulSets with the cluster's label.
+/// Those of `ids` that exist, the Services, PVCs and StatefulSets with the cluster's label, and all PDBs.
 async fn live_objects<E: Env>(context: &Context<E>, key: &Key, ids: Vec<ObjectId>) -> kube::Result<Objects> {
     let labelled = ListParams::default().labels(&format!("{}={}", plan::cluster::CLUSTER, key.name));
     let mut live = Objects::new();
-    for kind in [Kind::Service, Kind::PersistentVolumeClaim, Kind::StatefulSet] {
-        for object in objects(context, &key.namespace, &of_kind(kind)).list(&labelled).await? {
+    for kind in [Kind::Service, Kind::PersistentVolumeClaim, Kind::StatefulSet, Kind::PodDisruptionBudget] {
+        let selected = if kind == Kind::PodDisruptionBudget { &ListParams::default() } else { &labelled };
+        for object in objects(context, &key.namespace, &of_kind(kind)).list(selected).await? {
             let id = ObjectId::new(kind, object.metadata.name.clone().unwrap_or_default());
             live.insert(id, to_object(kind, &object)?);
         }
     }
-    let missing: Vec<ObjectId> = ids.into_iter().filter(|id| !live.contains_key(id)).collect();
+    let missing: Vec<ObjectId> =
+        ids.into_iter().filter(|id| !live.contains_key(id) && id.kind != Kind::PodDisruptionBudget).collect();
     live.extend(named_objects(context, key, missing).await?);
     Ok(live)
 }

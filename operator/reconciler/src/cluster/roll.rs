@@ -211,17 +211,29 @@ async fn terminate_one<E: Env>(
                 .await;
             Ok(true)
         }
-        Err(kube::Error::Api(status)) if status.code == 429 => {
-            let message = format!(
-                "pod {} must restart, but its PodDisruptionBudget does not allow the eviction now",
-                restart.pod
-            );
-            Err(Problem::transient(Reason::WaitingForBudget, message))
-        }
+        Err(kube::Error::Api(status)) if status.code == 429 => Err(deferred(&restart.pod, &status)),
         // The pod has been deleted, changed or replaced.
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => Ok(false),
         Err(error) => Err(problem(&format!("Pod {}", restart.pod), &error)),
     }
+}
+
+/// The problem of a 429, which comes from a PDB, from the API server's rate limits or from an admission webhook.
+fn deferred(pod: &str, status: &kube::core::Status) -> Problem {
+    let mut causes = status.details.iter().flat_map(|details| &details.causes);
+    let of_budget = causes.find(|cause| cause.reason == "DisruptionBudget").map(|cause| &cause.message);
+    let (reason, cause) =
+        match of_budget.or(Some(&status.message).filter(|text| text.contains("disruption budget"))) {
+            Some(cause) => (
+                Reason::WaitingForBudget,
+                format!("its PodDisruptionBudget does not allow the eviction now: {cause}"),
+            ),
+            None => (
+                Reason::ApiServer,
+                format!("the API server has deferred the request; retrying: {}", status.message.trim()),
+            ),
+        };
+    Problem::transient(reason, format!("pod {pod} must restart, but {cause}"))
 }
 
 /// By cluster and pod UID, since when the status has announced the pod's restart.
@@ -265,5 +277,22 @@ impl<E: Env> Worker<E> {
         if pods.is_empty() {
             announcements.remove(key);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_a_budget_is_blamed_for_its_own_429() {
+        let problem = |status| deferred("a-0", &serde_json::from_value(status).unwrap());
+        let cause = json!({"reason": "DisruptionBudget", "message": "platform needs 3 healthy pods"});
+        let of_budget = problem(json!({"code": 429, "details": {"causes": [cause]}}));
+        assert!(of_budget.reason == Reason::WaitingForBudget && of_budget.message.contains("platform needs"));
+        let limited = problem(json!({"code": 429, "message": "Too many requests, please try again later."}));
+        assert!(limited.reason == Reason::ApiServer && !limited.message.contains("Budget"), "{limited:?}");
     }
 }

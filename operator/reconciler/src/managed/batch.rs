@@ -25,6 +25,8 @@ pub(crate) struct Batch<'a, E: Env> {
     pub(crate) context: &'a Context<E>,
     pub(crate) cluster: &'a ClusterEntry<E>,
     pub(crate) client: &'a Client<E>,
+    /// A time from before the state of the cluster and the rivals of the resources were read.
+    pub(crate) observed_at: jiff::Timestamp,
 }
 
 /// Runs some futures, a bounded number at a time. The results are in any order.
@@ -49,6 +51,7 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
         };
         return concurrently(items.into_iter().map(report).collect()).await;
     }
+    let observed_at = context.timestamp();
     let with_rivals = items.iter().flat_map(|item| item.rivals.iter().chain([&item.resource]));
     let with_rivals: Vec<&Resource<K>> = with_rivals.map(Arc::as_ref).collect();
     let observed = futures::try_join!(
@@ -136,7 +139,7 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
         };
         match checked {
             Ok(()) => {
-                let batch = Batch { context, cluster, client };
+                let batch = Batch { context, cluster, client, observed_at };
                 reports.extend(K::delete(&batch, deletions).await);
                 reports.extend(K::reconcile(&batch, updates).await);
             }

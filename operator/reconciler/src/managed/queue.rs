@@ -39,6 +39,8 @@ pub(crate) enum Requeue {
     Settled,
     /// A change that takes time is in progress.
     InProgress,
+    /// Nothing is to be done for this long, unless something changes.
+    After(Duration),
     /// A user must act, possibly on an object that is not watched.
     Blocked,
     /// Kafka rejected the request.
@@ -382,6 +384,7 @@ fn delay(requeue: Requeue, failures: u32, interval: Duration) -> Duration {
     let backoff = RETRY_MIN.saturating_mul(1 << failures.saturating_sub(1).min(16));
     match requeue {
         Requeue::Settled => interval,
+        Requeue::After(delay) => delay.min(interval),
         Requeue::Blocked => backoff.min(interval),
         Requeue::Refused => backoff.min(REFUSED_RETRY_MAX),
         Requeue::InProgress | Requeue::Failed | Requeue::Interrupted => backoff.min(RETRY_MAX),

@@ -19,6 +19,8 @@ pub(crate) struct Resource<K: Kind> {
     pub(super) version: u64,
     /// All finalizers, including those of other controllers.
     pub(super) finalizers: Vec<String>,
+    /// `metadata.deletionTimestamp`.
+    pub(crate) deleted_at: Option<jiff::Timestamp>,
     /// The annotation [`plan::links::HOME_NAMESPACE`].
     pub(crate) home_namespace: Option<String>,
     pub(crate) object: Object<K>,
@@ -37,6 +39,7 @@ impl<K: Kind> Resource<K> {
         let finalizers = metadata.finalizers.unwrap_or_default();
         Some(Resource {
             uid: metadata.uid?,
+            deleted_at: metadata.deletion_timestamp.as_ref().map(|time| time.0),
             home_namespace: metadata
                 .annotations
                 .as_ref()

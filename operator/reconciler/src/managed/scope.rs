@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use env::Env;
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Api;
@@ -10,7 +11,7 @@ use kube::core::ObjectMeta;
 use plan::managed::ClusterAvailability;
 
 use super::queue::Item;
-use super::{InKafka, Kind, Resource};
+use super::{InKafka, Resource};
 use crate::apply::objects;
 use crate::catalog;
 use crate::context::Context;
@@ -21,6 +22,8 @@ pub(super) struct BatchScope {
     state: ClusterAvailability,
     /// The namespaces other than the cluster's that are being deleted.
     terminating: BTreeSet<String>,
+    /// When the cluster was created, if it was read.
+    created_at: Option<Timestamp>,
 }
 
 impl BatchScope {
@@ -39,7 +42,7 @@ impl BatchScope {
             Some(cluster) if cluster.client.is_none() => ClusterAvailability::Unreachable,
             Some(_) => ClusterAvailability::Reachable,
         };
-        let (is_deleted_in_bulk, terminating) = futures::try_join!(
+        let ((is_deleted_in_bulk, created_at), terminating) = futures::try_join!(
             is_bulk_deletion(context, state, items),
             terminating_namespaces(context, items)
         )?;
@@ -50,12 +53,15 @@ impl BatchScope {
             (false, ClusterAvailability::Missing) => ClusterAvailability::Unreachable,
             (false, _) => state,
         };
-        Ok(Self { state, terminating })
+        Ok(Self { state, terminating, created_at })
     }
 
     /// The state of the cluster for one resource.
-    pub(super) fn state_for<K: Kind>(&self, resource: &Resource<K>) -> ClusterAvailability {
-        if self.terminating.contains(&resource.key.namespace) {
+    pub(super) fn state_for<K: InKafka>(&self, resource: &Resource<K>) -> ClusterAvailability {
+        // Its cluster was deleted too, and has been created again since.
+        let is_of_former_cluster = K::SURVIVES_BULK_DELETION
+            && resource.deleted_at.zip(self.created_at).is_some_and(|(deleted, created)| deleted <= created);
+        if is_of_former_cluster || self.terminating.contains(&resource.key.namespace) {
             ClusterAvailability::Deleting
         } else {
             self.state
@@ -65,17 +71,17 @@ impl BatchScope {
 
 /// Whether the resources are being deleted with their cluster, its namespace or their CRD. This reads from the API
 /// server, because the watch of clusters may lag behind that of the resources. It does so only when a resource is being
-/// deleted or the cluster seems to be missing.
+/// deleted or the cluster seems to be missing. Also returns when the cluster was created.
 async fn is_bulk_deletion<E: Env, K: InKafka>(
     context: &Context<E>,
     state: ClusterAvailability,
     items: &[Item<K>],
-) -> kube::Result<bool> {
+) -> kube::Result<(bool, Option<Timestamp>)> {
     let is_finalizing =
         |item: &&Item<K>| item.resource.object.is_deleting && item.resource.object.has_finalizer;
     let item =
         if state == ClusterAvailability::Missing { items.first() } else { items.iter().find(is_finalizing) };
-    let Some(item) = item else { return Ok(false) };
+    let Some(item) = item else { return Ok((false, None)) };
     let key = item.resource.cluster();
     let namespaces: Api<Namespace> = Api::all(context.kube.clone());
     let clusters = objects(context, &key.namespace, &kafka_clusters());
@@ -91,11 +97,12 @@ async fn is_bulk_deletion<E: Env, K: InKafka>(
     // An operator with only namespaced permissions cannot read the CRD.
     let crd = visible(crd)?.filter(|_| K::SURVIVES_BULK_DELETION);
     if crd.is_some_and(|crd| crd.metadata.deletion_timestamp.is_some()) {
-        return Ok(true);
+        return Ok((true, None));
     }
     let is_live = |metadata: &ObjectMeta| metadata.deletion_timestamp.is_none();
-    Ok(!namespace.is_some_and(|namespace| is_live(&namespace.metadata))
-        || !cluster.is_some_and(|cluster| is_live(&cluster.metadata)))
+    let is_deleted = !namespace.is_some_and(|namespace| is_live(&namespace.metadata))
+        || !cluster.as_ref().is_some_and(|cluster| is_live(&cluster.metadata));
+    Ok((is_deleted, cluster.and_then(|cluster| Some(cluster.metadata.creation_timestamp?.0))))
 }
 
 /// Treats a forbidden read as a missing object: the permission was deleted with a namespace, or never granted.

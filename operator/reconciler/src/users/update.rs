@@ -81,7 +81,7 @@ impl<E: Env> Shared<'_, E> {
     }
 
     async fn reconcile_one(&self, resource: Arc<Resource>) -> Result<Report, Box<Report>> {
-        let Batch { context, client, cluster } = *self.batch;
+        let Batch { context, client, cluster, .. } = *self.batch;
         let user = &resource.object;
         let name = user.principal_name();
         let account = match self.catalog.account(client, &name).await {

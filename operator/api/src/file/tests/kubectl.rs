@@ -175,12 +175,17 @@ fn a_topic_takes_config_values_in_every_form() {
 }
 
 #[test]
-fn the_advice_for_a_value_of_the_wrong_type_works() {
-    for (written, advice) in [("off", "\"false\""), ("0.9", "\"0.9\""), ("[a, b]", "\"a,b\"")] {
-        let errors = edited("\"false\"", written);
-        assert_refused(&errors, "f.yaml:10: spec.config.auto.create.topics.enable: ", advice);
-        resources(&GOOD.replace("\"false\"", advice));
+fn a_config_value_of_a_cluster_needs_no_quotes() {
+    for (written, quoted) in [("off", "\"false\""), ("0.9", "\"0.9\""), ("[a, b]", "\"a,b\"")] {
+        assert_eq!(
+            resources(&GOOD.replace("\"false\"", written)),
+            resources(&GOOD.replace("\"false\"", quoted))
+        );
     }
+}
+
+#[test]
+fn the_advice_for_a_value_of_the_wrong_type_works() {
     assert_eq!(resources(&GOOD.replace("partitions: 3", "partitions: 3e0")), resources(GOOD));
     let off = edited("  pools:", "  rebalance: {mode: Off}\n  pools:");
     assert_refused(&off, "f.yaml:6: spec.rebalance.mode: ", "write \"Off\"");

@@ -11,6 +11,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelecto
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use crate::cluster::Facts;
+use crate::cluster::live::registry;
 use crate::cluster::names::{Names, SERVES_CLIENTS, broker_selector, cluster_selector, labels};
 use crate::object::{ObjectExt, match_labels, metadata};
 use crate::{Kind, ObjectId};
@@ -18,6 +19,9 @@ use crate::{Kind, ObjectId};
 /// The PDBs that the cluster should have.
 pub(in crate::cluster) fn budgets(facts: &Facts) -> Vec<PodDisruptionBudget> {
     let cluster = &facts.cluster;
+    if !cluster.spec.has_budgets() {
+        return Vec::new();
+    }
     let (main, controllers) = ids(cluster);
     let shared = budget(cluster, &main, cluster.node_count(), all_pods(cluster));
     if !has_separate_roles(cluster) {
@@ -38,8 +42,20 @@ pub(in crate::cluster) fn budgets(facts: &Facts) -> Vec<PodDisruptionBudget> {
     vec![first, budget(cluster, &controllers, cluster.node_count() - cluster.broker_count(), no_brokers)]
 }
 
+/// The PDBs to delete. A disabled registry deletes its own.
+pub(in crate::cluster) fn obsolete(facts: &Facts) -> Vec<ObjectId> {
+    let cluster = &facts.cluster;
+    if cluster.spec.has_budgets() || cluster.spec.paused {
+        return Vec::from_iter(merged(facts));
+    }
+    let of_registry =
+        cluster.spec.enabled_registry().map(|_| registry::id(cluster, Kind::PodDisruptionBudget));
+    let all = <[ObjectId; 2]>::from(ids(cluster)).into_iter().chain(of_registry);
+    all.filter(|id| facts.own(id).is_some_and(|live| !live.is_terminating())).collect()
+}
+
 /// The controllers' PDB, if the cluster should have only one and the main PDB already selects all pods.
-pub(in crate::cluster) fn obsolete(facts: &Facts) -> Option<ObjectId> {
+fn merged(facts: &Facts) -> Option<ObjectId> {
     let cluster = &facts.cluster;
     let (main, controllers) = ids(cluster);
     let is_covered =

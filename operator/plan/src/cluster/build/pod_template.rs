@@ -9,7 +9,8 @@ use serde_json::json;
 use super::pod_settings;
 use crate::cluster::Facts;
 use crate::cluster::live::pods::BrokerRequest;
-use crate::cluster::names::{BROKER, NODE_SPEC, PLACEMENT, RESTART, pod_labels};
+use crate::cluster::live::restart_request;
+use crate::cluster::names::{BROKER, NODE_SPEC, PLACEMENT, pod_labels};
 use crate::cluster::own_pods::node::{START_SECONDS_MAX, pod_spec};
 use crate::object::string_map;
 use crate::pod_spec::resources;
@@ -27,7 +28,7 @@ pub(in crate::cluster) fn pod_template(facts: &Facts, pool: &Pool, placement: &P
     let request = BrokerRequest {
         image: Some(image.clone()),
         resources: Some(resources(pool.resources.as_ref())),
-        restart: cluster.metadata.annotations.get(RESTART).cloned(),
+        restart: restart_request::value(facts),
         template: checksums(pool.template.as_ref()),
     };
     let annotations = string_map([

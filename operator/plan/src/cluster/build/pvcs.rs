@@ -1,4 +1,4 @@
-//! The patches of PVCs: the operator expands them, and marks whose data they hold.
+//! The patches of PVCs: the operator expands and modifies them, and marks whose data they hold.
 
 use api::{Pool, Quantity};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
@@ -7,6 +7,7 @@ use crate::cluster::change::ObjectChange;
 use crate::cluster::live::image::{IMAGE, last_ready_image, pvcs_with_data};
 use crate::cluster::live::pods::{find, is_ready};
 use crate::cluster::live::pvcs::{capacity, is_unused, requested};
+use crate::cluster::live::volume_attributes;
 use crate::cluster::names::{CLUSTER, CLUSTER_ID, FORMED, Names, node_ids, pool_selector};
 use crate::cluster::{Facts, Identity};
 use crate::object::{ObjectExt, Patch, StringMap};
@@ -51,18 +52,26 @@ pub(in crate::cluster) fn changes(facts: &Facts, identity: Option<&Identity>) ->
                 let patch = Patch::Metadata { uid: None, labels, annotations };
                 changes.push(ObjectChange { id: id.clone(), patch });
             }
-            // Growth cannot be undone, so an unmarked PVC waits until a broker has accepted it.
-            if let Some(size) = growth(pool, pvc).filter(|_| is_labelled || found.is_some()) {
-                changes.push(ObjectChange { id, patch: Patch::Storage(size.to_string()) });
+            // These cannot be undone, so an unmarked PVC waits until a broker has accepted it.
+            if is_labelled || found.is_some() {
+                let size = growth(pool, pvc).map(|size| Patch::Storage(size.to_string()));
+                let patches = size.into_iter().chain(attributes_class(pool, pvc).map(Patch::AttributesClass));
+                changes.extend(patches.map(|patch| ObjectChange { id: id.clone(), patch }));
             }
         }
     }
     changes
 }
 
-/// Whether a change expands a PVC.
-pub(in crate::cluster) fn is_growth(change: &ObjectChange) -> bool {
-    matches!(change.patch, Patch::Storage(_))
+/// Whether a change expands or modifies a volume.
+pub(in crate::cluster) fn changes_volume(change: &ObjectChange) -> bool {
+    matches!(change.patch, Patch::Storage(_) | Patch::AttributesClass(_))
+}
+
+/// The VolumeAttributesClass to change to. Kubernetes allows that only for a bound PVC, and never its removal.
+fn attributes_class(pool: &Pool, pvc: &PersistentVolumeClaim) -> Option<String> {
+    let wanted = pool.storage.volume_attributes_class_name.clone();
+    wanted.filter(|wanted| volume_attributes::class(pvc) != Some(wanted) && !is_unused(pvc))
 }
 
 /// The size to expand to. A PVC that is already larger than the spec stays as it is.

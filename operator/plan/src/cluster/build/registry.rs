@@ -16,7 +16,7 @@ use crate::cluster::Facts;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::live::listeners::Files;
 use crate::cluster::live::registry::{Security, active_pods, awaited, id, selector};
-use crate::cluster::names::{Names, labels};
+use crate::cluster::names::{Names, RESTART, labels};
 use crate::cluster::own_pods::registry::{self, HTTP_PORT};
 use crate::object::{Object, ObjectExt, Patch, match_labels, metadata, strings};
 use crate::pod_spec::policy_port;
@@ -109,7 +109,8 @@ pub(super) fn deployment(facts: &Facts, registry: &SchemaRegistry) -> Deployment
         template: pod::template(facts, registry),
         ..Default::default()
     };
-    Deployment { metadata: meta(cluster), spec: Some(spec), status: None }
+    let annotations = pod::restart(facts).map(|value| [(RESTART.to_owned(), value)].into());
+    Deployment { metadata: ObjectMeta { annotations, ..meta(cluster) }, spec: Some(spec), status: None }
 }
 
 /// The registry's objects, as far as they can be built.
@@ -118,7 +119,7 @@ pub(super) fn desired(facts: &Facts) -> Vec<Object> {
     let Some(registry) = cluster.spec.enabled_registry() else { return Vec::new() };
     let mut all = vec![service(cluster)];
     all.extend(network_policy(cluster).map(Object::from));
-    all.push(budget(cluster).into());
+    all.extend(cluster.spec.has_budgets().then(|| budget(cluster).into()));
     // Another owner's Service would get the passwords of the registry's users.
     if facts.own(&id(cluster, Kind::Service)).is_some() && awaited(facts).is_none() {
         all.push(deployment(facts, registry).into());

@@ -189,6 +189,7 @@ fn claim_template(
         access_modes: Some(strings(["ReadWriteOnce"])),
         resources: Some(VolumeResourceRequirements { requests: Some(requests), limits: None }),
         storage_class_name: pool.storage.class.clone(),
+        volume_attributes_class_name: pool.storage.volume_attributes_class_name.clone(),
         ..Default::default()
     };
     let mut metadata = ObjectMeta {
@@ -202,14 +203,20 @@ fn claim_template(
 /// A live PVC template without the API server's defaults. Templates are immutable, so PVCs are expanded one by one.
 fn existing_claim_template(live: &PersistentVolumeClaim) -> PersistentVolumeClaim {
     let ObjectMeta { name, labels, annotations, .. } = live.metadata.clone();
-    let PersistentVolumeClaimSpec { access_modes, resources, storage_class_name, .. } =
-        live.spec.clone().unwrap_or_default();
+    let PersistentVolumeClaimSpec {
+        access_modes,
+        resources,
+        storage_class_name,
+        volume_attributes_class_name,
+        ..
+    } = live.spec.clone().unwrap_or_default();
     PersistentVolumeClaim {
         metadata: ObjectMeta { name, labels, annotations, ..Default::default() },
         spec: Some(PersistentVolumeClaimSpec {
             access_modes,
             resources,
             storage_class_name,
+            volume_attributes_class_name,
             ..Default::default()
         }),
         status: None,

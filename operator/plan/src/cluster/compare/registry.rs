@@ -21,8 +21,7 @@ pub(super) fn add(facts: &Facts, objects: Vec<Object>, allowed: &Allowed, plan: 
     if !allowed.updates && facts.status.schema_registry.is_none() {
         return;
     }
-    let optional = [Kind::NetworkPolicy, Kind::PodDisruptionBudget].map(|kind| id(cluster, kind));
-    let unwanted = optional.into_iter().filter(|id| objects.iter().all(|object| object.id() != *id));
-    plan.deletions.extend(unwanted.filter(is_due));
+    let has_policy = objects.iter().any(|object| object.kind() == Kind::NetworkPolicy);
+    plan.deletions.extend(Some(id(cluster, Kind::NetworkPolicy)).filter(|id| !has_policy && is_due(id)));
     objects.into_iter().for_each(|object| add_object(facts, object, allowed, plan));
 }

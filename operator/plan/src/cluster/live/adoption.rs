@@ -17,7 +17,7 @@ use crate::cluster::change::ObjectChange;
 use crate::cluster::names::{CLUSTER, CLUSTER_ID, FORMED, Names, pool_selector};
 use crate::cluster::{Concern, Facts, Problem};
 use crate::object::{ObjectExt, Patch, PodExt, StringMap, string_map, termination_messages};
-use crate::{ObjectId, Reason};
+use crate::{FIELD_MANAGER_FLAG, ObjectId, Reason};
 
 /// On a `KafkaCluster`: the cluster ID of the volumes that it may adopt.
 pub(in crate::cluster) const ADOPT_VOLUMES: &str = "ottla.dev/adopt-volumes";
@@ -240,7 +240,8 @@ fn unconfirmed(facts: &Facts, volumes: &[Volume<'_>], cluster_id: &str, warning:
         ),
     };
     message += &format!(
-        "; to adopt them, run: kubectl annotate --overwrite -n {} kafkacluster {} {ADOPT_VOLUMES}={cluster_id}",
+        "; to adopt them, run: kubectl annotate --overwrite -n {} kafkacluster {} {FIELD_MANAGER_FLAG} \
+         {ADOPT_VOLUMES}={cluster_id}",
         metadata.namespace.as_deref().unwrap_or("default"),
         metadata.name
     );

@@ -3,10 +3,10 @@
 use api::ChangesMode;
 use serde_json::json;
 
-use super::{rollout, windows};
-use crate::Reason;
-use crate::cluster::names::{APPROVED, RESTART};
+use super::{restart_request, rollout, windows};
+use crate::cluster::names::APPROVED;
 use crate::cluster::{Facts, Problem};
+use crate::{FIELD_MANAGER_FLAG, Reason};
 
 /// Why the running cluster must not be changed now, if it must not.
 pub(in crate::cluster) fn hold(facts: &Facts) -> Option<Problem> {
@@ -16,17 +16,31 @@ pub(in crate::cluster) fn hold(facts: &Facts) -> Option<Problem> {
         return Some(Problem::transient(Reason::Paused, message));
     }
     let hash = hash(facts);
-    if spec.changes.mode == ChangesMode::Automatic || metadata.annotations.get(APPROVED) == Some(&hash) {
+    let is_approved =
+        metadata.annotations.get(APPROVED).map_or_else(|| has_begun(facts), |value| *value == hash);
+    if spec.changes.mode == ChangesMode::Automatic || is_approved {
         let opening = windows::next_opening(&spec.changes.windows, &facts.now).ok()??;
         let message = format!("status.plan waits for the maintenance window that opens at {opening}");
         return Some(Problem::transient(Reason::WaitingForWindow, message));
     }
     let namespace = metadata.namespace.as_deref().unwrap_or("default");
     let message = format!(
-        "status.plan waits for approval: kubectl annotate --overwrite -n {namespace} kafkacluster {} {APPROVED}={hash}",
+        "status.plan waits for approval: kubectl annotate --overwrite -n {namespace} kafkacluster {} \
+         {FIELD_MANAGER_FLAG} {APPROVED}={hash}",
         metadata.name
     );
     Some(Problem::transient(Reason::WaitingForApproval, message))
+}
+
+/// For `status.plan.approved`.
+pub(in crate::cluster) fn is_under_way(facts: &Facts) -> bool {
+    facts.cluster.spec.changes.mode != ChangesMode::Automatic
+        && hold(facts).is_none_or(|hold| hold.reason != Reason::WaitingForApproval && has_begun(facts))
+}
+
+/// Whether the stored status says that this plan has begun. Flux may have removed its approval since.
+fn has_begun(facts: &Facts) -> bool {
+    facts.status.plan.as_ref().is_some_and(|plan| plan.approved == Some(true) && plan.hash == hash(facts))
 }
 
 /// The approval token: a hash of the spec (without the fields that need no approval), the image and the restart
@@ -41,9 +55,9 @@ pub(in crate::cluster) fn hash(facts: &Facts) -> String {
         fields.remove("mirrorNamespaces");
         fields.remove("certificateAuthorities");
     }
-    let restart = facts.cluster.metadata.annotations.get(RESTART).map_or("", String::as_str);
+    let restart = restart_request::value(facts).unwrap_or_default();
     let rollouts: String =
         facts.cluster.spec.pools.iter().filter_map(|pool| rollout::requested(facts, pool)).collect();
-    let wanted = json!({"spec": spec, "image": facts.image()}).to_string() + restart + &rollouts;
+    let wanted = json!({"spec": spec, "image": facts.image()}).to_string() + &restart + &rollouts;
     format!("{:08x}", crc32c::crc32c(wanted.as_bytes()))
 }

@@ -10,6 +10,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use super::pvcs::{self, Pvc, capacity, is_unused, requested};
+use super::volume_attributes::has_other_class;
 use super::{approval, pods};
 use crate::cluster::names::{CLUSTER, Names, node_ids};
 use crate::cluster::{Concern, Facts, Problem, is_reassigning};
@@ -34,7 +35,7 @@ pub fn correction(facts: &Facts, id: &ObjectId) -> Option<Correction> {
 /// Reports that a pool is being corrected.
 pub(in crate::cluster) fn problem(facts: &Facts, pool: &Pool) -> Option<Problem> {
     let id = of_pool(facts, pool).into_iter().next()?.id;
-    let message = format!("replacing {id}, which has a storage size or class that never took effect");
+    let message = format!("replacing {id}, which has an outdated storage size or class");
     Some(Problem::transient(Reason::CorrectingStorage, message).of(Concern::Storage))
 }
 
@@ -56,7 +57,8 @@ pub(in crate::cluster) fn of_pool(facts: &Facts, pool: &Pool) -> Vec<Correction>
     let created = |metadata: &ObjectMeta| metadata.creation_timestamp.as_ref().map(|time| time.0);
     let has_leftover = pvcs_of(facts, pool).any(|Pvc { object, .. }| {
         is_replaceable(facts, object)
-            && pool.storage.class.as_deref().is_some_and(|wanted| class(object) != Some(wanted))
+            && (pool.storage.class.as_deref().is_some_and(|wanted| class(object) != Some(wanted))
+                || has_other_class(pool, object))
             && set.is_some_and(|set| created(&object.metadata) < created(&set.metadata))
     });
     if !differs(pool, template) && !has_leftover {
@@ -67,6 +69,7 @@ pub(in crate::cluster) fn of_pool(facts: &Facts, pool: &Pool) -> Vec<Correction>
     let keeps_pods = used_pvcs(facts, pool).next().is_some() || node_ids(pool).any(is_running);
     // A smaller template does no harm, because a new PVC is expanded once it is bound.
     let is_harmful = class(template) != pool.storage.class.as_deref()
+        || has_other_class(pool, template)
         || requested(template).is_some_and(|size| size.bytes() > pool.storage.size.bytes());
     // The new StatefulSet has the whole current spec, so no other change may be waiting.
     let may_replace =
@@ -100,6 +103,7 @@ pub(in crate::cluster) fn class(pvc: &PersistentVolumeClaim) -> Option<&str> {
 /// Whether a PVC or a claim template has another size or class than the pool.
 fn differs(pool: &Pool, pvc: &PersistentVolumeClaim) -> bool {
     class(pvc) != pool.storage.class.as_deref()
+        || has_other_class(pool, pvc)
         || requested(pvc).is_some_and(|size| size.bytes() != pool.storage.size.bytes())
 }
 

@@ -6,7 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStatus, PersistentVolumeClaim, Pod};
 
 use super::pvcs::{capacity, is_unused, requested};
-use super::{corrections, failed_volumes, health, pods};
+use super::{budgets, corrections, failed_volumes, health, pods, volume_attributes};
 use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{Concern, Facts, Problem};
 use crate::object::{ObjectExt, PodExt};
@@ -27,7 +27,7 @@ const REFUSALS: [&str; 4] = ["forbidden", "denied", "is invalid", "failed callin
 const PASSING_REFUSALS: [&str; 3] =
     ["status unknown for quota", "error looking up service account", "being terminated"];
 const POD_RUNBOOK: &str = "see docs/runbooks/pod-not-starting.md";
-const VOLUME_RUNBOOK: &str = "see docs/runbooks/volume-problems.md";
+pub(super) const VOLUME_RUNBOOK: &str = "see docs/runbooks/volume-problems.md";
 
 /// A Kubernetes event about one of the [`event_subjects`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,8 +105,10 @@ pub(in crate::cluster) fn problems(facts: &Facts) -> Vec<Problem> {
         for (id, pvc) in node.pvcs(facts) {
             found.extend(not_provisioned(facts, &node, &id, pvc));
             found.extend(not_resized(facts, &node, &id, pvc));
+            found.extend(volume_attributes::problem(node.pool, &id, pvc));
         }
     }
+    found.extend(budgets::conflict(facts));
     let mut problems: Vec<Problem> = Vec::new();
     for problem in found {
         if problems

@@ -7,7 +7,7 @@ use crate::cluster::build::Held;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::compare::Plan;
 use crate::cluster::decide::features;
-use crate::cluster::live::approval::hash;
+use crate::cluster::live::approval::{hash, is_under_way};
 use crate::cluster::{Facts, RestartReason};
 use crate::object::Patch;
 
@@ -27,6 +27,7 @@ pub(in crate::cluster) fn plan_status(facts: &Facts, plan: &Plan, progress: &Pro
     let unavailable = if restarts.is_empty() { Vec::new() } else { progress.unavailable.clone() };
     Some(PlanStatus {
         hash: hash(facts),
+        approved: is_under_way(facts).then_some(true),
         restarts,
         without_restart,
         moves,
@@ -82,6 +83,9 @@ fn without_restart(held: &Held) -> impl Iterator<Item = String> {
 }
 
 fn volume(change: &ObjectChange) -> Option<String> {
-    let Patch::Storage(size) = &change.patch else { return None };
-    Some(format!("{} grows to {size}", change.id))
+    match &change.patch {
+        Patch::Storage(size) => Some(format!("{} grows to {size}", change.id)),
+        Patch::AttributesClass(name) => Some(format!("{} gets VolumeAttributesClass {name}", change.id)),
+        _ => None,
+    }
 }

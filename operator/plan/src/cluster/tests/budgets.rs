@@ -111,3 +111,33 @@ fn the_pdb_of_a_cluster_named_like_the_controllers_pdb_is_neither_used_nor_delet
         assert_eq!(world.get(Kind::PodDisruptionBudget, "demo-controllers"), budget);
     }
 }
+
+#[test]
+fn another_budget_stalls_the_cluster_until_its_own_are_switched_off() {
+    let mut world = World::new(mixed([0, 1, 1]));
+    world.reconcile();
+    world.start("demo-quorum", 100);
+    world.start("demo-brokers", 200);
+    let term =
+        |operator| json!({"matchExpressions": [{"key": CLUSTER, "operator": operator, "values": ["demo"]}]});
+    for (selector, conflicts) in [
+        (Value::Null, false),
+        (json!({"matchLabels": {CLUSTER: "other"}}), false),
+        (term("NotIn"), false),
+        (term("DoesNotExist"), false),
+        (term("In"), true),
+        (term("Exists"), true),
+        (json!({"matchLabels": {(names::POOL): "quorum"}}), true),
+        (json!({}), true),
+    ] {
+        world.put(Kind::PodDisruptionBudget, "platform", json!({"spec": {"selector": selector}}));
+        world.reconcile();
+        assert_eq!(world.health() == "False BudgetConflict Stalled", conflicts, "{selector}");
+        assert_eq!(world.message().contains("PodDisruptionBudget platform"), conflicts, "{selector}");
+    }
+    world.facts.cluster.spec.pod_disruption_budget = Some(api::BudgetSettings { enabled: Some(false) });
+    world.reconcile();
+    assert_eq!(world.health(), "True Ready -");
+    let budgets = world.facts.objects.keys().filter(|id| id.kind == Kind::PodDisruptionBudget);
+    assert!(budgets.map(|id| &id.name).eq(["platform"]));
+}

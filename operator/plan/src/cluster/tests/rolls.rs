@@ -174,7 +174,10 @@ fn a_plan_waits_for_approval_and_a_paused_cluster_for_ever() {
         told.without_restart,
         ["config num.io.threads becomes 5", "PersistentVolumeClaim data-demo-nodes-0 grows to 3Gi"]
     );
-    assert!(world.message().ends_with(&format!("kafkacluster demo ottla.dev/approved-plan={}", told.hash)));
+    assert!(world.message().ends_with(&format!(
+        "kafkacluster demo --field-manager=ottla-cli ottla.dev/approved-plan={}",
+        told.hash
+    )));
 
     // Another plan, another hash.
     let approve = |world: &mut World, hash: &str| {

@@ -221,3 +221,22 @@ fn a_reverted_promotion_is_counted_until_it_ends() {
     assert_eq!(summary(&outcome), "Mirroring Promoting Reconciling");
     assert!(outcome.verdict.message.contains("reverted"), "{outcome:?}");
 }
+
+#[test]
+fn a_reverted_switch_stalls_a_link_that_copies_other_topics() {
+    for state in [FailedOver, Promoted] {
+        let mut both = report(state, 0);
+        let other =
+            TopicReport { target: "other".to_owned(), state: Mirroring, ..both.topics["orders"].clone() };
+        both.topics.insert("other".to_owned(), other);
+        let outcome = observe(&mut link(""), 0, Some(&both), Some(state));
+        assert_eq!(
+            (summary(&outcome).as_str(), outcome.status.lag_records),
+            ("Mirroring TopicsSwitched Stalled", None)
+        );
+        assert!(outcome.verdict.message.contains(": orders;"), "{outcome:?}");
+
+        let mut declared = link(&format!("topics: {{overrides: [{{name: orders, state: {state:?}}}]}}"));
+        assert_eq!(summary(&observe(&mut declared, 0, Some(&both), Some(state))), "Mirroring Ready Ready");
+    }
+}

@@ -43,6 +43,7 @@ fn resource(name: &str, version: u64, generation: i64) -> Resource {
         status: KafkaTopicStatus::default(),
     };
     Resource {
+        deleted_at: None,
         key: key(name),
         uid: format!("uid-{name}"),
         version,

@@ -15,6 +15,7 @@ use crate::ca::CaRole;
 use crate::cluster::live::listeners::{Files, SOURCES, entries, secret_id};
 use crate::cluster::live::{approval, pods, registry};
 use crate::cluster::names::{NODE_SPEC, Names, RENEW_CERTIFICATES};
+use crate::cluster::validate::validate;
 use crate::cluster::{Facts, Problem};
 use crate::object::{ObjectExt, StatefulSetExt, TypedObject, string_map};
 use crate::pki::{self, CertificateInfo, CertifiedKey, Usage};
@@ -60,9 +61,9 @@ impl Files {
         self.sources.get(&file.name(&listener.name)).is_some_and(|stored| *stored != source(listener, file))
     }
 
-    /// Whether a change of the file's source waits for approval, a maintenance window or the end of a pause.
+    /// Whether a change of the file's source waits for approval, a maintenance window, the end of a pause or a valid spec.
     pub(super) fn is_held(&self, facts: &Facts, listener: &Listener, file: ListenerFile) -> bool {
-        self.has_other_source(listener, file) && approval::hold(facts).is_some()
+        self.has_other_source(listener, file) && (approval::hold(facts).is_some() || validate(facts).is_err())
     }
 
     /// The desired files. A file whose source is unusable stays as it is, and so do those that only pods with an

@@ -10,6 +10,7 @@ use crate::NamespacePolicy;
 use crate::cluster::Facts;
 use crate::cluster::build::exposure::addresses;
 use crate::cluster::live::registry::{self, CONTAINER, REVISION, SECURITY, Security, deployment, selector};
+use crate::cluster::live::restart_request;
 use crate::cluster::names::{Names, REPLICATION_PORT, RESTART};
 use crate::cluster::own_pods::registry::{CERTIFICATES_DIR, CONFIG, PROGRAM, login_cas, pod_spec};
 use crate::object::{ObjectExt, string_map};
@@ -21,7 +22,7 @@ use crate::users::secret::MANAGED_BY;
 pub(in crate::cluster) fn template(facts: &Facts, registry: &SchemaRegistry) -> PodTemplateSpec {
     let cluster = &facts.cluster;
     let config = render::registry_properties(&cluster.spec, &registry_facts(facts));
-    let restart = cluster.metadata.annotations.get(RESTART);
+    let restart = restart(facts);
     let revision = json!([config, registry.resources, registry.template, facts.image(), restart]).to_string();
     let revision = format!("{:08x}", crc32c::crc32c(revision.as_bytes()));
     let unchanged = deployment(facts).filter(|live| {
@@ -49,6 +50,11 @@ pub(in crate::cluster) fn template(facts: &Facts, registry: &SchemaRegistry) -> 
         spec: Some(pod_spec(facts, registry, image)),
     };
     customized(&own, registry.template.as_ref(), (CONTAINER, registry.resources.as_ref()), policy)
+}
+
+/// The last restart request. The Deployment records it, so that its removal restarts no pod.
+pub(super) fn restart(facts: &Facts) -> Option<String> {
+    restart_request::value(facts).or_else(|| deployment(facts)?.annotation(RESTART).map(str::to_owned))
 }
 
 /// The registry reads its topic as a node. The headless Service has the addresses of all nodes, whatever their number.
