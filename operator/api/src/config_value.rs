@@ -22,6 +22,8 @@ pub enum ConfigValue {
     Number(i64),
     /// Anything else, as Kafka writes it: `true`, `0.5`, `compact,delete`.
     Text(String),
+    /// A shape that only the API server accepts, such as a nested list. Validation reports it.
+    Invalid(Box<Value>),
 }
 
 impl ConfigValue {
@@ -62,6 +64,7 @@ impl fmt::Display for ConfigValue {
         match self {
             ConfigValue::Number(number) => number.fmt(f),
             ConfigValue::Text(text) => text.fmt(f),
+            ConfigValue::Invalid(value) => value.fmt(f),
         }
     }
 }
@@ -91,16 +94,18 @@ impl JsonSchema for ConfigValue {
     }
 }
 
-/// Reads a config without its null values, which the API server's validation lets through in an untyped map.
+/// Reads whatever the API server lets through in an untyped map, so that no value makes its resource unreadable.
 pub(crate) fn without_nulls<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, ConfigValue>, D::Error> {
     let config = BTreeMap::<String, Value>::deserialize(deserializer)?;
-    let entry = |(key, value): (String, Value)| match ConfigValue::from_json(&value) {
-        Ok(value) => Ok((key, value)),
-        Err(advice) => Err(D::Error::custom(format!("config {key}: {advice}"))),
-    };
-    config.into_iter().filter(|(_, value)| !value.is_null()).map(entry).collect()
+    let read =
+        |value: Value| ConfigValue::from_json(&value).unwrap_or_else(|_| ConfigValue::Invalid(value.into()));
+    Ok(config
+        .into_iter()
+        .filter(|(_, value)| !value.is_null())
+        .map(|(key, value)| (key, read(value)))
+        .collect())
 }
 
 /// The schema of a [`ConfigValue`] that may also be a boolean, a decimal or a list.

@@ -42,8 +42,9 @@ pub async fn run(args: Restart) -> Outcome {
     let now_ms = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_millis();
     let annotation = format!("{RESTART}={now_ms}");
     kubectl.annotate(&resource, &annotation).await?;
+    let namespace = kubectl.namespace.map(|name| format!(" -n {name}")).unwrap_or_default();
     note(&format!(
-        "requested a restart of {resource}; to see the progress: kubectl get kafkacluster {cluster} --watch"
+        "requested a restart of {resource}; to see its progress or what it waits for: ottla status {cluster}{namespace}"
     ));
     Ok(0)
 }

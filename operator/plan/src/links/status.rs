@@ -345,7 +345,8 @@ impl KafkaMirrorLink {
         let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
         let message = format!(
             "these topics were promoted or have failed over, and are never copied again although the spec asks for \
-             it: {}{more}; restore spec.state, give them their state in spec.topics.overrides, or exclude them",
+             it: {}{more}; set the state Promoted or FailedOver again, in spec.state or \
+             spec.topics.overrides, or exclude them",
             named.join(", ")
         );
         (!names.is_empty()).then(|| Verdict::stalled(Reason::TopicsSwitched, message))

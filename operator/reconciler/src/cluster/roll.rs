@@ -212,6 +212,13 @@ async fn terminate_one<E: Env>(
             Ok(true)
         }
         Err(kube::Error::Api(status)) if status.code == 429 => Err(deferred(&restart.pod, &status)),
+        // The status names them.
+        Err(kube::Error::Api(status)) if status.message.contains("more than one PodDisruptionBudget") => {
+            Err(Problem::stalled(
+                Reason::BudgetConflict,
+                format!("the restart of pod {} waits until only one budget selects it", restart.pod),
+            ))
+        }
         // The pod has been deleted, changed or replaced.
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => Ok(false),
         Err(error) => Err(problem(&format!("Pod {}", restart.pod), &error)),

@@ -98,7 +98,14 @@ pub(super) fn write_problem(facts: &Facts, plan: &Plan, id: &ObjectId, error: &k
     let is_allocated =
         matches!(error, kube::Error::Api(status) if status.message.contains("already allocated"));
     let conflict = is_allocated.then(|| plan::cluster::node_port_conflict(facts, plan, id)).flatten();
-    conflict.unwrap_or_else(|| problem(&id.to_string(), error).of(Concern::of_object(facts, id)))
+    let mut problem =
+        conflict.unwrap_or_else(|| problem(&id.to_string(), error).of(Concern::of_object(facts, id)));
+    if id.kind == Kind::PodDisruptionBudget
+        && matches!(problem.reason, Reason::Refused | Reason::FieldConflict)
+    {
+        problem.message += "; to run without it, set spec.podDisruptionBudget.enabled to false";
+    }
+    problem
 }
 
 /// The problem for a failed request, with the API server's message. For a conflict, that names the field and its manager.

@@ -8,8 +8,9 @@ use std::sync::Arc;
 use client::{Client, ClientError};
 use env::Env;
 use futures::{StreamExt, stream};
+use plan::Reason;
 use plan::cluster::Outage;
-use plan::managed::{Approach, Verdict};
+use plan::managed::{Approach, ManagedStatus, Verdict};
 
 use super::queue::{Item, Requeue};
 use super::scope::BatchScope;
@@ -122,6 +123,10 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
             Approach::Delete => deletions.push(resource),
             Approach::Release(why) => {
                 tracing::debug!(kind = K::NAME, %resource, why, "released without a change in Kafka");
+                let was_delayed = |one: &api::Condition| one.reason == Reason::DeletionDelayed.as_str();
+                if resource.object.status.conditions().iter().any(was_delayed) {
+                    tracing::info!(kind = K::NAME, %resource, why, "cancelled the delayed deletion in Kafka");
+                }
                 releases.push(resource);
             }
         }

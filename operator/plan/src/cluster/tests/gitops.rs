@@ -78,3 +78,16 @@ fn a_config_key_of_the_operator_stalls_the_whole_spec() {
     assert!(world.message().starts_with("spec.config.log.dirs: "), "{}", world.message());
     assert_eq!((world.facts.objects, world.facts.configs), before);
 }
+
+#[test]
+fn a_nested_list_is_an_invalid_value_and_not_an_unreadable_spec() {
+    for value in [json!([["compact"]]), json!([null]), json!({})] {
+        let mut world = running(api::ChangesMode::Automatic);
+        let mut spec = json!(world.facts.cluster.spec);
+        spec["config"]["log.cleanup.policy"] = value;
+        world.facts.cluster.spec = serde_json::from_value(spec).unwrap();
+        world.reconcile();
+        assert_eq!(world.health(), "False InvalidSpec Stalled");
+        assert!(world.message().starts_with("spec.config.log.cleanup.policy: "), "{}", world.message());
+    }
+}
