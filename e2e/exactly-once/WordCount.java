@@ -41,6 +41,7 @@ public final class WordCount {
             Runtime.getRuntime().halt(1);
             return null;
         });
+        Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
         streams.start();
     }
 }

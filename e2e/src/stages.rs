@@ -41,6 +41,7 @@ mod layering;
 mod listeners;
 mod memory_limits;
 mod mirror;
+mod mirror_drill;
 mod mirror_kubernetes;
 mod mirror_peers;
 mod mixed_coordinators;

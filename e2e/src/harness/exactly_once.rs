@@ -1,6 +1,7 @@
 //! A cluster of three nodes with Kafka's Java clients, for the stages that check exactly-once processing.
 
 pub mod kills;
+pub mod word_count;
 
 use std::process::Command;
 

@@ -41,6 +41,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("registry", 102, "the schema registry: serializers, franz-go, the API; logins, killed replicas and a standby", &[Python, Go], super::registry::run),
     Stage::gate("console", 91, "the web console in Chromium: every page, ESLint and tsc; logins, 10,000 topics and outages", &[Browser], super::console::run),
     Stage::gate("mirror", 38, "mirror links from Apache Kafka: offsets, promotion, MirrorMaker 2's formats", &[Java], super::mirror::run),
+    Stage::extra("mirror-drill", 150, "promotion, failover and both ways back under a Kafka Streams application", &[Java], super::mirror_drill::run),
     Stage::extra("mirror-peers", 240, "mirror links with MirrorMaker 2, Kafka 2.8, Apache Kafka as the target, TLS and killed workers", &[Java], super::mirror_peers::run),
     Stage::extra("compat-librdkafka", 100, "librdkafka's own tests", &[Cmake, Root], super::compat_librdkafka::run),
     Stage::extra("compat-franz-go", 90, "franz-go's own tests", &[Go, Root], super::compat_franz_go::run),

@@ -1,6 +1,7 @@
 //! Stage `layering`: dependencies between crates match the table in `docs/ARCHITECTURE.md`, and the rules within crates hold.
 
 mod injected_bugs;
+mod modules;
 mod node;
 mod plan;
 mod unrun_tests;
@@ -110,6 +111,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     checks.check(
         "no step of a plan uses a later one",
         plan::check(&context.root().join("operator/plan/src/cluster")),
+    );
+    checks.check(
+        "the modules of mirror form no cycle",
+        modules::check(&context.root().join("operator/mirror/src")),
     );
     checks.check(
         "injected bugs stand on lines of their own",

@@ -36,7 +36,10 @@ const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
     (Mistake::InitKeepsTheProducerEpoch, &["fencing"]),
     (Mistake::OpenTransactionsAreRead, &["aborted read", "atomicity"]),
     (Mistake::PartitionsAreNotVerified, &["hanging transaction"]),
-    (Mistake::PreparedTransactionsAreNotResumed, &["hanging transaction"]),
+    (
+        Mistake::PreparedTransactionsAreNotResumed,
+        &["hanging transaction", "no progress within 30s after the last fault"],
+    ),
     (Mistake::PendingOffsetsAreIgnored, &["exactly once"]),
     (Mistake::CleanerDoesNotWaitForReplicas, &["replicas differ", "aborted read", "hanging transaction"]),
     (Mistake::TransactionIndexIsTrusted, &["aborted read", "atomicity", "replicas differ"]),

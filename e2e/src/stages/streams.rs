@@ -1,25 +1,17 @@
 //! The stage `streams`: two instances of a Kafka Streams word count with `exactly_once_v2` give exact counts, although they
 //! and the brokers are killed during transactions.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Result, ensure};
-use client::IsolationLevel::ReadCommitted;
+use anyhow::Result;
 use model::{PartitionIndex, TopicPartition};
 use serde_json::{Value, json};
 
 use crate::harness::context::Context;
 use crate::harness::exactly_once::kills::{self, Application, Instance, Producer};
+use crate::harness::exactly_once::word_count::{self, APPLICATION, INPUT, OUTPUT, PARTITION_COUNT};
 use crate::harness::exactly_once::{self, Testbed};
-use crate::harness::mirror::clients::same;
-use crate::harness::mirror::eventually;
 use crate::harness::tally::{Checks, Tally};
-
-const APPLICATION: &str = "word-count";
-const INPUT: &str = "lines";
-const OUTPUT: &str = "counts";
-const PARTITION_COUNT: i32 = 3;
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
@@ -69,43 +61,7 @@ fn transactional_id(state_dir: &Path) -> Option<String> {
     Some(format!("{APPLICATION}-{}-1", metadata["processId"].as_str()?))
 }
 
-/// Stops the input. A word that occurs n times in it must then have exactly the committed counts 1, 2, …, n.
 fn check_counts(testbed: &mut Testbed) -> Result<()> {
     let line_count: usize = testbed.call("stop-feed", json!({}))?;
-    let lines = testbed.read(INPUT, ReadCommitted)?;
-    ensure!(lines.len() == line_count, "{line_count} lines were sent, and {INPUT} has {}", lines.len());
-    let mut expected: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for word in lines.iter().flat_map(|line| line.value.split(' ')) {
-        let counts = expected.entry(word).or_default();
-        counts.push((counts.len() + 1).to_string());
-    }
-    let word_count: usize = expected.values().map(Vec::len).sum();
-    // Records that Streams has yet to process twice would not be in the output yet.
-    eventually("Streams to commit all of its input", || has_no_lag(testbed))?;
-    let updates = eventually("the last counts", || {
-        let updates = testbed.read(OUTPUT, ReadCommitted)?;
-        ensure!(updates.len() >= word_count, "{OUTPUT} has {} of {word_count} records", updates.len());
-        Ok(updates)
-    })?;
-    ensure!(updates.len() == word_count, "{OUTPUT} has {} records for {word_count} words", updates.len());
-    for (word, expected) in &expected {
-        let found = updates.iter().filter(|update| update.key == *word).map(|update| update.value.clone());
-        same(expected, &found.collect::<Vec<_>>()).with_context(|| format!("the counts of {word}"))?;
-    }
-    println!("  {word_count} words were counted");
-    Ok(())
-}
-
-/// Fails unless the application's stable offsets are past every committed record of the topics that it consumes.
-fn has_no_lag(testbed: &mut Testbed) -> Result<()> {
-    for topic in [INPUT, &format!("{APPLICATION}-words-repartition")] {
-        let request =
-            json!({"group": APPLICATION, "topic": topic, "partitions": PARTITION_COUNT, "stable": true});
-        let offsets: Vec<Option<i64>> = testbed.call("offsets", request)?;
-        for record in testbed.read(topic, ReadCommitted)? {
-            let offset = offsets[usize::try_from(record.partition)?];
-            ensure!(offset > Some(record.offset), "{topic} has {record:?}, and the offsets are {offsets:?}");
-        }
-    }
-    Ok(())
+    word_count::check(&mut |command, request| testbed.call(command, request), line_count)
 }

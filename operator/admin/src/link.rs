@@ -25,6 +25,8 @@ pub struct Link {
     pub report: Report,
     /// The state in the mark of each topic; empty in mode MirrorMaker2.
     pub stored: BTreeMap<String, TopicState>,
+    /// Its former copies that a later link has fenced or taken over.
+    pub superseded: BTreeSet<String>,
     /// When it was read.
     pub now: TimestampMs,
 }
@@ -58,7 +60,21 @@ impl Link {
             Err(ClientError::Unsupported { .. }) => BTreeMap::new(),
             stored => stored?,
         };
-        Ok(Self::new(id, report, stored, client.env().wall_clock()))
+        let mut link = Self::new(id, report, stored, client.env().wall_clock());
+        if !link.has_workers() && !link.has_ended() {
+            let marked = match client.describe_mirror_topics().await {
+                Err(ClientError::Unsupported { .. }) => Vec::new(),
+                marked => marked?,
+            };
+            let was_copy = |name: &String| {
+                let topic = link.report.topics.get(name);
+                topic.is_none_or(|topic| topic.target == *name) && link.report.known_lag(name).is_some()
+            };
+            let names = marked.into_iter().map(|topic| topic.name);
+            link.superseded =
+                names.filter(|name| was_copy(name) && !link.stored.contains_key(name)).collect();
+        }
+        Ok(link)
     }
 
     /// A failover needs no worker, so the marks can be newer than the report.
@@ -80,7 +96,7 @@ impl Link {
             report.problem_count = report.problems.len() as u64;
         }
         report.recopy.take_if(|recopy| recopy.topics.keys().any(is_writable));
-        Self { report, stored, now }
+        Self { report, stored, superseded: BTreeSet::new(), now }
     }
 
     /// The time from `time_ms` until the link was read.
@@ -119,12 +135,21 @@ impl Link {
             && self.report_age_seconds().is_some_and(|age| age <= REPORT_AGE_SECONDS_MAX)
     }
 
-    /// A link whose topics have all been switched needs no worker.
+    /// Whether all its topics have been switched, so that it needs no worker.
+    pub fn has_ended(&self) -> bool {
+        let has_ended = |name: &String| {
+            let state = self.stored.get(name).or(self.report.topics.get(name).map(|topic| &topic.state));
+            state.copied().is_some_and(is_switched) || self.superseded.contains(name)
+        };
+        // A worker that starts while the source is lost reports no topics.
+        let names = self.stored.keys().chain(self.report.topics.keys()).chain(&self.superseded);
+        let mut names = names.peekable();
+        names.peek().is_some() && names.all(has_ended)
+    }
+
+    /// Whether it has ended, or runs without a problem.
     pub fn is_healthy(&self) -> bool {
-        let states =
-            self.stored.values().copied().chain(self.report.topics.values().map(|topic| topic.state));
-        let is_finished = !self.stored.is_empty() && states.into_iter().all(is_switched);
-        is_finished || (self.has_workers() && self.report.problem_count == 0)
+        self.has_ended() || (self.has_workers() && self.report.problem_count == 0)
     }
 
     /// What a promotion would do now.
@@ -204,6 +229,7 @@ pub fn json(link: &Link) -> Value {
     value["lagRecords"] = json!(records);
     value["lagSeconds"] = json!(seconds);
     value["knownLags"] = json!(known);
+    value["hasEnded"] = json!(link.has_ended());
     value["storedStates"] = json!(link.stored);
     value["promotion"] = json!({"state": state, "reasons": reasons});
     value

@@ -13,8 +13,8 @@ use crate::kafka_mirror_link::{LinkAuthenticationType, LinkSettings, LinkState, 
 use crate::schema::schema_of;
 use crate::{Quantity, Violation};
 pub use names::{
-    HEARTBEATS_TOPIC, MirrorMaker2Names, ORIGINS_PREFIX, SCHEMAS_TOPIC, STATE_PREFIX, origins_topic,
-    state_topic, transactional_id_prefix,
+    HEARTBEATS_TOPIC, MirrorMaker2Names, OFFSETS_TOPIC, ORIGINS_PREFIX, SCHEMAS_TOPIC, STATE_PREFIX,
+    origins_topic, state_topic, transactional_id_prefix,
 };
 pub use report::{KnownLag, PROBLEMS_MAX, Problem, Reason, Recopy, Report, TopicReport, TopicState};
 

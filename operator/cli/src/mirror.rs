@@ -41,7 +41,7 @@ pub enum Mirror {
   ottla mirror status -b standby:9092
   ottla mirror status kafka.dr --watch
 
-Connect to the link's target. Exits 3 if a link has a problem or no running worker.")]
+Connect to the link's target. Exits 3 if a link that has not ended has a problem or no running worker.")]
 pub struct Status {
     #[command(flatten)]
     connect: Connect,

@@ -1,5 +1,7 @@
 //! Copies the ACLs of the link's topics and groups if it is asked to, and reports the ACLs and users that the target lacks.
 
+mod copy;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,16 +16,14 @@ use security::acl::{
     Acl, AclFilter, Operation, PatternType, Permission, ResourceType, WILDCARD, WILDCARD_PRINCIPAL,
 };
 
-use crate::link::{Link, Route, Routes, Session};
-use crate::mark::digest;
+use crate::link::{Link, Session};
 use crate::problem::{Side, is_denied, is_unsupported, of_link, some_of};
+use crate::route::{Route, Routes};
 
 const SYNC_INTERVAL: Duration = Duration::from_secs(5);
 const COMPARE_INTERVAL: Duration = Duration::from_secs(20);
 /// Brokers log every denial.
 const DENIED_INTERVAL: Duration = Duration::from_secs(600);
-/// The state record with the digests of the ACLs that the link has created, which are the only ones that it deletes.
-const CREATED: &str = "acls";
 /// The start of the names of the users that the operator creates for links.
 const LINK_USERS: &str = "ottla-mirror";
 
@@ -157,6 +157,18 @@ fn of_producers<'a, E: Env>(link: &Link<E>, routes: &Routes, source: &'a BTreeSe
     source.iter().filter(is_of_producer).collect()
 }
 
+/// Whether `acls` have this one, or for a single topic the same with a prefix or the wildcard.
+fn has_effect(acls: &BTreeSet<Acl>, acl: &Acl) -> bool {
+    let has = |pattern_type, name: &str| {
+        acls.contains(&Acl { pattern_type, resource_name: name.to_owned(), ..acl.clone() })
+    };
+    let mut prefixes = (1..=acl.resource_name.len()).filter_map(|length| acl.resource_name.get(..length));
+    acls.contains(acl)
+        || (acl.resource_type, acl.pattern_type) == (ResourceType::Topic, PatternType::Literal)
+            && (has(PatternType::Literal, WILDCARD)
+                || prefixes.any(|prefix| has(PatternType::Prefixed, prefix)))
+}
+
 fn describe(acl: &Acl) -> String {
     let Acl { principal, permission, operation, resource_type, pattern_type, resource_name, host } = acl;
     format!(
@@ -171,24 +183,17 @@ async fn round<E: Env>(
 ) -> Result<Vec<Problem>, (Side, ClientError)> {
     let link = session.link;
     let (on_source, on_target) = (|error| (Side::Source, error), |error| (Side::Target, error));
-    let mut warnings = Vec::new();
+    let (mut derived, mut warnings) = (session.acl_sync.lock().await, Vec::new());
     if let Some(source) = acls_of(&link.source).await.map_err(on_source)? {
         let present = acls_of(&link.target).await.map_err(on_target)?.unwrap_or_default();
-        let wanted: BTreeSet<Acl> =
-            source.iter().flat_map(|acl| counterparts(link, routes, &present, acl.clone())).collect();
-        let missing: Vec<Acl> = wanted.difference(&present).cloned().collect();
+        let wanted = source.iter().flat_map(|acl| counterparts(link, routes, &present, acl.clone()));
+        let missing: BTreeSet<Acl> = wanted.filter(|acl| !has_effect(&present, acl)).collect();
         if syncs {
-            // An ACL of a topic that was switched or excluded stays, so only those that the link would still copy count.
-            let is_stale = |acl: &&Acl| match acl.resource_type {
-                ResourceType::Topic
-                    if acl.pattern_type == PatternType::Literal && acl.resource_name != WILDCARD =>
-                {
-                    routes.values().any(|route| route.target == acl.resource_name)
-                }
-                _ => !source.contains(acl),
-            };
-            let stale: Vec<&Acl> = present.difference(&wanted).filter(is_stale).collect();
-            apply(session, &missing, stale).await.map_err(on_target)?;
+            if derived.is_none() {
+                *derived = Some(copy::derived(link).boxed().await?);
+            }
+            let copied = copy::copy(session, routes, &source, &present, derived.get_or_insert_default());
+            warnings.extend(copied.boxed().await.map_err(on_target)?);
         } else if !missing.is_empty() {
             let message = format!(
                 "the target lacks ACLs of the source: {}; apply the same KafkaUser resources there, or set acls.sync",
@@ -221,29 +226,4 @@ async fn round<E: Env>(
         warnings.push(of_link(Reason::UsersMissing, message));
     }
     Ok(warnings)
-}
-
-/// Creates the missing ACLs, and deletes those of `stale` that the link has created.
-async fn apply<E: Env>(
-    session: &Session<'_, E>,
-    missing: &[Acl],
-    mut stale: Vec<&Acl>,
-) -> Result<(), ClientError> {
-    let (target, store) = (&session.link.target, &session.store);
-    let id = |acl: &Acl| digest(&describe(acl));
-    let mut created: BTreeSet<u64> = store.get(CREATED).unwrap_or_default();
-    if !missing.is_empty() {
-        created.extend(missing.iter().map(id));
-        store.put(&[store.record(CREATED.to_owned(), &created)]).await?;
-        target.create_acls(missing).await.into_iter().try_for_each(|(_, outcome)| outcome)?;
-        tracing::info!(count = missing.len(), "created ACLs on the target");
-    }
-    stale.retain(|acl| created.remove(&id(acl)));
-    if !stale.is_empty() {
-        let filters: Vec<AclFilter> = stale.into_iter().cloned().map(AclFilter::from).collect();
-        target.delete_acls(&filters).await?;
-        store.put(&[store.record(CREATED.to_owned(), &created)]).await?;
-        tracing::info!(count = filters.len(), "deleted ACLs that the source no longer has");
-    }
-    Ok(())
 }

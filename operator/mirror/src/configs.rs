@@ -17,9 +17,10 @@ use futures::FutureExt;
 use crate::copier;
 use crate::findings::Finding;
 use crate::lag::offsets;
-use crate::link::{Link, Route, Session};
+use crate::link::{Link, Session};
 use crate::partition::Progress;
 use crate::problem::{Side, is_denied, of_link, of_topic, some_of};
+use crate::route::Route;
 use rules::{Applied, COMPARED, deletes_more, essential, plan, value};
 
 const INTERVAL: Duration = Duration::from_secs(3);

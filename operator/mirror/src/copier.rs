@@ -27,9 +27,10 @@ use futures::{FutureExt, StreamExt};
 use model::{Instant, Offset, TopicPartition};
 use tokio::sync::watch;
 
-use crate::link::{Route, Routes, Session};
+use crate::link::Session;
 use crate::partition::PartitionState;
 use crate::problem::Side;
+use crate::route::{Route, Routes};
 use crate::transaction::Writer;
 use commit::{Outcome, Stored, Transactions};
 use convert::Contents;
@@ -381,6 +382,7 @@ impl<'a, E: Env> Copier<'a, E> {
             (partition.progress, partition.is_copying) = (Some(started.progress), !is_paused);
             (partition.tombstone_ms, partition.follows_log_start) =
                 (started.tombstone_ms, started.log_starts.is_some());
+            partition.keeps_history = started.keeps_history;
         });
         crate::lag::check_tombstones(self.session, at);
         if is_paused {
@@ -391,9 +393,14 @@ impl<'a, E: Env> Copier<'a, E> {
         if self.transactions.is_none() {
             self.producer.assign(&target, route.target_id, started.producer);
         }
-        // The copy starts later than the target ends. An empty copy then also starts there.
+        // The copy starts later than the target ends. If it is empty or follows the source, its log starts there too.
         if self.session.link.keeps_offsets() && started.target_end < next {
-            let log_start = if started.target_end == 0 { Offset(next) } else { Offset::UNKNOWN };
+            let log_start =
+                if started.target_end == 0 || started.log_starts.is_some_and(|(_, source)| source == next) {
+                    Offset(next)
+                } else {
+                    Offset::UNKNOWN
+                };
             let contents = Contents { next, ..Contents::default() };
             self.write(
                 at,

@@ -15,6 +15,11 @@ pub(crate) use difference::{Difference, finding};
 /// Starts an approval that clears the warnings up to a time, in milliseconds since 1970.
 const ACCEPT: &str = "accept-";
 
+/// The time up to which an approval clears warnings, if it is of that kind.
+pub(crate) fn accepted_until(approval: &str) -> Option<i64> {
+    approval.strip_prefix(ACCEPT)?.parse().ok()
+}
+
 /// A stored problem, which stops its partition or topic, or a stored warning.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -49,8 +54,7 @@ impl Finding {
 
     /// Whether it is a warning that the link's `approval` clears.
     pub(crate) fn is_accepted(&self, approval: Option<&str>) -> bool {
-        let until = approval.and_then(|value| value.strip_prefix(ACCEPT)?.parse::<i64>().ok());
-        !self.is_problem() && until.is_some_and(|until| self.at_ms <= until)
+        !self.is_problem() && approval.and_then(accepted_until).is_some_and(|until| self.at_ms <= until)
     }
 
     /// Its entry in a report; `topic` is the name on the source.

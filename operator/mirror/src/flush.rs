@@ -4,9 +4,11 @@ use client::ClientError;
 use env::Env;
 use model::TopicPartition;
 
-use crate::link::{Route, Session};
+use crate::link::Session;
+use crate::link::caches::Copied;
 use crate::mm2;
 use crate::partition::Progress;
+use crate::route::Route;
 use crate::store::{Pair, Store};
 
 /// The record that stores a partition's progress.
@@ -39,7 +41,7 @@ pub(crate) async fn flush<E: Env>(session: &Session<'_, E>) -> Result<(), Client
             if !session.link.is_transactional() {
                 records.push(progress_record(session, &partition.route, at, progress));
             }
-            changed.push(mm2::Copied {
+            changed.push(Copied {
                 partition: at.clone(),
                 next: progress.next,
                 last: progress.map.last_record(),

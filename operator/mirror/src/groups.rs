@@ -3,8 +3,10 @@
 //! In mode OffsetPreserving the worker with rank 0 does it for all partitions; in mode MirrorMaker2 each worker does it
 //! for its own, because it has their offset maps.
 
+mod deleted;
 mod local_records;
 mod offset;
+mod pending;
 mod translate;
 mod trust;
 
@@ -20,13 +22,14 @@ use futures::{FutureExt, StreamExt, stream};
 use model::{ErrorCode, TopicPartition};
 
 use crate::flush::flush;
-use crate::link::{Route, Session, offsets_of};
+use crate::link::{Session, offsets_of};
 use crate::mm2;
 use crate::problem::{Side, cause, is_denied, of_link, some_of};
 use crate::returning::RETURNED_PREFIX;
+use crate::route::Route;
 use offset::{Copied, Translation};
+use pending::Pending;
 use translate::translate;
-pub(crate) use trust::Comparisons;
 use trust::Trust;
 
 const CONCURRENT_GROUPS: usize = 8;
@@ -105,28 +108,32 @@ async fn sync<E: Env>(
     }
     let mut comparisons = session.group_sync.lock().await;
     let started = link.env().wall_clock().0;
+    let pending = if is_final { Pending::read(&link.source).boxed().await } else { Pending::default() };
     match link.source.list_groups(&[], &[]).await {
         Ok(listed) => *groups = listed,
         Err(error) => synced.problems.push(failure(Side::Source, "list the groups", &error)),
     }
     groups.retain(|group| link.selects_group(group));
-    // Without a list, a response leaves out the partitions in which a group has only pending offsets.
     let all: &Vec<TopicPartition> =
         &routes.values().filter(|_| is_final).flat_map(|route| route.source_partitions()).collect();
     let mut fetches = Vec::new();
     for group in groups.iter() {
         fetches.push(match is_final {
-            true => async move { (group, link.source.fetch_stable_offsets(&group.id, all).await) }.boxed(),
+            true if pending.may_have(&group.id) => {
+                async move { (group, link.source.fetch_stable_offsets(&group.id, all).await) }.boxed()
+            }
+            true => async move { (group, link.source.fetch_all_stable_offsets(&group.id).await) }.boxed(),
             false => async move { (group, link.source.fetch_offsets(&group.id, None).await) }.boxed(),
         });
     }
-    let (mut committed, mut active) = (Vec::new(), Vec::new());
+    let (mut committed, mut active, mut present) = (Vec::new(), Vec::new(), deleted::Partitions::new());
     let has_link_back = !session.returning.lock().is_empty();
     for (group, offsets) in
         stream::iter(fetches).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
     {
         match offsets {
             Ok(mut offsets) => {
+                present.insert(group.id.clone(), offsets.keys().cloned().collect());
                 offsets.retain(|at, commit| {
                     routes.get(&at.topic).is_some_and(|route| at.partition.0 < route.partition_count)
                         && !(has_link_back && commit.metadata.starts_with(RETURNED_PREFIX))
@@ -162,8 +169,13 @@ async fn sync<E: Env>(
         );
         synced.warnings.push(of_link(Reason::GroupActiveOnSource, message));
     }
-    let partitions = committed.iter().flat_map(|(_, offsets)| offsets.keys()).collect();
-    let trust = comparisons.assess(session, routes, &partitions).boxed().await;
+    let mut gone = match synced.problems.is_empty() {
+        true => deleted::find(session, routes, &present).boxed().await,
+        false => deleted::Partitions::new(),
+    };
+    let partitions =
+        committed.iter().flat_map(|(_, offsets)| offsets.keys()).chain(gone.values().flatten()).collect();
+    let trust = trust::assess(&mut comparisons, session, routes, &partitions).boxed().await;
     let unconfirmed =
         Vec::from_iter(trust.iter().filter(|(_, it)| **it == Trust::Unconfirmed).map(|(at, _)| at));
     if !unconfirmed.is_empty() {
@@ -173,6 +185,9 @@ async fn sync<E: Env>(
         );
         synced.problems.push(of_link(Reason::GroupSyncFailed, message));
     }
+    // A source that was restored has lost offsets that nobody deleted.
+    gone.values_mut().for_each(|partitions| partitions.retain(|at| trust.get(at) == Some(&Trust::Trusted)));
+    deleted::remove(session, routes, &gone, &mut synced).boxed().await;
     if let Err(problem) = copy(session, routes, committed, &trust, started, &mut synced).await {
         synced.problems.push(problem);
     }

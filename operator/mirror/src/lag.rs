@@ -14,7 +14,7 @@ use crate::link::Session;
 use crate::partition::PartitionState;
 use crate::problem::{Side, of_link, of_partition, some_of};
 pub(crate) use checks::check_tombstones;
-use checks::{contradicted, positions};
+use checks::{contradicted, kept_histories, positions};
 
 const INTERVAL: Duration = Duration::from_secs(2);
 /// The interval until every partition has started.
@@ -122,7 +122,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
         positions.keys().for_each(|at| check_tombstones(session, at));
         // One failure may be a change of leader.
         let is_lasting = std::mem::replace(&mut was_failing, !problems.is_empty());
-        link.monitor.set("lag", if is_lasting { problems } else { Vec::new() }, Vec::new());
+        link.monitor.set("lag", if is_lasting { problems } else { Vec::new() }, kept_histories(&positions));
         let is_behind = |state: &PartitionState| {
             state.is_copying
                 && state.lag.records() > 0

@@ -1,20 +1,22 @@
 //! What all parts of a worker share.
 
+pub(crate) mod caches;
+
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
-use api::kafka_mirror_link::{LinkState, MirrorMode};
+use api::kafka_mirror_link::MirrorMode;
 use api::mirror_worker::{Endpoint, MirrorMaker2Names, WorkerConfig};
 use client::{Client, ClientConfig, ClientError, ListedGroup, OffsetCommit, Rank, RankedMember};
 use env::Env;
-use model::{ErrorCode, Instant, PartitionIndex, TopicPartition, Uuid};
+use model::{ErrorCode, Instant, TopicPartition};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::filters::Filters;
 use crate::findings::{Finding, Findings};
 use crate::monitor::Monitor;
+use crate::route::Routes;
 use crate::store::Store;
 
 /// The settings of a worker's client for one side, without TLS and SASL. Calls give up early, because every caller
@@ -74,47 +76,17 @@ impl<E: Env> Link<E> {
 
     /// Whether the link copies the offsets of a group of the source.
     pub(crate) fn selects_group(&self, ListedGroup { id, protocol_type, .. }: &ListedGroup) -> bool {
-        ["", "consumer", "streams"].contains(&protocol_type.as_str())
-            && self.filters.includes_group(id)
-            && self.config.source.allows(id)
-            && self.config.target.allows(id)
+        ["", "consumer", "streams"].contains(&protocol_type.as_str()) && self.selects_group_id(id)
+    }
+
+    pub(crate) fn selects_group_id(&self, id: &str) -> bool {
+        self.filters.includes_group(id) && self.config.source.allows(id) && self.config.target.allows(id)
     }
 
     pub(crate) fn is_transactional(&self) -> bool {
         self.config.settings.is_transactional()
     }
 }
-
-/// A source topic whose copy is ready to take records.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Route {
-    pub(crate) source: String,
-    pub(crate) source_id: Uuid,
-    pub(crate) target: String,
-    pub(crate) target_id: Uuid,
-    /// Identifies this copy in the state topic; a copy that is deleted and created again has another.
-    pub(crate) copy_id: String,
-    /// The partitions that exist on both sides.
-    pub(crate) partition_count: i32,
-    /// The partitions below this number start at the source's end.
-    pub(crate) latest: i32,
-    pub(crate) state: LinkState,
-    /// For a topic that was the source of a promotion: [`crate::mark::Info::groups`].
-    pub(crate) promoted_groups: Vec<u32>,
-}
-
-impl Route {
-    pub(crate) fn source_partitions(&self) -> impl Iterator<Item = TopicPartition> + Send + '_ {
-        (0..self.partition_count).map(|index| TopicPartition::new(&self.source, PartitionIndex(index)))
-    }
-
-    pub(crate) fn target_of(&self, source: &TopicPartition) -> TopicPartition {
-        TopicPartition::new(&self.target, source.partition)
-    }
-}
-
-/// By source topic.
-pub(crate) type Routes = Arc<BTreeMap<String, Arc<Route>>>;
 
 /// A worker during one generation of its group.
 pub(crate) struct Session<'a, E: Env> {
@@ -128,10 +100,12 @@ pub(crate) struct Session<'a, E: Env> {
     /// The source's topics that are copies of the target's, each with the name of its original.
     pub(crate) returning: Mutex<BTreeMap<String, String>>,
     /// Held while group offsets are copied.
-    pub(crate) group_sync: tokio::sync::Mutex<crate::groups::Comparisons>,
+    pub(crate) group_sync: tokio::sync::Mutex<caches::Comparisons>,
     /// Held while progress is stored.
     pub(crate) flushing: tokio::sync::Mutex<()>,
-    pub(crate) mm2_state: Mutex<crate::mm2::State>,
+    pub(crate) mm2_state: Mutex<caches::Mm2State>,
+    /// Held while ACLs are copied; `None` until the other links' state was read.
+    pub(crate) acl_sync: tokio::sync::Mutex<Option<caches::DerivedAcls>>,
 }
 
 impl<E: Env> Session<'_, E> {

@@ -32,6 +32,9 @@ pub(crate) struct Info {
     /// A fence counts only while the copy has the same number. Raising the copy's cancels the promotion.
     #[serde(skip_serializing_if = "is_zero")]
     pub(crate) attempt: u32,
+    /// After a switch: whether a later link has switched the topic back, so that this stage is nobody's state.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_superseded: bool,
     /// On a fence: whether another link's promotion relies on it too, so that it is not lifted.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_shared: bool,

@@ -2,7 +2,7 @@
 
 pub(crate) mod formats;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,43 +13,13 @@ use env::Env;
 use model::{Offset, PartitionIndex, TopicPartition};
 
 use crate::link::Session;
+use crate::link::caches::{Copied, Peer, PeerProgress};
 use crate::problem::{Side, of_link};
 use crate::store::{Pair, append, ensure_topic, first_partition, read_to_end};
 
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 /// The most offset syncs that are kept of one partition during a takeover.
 const SYNCS_MAX: usize = 512;
-
-/// What a worker remembers during a generation.
-#[derive(Default)]
-pub(crate) struct State {
-    created: BTreeSet<String>,
-    peer: Option<Arc<Peer>>,
-    unpublished: BTreeMap<TopicPartition, Copied>,
-}
-
-/// What a stopped MirrorMaker 2 has left.
-#[derive(Default)]
-pub(crate) struct Peer {
-    pub(crate) partitions: BTreeMap<TopicPartition, PeerProgress>,
-    /// By group and target partition.
-    pub(crate) checkpoints: BTreeMap<(String, TopicPartition), (i64, i64)>,
-}
-
-/// MirrorMaker 2's progress in one partition.
-pub(crate) struct PeerProgress {
-    pub(crate) next: i64,
-    pub(crate) syncs: Vec<(i64, i64)>,
-}
-
-/// The stored progress of one partition.
-#[derive(Clone)]
-pub(crate) struct Copied {
-    pub(crate) partition: TopicPartition,
-    pub(crate) next: i64,
-    /// The offsets of its last record on both sides.
-    pub(crate) last: Option<(i64, i64)>,
-}
 
 /// Writes to the first partition of one of MirrorMaker 2's topics, which is created if necessary.
 pub(crate) async fn write<E: Env>(

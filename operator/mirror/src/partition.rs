@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use api::mirror_worker::Problem;
 use env::Env;
-use model::LeaderEpoch;
+use model::{LeaderEpoch, Uuid};
 use serde::{Deserialize, Serialize};
 
-use crate::link::Route;
-use crate::monitor::Meter;
+use crate::meter::Meter;
 use crate::offset_map::OffsetMap;
+use crate::route::Route;
 use crate::store::Store;
 
 const END_SAMPLES_MAX: usize = 32;
@@ -36,6 +36,12 @@ pub(crate) struct Progress {
     pub(crate) began_at_ms: i64,
     /// Mode OffsetPreserving: an adopted topic had records before this offset that the source lacked.
     pub(crate) history_end: i64,
+    /// Whether the source's next deletion also deletes those records, because its retention was never seen to be shorter.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) history_follows: bool,
+    /// Until the copy is complete for the first time: the source's end when it began, or when it last skipped records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) first_end: Option<i64>,
     /// The source offset from which this link has copied every record. Mode OffsetPreserving needs it only after a skip.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) exact_from: Option<i64>,
@@ -56,6 +62,21 @@ pub(crate) struct Progress {
 impl Progress {
     pub(crate) fn key(copy_id: &str, partition: i32) -> String {
         format!("progress/{copy_id}/{partition}")
+    }
+
+    /// Mode OffsetPreserving: the start of the keys of all copies that a topic of the target has been.
+    pub(crate) fn prefix(topic_id: Uuid) -> String {
+        format!("progress/{topic_id}.")
+    }
+
+    /// Notes that the first copy is complete, if it has just become so.
+    pub(crate) fn completes(&mut self) -> bool {
+        self.first_end.take_if(|end| self.next >= *end).is_some()
+    }
+
+    /// Whether the copy keeps records from before the source's log start, given both log starts.
+    pub(crate) fn keeps_history(&self, copy_start: i64, source_start: i64) -> bool {
+        copy_start < self.history_end && !(self.history_follows && source_start > self.history_end)
     }
 
     /// The key of what [`Progress::since`] returns.
@@ -161,6 +182,8 @@ pub(crate) struct PartitionState {
     /// Whether the offsets of either side contradict the progress, so that the copier has to start it again.
     pub(crate) needs_start: bool,
     pub(crate) follows_log_start: bool,
+    /// Whether only [`Progress::keeps_history`] keeps it from following the source's log start.
+    pub(crate) keeps_history: bool,
     pub(crate) problem: Option<Problem>,
     /// `delete.retention.ms` of a compacted source topic.
     pub(crate) tombstone_ms: Option<i64>,
@@ -189,6 +212,7 @@ impl PartitionState {
             is_copying: false,
             needs_start: false,
             follows_log_start: false,
+            keeps_history: false,
             problem: None,
             tombstone_ms: None,
             lag,

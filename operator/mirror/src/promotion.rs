@@ -2,28 +2,27 @@
 //! groups' offsets once more, and makes the copies writable. Every step is read from the clusters, so any worker can
 //! continue it. `step` decides; this module observes and acts.
 
+mod drain;
 mod fence;
 mod step;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use api::kafka_mirror_link::LinkState;
 use api::mirror_worker::{Problem, Reason, TopicState};
-use client::{ClientError, MirrorChange, MirrorTopic, OffsetSpec};
+use client::{ClientError, MirrorChange, MirrorTopic};
 use env::Env;
-use futures::FutureExt;
-use futures::future::join_all;
-use model::{ErrorCode, Instant, TopicPartition};
+use model::{ErrorCode, Instant};
 
 use crate::findings::Finding;
-use crate::lag::{held_back, offsets};
-use crate::link::{Link, Route, Session};
+use crate::link::{Link, Session};
 use crate::mark::{Ends, FENCE_SUFFIX, Info, Stage};
 use crate::peers::{self, Health};
-use crate::problem::{Side, is_denied, is_unsupported, of_topic};
+use crate::problem::{Side, is_denied, is_unsupported, of_link, of_topic, some_of};
+use crate::route::Route;
 use crate::scope::Scope;
-use crate::switch::{change, final_ends, wait_until_writable};
+use crate::switch::{change, wait_until_writable};
 use crate::topics::{Discovery, Round};
 use crate::{acls, configs, groups};
 use step::{Delay, FAILURE_LIMIT, Fence, Step, Topic, next_steps};
@@ -62,11 +61,13 @@ impl Promotion {
         let (link, mut problems) = (session.link, Vec::new());
         let settings = &link.config.settings;
         let mut candidates = self.candidates(session, found, round, &mut problems);
-        let mut holding = measure(link, found, &mut candidates).await;
+        let mut holding = drain::measure(link, found, &mut candidates).await;
         let is_complete = !round.states.iter().any(|(name, state)| {
             *state == TopicState::Pending && settings.state_of(name) == LinkState::Promoted
         });
-        let steps = next_steps(&Vec::from_iter(candidates.iter().map(|it| it.topic)), is_complete);
+        let blocking = blocking(link, round, &candidates);
+        let topics = Vec::from_iter(candidates.iter().map(|it| it.topic));
+        let steps = next_steps(&topics, is_complete && blocking.is_empty());
         let taking =
             |step| candidates.iter().zip(&steps).filter(move |(_, its)| **its == step).map(|(it, _)| it);
 
@@ -80,7 +81,7 @@ impl Promotion {
         changes.extend(taking(Step::End).map(|it| on_copy(it, false, 1)));
         let mut changed = alter(link, Side::Target, &changes, "mark the promotion", &mut problems).await;
         for it in taking(Step::Cancel).filter(|it| changed.contains(&it.copy.name)) {
-            tracing::warn!(topic = it.copy.name, "cancelled a promotion that was reverted and cannot finish");
+            tracing::warn!(topic = it.copy.name, "cancelled a promotion that cannot finish");
         }
         let lifts = taking(Step::Lift)
             .filter_map(|it| fence::lift(it.source.as_ref()?).map_err(|problem| problems.push(problem)).ok());
@@ -158,7 +159,16 @@ impl Promotion {
             }));
         }
         problems.extend(holding);
-        link.monitor.set("promotion", problems, Vec::new());
+        let is_waiting = |it: &Candidate| it.topic.is_desired && !blocking.contains(&it.copy.name);
+        let blocked = (!blocking.is_empty() && candidates.iter().any(is_waiting)).then(|| {
+            let message = format!(
+                "no topic is promoted while these have problems: {}; fix those, or to promote the others alone, \
+                 exclude these or fail them over in topics.overrides",
+                some_of(&blocking)
+            );
+            of_link(Reason::PromotionBlocked, message)
+        });
+        link.monitor.set("promotion", problems, Vec::from_iter(blocked));
         has_fenced || !changed.is_empty()
     }
 
@@ -179,7 +189,8 @@ impl Promotion {
                 (&copy.name, Info::parse(&copy.mark.info).filter(|info| info.stage == Stage::Mirroring)?);
             let (route, original) = (round.routes.get(name), source.metadata.topics.get(name));
             let marked = original.filter(|_| source.marks.is_some()).map(|topic| source.marked(topic));
-            let is_desired = link.config.settings.state_of(name) == LinkState::Promoted;
+            let is_desired =
+                link.config.settings.state_of(name) == LinkState::Promoted && round.states.contains_key(name);
             let is_fenced =
                 marked.as_ref().is_some_and(|it| it.mark.link.strip_suffix(FENCE_SUFFIX) == Some(link.id()));
             // A failover keeps the fence, and is never held up.
@@ -259,6 +270,16 @@ impl Promotion {
     }
 }
 
+/// The topics that are to be promoted, and need a person first.
+fn blocking<E: Env>(link: &Link<E>, round: &Round, candidates: &[Candidate]) -> BTreeSet<String> {
+    let failed = round.states.iter().filter(|(_, state)| **state == TopicState::Failed).map(|(name, _)| name);
+    let stopped = candidates
+        .iter()
+        .filter(|it| it.topic.health == Health::Stopped || it.topic.fence == Fence::Impossible);
+    let names = failed.chain(stopped.filter(|it| it.topic.is_desired).map(|it| &it.copy.name));
+    names.filter(|name| link.config.settings.state_of(name) == LinkState::Promoted).cloned().collect()
+}
+
 /// The problem of a change of a mark, unless the mark was only out of date.
 fn failure(side: Side, action: &str, topic: String, error: &ClientError) -> Option<Problem> {
     (error.code() != Some(ErrorCode::InvalidUpdateVersion))
@@ -283,62 +304,6 @@ async fn alter<E: Env>(
         }
     }
     changed
-}
-
-/// Finds out which of the fenced topics are drained, and returns what holds up the others.
-async fn measure<E: Env>(link: &Link<E>, found: &Discovery, candidates: &mut [Candidate]) -> Vec<Problem> {
-    let mut measurements = Vec::new();
-    for it in candidates.iter_mut().filter(|it| it.topic.is_fenced()) {
-        measurements.push(
-            async move {
-                let route = it.route.as_ref()?;
-                let fence = it
-                    .source
-                    .as_ref()
-                    .map(|source| &source.mark.link)
-                    .filter(|owner| owner.ends_with(FENCE_SUFFIX));
-                let count = found.source.metadata.topics.get(&route.source)?.partitions.len();
-                match drained(link, route, fence, count).await {
-                    Ok(measured) => (it.ends, it.topic.is_drained) = measured,
-                    Err(problem) => return Some(Problem { topic: Some(route.source.clone()), ..problem }),
-                }
-                None
-            }
-            .boxed(),
-        );
-    }
-    join_all(measurements).await.into_iter().flatten().collect()
-}
-
-/// The log ends of the copy of a topic with `count` partitions, and whether it has everything. `fence` is the link of the source's mark.
-async fn drained<E: Env>(
-    link: &Link<E>,
-    route: &Route,
-    fence: Option<&String>,
-    count: usize,
-) -> Result<(Option<Ends>, bool), Problem> {
-    let failed = |error: ClientError| Side::Source.failed("find the final offsets", &error);
-    let partitions: Vec<TopicPartition> = route.source_partitions().collect();
-    let ends: Vec<i64> = match fence {
-        Some(fence) => final_ends(&link.source, fence, &route.source).await.map_err(failed)?,
-        None if count > partitions.len() => return Ok((None, false)),
-        None => offsets(&link.source, &partitions, OffsetSpec::Latest)
-            .await
-            .into_values()
-            .collect::<Result<_, _>>()
-            .map_err(failed)?,
-    };
-    let copied = match final_ends(&link.target, link.id(), &route.target).await {
-        Err(error) if error.code() == Some(ErrorCode::ProducerFenced) => return Ok((None, false)),
-        copied => copied.map_err(|error| Side::Target.failed("find the log ends", &error))?,
-    };
-    let own = Ends::of(&copied);
-    if copied.len() >= ends.len() && own == Ends::of(&ends) {
-        return Ok((Some(own), true));
-    }
-    let positions = partitions.into_iter().zip(copied.into_iter().zip(ends));
-    let behind = positions.filter(|(_, (copied, end))| copied < end).collect();
-    held_back(&link.source, &behind).await.into_iter().next().map_or(Ok((Some(own), false)), Err)
 }
 
 /// Copies the topics' configs, ACLs and group offsets now.

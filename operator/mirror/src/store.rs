@@ -26,7 +26,7 @@ const COMPLETION_WAIT: (u32, Duration) = (100, Duration::from_millis(50));
 /// More workers than a link can have.
 const WORKERS_MAX: u32 = 1024;
 
-/// A key and a value.
+/// A key and a value, which is empty in a tombstone.
 pub(crate) type Pair = (Vec<u8>, Vec<u8>);
 
 pub(crate) fn first_partition(topic: &str) -> TopicPartition {
@@ -93,7 +93,7 @@ pub(crate) fn to_batches<E: Env>(env: &E, pairs: &[Pair]) -> Vec<Bytes> {
     while rest.peek().is_some() {
         let mut builder = BatchBuilder::new().compression(Compression::Lz4, None);
         while let Some((key, value)) = rest.next_if(|_| builder.size_bytes() < BATCH_BYTES) {
-            builder.push(env.wall_clock(), Some(key), Some(value), &[]);
+            builder.push(env.wall_clock(), Some(key), (!value.is_empty()).then_some(value), &[]);
         }
         batches.push(builder.build());
     }
@@ -269,6 +269,9 @@ impl<E: Env> Store<E> {
         if let Some((_, count)) = parse_claim(key) {
             self.workers_max.fetch_max(count.min(WORKERS_MAX), Ordering::Relaxed);
         }
+        if value.is_empty() {
+            self.entries.lock().remove(&*String::from_utf8_lossy(key));
+        }
         let (Ok(key), Ok(stored)) =
             (str::from_utf8(key), serde_json::from_slice::<Stored<IgnoredAny>>(value))
         else {
@@ -293,6 +296,25 @@ impl<E: Env> Store<E> {
             .filter_map(|(_, (_, bytes))| serde_json::from_slice::<Stored<T>>(bytes).ok())
             .map(|it| it.value)
             .collect()
+    }
+
+    pub(crate) fn has_prefix(&self, prefix: &str) -> bool {
+        self.entries.lock().range(prefix.to_owned()..).next().is_some_and(|(key, _)| key.starts_with(prefix))
+    }
+
+    /// What follows `prefix` in the keys that start with it.
+    pub(crate) fn suffixes(&self, prefix: &str) -> Vec<String> {
+        let entries = self.entries.lock();
+        entries
+            .range(prefix.to_owned()..)
+            .map_while(|(key, _)| Some(key.strip_prefix(prefix)?.to_owned()))
+            .collect()
+    }
+
+    /// Removes keys. A tombstone has no version, so this is only for values that are stored again if they are missing.
+    pub(crate) async fn remove(&self, keys: Vec<String>) -> Result<(), ClientError> {
+        self.put(&Vec::from_iter(keys.into_iter().map(|key| (key.into_bytes(), Vec::new())))).await?;
+        self.catch_up().await
     }
 
     /// Replaces the value of a key that any worker may write. It is durable after the next [`Store::put`].
@@ -338,15 +360,25 @@ pub async fn links<E: Env>(target: &Client<E>) -> Result<Vec<String>, ClientErro
     Ok(metadata.topics.keys().filter_map(|name| name.strip_prefix(STATE_PREFIX)).map(str::to_owned).collect())
 }
 
-/// The reports that a link's workers last stored on the target, merged.
-pub async fn read_report<E: Env>(target: &Client<E>, link: &str) -> Result<Report, ClientError> {
+/// The last values of the keys that `selects` accepts, read from the state topic of any link.
+pub(crate) async fn read_values<E: Env, T: DeserializeOwned>(
+    target: &Client<E>,
+    link: &str,
+    selects: impl Fn(&[u8]) -> bool + Send + Sync,
+) -> Result<Vec<T>, ClientError> {
     let mut latest = BTreeMap::new();
     let visit = |key: &[u8], value: &[u8]| {
-        if key.starts_with(REPORT_PREFIX.as_bytes()) {
+        if selects(key) {
             latest.insert(key.to_vec(), value.to_vec());
         }
     };
     read_to_end(target, &first_partition(&state_topic(link)), &mut Offset(0), visit).await?;
-    let reports = latest.values().filter_map(|value| serde_json::from_slice::<Stored<Report>>(value).ok());
-    Ok(Report { link: link.to_owned(), ..Report::merge(reports.map(|stored| stored.value)) })
+    let stored = latest.values().filter_map(|value| serde_json::from_slice::<Stored<T>>(value).ok());
+    Ok(stored.map(|stored| stored.value).collect())
+}
+
+/// The reports that a link's workers last stored on the target, merged.
+pub async fn read_report<E: Env>(target: &Client<E>, link: &str) -> Result<Report, ClientError> {
+    let reports = read_values(target, link, |key| key.starts_with(REPORT_PREFIX.as_bytes())).await?;
+    Ok(Report { link: link.to_owned(), ..Report::merge(reports) })
 }

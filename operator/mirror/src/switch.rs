@@ -28,28 +28,55 @@ pub(crate) fn change(topic: &MirrorTopic, mark: MirrorMark) -> MirrorChange {
     }
 }
 
-fn partitions(topic: &str, count: usize) -> Vec<TopicPartition> {
+pub(crate) fn partitions(topic: &str, count: usize) -> Vec<TopicPartition> {
     (0..count).map(|index| TopicPartition::new(topic, PartitionIndex(index as i32))).collect()
 }
 
-/// The committed log ends of a topic, once all its leaders accept only `link`.
+/// For each topic, an offset of each of its partitions.
+pub(crate) type TopicEnds = BTreeMap<String, Result<Vec<i64>, ClientError>>;
+
+pub(crate) fn by_topic(offsets: BTreeMap<TopicPartition, Result<i64, ClientError>>) -> TopicEnds {
+    let mut topics: BTreeMap<String, Vec<_>> = BTreeMap::new();
+    offsets.into_iter().for_each(|(at, offset)| topics.entry(at.topic).or_default().push(offset));
+    topics.into_iter().map(|(name, offsets)| (name, offsets.into_iter().collect())).collect()
+}
+
+/// The committed log ends of topics, once all their leaders accept only `link`.
+pub(crate) async fn all_final_ends<E: Env>(
+    client: &Client<E>,
+    link: &str,
+    mut topics: Vec<String>,
+) -> TopicEnds {
+    let (mut ends, mut attempts) = (TopicEnds::new(), PROPAGATION.0);
+    while !topics.is_empty() {
+        let mut all = Vec::new();
+        for (name, described) in client.describe_topics(&topics).await {
+            match described {
+                Ok(topic) => all.extend(partitions(&name, topic.partitions.len())),
+                Err(error) => drop(ends.insert(name, Err(error))),
+            }
+        }
+        let probed = client.mirror_end_offsets(link, &all).await;
+        ends.extend(by_topic(probed.into_iter().map(|(at, end)| (at, end.map(|end| end.0))).collect()));
+        topics.retain(|name| {
+            attempts > 0 && matches!(ends.get(name), Some(Err(error)) if error.code() == Some(ErrorCode::ProducerFenced))
+        });
+        if !topics.is_empty() {
+            attempts -= 1;
+            client.env().sleep(PROPAGATION.1).await;
+        }
+    }
+    ends
+}
+
+/// [`all_final_ends`] of one topic.
 pub(crate) async fn final_ends<E: Env>(
     client: &Client<E>,
     link: &str,
     topic: &str,
 ) -> Result<Vec<i64>, ClientError> {
-    let mut attempts = PROPAGATION.0;
-    loop {
-        let described = client.describe_topics(&[topic.to_owned()]).await.pop();
-        let missing = || ClientError::NotAvailable(format!("topic {topic} was not described"));
-        let count = described.ok_or_else(missing)?.1?.partitions.len();
-        let ends = client.mirror_end_offsets(link, &partitions(topic, count)).await;
-        match ends.into_iter().map(|(_, end)| end.map(|end| end.0)).collect::<Result<Vec<i64>, _>>() {
-            Err(error) if error.code() == Some(ErrorCode::ProducerFenced) && attempts > 0 => attempts -= 1,
-            ends => return ends,
-        }
-        client.env().sleep(PROPAGATION.1).await;
-    }
+    let ends = all_final_ends(client, link, vec![topic.to_owned()]).await.remove(topic);
+    ends.unwrap_or_else(|| Err(ClientError::NotAvailable(format!("topic {topic} was not described"))))
 }
 
 /// Waits briefly until the leaders of the topics have dropped `link`, so that a producer is not refused afterwards.
@@ -185,7 +212,7 @@ pub async fn switched_topics<E: Env>(
     link: &str,
 ) -> Result<BTreeMap<String, TopicState>, ClientError> {
     let state = |topic: MirrorTopic| {
-        let info = Info::parse(&topic.mark.info).filter(|info| info.link == link)?;
+        let info = Info::parse(&topic.mark.info).filter(|info| info.link == link && !info.is_superseded)?;
         let state = match info.stage {
             Stage::Mirroring if info.is_promoting => TopicState::Promoting,
             Stage::Adopting | Stage::Mirroring => TopicState::Mirroring,

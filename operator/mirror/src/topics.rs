@@ -1,5 +1,6 @@
 //! Discovers the topics of a link, and publishes the routes of those whose copies are ready.
 
+mod approval;
 mod decide;
 mod existing;
 mod left_out;
@@ -20,10 +21,11 @@ use serde::de::IgnoredAny;
 
 use crate::beginning::{self, Beginning};
 use crate::findings::{keep_advice, ways_out};
-use crate::link::{Route, Routes, Session};
+use crate::link::Session;
 use crate::mark::Stage;
 use crate::partition::Progress;
 use crate::problem::{Side, is_unsupported, of_link, of_topic, some_of};
+use crate::route::{Route, Routes};
 use crate::scope::Scope;
 pub(crate) use decide::ClusterSnapshot;
 use decide::{Decision, Facts};
@@ -120,7 +122,9 @@ pub(crate) async fn discover<E: Env>(
             StartFrom::Latest => Beginning::partitions(&session.store, topic),
             StartFrom::Earliest => 0,
         };
-        decisions.push(match facts.decide(topic, provenance, latest) {
+        let copy = target.metadata.topics.get(&topic.name);
+        let was_copied = copy.is_some_and(|copy| session.store.has_prefix(&Progress::prefix(copy.id)));
+        decisions.push(match facts.decide(topic, provenance, latest, was_copied) {
             Decision::CreateMirror(_) | Decision::Adopt { .. }
                 if !scope.has(&link.config.settings, &topic.name) =>
             {
@@ -187,6 +191,7 @@ pub(crate) async fn discover<E: Env>(
             || (is_busy && prepared.problems.is_empty());
         recopy = prepared.recopy;
         problems.extend(prepared.problems);
+        warnings.extend(prepared.warnings);
     }
     link.monitor.set("topics", problems, if session.leads() { warnings } else { Vec::new() });
     let states = topics.iter().map(|(name, topic)| (name.clone(), topic.state)).collect();

@@ -18,9 +18,10 @@ use env::Env;
 use model::{ErrorCode, Offset, TopicPartition};
 
 use crate::findings::{Difference, Finding, finding};
-use crate::link::{Link, Route, Session};
+use crate::link::{Link, Session};
 use crate::partition::Progress;
 use crate::problem::{Side, cause, is_denied, is_unsupported, of_link};
+use crate::route::Route;
 use crate::store::{Pair, Store, to_batches};
 
 /// The default of Kafka's producer.

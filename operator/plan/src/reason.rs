@@ -375,7 +375,7 @@ reasons! {
         /// Some topics are not being copied yet.
         TopicsPending,
         /// The spec asks to copy topics that were promoted or have failed over, which is
-        /// [final](../concepts/mirroring.md#switching-to-the-target).
+        /// [final](../concepts/mirroring.md#switching-to-the-target), or that another link has switched.
         TopicsSwitched,
         /// A pod cannot be created, scheduled or started. The message has the cause.
         WorkersFailing,
@@ -469,7 +469,7 @@ reasons! {
         Planned,
         /// A pod is being restarted, for the listed reasons.
         PodRestarts,
-        /// A link with `onGap: Skip` left out records.
+        /// A link continued after records that its source had deleted.
         RecordsSkipped,
         /// A requested restart was [cancelled](../operations/restart.md#cancel-a-restart). The event names the pods left.
         RestartCancelled,

@@ -202,6 +202,14 @@ impl<E: Env> Client<E> {
         self.request_offsets(group, Some(partitions), true).await
     }
 
+    /// [`Client::fetch_stable_offsets`] for the partitions in which the group has a committed offset.
+    pub async fn fetch_all_stable_offsets(
+        &self,
+        group: &str,
+    ) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
+        self.request_offsets(group, None, true).await
+    }
+
     async fn request_offsets(
         &self,
         group: &str,

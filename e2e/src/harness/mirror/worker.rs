@@ -70,7 +70,7 @@ impl Worker {
     }
 
     /// Waits for a report that satisfies `holds`.
-    fn wait_for_report(&self, what: &str, holds: impl Fn(&Value) -> bool) -> Result<Value> {
+    pub fn wait_for_report(&self, what: &str, holds: impl Fn(&Value) -> bool) -> Result<Value> {
         eventually(what, || {
             let report: Value = serde_json::from_str(&self.get("/status")?)?;
             ensure!(holds(&report), "the report is {report}");

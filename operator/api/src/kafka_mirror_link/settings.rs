@@ -34,12 +34,23 @@ pub struct LinkSettings {
     /// Copying of ACLs.
     #[serde(default)]
     pub acls: AclSync,
-    /// What happens to a partition when the source has deleted records that were not copied yet.
+    /// What happens to a partition when the source has deleted records that were not copied yet. A first copy always
+    /// continues.
     #[serde(default)]
     pub on_gap: OnGap,
     /// Settings of mode `MirrorMaker2`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mirror_maker2: Option<MirrorMaker2>,
+}
+
+/// Whether Kafka Streams gives this name to a topic whose records it deletes as soon as it has processed them.
+fn is_repartition_topic(name: &str) -> bool {
+    let is_of_foreign_key_join = |kind: &&str| {
+        name.ends_with(&format!("-subscription-{kind}-topic"))
+            || name.ends_with("-topic")
+                && name.contains(&format!("-FK-JOIN-SUBSCRIPTION-{}-", kind.to_uppercase()))
+    };
+    name.ends_with("-repartition") || ["registration", "response"].iter().any(is_of_foreign_key_join)
 }
 
 impl LinkSettings {
@@ -55,7 +66,8 @@ impl LinkSettings {
 
     /// What happens to a partition of a source topic that has a gap.
     pub fn on_gap_of(&self, topic: &str) -> OnGap {
-        self.override_of(topic).and_then(|entry| entry.on_gap).unwrap_or(self.on_gap)
+        let default = if is_repartition_topic(topic) { OnGap::Skip } else { self.on_gap };
+        self.override_of(topic).and_then(|entry| entry.on_gap).unwrap_or(default)
     }
 
     /// The entry of `topics.overrides` for a source topic.
@@ -159,7 +171,8 @@ pub struct TopicOverride {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "LinkState")]
     pub state: Option<LinkState>,
-    /// What happens when the source has deleted records of this topic that were not copied yet. Defaults to the link's.
+    /// What happens when the source has deleted records of this topic that were not copied yet. Defaults to the link's,
+    /// and to `Skip` for the repartition topics of Kafka Streams.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "OnGap")]
     pub on_gap: Option<OnGap>,

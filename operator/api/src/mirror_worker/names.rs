@@ -10,6 +10,8 @@ pub const ORIGINS_PREFIX: &str = "__ottla-origins.";
 pub const HEARTBEATS_TOPIC: &str = "heartbeats";
 /// The topic of a schema registry.
 pub const SCHEMAS_TOPIC: &str = "_schemas";
+/// The topic in which Kafka stores the offsets of groups.
+pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 /// The link's state topic on the target, which is also the id of its workers' group.
 pub fn state_topic(link: &str) -> String {

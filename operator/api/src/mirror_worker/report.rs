@@ -161,6 +161,8 @@ pub enum Reason {
     Diverged,
     /// The target already has a topic of that name, which is not what the link would create.
     TopicExists,
+    /// The topic's last promotion or failover was another link's.
+    TopicsSwitched,
     /// The topic would be copied back to its origin, or its copy has another origin.
     TopicHasAnotherOrigin,
     /// The source has records in message format v0 or v1.
@@ -179,7 +181,11 @@ pub enum Reason {
     GroupSyncFailed,
     /// ACLs could not be copied.
     AclSyncFailed,
-    /// Warning: `onGap: Skip` left out records.
+    /// Warning: a promotion does not start, because some of its topics have problems.
+    PromotionBlocked,
+    /// Warning: the link's approval is not the value that it asks for.
+    ApprovalIgnored,
+    /// Warning: the link continued after records that the source had deleted.
     RecordsSkipped,
     /// Warning: the lag of a compacted topic has exceeded `delete.retention.ms`.
     TombstonesAtRisk,
@@ -189,6 +195,8 @@ pub enum Reason {
     RecordsCopiedAgain,
     /// Warning: a copy has records of other producers, and group offsets stay before them.
     LocalRecords,
+    /// Warning: a link back keeps records that its source has deleted or never had.
+    OlderRecordsKept,
     /// Warning: a selected topic is not copied.
     TopicLeftOut,
     /// Warning: the filters leave out the topic of the source's schema registry.
@@ -203,6 +211,8 @@ pub enum Reason {
     GroupActiveOnSource,
     /// Warning: a group has members on the target, so its offsets are not copied.
     GroupActiveOnTarget,
+    /// Warning: the target keeps copied offsets that the source has deleted.
+    GroupOffsetsKept,
     /// Warning: a config of the source was not copied.
     ConfigNotCopied,
     /// Warning: a copy has fewer replicas than its source.
@@ -211,6 +221,8 @@ pub enum Reason {
     UsersMissing,
     /// Warning: the target lacks ACLs of the source.
     AclsMissing,
+    /// Warning: ACLs were removed on one cluster, and the link may not remove them on the other.
+    AclsKept,
     /// Warning: the worker may not compare users and ACLs.
     AccessNotCompared,
     /// Warning: nothing confirms what another link has recorded about the origin of a topic.

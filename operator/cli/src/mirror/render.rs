@@ -1,6 +1,6 @@
 //! A link's status as text.
 
-use api::mirror_worker::{Problem, TopicReport, TopicState};
+use api::mirror_worker::{Problem, TopicReport, TopicState, state_topic};
 use serde_json::Value;
 
 use super::link::{Link, MEASUREMENT_AGE_SECONDS_MAX, Promotion, is_switched};
@@ -67,6 +67,10 @@ pub fn records(count: u64) -> String {
 
 fn promotion(link: &Link) -> String {
     match link.promotion() {
+        Promotion::NotNeeded if link.stored.is_empty() && link.has_ended() => format!(
+            "does not apply: the link has ended; to remove it from this list, delete the topic {}",
+            state_topic(&link.report.link)
+        ),
         Promotion::NotNeeded if link.stored.is_empty() => {
             "does not apply: the link has no read-only topics".to_owned()
         }

@@ -188,6 +188,7 @@ impl<E: Env> Copier<'_, E> {
             partition.lag.advance(next);
             if let Some(progress) = &mut partition.progress {
                 partition.is_dirty |= std::mem::replace(&mut progress.next, next) != next && !keeps_offsets;
+                partition.is_dirty |= progress.completes();
             }
             also(partition);
         });

@@ -13,9 +13,12 @@ use super::compare::{Fingerprint, Results, compare, fingerprints};
 use super::resume::{Comparison, Logs};
 use crate::beginning::Beginning;
 use crate::lag::{Offsets, offsets, stable_offsets};
-use crate::link::{Route, Session};
+use crate::link::Session;
 use crate::partition::Progress;
 use crate::problem::{Side, cause, is_denied};
+use crate::route::Route;
+
+pub(super) const RETENTION: [&str; 2] = ["retention.ms", "retention.bytes"];
 
 /// A partition that is to be started.
 pub(super) struct Observed {
@@ -118,7 +121,7 @@ pub(super) async fn observe<E: Env>(
     let (target_starts, target_ends, target_configs) = futures::join!(
         offsets(&link.target, &targets, OffsetSpec::Earliest),
         target_ends,
-        configs(&link.target, &targets, &["cleanup.policy", "max.message.bytes"]),
+        configs(&link.target, &targets, &["cleanup.policy", "max.message.bytes", RETENTION[0], RETENTION[1]]),
     );
     // The worker that appended stored the epoch first.
     session.store.catch_up().await.map_err(|error| Side::Target.failed("read the state topic", &error))?;
@@ -135,7 +138,11 @@ pub(super) async fn observe<E: Env>(
     let (starts, ends, source_configs) = futures::join!(
         offsets(&link.source, &sources, OffsetSpec::Earliest),
         offsets(&link.source, &sources, OffsetSpec::Latest),
-        configs(&link.source, &sources, &["cleanup.policy", "delete.retention.ms"]),
+        configs(
+            &link.source,
+            &sources,
+            &["cleanup.policy", "delete.retention.ms", RETENTION[0], RETENTION[1]]
+        ),
     );
     // A copy that started inside an open transaction would have only its last part.
     let from_latest = due
@@ -205,9 +212,14 @@ pub(super) async fn observe<E: Env>(
         }
         let number =
             |configs: &Configs, topic: &str, key: &str| value(configs, topic, key)?.parse::<i64>().ok();
+        let retains_as_long = RETENTION.iter().all(|key| {
+            let limits =
+                number(&source_configs, &at.topic, key).zip(number(&target_configs, &route.target, key));
+            limits.is_some_and(|(source, copy)| source < 0 || (0..=source).contains(&copy))
+        });
         let on_gap = link.config.settings.on_gap_of(&at.topic);
         Ok(Observed {
-            logs: Logs { source, target: target_log, first, last_record, on_gap },
+            logs: Logs { source, target: target_log, first, last_record, on_gap, retains_as_long },
             known,
             batch_bytes_max: number(&target_configs, &route.target, "max.message.bytes")
                 .filter(|_| !keeps_offsets),

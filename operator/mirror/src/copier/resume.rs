@@ -6,7 +6,7 @@ use api::kafka_mirror_link::OnGap;
 use api::mirror_worker::Reason;
 
 use crate::findings::{Difference, Finding};
-use crate::mm2::PeerProgress;
+use crate::link::caches::PeerProgress;
 use crate::partition::Progress;
 
 /// The last copied record, compared with the source's.
@@ -30,6 +30,8 @@ pub(super) struct Logs {
     pub(super) first: i64,
     pub(super) last_record: Comparison,
     pub(super) on_gap: OnGap,
+    /// Whether the source's retention keeps records at least as long as the copy's.
+    pub(super) retains_as_long: bool,
 }
 
 /// The progress to continue from with what is to be warned about, or what stops the partition.
@@ -38,8 +40,15 @@ pub(super) type Decision = Result<(Progress, Vec<Difference>), Difference>;
 /// Mode OffsetPreserving: the target's log end is the progress, so a tail that it has lost is simply copied again.
 pub(super) fn keeping_offsets(stored: Option<Progress>, logs: &Logs) -> Decision {
     let Logs { source, target, first, .. } = logs;
-    let history_end = if target.start < source.start { source.start.min(target.end) } else { 0 };
-    let mut progress = stored.unwrap_or(Progress { next: *first, history_end, ..Progress::default() });
+    let history_end = if target.start < source.start && !target.is_empty() { source.start } else { 0 };
+    let mut progress = stored.unwrap_or(Progress {
+        next: *first,
+        history_end,
+        history_follows: history_end > 0,
+        first_end: Some(source.end),
+        ..Progress::default()
+    });
+    progress.history_follows &= logs.retains_as_long;
     // Once an epoch is stored, a higher stored offset means that the target has lost records.
     if target.end > 0 || !progress.epochs.is_empty() {
         let first_fetched = progress.epochs.first().map_or(0, |(_, offset)| *offset);
@@ -66,12 +75,18 @@ pub(super) fn renumbering(
     let peer = peer.filter(|_| !ignores_peer).filter(is_further);
     let mut progress = stored.unwrap_or_else(|| {
         let next = if peer.is_some() { 0 } else { logs.first };
-        let mut fresh = Progress { next, ignores_peer, ..Progress::default() };
+        let mut fresh = Progress {
+            next,
+            ignores_peer,
+            first_end: peer.is_none().then_some(logs.source.end),
+            ..Progress::default()
+        };
         // A group before the first record of a new copy misses nothing there.
         fresh.map.add(0, 0, 0);
         fresh.map.add(next, 0, 0);
         fresh
     });
+    progress.completes();
     let mut warnings = Vec::new();
     if let Some(peer) = peer {
         let is_new =
@@ -111,12 +126,15 @@ fn within_source(mut progress: Progress, mut warnings: Vec<Difference>, logs: &L
     if let Comparison::Differs(offset) = logs.last_record {
         return Err(Difference::RecordDiffers(offset, next));
     }
+    progress.completes();
     if next < start {
-        if logs.on_gap == OnGap::Stop {
+        // A first copy continues as a link would that is created now.
+        if logs.on_gap == OnGap::Stop && progress.first_end.is_none() {
             return Err(Difference::RecordsLost(next, start));
         }
         warnings.push(Difference::RecordsSkipped(next, start));
         (progress.next, progress.exact_from) = (start, Some(start));
+        progress.first_end = progress.first_end.map(|_| end);
     }
     progress.epochs.retain(|(_, offset)| *offset < next);
     Ok((progress, warnings))

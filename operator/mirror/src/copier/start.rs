@@ -10,14 +10,15 @@ use model::{LeaderEpoch, TopicPartition};
 
 use super::Attempt;
 use super::compare::ends_before;
-use super::observe::{Observed, found, lagging, observe};
+use super::observe::{Observed, RETENTION, found, lagging, observe};
 use super::resume::{self, Comparison, Decision, Logs};
 use crate::findings::{Difference, finding};
 use crate::flush::progress_record;
-use crate::link::{Route, Session};
+use crate::link::Session;
 use crate::mm2;
 use crate::partition::Progress;
 use crate::problem::Side;
+use crate::route::Route;
 
 /// How long the first release reported a skipped range.
 const SKIPPED_MS: i64 = 24 * 3_600_000;
@@ -32,6 +33,7 @@ pub(super) struct Started {
     pub(super) batch_bytes_max: usize,
     /// The log starts of the copy and of the source, if the copy's follows.
     pub(super) log_starts: Option<(i64, i64)>,
+    pub(super) keeps_history: bool,
     pub(super) tombstone_ms: Option<i64>,
 }
 
@@ -78,7 +80,7 @@ async fn try_start<E: Env>(
 
     let settings = &link.config.settings;
     let is_own = |key: &&str| settings.configs.set.contains_key(*key) || link.filters.excludes_config(key);
-    let follows_log_start = link.keeps_offsets() && !["retention.ms", "retention.bytes"].iter().any(is_own);
+    let follows_log_start = link.keeps_offsets() && !RETENTION.iter().any(is_own);
     let mut records = Vec::new();
     let start_one = |((at, route), decided): (&(TopicPartition, Arc<Route>), Decided)| {
         let (Observed { logs, known, batch_bytes_max, tombstone_ms }, decision) = decided?;
@@ -99,6 +101,7 @@ async fn try_start<E: Env>(
         if writes(route) && !is_stored {
             records.push(progress_record(session, route, at, &progress));
         }
+        let keeps_history = follows_log_start && progress.keeps_history(logs.target.start, logs.source.start);
         Ok(Started {
             // A broker may forget the epochs of the records that it has deleted.
             epoch: if progress.next > logs.source.start {
@@ -109,8 +112,8 @@ async fn try_start<E: Env>(
             target_end: logs.target.end,
             producer,
             batch_bytes_max: batch_bytes_max.and_then(|bytes| usize::try_from(bytes).ok()).unwrap_or(1 << 20),
-            // Otherwise the link would delete records that only the adopted topic has.
-            log_starts: (follows_log_start && logs.target.start >= progress.history_end)
+            keeps_history,
+            log_starts: (follows_log_start && !keeps_history)
                 .then_some((logs.target.start, logs.source.start)),
             tombstone_ms,
             progress,

@@ -10,9 +10,10 @@ use model::{ErrorCode, Offset, TopicPartition};
 use records::BatchHeader;
 
 use crate::findings::Finding;
-use crate::link::{Route, Session};
+use crate::link::Session;
 use crate::partition::Progress;
 use crate::problem::is_denied;
+use crate::route::Route;
 
 /// The first committed record in a range of offsets whose producer is not one of `own`.
 async fn first_local<E: Env>(

@@ -12,9 +12,10 @@ use model::{LeaderEpoch, Offset, TopicPartition};
 use super::offset::{self, Copied, Translation};
 use super::trust::Trust;
 use super::{Committed, Synced, Translated, failure, local_records};
-use crate::link::{Route, Session, offsets_of};
+use crate::link::{Session, offsets_of};
 use crate::partition::Progress;
 use crate::problem::Side;
+use crate::route::Route;
 use crate::{lag, mm2};
 
 /// The log starts and ends of the copies in which groups have offsets, by their partitions on the target.
@@ -46,8 +47,12 @@ async fn logs<E: Env>(
     logs
 }
 
-fn key(route: &Route, at: &TopicPartition, group: &str) -> String {
-    format!("group/{}/{}/{group}", route.copy_id, at.partition)
+pub(super) fn key_prefix(route: &Route) -> String {
+    format!("group/{}/", route.copy_id)
+}
+
+pub(super) fn key(route: &Route, at: &TopicPartition, group: &str) -> String {
+    format!("{}{}/{group}", key_prefix(route), at.partition)
 }
 
 /// A group's offsets on the target in the topics where it has not moved since they were the source of a promotion. Those

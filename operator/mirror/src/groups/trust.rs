@@ -6,10 +6,12 @@ use std::sync::Arc;
 
 use api::mirror_worker::Reason;
 use env::Env;
-use model::{LeaderEpoch, TopicPartition};
+use model::TopicPartition;
 
 use crate::copier;
-use crate::link::{Route, Session};
+use crate::link::Session;
+use crate::link::caches::Comparisons;
+use crate::route::Route;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Trust {
@@ -20,41 +22,35 @@ pub(super) enum Trust {
     Stopped,
 }
 
-/// For each partition that was compared: the connections to the source that had been opened, and its leader epoch.
-#[derive(Default)]
-pub(crate) struct Comparisons(BTreeMap<TopicPartition, (u64, Option<LeaderEpoch>)>);
-
-impl Comparisons {
-    /// Assesses offsets that were fetched before this call. A log changes only with a restart or a new leader, so only
-    /// those cause requests.
-    pub(super) async fn assess<E: Env>(
-        &mut self,
-        session: &Session<'_, E>,
-        routes: &BTreeMap<String, Arc<Route>>,
-        partitions: &BTreeSet<&TopicPartition>,
-    ) -> BTreeMap<TopicPartition, Trust> {
-        let link = session.link;
-        let (opened, metadata) = (link.source.connections_opened(), link.source.metadata());
-        let now =
-            |at: &TopicPartition| (opened, metadata.leader(&at.topic, at.partition).map(|(_, epoch)| epoch));
-        self.0.retain(|at, compared| *compared == now(at));
-        let (mut trust, mut due) = (BTreeMap::new(), Vec::new());
-        for (at, route) in partitions.iter().filter_map(|at| Some((*at, routes.get(&at.topic)?))) {
-            let problems = session.findings(&route.copy_id).problems(at.partition.0);
-            // Where offsets are kept, those before a gap still mean the same.
-            if problems.iter().any(|problem| problem.reason != Reason::RecordsLost || !link.keeps_offsets()) {
-                trust.insert(at.clone(), Trust::Stopped);
-            } else if self.0.contains_key(at) {
-                trust.insert(at.clone(), Trust::Trusted);
-            } else {
-                due.push((at.clone(), Arc::clone(route)));
-            }
+/// Assesses offsets that were fetched before this call. A log changes only with a restart or a new leader, so only
+/// those cause requests.
+pub(super) async fn assess<E: Env>(
+    comparisons: &mut Comparisons,
+    session: &Session<'_, E>,
+    routes: &BTreeMap<String, Arc<Route>>,
+    partitions: &BTreeSet<&TopicPartition>,
+) -> BTreeMap<TopicPartition, Trust> {
+    let link = session.link;
+    let (opened, metadata) = (link.source.connections_opened(), link.source.metadata());
+    let now =
+        |at: &TopicPartition| (opened, metadata.leader(&at.topic, at.partition).map(|(_, epoch)| epoch));
+    comparisons.retain(|at, compared| *compared == now(at));
+    let (mut trust, mut due) = (BTreeMap::new(), Vec::new());
+    for (at, route) in partitions.iter().filter_map(|at| Some((*at, routes.get(&at.topic)?))) {
+        let problems = session.findings(&route.copy_id).problems(at.partition.0);
+        // Where offsets are kept, those before a gap still mean the same.
+        if problems.iter().any(|problem| problem.reason != Reason::RecordsLost || !link.keeps_offsets()) {
+            trust.insert(at.clone(), Trust::Stopped);
+        } else if comparisons.contains_key(at) {
+            trust.insert(at.clone(), Trust::Trusted);
+        } else {
+            due.push((at.clone(), Arc::clone(route)));
         }
-        let agreeing = if due.is_empty() { Vec::new() } else { copier::agrees(session, &due).await };
-        for ((at, _), agrees) in due.into_iter().zip(agreeing) {
-            self.0.extend(agrees.then(|| (at.clone(), now(&at))));
-            trust.insert(at, if agrees { Trust::Trusted } else { Trust::Unconfirmed });
-        }
-        trust
     }
+    let agreeing = if due.is_empty() { Vec::new() } else { copier::agrees(session, &due).await };
+    for ((at, _), agrees) in due.into_iter().zip(agreeing) {
+        comparisons.extend(agrees.then(|| (at.clone(), now(&at))));
+        trust.insert(at, if agrees { Trust::Trusted } else { Trust::Unconfirmed });
+    }
+    trust
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::kafka_mirror_link::LinkState;
-use api::mirror_worker::Reason;
+use api::mirror_worker::{Problem, Reason};
 use client::OffsetSpec;
 use env::Env;
 use model::TopicPartition;
@@ -11,7 +11,8 @@ use model::TopicPartition;
 use super::{Offsets, offsets};
 use crate::findings::Finding;
 use crate::link::Session;
-use crate::partition::PartitionState;
+use crate::partition::{PartitionState, Progress};
+use crate::problem::of_topic;
 
 /// How far a partition was copied before its offsets were listed.
 pub(super) struct Position {
@@ -22,6 +23,8 @@ pub(super) struct Position {
     /// The copy starts at this offset or later.
     target_start: i64,
     is_paused: bool,
+    /// The progress, while the copy keeps records from before the source's log start.
+    history: Option<Box<Progress>>,
 }
 
 /// `earlier` are those of the previous round.
@@ -50,8 +53,12 @@ pub(super) fn positions<E: Env>(
         };
         let follows = partition.follows_log_start && partition.is_copying;
         let target_start = if follows { partition.lag.source_start.min(target_end) } else { 0 };
+        let history = partition.keeps_history.then(|| Box::new(progress.clone()));
         let target = partition.route.target_of(at);
-        Some((at.clone(), Position { next: progress.next, target, target_end, target_start, is_paused }))
+        Some((
+            at.clone(),
+            Position { next: progress.next, target, target_end, target_start, is_paused, history },
+        ))
     };
     session.link.monitor.lock().partitions.iter().filter_map(position).collect()
 }
@@ -64,24 +71,57 @@ pub(super) async fn contradicted<E: Env>(
     is_thorough: bool,
 ) -> BTreeSet<TopicPartition> {
     let link = session.link;
-    let paused = Vec::from_iter(positions.iter().filter(|(_, it)| it.is_paused).map(|(at, _)| at.clone()));
+    let sources = Vec::from_iter(
+        positions.iter().filter(|(_, it)| it.is_paused || it.history.is_some()).map(|(at, _)| at.clone()),
+    );
     let copies = Vec::from_iter(positions.values().map(|it| it.target.clone()));
     let following = Vec::from_iter(
-        positions.values().filter(|it| is_thorough && it.target_start > 0).map(|it| it.target.clone()),
+        positions
+            .values()
+            .filter(|it| is_thorough && it.target_start > 0 || it.history.is_some())
+            .map(|it| it.target.clone()),
     );
     let (starts, copy_starts, copy_ends) = futures::join!(
-        offsets(&link.source, &paused, OffsetSpec::Earliest),
+        offsets(&link.source, &sources, OffsetSpec::Earliest),
         offsets(&link.target, &following, OffsetSpec::Earliest),
         offsets(&link.target, &copies, OffsetSpec::Latest),
     );
     let listed = |offsets: &Offsets, at| offsets.get(at)?.as_ref().ok().copied();
     let contradicted = positions.iter().filter(|(at, it)| {
+        let both_starts = listed(&copy_starts, &it.target).zip(listed(&starts, *at));
         listed(&starts, *at).is_some_and(|start| start > it.next)
+            || it
+                .history
+                .as_ref()
+                .zip(both_starts)
+                .is_some_and(|(it, (copy, source))| !it.keeps_history(copy, source))
             || listed(&copy_starts, &it.target).is_some_and(|start| start < it.target_start)
             || listed(&copy_ends, &it.target).is_some_and(|end| end < it.target_end)
             || it.is_paused && is_thorough
     });
     contradicted.map(|(at, _)| at.clone()).collect()
+}
+
+/// A warning for each topic that keeps records from before its source's log start.
+pub(super) fn kept_histories(positions: &BTreeMap<TopicPartition, Position>) -> Vec<Problem> {
+    let mut follows: BTreeMap<&str, bool> = BTreeMap::new();
+    for (at, progress) in positions.iter().filter_map(|(at, it)| Some((at, it.history.as_ref()?))) {
+        *follows.entry(&at.topic).or_insert(true) &= progress.history_follows;
+    }
+    let warning = |(topic, follows): (&str, bool)| {
+        let outlook = match follows {
+            true => {
+                "they go when the source next deletes records, unless you add retention.ms to configs.exclude"
+            }
+            false => {
+                "it does not follow the source's deletions until they have expired; to end that sooner, lower \
+                      the topic's retention.ms on the target"
+            }
+        };
+        let message = format!("topic {topic} on the target has older records than the source, and {outlook}");
+        of_topic(Reason::OlderRecordsKept, topic, message)
+    };
+    follows.into_iter().map(warning).collect()
 }
 
 /// Stores a warning if the copy of a compacted partition has been behind for so long that it may miss tombstones.

@@ -75,25 +75,27 @@ impl Topic {
             || matches!(self.delay, Some(Delay::Transaction(time)) if time >= TRANSACTION_LIMIT)
     }
 
-    /// Whether it is promoted together with the others. One that needs a person before it is fenced is left behind.
+    /// Whether it is promoted together with the others.
     fn is_member(&self) -> bool {
-        self.is_fenced()
-            || self.is_desired && self.health != Health::Stopped && self.fence != Fence::Impossible
+        self.is_fenced() || self.is_desired
     }
 }
 
-/// The step of each topic. `is_complete` is false while a topic that is to be promoted has no copy yet.
+/// The step of each topic. `is_complete` is false while a topic that is to be promoted has no working copy.
 ///
 /// The members are fenced when all are healthy, and released when all are drained, because a transaction can span them.
 pub(super) fn next_steps(topics: &[Topic], is_complete: bool) -> Vec<Step> {
     let members = || topics.iter().filter(|topic| topic.is_member());
-    let is_ready = is_complete && members().all(|topic| topic.health == Health::Copying);
+    let is_refused = members().any(|topic| topic.fence == Fence::Impossible);
+    let is_ready = is_complete && !is_refused && members().all(|topic| topic.health == Health::Copying);
     let is_drained = is_ready && members().all(|topic| topic.is_fenced() && topic.is_drained);
     let is_stuck = members().any(Topic::is_stuck);
+    // Finishing a reverted promotion would leave these behind.
+    let is_partial = topics.iter().any(|topic| topic.is_promoting && !topic.is_member());
     let step = |topic: &Topic| match topic.fence {
         Fence::Void => Step::Lift,
         Fence::Own if !topic.is_promoting => Step::Begin,
-        Fence::Own if !topic.is_desired && is_stuck => Step::Cancel,
+        Fence::Own if is_refused || !topic.is_desired && (is_stuck || is_partial) => Step::Cancel,
         _ if !topic.is_member() && topic.is_promoting && !topic.is_desired => Step::End,
         _ if !topic.is_member() || !is_ready => Step::Wait,
         _ if !topic.is_promoting => Step::Begin,
@@ -139,12 +141,14 @@ mod tests {
             ("fenced by the first release", &[Topic { is_promoting: false, ..DRAINED }], &[Begin]),
             ("writers stopped", &[Topic { fence: Fence::Other, ..DRAINED }], &[Release]),
             ("not compared yet", &[with(Health::Starting, BEGUN), BEGUN], &[Wait, Wait]),
-            ("a problem before the fence", &[with(Health::Stopped, BEGUN), DRAINED], &[Wait, Release]),
+            ("a problem before the fence", &[with(Health::Stopped, BEGUN), BEGUN], &[Wait, Wait]),
+            ("reverted, one of two was fenced", &[reverted(BEGUN), reverted(DRAINED)], &[End, Cancel]),
             (
-                "writers not stopped",
-                &[Topic { fence: Fence::Impossible, ..BEGUN }, DRAINED],
+                "one of two is not asked for",
+                &[reverted(with(Health::Stopped, NEW)), DRAINED],
                 &[Wait, Release],
             ),
+            ("writers not stopped", &[Topic { fence: Fence::Impossible, ..BEGUN }, DRAINED], &[Wait, Cancel]),
             ("a problem after the fence", &[with(Health::Stopped, DRAINED), DRAINED], &[Wait, Wait]),
             ("a transaction in one of two", &[FENCED, DRAINED], &[Wait, Wait]),
             ("one of two is not fenced yet", &[BEGUN, DRAINED], &[Step::Fence, Wait]),

@@ -14,9 +14,9 @@ use super::origins::{Origin, Origins};
 use super::provenance::Provenance;
 use crate::filters::{Filters, is_internal};
 use crate::findings::ways_out;
-use crate::link::Route;
 use crate::mark::{Ends, FENCE_SUFFIX, Info, STOPPING_SUFFIX, Stage};
 use crate::problem::of_topic;
+use crate::route::Route;
 
 const TOPIC_NAME_BYTES_MAX: usize = 249;
 
@@ -76,6 +76,8 @@ pub(super) enum Decision {
     Verify(Info),
     /// Create the copy if necessary, and store its origin.
     Claim(Origin),
+    /// Store this info, which says that the link's own switch of the topic is out of date.
+    Supersede(Info),
     /// Complete an interrupted failover.
     FinishFailover,
     /// Leave it alone, because the source has got it after the link's promotion.
@@ -146,8 +148,15 @@ impl Facts<'_> {
         self.is_candidate(topic) && !self.has_target_alias(topic)
     }
 
-    /// A new copy starts at the source's end in the partitions below `latest`.
-    pub(super) fn decide(&self, topic: &Topic, provenance: Provenance, latest: i32) -> Decision {
+    /// A new copy starts at the source's end in the partitions below `latest`. `was_copied` is whether a link of this
+    /// name has ever copied to the target's topic.
+    pub(super) fn decide(
+        &self,
+        topic: &Topic,
+        provenance: Provenance,
+        latest: i32,
+        was_copied: bool,
+    ) -> Decision {
         let name = self.target_name(&topic.name);
         let refuse = |reason, message| Decision::Refuse(of_topic(reason, &topic.name, message));
         if let Some(other_link) = provenance.returned_by {
@@ -182,7 +191,7 @@ impl Facts<'_> {
         }
         match self.mm2 {
             Some(_) => self.renumbered(topic, &name, copy, Origin { origins, latest, ..Origin::default() }),
-            None => self.mirrored(topic, copy, Info { origins, latest, ..Info::default() }),
+            None => self.mirrored(topic, copy, Info { origins, latest, ..Info::default() }, was_copied),
         }
     }
 
@@ -253,7 +262,7 @@ impl Facts<'_> {
     }
 
     /// Mode OffsetPreserving.
-    fn mirrored(&self, topic: &Topic, copy: Option<&Topic>, new: Info) -> Decision {
+    fn mirrored(&self, topic: &Topic, copy: Option<&Topic>, new: Info, was_copied: bool) -> Decision {
         let (link, name) = (&self.config.name, &topic.name);
         let desired = self.config.settings.state_of(name);
         let upstream = self.source.info(topic);
@@ -297,13 +306,10 @@ impl Facts<'_> {
             }
         };
         match (reversed, info) {
-            (Some(upstream), _) if matches!(desired, LinkState::Mirroring | LinkState::Paused) => {
-                adopt(upstream.ends, upstream.groups, true)
+            (Some(_), Some(info)) if info.has_switched() && info.link == *link && !info.is_superseded => {
+                Decision::Supersede(Info { is_superseded: true, ..info })
             }
-            (_, Some(info))
-                if info.has_switched()
-                    && (info.link == *link || info.source_cluster_id == self.source.id) =>
-            {
+            (None, Some(info)) if info.has_switched() && info.link == *link && !info.is_superseded => {
                 Decision::Report(if info.stage == Stage::Promoted {
                     TopicState::Promoted
                 } else {
@@ -311,9 +317,31 @@ impl Facts<'_> {
                 })
             }
             _ if desired == LinkState::FailedOver => Decision::Ignore,
+            // A link that was left running after its promotion must not move the topic again.
+            (Some(upstream), info)
+                if desired == LinkState::Promoted
+                    && (was_copied
+                        || info
+                            .as_ref()
+                            .is_some_and(|it| it.replaced.as_deref().unwrap_or(it).link == *link)) =>
+            {
+                let message = format!(
+                    "topic {name} is not promoted: link {} has moved it to the source since this link last copied it; \
+                     delete this link, or set its state to Mirroring, and promote it once it copies the topic again",
+                    upstream.link
+                );
+                Decision::Refuse(of_topic(Reason::TopicsSwitched, name, message))
+            }
+            (Some(upstream), _) => adopt(upstream.ends, upstream.groups, true),
             (None, None) if mark.link.is_empty() => adopt(Some(Ends::default()), Vec::new(), false),
-            // A later link in the other direction was promoted; this one's work is done.
-            (Some(_), _) => Decision::Report(TopicState::Promoted),
+            (None, Some(info)) if info.has_switched() && info.source_cluster_id == self.source.id => {
+                let message = format!(
+                    "topic {name} is not copied, because link {} has made it writable on the target; exclude it, copy \
+                     it with a link in the other direction, or delete it on the target if you do not need it",
+                    info.link
+                );
+                Decision::Refuse(of_topic(Reason::TopicsSwitched, name, message))
+            }
             _ => Decision::Refuse(self.exists(name, "has been part of another link")),
         }
     }

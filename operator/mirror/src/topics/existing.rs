@@ -36,6 +36,16 @@ impl Facts<'_> {
     }
 }
 
+/// The problem of an old source topic that has got partitions since the switch.
+pub(super) fn has_more_partitions(topic: &Topic, existing: &Topic) -> Problem {
+    let (name, own, source) = (&topic.name, existing.partitions.len(), topic.partitions.len());
+    let message = format!(
+        "topic {name} has {own} partitions on the target and {source} on the source, so a switch would move keys to \
+         other partitions; add partitions on the source, exclude the topic, or delete it on the target for a new copy"
+    );
+    of_topic(Reason::TopicExists, name, message)
+}
+
 /// Checks an existing topic, and gives it the configs that it must have before its first record.
 pub(super) async fn take<E: Env>(
     session: &Session<'_, E>,

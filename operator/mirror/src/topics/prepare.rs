@@ -27,6 +27,7 @@ const CREATIONS_MAX: (usize, usize) = (100, 4000);
 #[derive(Default)]
 pub(super) struct Prepared {
     pub(super) problems: Vec<Problem>,
+    pub(super) warnings: Vec<Problem>,
     pub(super) recopy: Option<Recopy>,
     /// Whether the target was changed, so that the next round should follow at once.
     pub(super) has_changed: bool,
@@ -118,6 +119,9 @@ pub(super) async fn prepare<E: Env>(
             }
             (Decision::Adopt { info, is_reversal }, Some((copy, marked))) => {
                 match log_offsets(&link.target, copy, OffsetSpec::Latest).await {
+                    Ok(ends) if Some(Ends::of(&ends)) == info.ends && ends.len() > topic.partitions.len() => {
+                        prepared.problems.push(existing::has_more_partitions(topic, copy));
+                    }
                     Ok(ends) if Some(Ends::of(&ends)) == info.ends => {
                         changes.push(switch::change(&marked, info.mark(link.id())))
                     }
@@ -130,7 +134,9 @@ pub(super) async fn prepare<E: Env>(
             }
             (Decision::Verify(info), Some((_, marked))) => {
                 match switch::final_ends(&link.target, link.id(), &name).await {
-                    Ok(ends) if Some(Ends::of(&ends)) == info.ends => {
+                    Ok(ends)
+                        if Some(Ends::of(&ends)) == info.ends && ends.len() <= topic.partitions.len() =>
+                    {
                         tracing::info!(topic = name, "adopted the existing topic as a mirror");
                         let info = Info { stage: Stage::Mirroring, ends: None, ..info.clone() };
                         changes.push(switch::change(&marked, info.mark(link.id())));
@@ -139,6 +145,9 @@ pub(super) async fn prepare<E: Env>(
                     Ok(_) => changes.push(switch::change(&marked, MirrorMark::default())),
                     Err(error) => drop(prepared.note::<()>(&name, "find the log ends", Err(error))),
                 }
+            }
+            (Decision::Supersede(info), Some((_, marked))) => {
+                changes.push(switch::change(&marked, info.mark("")))
             }
             (Decision::FinishFailover, _) => {
                 prepared.note(

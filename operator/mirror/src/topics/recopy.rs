@@ -4,9 +4,10 @@ use api::mirror_worker::{Problem, Reason, Recopy};
 use client::{OffsetSpec, Topic};
 use env::Env;
 
+use super::approval;
 use super::prepare::{Prepared, log_offsets};
 use crate::link::Session;
-use crate::mark::{Ends, digest};
+use crate::mark::Ends;
 use crate::partition::Progress;
 use crate::problem::{Side, of_topic};
 
@@ -30,12 +31,13 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
     let failed = |side: Side| move |error| side.failed("list offsets", &error);
     let starts =
         log_offsets(&link.target, topic.copy, OffsetSpec::Earliest).await.map_err(failed(Side::Target))?;
-    let mut ends =
+    let ends =
         log_offsets(&link.target, topic.copy, OffsetSpec::Latest).await.map_err(failed(Side::Target))?;
     let mut kept =
         log_offsets(&link.source, topic.source, OffsetSpec::Earliest).await.map_err(failed(Side::Source))?;
     let (total, mut newer) = (Ends::of(&ends).sum, 0);
     let present = total.saturating_sub(Ends::of(&starts).sum);
+    let mut stopped_ends = ends.clone();
     match &topic.cause {
         Cause::Reversal(at_switch) => newer = total.saturating_sub(at_switch.map_or(0, |ends| ends.sum)),
         Cause::Findings(copy_id) => {
@@ -50,14 +52,21 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
                     *first = progress.and_then(|progress| progress.map.translate(*first)).unwrap_or(0);
                 }
             }
-            // The other partitions are still copied, and their growth must not void an approval.
-            ends.iter_mut().zip(&kept).for_each(|(end, first)| *end = (*end).min(*first));
+            // The other partitions are still copied, and neither their growth nor retention may void an approval.
+            stopped_ends
+                .iter_mut()
+                .zip(&kept)
+                .filter(|(_, first)| **first < i64::MAX)
+                .for_each(|(end, _)| *end = 0);
         }
     }
     // Records that the source has deleted, or never had, do not come back either.
     let older =
         starts.iter().zip(&ends).zip(&kept).map(|((start, end), first)| (*first.min(end) - start).max(0));
-    Ok(((newer + older.sum::<i64>().unsigned_abs()).min(present), format!("{}:{ends:?};", topic.copy.id)))
+    Ok((
+        (newer + older.sum::<i64>().unsigned_abs()).min(present),
+        format!("{}:{stopped_ends:?};", topic.copy.id),
+    ))
 }
 
 /// Reports the records that new copies lose, and deletes the topics if exactly that was approved.
@@ -67,22 +76,27 @@ pub(super) async fn recopy<E: Env>(
     prepared: &mut Prepared,
 ) {
     let link = session.link;
-    let (mut recopy, mut contents) = (Recopy::default(), String::new());
+    let (mut recopy, mut contents) = (Recopy::default(), Vec::new());
     for topic in diverged {
         match loss(session, topic).await {
             Ok((count, text)) => {
                 recopy.topics.insert(topic.copy.name.clone(), count);
-                contents.push_str(&text);
+                contents.push(text);
             }
             Err(problem) => return prepared.problems.push(problem),
         }
     }
     if recopy.topics.is_empty() {
-        return;
+        return prepared.warnings.extend(approval::ignored(link.config.approval.as_deref(), None));
     }
     recopy.records_lost = recopy.topics.values().sum();
-    recopy.approval = format!("lose-{}-{:08x}", recopy.records_lost, digest(&contents) as u32);
-    if link.config.approval.as_ref() == Some(&recopy.approval) {
+    recopy.approval = approval::value(recopy.records_lost, &contents);
+    let given = match approval::given(session, &contents).await {
+        Ok(given) => given,
+        Err(error) => return prepared.problems.push(Side::Target.failed("write to the state topic", &error)),
+    };
+    if let Some(given) = given {
+        recopy.approval = given;
         let names: Vec<String> = recopy.topics.keys().cloned().collect();
         let problems = prepared.problems.len();
         for (name, outcome) in link.target.delete_topics(&names).await {
@@ -107,5 +121,6 @@ pub(super) async fn recopy<E: Env>(
         );
         prepared.problems.push(of_topic(Reason::Diverged, &copy.name, message));
     }
+    prepared.warnings.extend(approval::ignored(link.config.approval.as_deref(), Some(&recopy.approval)));
     prepared.recopy = Some(recopy);
 }

@@ -25,8 +25,10 @@ impl Facts<'_> {
         let has_id = |id: &str| id != Uuid::ZERO.to_string();
         let marked = self.target.marks.iter().flatten().filter_map(|(name, _)| {
             let topic = topics.get(name)?;
-            let info =
-                self.target.info(topic).filter(|info| info.link == *link && info.stage != Stage::Fenced)?;
+            let info = self
+                .target
+                .info(topic)
+                .filter(|info| info.link == *link && info.stage != Stage::Fenced && !info.is_superseded)?;
             let (id, has_source_id) = (info.copy_id(topic.id), has_id(&info.source_topic_id));
             Some(Copy {
                 source: name.clone(),

@@ -41,8 +41,19 @@ pub(super) async fn join<E: Env>(link: &Link<E>) -> Result<Session<'_, E>, (&'st
     };
     // Only a claim that was written within the generation is ordered correctly against those of later owners.
     confirm(link, rank, &member_until).await.map_err(during("stay in the workers' group"))?;
-    let (routes, returning, group_sync, flushing, mm2_state) = Default::default();
-    Ok(Session { link, rank, member_until, store, routes, returning, group_sync, flushing, mm2_state })
+    let (routes, returning, group_sync, flushing, mm2_state, acl_sync) = Default::default();
+    Ok(Session {
+        link,
+        rank,
+        member_until,
+        store,
+        routes,
+        returning,
+        group_sync,
+        flushing,
+        mm2_state,
+        acl_sync,
+    })
 }
 
 async fn claim<E: Env>(link: &Link<E>, rank: Rank) -> Result<Store<E>, ClientError> {

@@ -152,6 +152,20 @@ impl Link {
         }
     }
 
+    /// Promotes the link once it copies, and stops it.
+    pub async fn promote(&mut self) {
+        self.reaches(TOPIC, TopicState::Mirroring).await;
+        self.restart(json!({"state": "Promoted"})).await;
+        self.reaches(TOPIC, TopicState::Promoted).await;
+        self.stop().await;
+    }
+
+    /// Stops the link, and fails it over.
+    pub async fn fail_over(&self, target: &Cluster) {
+        self.stop().await;
+        ottla_mirror::fail_over(&target.client, &self.config().name, |_| true).await.unwrap();
+    }
+
     /// Waits until the link offers to delete copies and copy them again, and approves that.
     pub async fn approve_recopy(&mut self) {
         self.until("a new copy is offered", async || self.report().recopy.is_some()).await;
@@ -177,6 +191,10 @@ impl Link {
 
     pub fn topics_with(&self, reason: Reason) -> Vec<String> {
         self.findings().into_iter().filter(|it| it.reason == reason).filter_map(|it| it.topic).collect()
+    }
+
+    pub fn checkpoint_count(&self) -> usize {
+        self.workers.iter().map(|worker| worker.monitor.checkpoints().len()).sum()
     }
 
     pub fn report(&self) -> Report {

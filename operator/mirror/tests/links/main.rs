@@ -5,6 +5,7 @@
 mod active_active;
 mod cluster;
 mod copying;
+mod deletions;
 mod disasters;
 mod disks;
 mod divergence;
@@ -24,6 +25,7 @@ mod selection;
 mod source_transactions;
 mod switching;
 mod transactor;
+mod way_back;
 
 use std::time::Duration;
 

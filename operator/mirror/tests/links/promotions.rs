@@ -1,7 +1,7 @@
 //! A promotion checks before it fences, and either completes or can be reverted.
 
 use api::mirror_worker::{Reason, TopicState};
-use security::acl::{Acl, Permission, ResourceType};
+use security::acl::{Acl, Operation, Permission, ResourceType};
 use serde_json::json;
 
 use crate::cluster::{acl, at};
@@ -28,7 +28,7 @@ async fn waiting<'a>(a: &'a Cluster, b: &Cluster) -> (Link, Transactor<'a>) {
 }
 
 #[test]
-fn a_topic_with_a_gap_is_not_fenced_and_the_others_are_promoted() {
+fn a_topic_with_a_gap_holds_up_the_promotion_until_it_is_excluded() {
     with_clusters(1, 1, async |a, b| {
         a.create("healthy", 1, &[]).await;
         let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
@@ -37,12 +37,16 @@ fn a_topic_with_a_gap_is_not_fenced_and_the_others_are_promoted() {
         a.write(TOPIC, 0, 10..40).await;
         a.delete_records(TOPIC, 0, 25).await;
         link.restart(json!({"state": "Promoted"})).await;
+        assert!(link.reports(Reason::PromotionBlocked).await.message.contains(TOPIC));
+        link.reports(Reason::RecordsLost).await;
+        a.world.sleep(10 * SECOND).await;
+        assert_eq!(writable(a, b, "healthy").await, [true, false]);
+        link.restart(json!({"topics": {"exclude": [TOPIC]}})).await;
         let is_promoted = async || {
             assert_eq!(writable(a, b, TOPIC).await, [true, false]);
             writable(a, b, "healthy").await == [false, true]
         };
         link.until("the healthy topic is promoted", is_promoted).await;
-        link.reports(Reason::RecordsLost).await;
         link.restart(json!({"state": "FailedOver"})).await;
         link.reaches(TOPIC, TopicState::FailedOver).await;
         assert!(b.is_writable(TOPIC).await);
@@ -124,6 +128,43 @@ fn a_transaction_arrives_with_its_group_offsets() {
             assert_eq!(b.committed(GROUP, TOPIC, 0).await, Some(if commits { 10 } else { 0 }));
         });
     }
+}
+
+#[test]
+fn a_promotion_waits_for_the_first_offset_of_a_group_in_a_partition() {
+    with_clusters(1, 1, async |a, b| {
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+        a.commit("other", TOPIC, 0, 0).await;
+        let open = Transactor::new(a, "open").await;
+        open.commit_offset(GROUP, &at(TOPIC, 0), 10).await;
+        link.restart(json!({"state": "Promoted"})).await;
+        assert!(link.reports(Reason::OpenTransaction).await.message.contains(GROUP));
+        open.end(true).await;
+        link.reaches(TOPIC, TopicState::Promoted).await;
+        assert_eq!(b.committed(GROUP, TOPIC, 0).await, Some(10));
+    });
+}
+
+#[test]
+fn a_topic_that_cannot_be_fenced_leaves_the_others_writable_on_the_source() {
+    with_clusters(1, 1, async |a, b| {
+        a.create("healthy", 1, &[]).await;
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+        let denied = Acl {
+            permission: Permission::Deny,
+            operation: Operation::Alter,
+            ..acl(ResourceType::Topic, TOPIC)
+        };
+        a.restrict(&[acl(ResourceType::Group, "*"), denied]).await;
+        link.restart(json!({"state": "Promoted"})).await;
+        link.reports(Reason::PromotionBlocked).await;
+        a.world.sleep(10 * SECOND).await;
+        assert_eq!(writable(a, b, "healthy").await, [true, false]);
+        link.restart(json!({"writersStopped": true})).await;
+        for topic in [TOPIC, "healthy"] {
+            link.reaches(topic, TopicState::Promoted).await;
+        }
+    });
 }
 
 #[test]

@@ -31,6 +31,7 @@ fn a_promotion_fences_drains_and_syncs_and_the_reverse_link_reuses_the_old_topic
         reverse.reaches(TOPIC, TopicState::Promoted).await;
         a.world.sleep(20 * SECOND).await;
         a.write(TOPIC, 0, 30..31).await;
+        assert!(link.has(Reason::TopicsSwitched));
         assert!(!b.is_writable(TOPIC).await);
     });
 }
@@ -68,6 +69,7 @@ fn a_single_topic_switches_and_a_git_revert_does_not_make_it_a_mirror_again() {
                 link.copied(b, TOPIC, 0, 0..end).await;
                 assert!(!b.is_writable("other").await);
             }
+            assert_eq!(link.topics_with(Reason::TopicsSwitched), [TOPIC]);
         });
     }
 }
@@ -137,6 +139,7 @@ fn a_diverged_topic_is_copied_afresh_only_with_an_approval_of_its_current_loss()
         a.write(TOPIC, 0, 104..106).await;
         reverse.restart(json!({"approval": outdated})).await;
         reverse.expect(Some(6), async || reverse.report().recopy.map(|recopy| recopy.records_lost)).await;
+        reverse.reports(Reason::ApprovalIgnored).await;
         a.world.sleep(20 * SECOND).await;
         reverse.copied(a, TOPIC, 0, (0..10).chain(100..106)).await;
 

@@ -6,8 +6,8 @@ use api::AclOperation::{Alter, AlterConfigs, Create, Delete, Describe, DescribeC
 use api::AclResourceType::{Cluster, Group, Topic, TransactionalId};
 use api::kafka_mirror_link::{LinkState, MirrorMode, Naming, OffsetSyncs, Side};
 use api::mirror_worker::{
-    HEARTBEATS_TOPIC, ORIGINS_PREFIX, SCHEMAS_TOPIC, TopicState, origins_topic, state_topic,
-    transactional_id_prefix,
+    HEARTBEATS_TOPIC, OFFSETS_TOPIC, ORIGINS_PREFIX, SCHEMAS_TOPIC, STATE_PREFIX, TopicState, origins_topic,
+    state_topic, transactional_id_prefix,
 };
 use api::{
     AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, MirrorAccess,
@@ -108,6 +108,10 @@ impl KafkaMirrorLink {
                                 .collect(),
                         ),
                     };
+                    if !fenced.is_empty() {
+                        // To see which groups can have offsets in an open transaction.
+                        rules.allow(Topic, [Names::Literal(OFFSETS_TOPIC.to_owned())], &[Describe]);
+                    }
                     rules.allow(Topic, fenced, &[Alter]);
                 }
             }
@@ -117,7 +121,7 @@ impl KafkaMirrorLink {
                     topics.clone(),
                     &[Create, Read, Write, DescribeConfigs, AlterConfigs, Alter],
                 );
-                rules.allow(Group, groups, &[Read]);
+                rules.allow(Group, groups, &[Read, Delete]);
                 let origins = (settings.mode == MirrorMode::MirrorMaker2).then(|| origins_topic(&self.id()));
                 let own = [state_topic(&self.id())].into_iter().chain(origins);
                 rules.allow(Topic, own.map(Names::Literal), &[Create, Read, Write]);
@@ -144,6 +148,10 @@ impl KafkaMirrorLink {
         );
         self.allow_translating_back(&mut rules, side, grant);
         if grant.is_none() {
+            if settings.acls.sync && settings.mode == MirrorMode::OffsetPreserving {
+                // To find the ACLs that earlier links have created. What tenants' links have stored must not count.
+                rules.allow(Topic, [Names::Prefix(format!("{STATE_PREFIX}{}.", self.namespace))], &[Read]);
+            }
             let syncs_acls = side == Side::Target && settings.acls.sync;
             let operations: &[_] = if syncs_acls { &[Describe, Alter] } else { &[Describe] };
             rules.push(Cluster, None, AclPatternType::Literal, operations);

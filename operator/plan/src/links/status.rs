@@ -467,7 +467,7 @@ fn condition_of(reason: WorkerReason) -> (Reason, Health) {
         stalled: InvalidConfig TargetAuthenticationFailed SourceAuthenticationFailed TargetAuthorizationFailed
             SourceAuthorizationFailed TargetUnsupported SourceUnsupported SameCluster SourceChanged SourceTruncated
             RecordsLost Diverged TopicExists TopicHasAnotherOrigin UnsupportedMessageFormat CorruptRecords
-            RecordTooLarge TargetRefused WritersNotStopped TransactionsUnavailable TargetTruncated
+            RecordTooLarge TargetRefused WritersNotStopped TransactionsUnavailable TargetTruncated TopicsSwitched
     }
 }
 

@@ -3,7 +3,14 @@ use Difference::*;
 use super::*;
 
 fn logs(source: Range<i64>, target: Range<i64>) -> Logs {
-    Logs { first: source.start, source, target, last_record: Comparison::Unknown, on_gap: OnGap::Stop }
+    Logs {
+        first: source.start,
+        source,
+        target,
+        last_record: Comparison::Unknown,
+        on_gap: OnGap::Stop,
+        retains_as_long: true,
+    }
 }
 
 fn outcome(decision: Decision) -> Result<(i64, Vec<Difference>), Difference> {
@@ -14,6 +21,7 @@ fn outcome(decision: Decision) -> Result<(i64, Vec<Difference>), Difference> {
 fn where_a_copy_with_the_same_offsets_resumes() {
     let stored = |next, epochs: &[_]| Some(Progress { next, epochs: epochs.to_vec(), ..Progress::default() });
     let copied = || stored(0, &[(0, 0)]);
+    let first = |end| copied().map(|progress| Progress { first_end: Some(end), ..progress });
     let cases = [
         ("new", None, logs(5..20, 0..0), Ok((5, vec![]))),
         ("new, from the end", None, Logs { first: 20, ..logs(5..20, 0..0) }, Ok((20, vec![]))),
@@ -27,6 +35,9 @@ fn where_a_copy_with_the_same_offsets_resumes() {
             Logs { on_gap: OnGap::Skip, ..logs(15..20, 0..10) },
             Ok((15, vec![RecordsSkipped(10, 15)])),
         ),
+        ("first copy", first(20), logs(15..30, 0..10), Ok((15, vec![RecordsSkipped(10, 15)]))),
+        ("was complete", first(10), logs(15..30, 0..10), Err(RecordsLost(10, 15))),
+        ("new link back", None, logs(15..30, 0..10), Ok((15, vec![RecordsSkipped(10, 15)]))),
         ("restored", copied(), logs(0..10, 0..20), Err(SourceTruncated(10, 20))),
         (
             "restored and grown",

@@ -1,0 +1,134 @@
+//! Removes the copies of offsets that the source has deleted or let expire, with their state and metrics.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use api::mirror_worker::Reason;
+use client::ClientError;
+use env::Env;
+use futures::{FutureExt, StreamExt, stream};
+use model::{ErrorCode, PartitionIndex, TopicPartition};
+
+use super::offset::Copied;
+use super::translate::{key, key_prefix};
+use super::{CONCURRENT_GROUPS, Synced, failure};
+use crate::link::{Session, offsets_of};
+use crate::problem::{Side, cause, is_denied, is_unsupported, of_link, some_of};
+use crate::route::Route;
+
+/// For each group, partitions of the source.
+pub(super) type Partitions = BTreeMap<String, BTreeSet<TopicPartition>>;
+
+/// The offsets that the link has copied and the source no longer has. `present` are those of the groups that it listed.
+pub(super) async fn find<E: Env>(
+    session: &Session<'_, E>,
+    routes: &BTreeMap<String, Arc<Route>>,
+    present: &Partitions,
+) -> Partitions {
+    let (link, mut gone) = (session.link, Partitions::new());
+    for route in routes.values() {
+        for suffix in session.store.suffixes(&key_prefix(route)) {
+            let Some((Ok(index), group)) =
+                suffix.split_once('/').map(|(index, group)| (index.parse(), group))
+            else {
+                continue;
+            };
+            let at = TopicPartition::new(&route.source, PartitionIndex(index));
+            if !present.get(group).is_some_and(|partitions| partitions.contains(&at))
+                && (link.keeps_offsets() || session.owns(&at))
+                && link.selects_group_id(group)
+            {
+                gone.entry(group.to_owned()).or_default().insert(at);
+            }
+        }
+    }
+    // A list also lacks a group whose coordinator is moving, or that the link may no longer describe.
+    for (group, partitions) in &mut gone {
+        let offsets = offsets_of(&link.source, group).await;
+        partitions.retain(|at| offsets.as_ref().is_ok_and(|offsets| !offsets.contains_key(at)));
+    }
+    // An answer also lacks the topics that were just deleted, or that the link may no longer describe.
+    let names = BTreeSet::from_iter(gone.values().flatten().map(|at| at.topic.clone()));
+    if !names.is_empty() {
+        for (name, topic) in link.source.describe_topics(&Vec::from_iter(names)).await {
+            if !topic.is_ok_and(|topic| topic.id == routes[&name].source_id) {
+                gone.values_mut().for_each(|partitions| partitions.retain(|at| at.topic != name));
+            }
+        }
+    }
+    gone
+}
+
+pub(super) async fn remove<E: Env>(
+    session: &Session<'_, E>,
+    routes: &BTreeMap<String, Arc<Route>>,
+    gone: &Partitions,
+    synced: &mut Synced,
+) {
+    let (mut removals, mut kept) = (Vec::new(), Vec::new());
+    for (group, partitions) in gone.iter().filter(|(_, partitions)| !partitions.is_empty()) {
+        let keys =
+            partitions.iter().map(|at| (routes[&at.topic].target_of(at), key(&routes[&at.topic], at, group)));
+        let keys = keys.collect();
+        removals.push(async move { (group, remove_of_group(session, group, keys).await) }.boxed());
+    }
+    for (group, outcome) in
+        stream::iter(removals).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
+    {
+        match outcome {
+            Ok(()) => {}
+            Err(error) if is_denied(&error) || is_unsupported(&error) => kept.push(group),
+            Err(error) => synced.problems.push(failure(Side::Target, "delete offsets", &error)),
+        }
+    }
+    if !kept.is_empty() {
+        let message = format!(
+            "the source has deleted offsets of groups {}, and the link cannot delete their copies, so these groups \
+             would skip records on the target; grant Delete on them there, or delete the offsets yourself",
+            some_of(kept)
+        );
+        synced.warnings.push(of_link(Reason::GroupOffsetsKept, message));
+    }
+}
+
+/// `keys` has the state's key for each partition of the target. A group that consumers there have used keeps its offsets.
+async fn remove_of_group<E: Env>(
+    session: &Session<'_, E>,
+    group: &str,
+    keys: BTreeMap<TopicPartition, String>,
+) -> Result<(), ClientError> {
+    use ErrorCode::{GroupIdNotFound, GroupSubscribedToTopic, NonEmptyGroup};
+    let target = &session.link.target;
+    let current = offsets_of(target, group).await?;
+    let partitions: Vec<TopicPartition> =
+        keys.keys().filter(|at| current.contains_key(*at)).cloned().collect();
+    let is_copied =
+        |at| session.store.get::<Copied>(&keys[at]).is_some_and(|copied| copied.1 == current[at].offset.0);
+    if !partitions.is_empty() && partitions.iter().all(is_copied) {
+        let outcome = match partitions.len() == current.len() {
+            true => target
+                .delete_groups(&[group.to_owned()])
+                .await
+                .into_iter()
+                .try_for_each(|(_, outcome)| outcome),
+            false => target
+                .delete_offsets(group, &partitions)
+                .await
+                .into_iter()
+                .try_for_each(|(_, outcome)| outcome),
+        };
+        match outcome {
+            Ok(()) => tracing::info!(group, "deleted offsets that the source no longer has"),
+            Err(error)
+                if matches!(
+                    cause(&error).code(),
+                    Some(GroupIdNotFound | GroupSubscribedToTopic | NonEmptyGroup)
+                ) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    for at in keys.keys() {
+        session.link.monitor.lock().checkpoints.remove(&(group.to_owned(), at.clone()));
+    }
+    session.store.remove(keys.into_values().collect()).await
+}

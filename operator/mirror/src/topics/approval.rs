@@ -1,0 +1,74 @@
+//! The value with which a person approves a loss of records.
+//!
+//! It names how many records are lost, and has a digest of the diverged topics' log ends. Only the digest must match: new
+//! records change it, while retention on either side changes only the number.
+
+use std::collections::BTreeSet;
+
+use api::mirror_worker::{Problem, Reason};
+use client::ClientError;
+use env::Env;
+use serde::{Deserialize, Serialize};
+
+use crate::findings::accepted_until;
+use crate::link::Session;
+use crate::mark::digest;
+use crate::problem::of_link;
+
+const KEY: &str = "approval";
+/// The most characters of a wrong approval that a message quotes.
+const QUOTED_MAX: usize = 64;
+
+/// An approval that the link has begun to carry out, with a digest for each topic that it covers.
+#[derive(Default, Serialize, Deserialize)]
+struct Begun {
+    approval: String,
+    topics: BTreeSet<u64>,
+}
+
+/// `contents` has a text for each topic, which changes with the records that are lost.
+pub(super) fn value(records_lost: u64, contents: &[String]) -> String {
+    format!("lose-{records_lost}-{:08x}", digest(&contents.concat()) as u32)
+}
+
+fn digest_in(approval: &str) -> Option<&str> {
+    let (count, digest) = approval.strip_prefix("lose-")?.split_once('-')?;
+    count.parse::<u64>().ok().map(|_| digest)
+}
+
+/// The link's approval, if it covers these topics. It is stored, so that it still covers the rest after an interruption.
+pub(super) async fn given<E: Env>(
+    session: &Session<'_, E>,
+    contents: &[String],
+) -> Result<Option<String>, ClientError> {
+    let Some(approval) = session.link.config.approval.clone() else { return Ok(None) };
+    let topics: BTreeSet<u64> = contents.iter().map(|text| digest(text)).collect();
+    let begun: Begun = session.store.get(KEY).unwrap_or_default();
+    if begun.approval == approval && begun.topics.is_superset(&topics) {
+        return Ok(Some(approval));
+    }
+    if digest_in(&approval) != digest_in(&value(0, contents)) {
+        return Ok(None);
+    }
+    let begun = Begun { approval, topics };
+    session.store.put(&[session.store.record(KEY.to_owned(), &begun)]).await?;
+    Ok(Some(begun.approval))
+}
+
+/// The warning about an approval that has no effect, while the link asks for `wanted` or for nothing.
+pub(super) fn ignored(approval: Option<&str>, wanted: Option<&str>) -> Option<Problem> {
+    let approval = approval.filter(|value| !value.is_empty() && accepted_until(value).is_none())?;
+    let advice = match (digest_in(approval), wanted) {
+        // It has been carried out.
+        (Some(_), None) => return None,
+        (Some(_), Some(wanted)) => format!(
+            "it is for other topics, or they have got records since; check what is lost now, and approve '{wanted}'"
+        ),
+        (None, Some(wanted)) => format!("the link asks for '{wanted}'; set exactly that value"),
+        (None, None) => {
+            "the link has not asked for it; remove it, or set a value that a warning names".to_owned()
+        }
+    };
+    let quoted: String = approval.chars().take(QUOTED_MAX).collect();
+    Some(of_link(Reason::ApprovalIgnored, format!("the approval '{quoted}' is ignored: {advice}")))
+}
