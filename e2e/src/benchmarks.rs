@@ -25,6 +25,7 @@ mod registry;
 mod replication;
 mod report;
 mod security;
+mod switches;
 mod targets;
 mod transactions;
 mod validation;

@@ -55,7 +55,7 @@ pub use features::{
 };
 pub use heartbeats::Heartbeats;
 pub use loggers::{LOG_LEVEL_KEY, LOGGERS, LogLevel, LogLevels, ROOT_LOGGER, TargetLevels};
-pub use mirror::{MIRROR_FEATURE, decide_alter_mirror_topics, describe_mirror_topics};
+pub use mirror::{MIRROR_FEATURE, MIRROR_FEATURE_LEVEL, decide_alter_mirror_topics, describe_mirror_topics};
 pub use partitions::decide_create_partitions;
 pub use periodic_elections::PeriodicElections;
 pub use producer_ids::{PRODUCER_ID_BLOCK_LEN, decide_allocate_producer_ids};

@@ -184,7 +184,7 @@ impl World {
 fn registration(id: i32, incarnation: u8) -> BrokerRegistrationRequest {
     let mut directory = [9; 16];
     directory[0] = id as u8;
-    let mirror = (MIRROR_FEATURE, image::FeatureRange { min: 0, max: 1 });
+    let mirror = (MIRROR_FEATURE, image::FeatureRange { min: 0, max: MIRROR_FEATURE_LEVEL });
     let features = supported_features().into_iter().chain([mirror]).map(|(name, range)| Feature {
         name: name.to_owned(),
         min_supported_version: range.min,

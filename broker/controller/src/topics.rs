@@ -139,6 +139,10 @@ fn create_topic(
         configs.insert(config.name.clone(), value.clone());
     }
     configs.retain(|name, value| !(is_mirror_config(name) && value.is_empty()));
+    if configs.contains_key(wire::MIRROR_CUTS_CONFIG) {
+        let message = format!("{} is set only by the controller; remove it", wire::MIRROR_CUTS_CONFIG);
+        return Err(ApiError::new(ErrorCode::InvalidConfig, message));
+    }
     let part = |name| configs.get(name).map_or("", String::as_str);
     let mark = MirrorMark { link: part(MIRROR_LINK_CONFIG), info: part(MIRROR_INFO_CONFIG) };
     check_mark(context, &topic.name, MirrorMark::default(), mark)?;

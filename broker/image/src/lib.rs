@@ -21,7 +21,7 @@ pub use cluster::{BrokerRegistration, ClusterImage, ControllerRegistration, Endp
 pub use configs::{ClientQuotaEntity, ConfigResource, ConfigResourceType};
 pub use delta::{MetadataDelta, TopicChange, TopicDelta};
 pub use image::{FeaturesImage, MetadataImage, Unapplied};
-pub use mirror::MirrorMark;
+pub use mirror::{MirrorCut, MirrorMark};
 pub use security::{AccessControlEntry, DelegationToken, ScramCredential};
 pub use snapshot::TransactionOpen;
 pub use topics::{LEADER_RECOVERED, LEADER_RECOVERING, PartitionRegistration, TopicImage, TopicsImage};

@@ -1,7 +1,8 @@
 //! Mirror marks, which are stored as topic configs.
 
 use imbl::OrdMap;
-use wire::{MIRROR_INFO_CONFIG, MIRROR_LINK_CONFIG};
+use model::{LeaderEpoch, Offset, PartitionIndex};
+use wire::{MIRROR_CUTS_CONFIG, MIRROR_INFO_CONFIG, MIRROR_LINK_CONFIG};
 
 use crate::{ConfigResource, MetadataImage};
 
@@ -21,7 +22,46 @@ impl<'a> MirrorMark<'a> {
     }
 }
 
+/// Where a link has last truncated a partition: no record from `offset` on has a leader epoch before `epoch`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MirrorCut {
+    /// The partition.
+    pub partition: PartitionIndex,
+    /// The leader epoch that began with the truncation.
+    pub epoch: LeaderEpoch,
+    /// The first offset that was removed.
+    pub offset: Offset,
+}
+
+impl MirrorCut {
+    /// The value of [`MIRROR_CUTS_CONFIG`]: `PARTITION:EPOCH:OFFSET`, separated by commas.
+    pub fn to_config(cuts: impl IntoIterator<Item = Self>) -> String {
+        let entries =
+            cuts.into_iter().map(|cut| format!("{}:{}:{}", cut.partition.0, cut.epoch.0, cut.offset.0));
+        Vec::from_iter(entries).join(",")
+    }
+
+    fn parse(entry: &str) -> Option<Self> {
+        let (partition, rest) = entry.split_once(':')?;
+        let (epoch, offset) = rest.split_once(':')?;
+        Some(Self {
+            partition: PartitionIndex(partition.parse().ok()?),
+            epoch: LeaderEpoch(epoch.parse().ok()?),
+            offset: Offset(offset.parse().ok().filter(|offset| *offset >= 0)?),
+        })
+    }
+}
+
 impl MetadataImage {
+    /// The cuts of the topic's partitions that a link has ever truncated.
+    pub fn mirror_cuts(&self, topic: &str) -> impl Iterator<Item = MirrorCut> {
+        let value = self
+            .configs
+            .get(&ConfigResource::topic(topic))
+            .and_then(|configs| configs.get(MIRROR_CUTS_CONFIG));
+        value.into_iter().flat_map(|value| value.split(',')).filter_map(MirrorCut::parse)
+    }
+
     /// A topic's mirror mark; empty if it has none.
     pub fn mirror_mark(&self, topic: &str) -> MirrorMark<'_> {
         self.configs.get(&ConfigResource::topic(topic)).map(MirrorMark::of).unwrap_or_default()

@@ -11,6 +11,8 @@ pub enum ReadOnly<'a> {
     FencedSource(&'a str),
     /// The topic is a copy whose failover has begun.
     FailingOver(&'a str),
+    /// The topic is a former source that the link is to truncate. Its log start is still its own.
+    Diverged(&'a str),
 }
 
 impl<'a> ReadOnly<'a> {
@@ -19,6 +21,7 @@ impl<'a> ReadOnly<'a> {
         match mark.split_once('/') {
             Some((link, "fence")) => Self::FencedSource(link),
             Some((link, "stopping")) => Self::FailingOver(link),
+            Some((link, "diverged")) => Self::Diverged(link),
             Some((link, _)) => Self::Copy(link),
             None => Self::Copy(mark),
         }
@@ -27,7 +30,8 @@ impl<'a> ReadOnly<'a> {
 
 impl fmt::Display for ReadOnly<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (Self::Copy(link) | Self::FencedSource(link) | Self::FailingOver(link)) = self;
+        let (Self::Copy(link) | Self::FencedSource(link) | Self::FailingOver(link) | Self::Diverged(link)) =
+            self;
         write!(f, "the topic is read-only because of mirror link '{link}'")?;
         match self {
             Self::Copy(_) => {
@@ -39,6 +43,7 @@ impl fmt::Display for ReadOnly<'_> {
                     ", whose promotion moves it to another cluster; once that is complete, produce to the target of that link"
                 )
             }
+            Self::Diverged(_) => write!(f, ", to whose source it has failed over; produce to that cluster"),
             Self::FailingOver(_) => write!(
                 f,
                 ", whose failover is in progress; try again, and if this persists, complete it with \

@@ -25,7 +25,8 @@ pub use families::{decode_versioned, encode_versioned};
 pub use generated::*;
 pub use message::{Message, Request};
 pub use mirror::{
-    MIRROR_INFO_BYTES_MAX, MIRROR_INFO_CONFIG, MIRROR_LINK_BYTES_MAX, MIRROR_LINK_CONFIG, is_mirror_config,
+    MIRROR_CUTS_CONFIG, MIRROR_INFO_BYTES_MAX, MIRROR_INFO_CONFIG, MIRROR_LINK_BYTES_MAX, MIRROR_LINK_CONFIG,
+    is_mirror_config,
 };
 pub use records::Records;
 

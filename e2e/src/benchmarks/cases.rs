@@ -10,7 +10,7 @@ use super::replication::{self, Batches};
 use super::report::Metric;
 use super::{
     Reading, Scale, cluster, connections, events, isolation, logs, mirror, nearest_replica, offsets,
-    partitions, rebalances, registry, security, transactions, validation, warm_broker, workers,
+    partitions, rebalances, registry, security, switches, transactions, validation, warm_broker, workers,
 };
 use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
@@ -207,6 +207,12 @@ pub const CASES: &[Case] = &[
         name: "mirror",
         about: "A mirror link in each mode, and MirrorMaker 2 in the column of Apache Kafka, between the same two Ottla brokers. CPU and throughput: backlogs of 2 GB in total, 16 partitions, 128 KiB batches of uncompressed 1,024-byte records. Delay: 1,000 records per second.",
         run: mirror::run,
+    },
+    Case {
+        number: "28a",
+        name: "switches",
+        about: "A mirror link between two Ottla brokers. Promotion: 500 topics of 6 partitions with one group each, from the first read-only source topic to the last writable copy. Failback: a topic of 2 GB that got 1,000 records on each side after a failover, from the approval until the copy is complete. MirrorMaker 2 has neither.",
+        run: switches::run,
     },
     Case {
         number: "29",

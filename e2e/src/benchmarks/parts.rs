@@ -46,6 +46,7 @@ const PARTS: [(&str, &[&str]); 6] = [
             "acls",
             "workers",
             "mirror",
+            "switches",
             "registry",
         ],
     ),

@@ -2,7 +2,7 @@
 
 use super::{
     connections, events, isolation, logs, mirror, nearest_replica, rebalances, registry, replication,
-    transactions,
+    switches, transactions,
 };
 
 /// The bound for one of Ottla's figures.
@@ -73,6 +73,8 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("28", mirror::MEMORY[1], Is(64.0)),
     ("28", mirror::MEMORY_TARGET_DOWN[0], Is(64.0)),
     ("28", mirror::MEMORY_TARGET_DOWN[1], Is(64.0)),
+    ("28a", switches::OUTAGE, Is(3.0)),
+    ("28a", switches::COPIED, Is(1100.0)),
     ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[0], TimesKafka(1.0)),
     ("30", isolation::LATENCY_RATIO, Is(1.5)),
     ("30", isolation::CPU_RATIO, Is(1.5)),

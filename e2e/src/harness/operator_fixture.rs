@@ -303,6 +303,8 @@ impl Fixture {
         let log = std::fs::read_to_string(self.log())?;
         let is_bad = |line: &&str| {
             ["WARN", "ERROR", "panicked", "ottla-operator:"].iter().any(|field| line.contains(field))
+                // The volumes are directories on this machine's disk.
+                && !line.contains("VolumeNearlyFull")
                 && !expected.iter().any(|text| line.contains(text))
         };
         let bad: Vec<&str> = log.lines().filter(is_bad).collect();

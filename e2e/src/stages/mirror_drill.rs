@@ -1,6 +1,8 @@
 //! The stage `mirror-drill`: the steps of docs/operations/disaster-recovery.md with links of default settings, under a
 //! Kafka Streams application. It moves without its local state, and purges its repartition topic before each link starts.
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::process::Command;
 
 use anyhow::{Result, ensure};
@@ -23,19 +25,20 @@ const TOPIC_COUNT: usize = 4;
 
 struct Drill<'a> {
     context: &'a Context,
-    clients: JavaDriver,
+    /// One JVM for each cluster.
+    clients: BTreeMap<String, JavaDriver>,
     line_count: usize,
+    /// The lines that were not copied before the failover.
+    lost_count: usize,
 }
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    let clients =
-        JavaDriver::start(context, "ExactlyOnceClients", &mut program(context, "ExactlyOnceClients")?)?;
     let main = start_broker(context, Kind::Ottla, CLUSTER_ID)?;
     let standby = start_broker(context, Kind::Ottla, TARGET_CLUSTER_ID)?;
     [INPUT, OUTPUT].iter().try_for_each(|topic| main.create_topic(topic, PARTITION_COUNT, &[]))?;
-    let (mut drill, a, b) =
-        (Drill { context, clients, line_count: 0 }, &main.bootstrap(), &standby.bootstrap());
+    let (a, b) = (&main.bootstrap(), &standby.bootstrap());
+    let mut drill = Drill { context, clients: BTreeMap::new(), line_count: 0, lost_count: 0 };
     let _ = checks.check("promote", drill.promote("dr", a, b, false))
         && checks.check("go back after a promotion", drill.promote("back", b, a, false))
         && checks.check("fail over", drill.fail_over("dr-2", a, b))
@@ -77,6 +80,17 @@ fn wait_for_groups(worker: &Worker) -> Result<()> {
 }
 
 impl Drill<'_> {
+    fn call(&mut self, command: &str, cluster: &str, request: Value) -> Result<Value> {
+        const CLASS: &str = "ExactlyOnceClients";
+        let clients = match self.clients.entry(cluster.to_owned()) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => {
+                entry.insert(JavaDriver::start(self.context, CLASS, &mut program(self.context, CLASS)?)?)
+            }
+        };
+        clients.call(command, cluster, request)
+    }
+
     fn ottla(&self, cluster: &str, arguments: &[&str]) -> Result<String> {
         let mut command = Command::new(self.context.cli()?);
         Ok(process::run("ottla", command.args(arguments).args(["-b", cluster]), LIMIT)?
@@ -96,7 +110,7 @@ impl Drill<'_> {
     /// Writes input until the application has deleted records that were not there before. The input goes on.
     fn feed_until_purge(&mut self, cluster: &str) -> Result<()> {
         let [_, end] = eventually("the repartition topic", || self.repartition_offsets(cluster))?;
-        self.clients.call::<()>("feed-topic", cluster, json!({"topic": INPUT}))?;
+        self.call("feed-topic", cluster, json!({"topic": INPUT}))?;
         eventually("a purge of the repartition topic", || {
             let [start, _] = self.repartition_offsets(cluster)?;
             ensure!(start > end, "its log starts add up to {start}, and its earlier ends to {end}");
@@ -112,16 +126,14 @@ impl Drill<'_> {
         Ok(application)
     }
 
-    fn stop_feed(&mut self) -> Result<usize> {
-        self.clients.call("stop-feed", "", json!({}))
+    fn stop_feed(&mut self, cluster: &str) -> Result<usize> {
+        Ok(serde_json::from_value(self.call("stop-feed", cluster, json!({}))?)?)
     }
 
     fn count(&mut self, cluster: &str) -> Result<()> {
-        self.line_count += self.stop_feed()?;
-        word_count::check(
-            &mut |command, request| self.clients.call(command, cluster, request),
-            self.line_count,
-        )
+        self.line_count += self.stop_feed(cluster)?;
+        let line_count = self.line_count;
+        word_count::check(&mut |command, request| self.call(command, cluster, request), line_count)
     }
 
     /// The application stops with input left, which it must process on the target.
@@ -134,17 +146,32 @@ impl Drill<'_> {
             };
             file["approval"] =
                 worker.wait_for_report("a value to approve", is_offered)?["recopy"]["approval"].take();
-            self.line_count += self.stop_feed()?;
+            self.save(name, target)?;
+            self.line_count += self.stop_feed(source)?;
             self.feed_until_purge(source)?;
             worker.configure(&file)?;
         }
         wait_for_groups(&worker)?;
         application.stop(LIMIT)?;
-        self.line_count += self.stop_feed()?;
+        self.line_count += self.stop_feed(source)?;
         file["state"] = "Promoted".into();
         worker.configure(&file)?;
         wait_for_state(&worker, "Promoted")?;
         worker.stop()
+    }
+
+    fn save(&self, name: &str, target: &str) -> Result<()> {
+        let dir = self.context.scratch("lost")?;
+        eventually("the saved records", || {
+            self.ottla(target, &["mirror", "save", name, "--dir", &dir.to_string_lossy()])
+        })?;
+        let count = std::fs::read_to_string(dir.join(format!("{INPUT}.jsonl")))?.lines().count();
+        ensure!(
+            count == self.lost_count,
+            "{count} lines were saved, and {} were not copied",
+            self.lost_count
+        );
+        Ok(())
     }
 
     /// The link stops between two transactions, and what the application does afterwards is lost.
@@ -155,7 +182,7 @@ impl Drill<'_> {
         wait_for_groups(&worker)?;
         worker.stop()?;
         self.feed_until_purge(source)?;
-        self.stop_feed()?;
+        self.lost_count = self.stop_feed(source)?;
         application.stop(LIMIT)?;
         self.ottla(target, &["mirror", "fail-over", name, "--yes"]).map(drop)
     }

@@ -11,5 +11,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     let test = ["test", "--test", "links"];
     process::run_visibly("cargo test --no-run", context.cargo(&test).arg("--no-run"), LIMIT)?;
     let seeds = context.by_depth("10", "150", "1000");
-    count_tests(context.cargo(&test).args(["--", "faults::", "disasters::"]).env("OTTLA_LINK_SEEDS", seeds))
+    count_tests(
+        context
+            .cargo(&test)
+            .args(["--", "faults::", "disasters::", "failback::"])
+            .env("OTTLA_LINK_SEEDS", seeds),
+    )
 }

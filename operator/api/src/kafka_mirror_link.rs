@@ -16,7 +16,7 @@ pub use settings::{
     AclSync, ConfigSync, GroupSelection, LinkSettings, LinkState, MirrorMaker2, MirrorMode, Naming,
     OffsetSyncs, OnGap, StartFrom, TakeOver, TopicOverride, TopicSelection,
 };
-pub use status::{KafkaMirrorLinkStatus, LinkProblem, ObservedLinkState, RecopyStatus};
+pub use status::{KafkaMirrorLinkStatus, LinkProblem, ObservedLinkState, RecopyStatus, RemovedRange};
 
 /// Desired state of a mirror link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

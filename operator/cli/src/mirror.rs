@@ -1,7 +1,9 @@
-//! `ottla mirror`: the status of mirror links, and the failover and release commands, which need no worker.
+//! `ottla mirror`: the status of mirror links, and the commands for a failover and the way back.
 
 mod name;
 mod render;
+mod reverse;
+mod save;
 mod switch;
 #[cfg(test)]
 mod tests;
@@ -33,6 +35,8 @@ pub enum Mirror {
     Status(Status),
     FailOver(switch::FailOver),
     Release(switch::Release),
+    Reverse(reverse::Reverse),
+    Save(save::Save),
 }
 
 /// Show the lag and the problems of the links into this cluster, and whether a promotion is safe.
@@ -59,6 +63,8 @@ pub async fn run(env: Machine, command: Mirror) -> Outcome {
         Mirror::Status(args) => status(&args.connect.client(env)?, &args).await,
         Mirror::FailOver(args) => switch::fail_over(env, args).await,
         Mirror::Release(args) => switch::release(env, args).await,
+        Mirror::Reverse(args) => reverse::run(&args),
+        Mirror::Save(args) => save::run(env, args).await,
     }
 }
 

@@ -33,6 +33,7 @@ use crate::problem::Side;
 use crate::route::{Route, Routes};
 use crate::transaction::Writer;
 use commit::{Outcome, Stored, Transactions};
+pub(crate) use compare::differing;
 use convert::Contents;
 pub(crate) use convert::fuzz;
 pub(crate) use observe::agrees;

@@ -12,6 +12,7 @@ mod beginning;
 mod buffers;
 mod configs;
 mod copier;
+mod failback;
 mod filters;
 mod findings;
 mod flush;

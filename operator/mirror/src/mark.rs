@@ -8,6 +8,12 @@ use serde::{Deserialize, Serialize};
 pub(crate) const FENCE_SUFFIX: &str = "/fence";
 /// Follows a link's id while a failover has shut out the workers and reads the final offsets.
 pub(crate) const STOPPING_SUFFIX: &str = "/stopping";
+/// Follows a link's id while a former source waits for its truncation.
+pub(crate) const DIVERGED_SUFFIX: &str = "/diverged";
+
+/// Limits on [`Info::end_offsets`], which leave room for a fence around the info and for the brokers' list of cuts.
+const END_OFFSETS_MAX: usize = 1000;
+const INFO_BYTES_MAX: usize = 6500;
 
 /// The `info` of a mark.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,6 +30,12 @@ pub(crate) struct Info {
     /// The log ends at the switch; while adopting, those that the topic must have.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) ends: Option<Ends>,
+    /// The same for each partition, if they fit. Only then can a link back truncate the former source.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) end_offsets: Vec<i64>,
+    /// While adopting a topic that has diverged: how often it was truncated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) truncations: Option<u32>,
     /// The partitions below this number start at the source's end.
     pub(crate) latest: i32,
     /// On a copy: from before a promotion fences the source until it is complete, or the fence is lifted.
@@ -38,7 +50,7 @@ pub(crate) struct Info {
     /// On a fence: whether another link's promotion relies on it too, so that it is not lifted.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_shared: bool,
-    /// On a fence: the info that the topic gets back if the fence is lifted.
+    /// On a fence or a diverged topic: the info that the topic gets back if the link lets go of it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) replaced: Option<Box<Info>>,
     /// After a promotion, and on the topic that a link back adopts: a digest for each group of its offsets on the former
@@ -66,6 +78,21 @@ pub(crate) enum Stage {
 impl Info {
     pub(crate) fn parse(text: &str) -> Option<Info> {
         serde_json::from_str(text).ok()
+    }
+
+    /// This info with the log ends at a switch, if they are known.
+    pub(crate) fn ending_at(self, offsets: Option<&[i64]>) -> Info {
+        let mut info =
+            Info { ends: offsets.map(Ends::of), end_offsets: offsets.unwrap_or_default().to_vec(), ..self };
+        if info.end_offsets.len() > END_OFFSETS_MAX || info.mark("").info.len() > INFO_BYTES_MAX {
+            info.end_offsets.clear();
+        }
+        info
+    }
+
+    /// The info of a topic that has been adopted.
+    pub(crate) fn adopted(&self) -> Info {
+        Info { stage: Stage::Mirroring, truncations: None, replaced: None, ..self.clone() }.ending_at(None)
     }
 
     pub(crate) fn has_switched(&self) -> bool {

@@ -36,7 +36,7 @@ struct Candidate {
     route: Option<Arc<Route>>,
     topic: Topic,
     /// The copy's log ends, if the source is fenced.
-    ends: Option<Ends>,
+    ends: Option<Vec<i64>>,
 }
 
 /// What rank 0 remembers between the rounds of a generation.
@@ -136,7 +136,9 @@ impl Promotion {
         }
 
         let fenced = || candidates.iter().filter(|it| it.topic.is_fenced());
-        let copied = fenced().filter_map(|it| it.ends).fold(0, |sum, ends| ends.sum.wrapping_add(sum));
+        let copied = fenced()
+            .filter_map(|it| it.ends.as_deref().map(Ends::of))
+            .fold(0, |sum, ends| ends.sum.wrapping_add(sum));
         // Whatever the cause is, a copy that does not advance must not keep both sides read-only.
         let is_standing = std::mem::replace(&mut self.copied, copied) == copied && holding.is_empty();
         let is_failing =
@@ -337,9 +339,8 @@ async fn release<E: Env>(
     }
     let release = |it: &&Candidate| {
         let groups = synced.digests.remove(&it.copy.name).unwrap_or_default();
-        let info =
-            Info { stage: Stage::Promoted, ends: it.ends, is_promoting: false, groups, ..it.info.clone() };
-        change(&it.copy, info.mark(""))
+        let info = Info { stage: Stage::Promoted, is_promoting: false, groups, ..it.info.clone() };
+        change(&it.copy, info.ending_at(it.ends.as_deref()).mark(""))
     };
     let releases: Vec<MirrorChange> = topics.iter().map(release).collect();
     let names = alter(link, Side::Target, &releases, "make the topic writable", problems).await;

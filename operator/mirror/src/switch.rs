@@ -9,7 +9,7 @@ use env::Env;
 use futures::future::join_all;
 use model::{ErrorCode, PartitionIndex, TopicPartition};
 
-use crate::mark::{Ends, Info, STOPPING_SUFFIX, Stage};
+use crate::mark::{DIVERGED_SUFFIX, Info, STOPPING_SUFFIX, Stage};
 
 /// How long a failover waits for a topic's final offsets. Without them, a link in the other direction copies afresh.
 const ENDS_WAIT: Duration = Duration::from_secs(3);
@@ -123,7 +123,10 @@ async fn try_fail_over<E: Env>(
 ) -> Result<(), ClientError> {
     let stopping = format!("{link}{STOPPING_SUFFIX}");
     let mut topics = target.describe_mirror_topics().await?;
-    topics.retain(|topic| topic.mark.link == stopping || (topic.mark.link == link && selects(&topic.name)));
+    topics.retain(|topic| {
+        topic.mark.link == stopping
+            || (topic.mark.link.trim_end_matches(DIVERGED_SUFFIX) == link && selects(&topic.name))
+    });
     if topics.is_empty() {
         return Ok(());
     }
@@ -151,20 +154,21 @@ async fn try_fail_over<E: Env>(
     }
     let mut releases = Vec::new();
     for (topic, ends) in stopped.iter().zip(join_all(probes).await) {
-        let ends = ends.and_then(Result::ok).map(|ends| Ends::of(&ends));
         let info = Info::parse(&topic.mark.info).unwrap_or_default();
-        releases.push(change(
-            topic,
-            Info {
+        let mark = match info.truncations {
+            // A diverged topic has not become a copy, so no later link may take it for one.
+            Some(_) => info.replaced.map(|earlier| earlier.mark("")).unwrap_or_default(),
+            None => Info {
                 link: link.to_owned(),
                 stage: Stage::FailedOver,
-                ends,
                 is_promoting: false,
                 groups: Vec::new(),
                 ..info
             }
+            .ending_at(ends.and_then(Result::ok).as_deref())
             .mark(""),
-        ));
+        };
+        releases.push(change(topic, mark));
     }
     let mut names = Vec::new();
     for (name, outcome) in target.alter_mirror_topics(&releases).await {
@@ -246,7 +250,7 @@ async fn release_one<E: Env>(client: &Client<E>, name: &str) -> Result<(), Clien
         )));
     };
     if Info::parse(&topic.mark.info).is_some_and(|info| info.stage != Stage::Fenced) {
-        let link = topic.mark.link.trim_end_matches(STOPPING_SUFFIX);
+        let link = topic.mark.link.trim_end_matches(STOPPING_SUFFIX).trim_end_matches(DIVERGED_SUFFIX);
         return fail_over(client, link, |other| other == name).await.map(drop);
     }
     let mark = MirrorMark { link: String::new(), info: topic.mark.info.clone() };

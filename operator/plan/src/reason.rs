@@ -388,7 +388,8 @@ reasons! {
         AclSyncFailed,
         /// A batch of the source fails its checksum. Repair the source's replica, or move the leader.
         CorruptRecords,
-        /// The target's topic has records that the source lacks. Save them, then approve the recopy.
+        /// The target's topic has records that the source lacks. Save them, then
+        /// [approve their removal](../operations/disaster-recovery.md#go-back-after-a-failover).
         Diverged,
         /// Group offsets could not be copied. See the error in the message; the link retries.
         GroupSyncFailed,

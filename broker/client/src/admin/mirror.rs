@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use env::Env;
-use model::{Offset, PartitionIndex, TopicPartition, Uuid};
-use wire::alter_mirror_topics_request::{AlterMirrorTopic, AlterMirrorTopicsRequest};
+use model::{ErrorCode, Offset, PartitionIndex, TopicPartition, Uuid};
+use wire::alter_mirror_topics_request::{AlterMirrorTopic, AlterMirrorTopicCut, AlterMirrorTopicsRequest};
 use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendRequest, MirrorAppendTopic};
 use wire::{DescribeMirrorTopicsRequest, DescribeMirrorTopicsResponse};
 
@@ -48,6 +48,21 @@ pub struct MirrorChange {
     pub partition_count: Option<i32>,
 }
 
+impl MirrorChange {
+    fn to_wire(&self, cuts: Option<Vec<AlterMirrorTopicCut>>) -> AlterMirrorTopic {
+        AlterMirrorTopic {
+            name: self.name.clone(),
+            topic_id: self.id,
+            expected_link: self.expected.link.clone(),
+            expected_info: self.expected.info.clone(),
+            link: self.mark.link.clone(),
+            info: self.mark.info.clone(),
+            partition_count: self.partition_count.unwrap_or(-1),
+            cuts,
+        }
+    }
+}
+
 impl<E: Env> Client<E> {
     /// Lists the topics that have a mirror mark and that the principal may describe, from one broker's metadata.
     ///
@@ -71,24 +86,47 @@ impl<E: Env> Client<E> {
     /// Changes mirror marks, atomically for each topic. A topic whose mark is neither the expected nor the new one
     /// fails with `INVALID_UPDATE_VERSION`.
     pub async fn alter_mirror_topics(&self, changes: &[MirrorChange]) -> Outcomes<String, ()> {
-        let by_name: BTreeMap<&str, &MirrorChange> = changes.iter().map(|c| (c.name.as_str(), c)).collect();
-        let by_name = &by_name;
-        let names = changes.iter().map(|change| change.name.clone()).collect();
+        self.alter_marks(changes.iter().map(|change| change.to_wire(None)).collect(), 0).await
+    }
+
+    /// Changes the marks of read-only topics, and with each change removes the records of partitions from these offsets
+    /// on, which must lie between batches and transactions. Even without offsets, it fails with `UNSUPPORTED_VERSION`
+    /// unless all nodes can do that.
+    pub async fn truncate_mirror_topics(
+        &self,
+        changes: &[(MirrorChange, BTreeMap<PartitionIndex, Offset>)],
+    ) -> Outcomes<String, ()> {
+        let topics = changes.iter().map(|(change, cuts)| {
+            let cuts =
+                cuts.iter().map(|(index, offset)| AlterMirrorTopicCut { index: index.0, offset: offset.0 });
+            change.to_wire(Some(cuts.collect()))
+        });
+        self.alter_marks(topics.collect(), 1).await
+    }
+
+    /// `version` is no higher than necessary, because a broker forwards the request to a controller that may be older.
+    async fn alter_marks(&self, topics: Vec<AlterMirrorTopic>, version: i16) -> Outcomes<String, ()> {
+        let names = topics.iter().map(|topic| topic.name.clone()).collect();
+        let by_name = &BTreeMap::from_iter(topics.into_iter().map(|topic| (topic.name.clone(), topic)));
         self.each("AlterMirrorTopics", Route::Controller, names, |names, limit| async move {
-            let topic = |change: &&MirrorChange| AlterMirrorTopic {
-                name: change.name.clone(),
-                topic_id: change.id,
-                expected_link: change.expected.link.clone(),
-                expected_info: change.expected.info.clone(),
-                link: change.mark.link.clone(),
-                info: change.mark.info.clone(),
-                partition_count: change.partition_count.unwrap_or(-1),
-            };
-            let build = |_| AlterMirrorTopicsRequest {
+            let build = |supported| AlterMirrorTopicsRequest {
                 timeout_ms: timeout_ms(limit),
-                topics: names.iter().filter_map(|name| by_name.get(name.as_str())).map(topic).collect(),
+                topics: names
+                    .iter()
+                    .filter_map(|name| by_name.get(name))
+                    .filter(|_| supported == version)
+                    .cloned()
+                    .collect(),
             };
-            let response = self.call_once(Route::Controller, i16::MAX, build, limit).await?;
+            let response = self.call_once(Route::Controller, version, build, limit).await?;
+            if response.topics.is_empty() && version > 0 {
+                let message = "the broker is too old to truncate mirror topics; upgrade it";
+                ClientError::check(
+                    || "mirror topics".to_owned(),
+                    ErrorCode::UnsupportedVersion.code(),
+                    Some(message),
+                )?;
+            }
             let outcomes = response.topics.into_iter().map(|topic| {
                 let subject = || format!("topic {}", topic.name);
                 let checked = ClientError::check(subject, topic.error_code, topic.error_message.as_deref());

@@ -1,7 +1,7 @@
 //! AlterMirrorTopics, and marks in CreateTopics and AlterConfigs.
 
 use wire::alter_configs_request::{AlterConfigsRequest, AlterConfigsResource};
-use wire::alter_mirror_topics_request::{AlterMirrorTopic, AlterMirrorTopicsRequest};
+use wire::alter_mirror_topics_request::{AlterMirrorTopic, AlterMirrorTopicCut, AlterMirrorTopicsRequest};
 use wire::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use wire::{MIRROR_INFO_BYTES_MAX, MIRROR_LINK_BYTES_MAX, MIRROR_LINK_CONFIG};
 
@@ -98,4 +98,34 @@ fn changes_beyond_one_metadata_batch_get_a_retriable_error() {
         assert_eq!(codes.iter().filter(|code| code.is_retriable()).count(), deferred_count);
     }
     assert_eq!(describe_mirror_topics(&world.image).topics.len(), names.len());
+}
+
+#[test]
+fn only_a_read_only_topic_is_truncated_and_a_repeated_request_changes_nothing() {
+    let mut world = World::with_broker();
+    world.create(vec![marked("t", "a"), topic("plain", 1, 1)], false);
+    let cut = |cuts: &[(i32, i64)], change| AlterMirrorTopic {
+        cuts: Some(cuts.iter().map(|&(index, offset)| AlterMirrorTopicCut { index, offset }).collect()),
+        ..change
+    };
+    for (rejected, code) in [
+        (cut(&[(0, 5)], change("plain", "", "a")), ErrorCode::PolicyViolation),
+        (cut(&[(0, 5)], change("t", "a", "")), ErrorCode::PolicyViolation),
+        (cut(&[(0, 5)], change("t", "a", "a")), ErrorCode::PolicyViolation),
+        (cut(&[(1, 5)], change("t", "a", "b")), ErrorCode::InvalidRequest),
+        (cut(&[(0, -1)], change("t", "a", "b")), ErrorCode::InvalidRequest),
+        (cut(&[(0, 5), (0, 6)], change("t", "a", "b")), ErrorCode::InvalidRequest),
+    ] {
+        assert_eq!(world.alter_marks(vec![rejected]), [code]);
+        assert!(world.last.is_empty());
+    }
+    for records in [vec!["ConfigRecord", "ConfigRecord", "PartitionChangeRecord"], vec![]] {
+        assert_eq!(world.alter_marks(vec![cut(&[(0, 5)], change("t", "a", "b"))]), [ErrorCode::None]);
+        assert_eq!(world.last, records);
+    }
+    assert_eq!(image::MirrorCut::to_config(world.context().image.mirror_cuts("t")), "0:1:5");
+    let config =
+        CreatableTopicConfig { name: wire::MIRROR_CUTS_CONFIG.to_owned(), value: Some("0:9:0".to_owned()) };
+    let created = world.create(vec![CreatableTopic { configs: vec![config], ..topic("new", 1, 1) }], false);
+    assert_eq!(code(created[0].error_code), ErrorCode::InvalidConfig);
 }

@@ -62,7 +62,10 @@ fn begin<E: Env>(
     partition.check_leader(-1)?;
     let start = partition.with(|log| {
         let policy = log.config().cleanup_policy;
-        if policy.compact && !policy.delete || log.config().mirror_link.is_some() {
+        let read_only = log.config().mirror_link.as_deref().map(storage::ReadOnly::of);
+        if policy.compact && !policy.delete
+            || !matches!(read_only, None | Some(storage::ReadOnly::Diverged(_)))
+        {
             return Err(ErrorCode::PolicyViolation);
         }
         let offset = (requested.offset != HIGH_WATERMARK).then_some(Offset(requested.offset));

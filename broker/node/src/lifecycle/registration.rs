@@ -357,6 +357,6 @@ fn features<T>(make: impl Fn(String, i16, i16) -> T) -> Vec<T> {
     supported_features()
         .into_iter()
         .map(|(name, range)| make(name.to_owned(), range.min, range.max))
-        .chain([make(controller::MIRROR_FEATURE.to_owned(), 0, 1)])
+        .chain([make(controller::MIRROR_FEATURE.to_owned(), 0, controller::MIRROR_FEATURE_LEVEL)])
         .collect()
 }

@@ -4,6 +4,7 @@
 //! [other tasks](disk_work), and a partition whose lock is stalled is postponed. Either is compared with the newest
 //! metadata once it is ready. All these steps hold `logs.unopened`.
 
+mod cuts;
 mod disk_work;
 
 use std::collections::BTreeSet;
@@ -45,6 +46,8 @@ pub(crate) struct Assigner<E: Env> {
     /// The partitions whose role or configuration is behind the metadata.
     postponed: Mutex<BTreeSet<PartitionKey>>,
     has_postponed: Notify,
+    /// The partitions that are being truncated at their cuts.
+    cutting: Arc<Mutex<BTreeSet<PartitionKey>>>,
 }
 
 /// The changes for one image, and the disk work that they need.
@@ -73,7 +76,13 @@ impl<E: Env> Changes<E> {
 /// Callers of the two steps of a delta hold `logs.unopened`, and publish the new image between them.
 impl<E: Env> Assigner<E> {
     pub(crate) fn new(replicas: Arc<ReplicaManager<E>>, listener: Arc<dyn LeadershipListener<E>>) -> Self {
-        Self { replicas, listener, postponed: Mutex::default(), has_postponed: Notify::new() }
+        Self {
+            replicas,
+            listener,
+            postponed: Mutex::default(),
+            has_postponed: Notify::new(),
+            cutting: Arc::default(),
+        }
     }
 
     /// The first step: takes the replicas of deleted topics out of service.
@@ -224,6 +233,9 @@ impl<E: Env> Assigner<E> {
         partition: &Arc<Partition<E>>,
         registration: &PartitionRegistration,
     ) -> bool {
+        if !self.apply_cut(image, partition, registration) {
+            return false;
+        }
         let (replicas, node, topic) = (&self.replicas, &self.replicas.node, &partition.at.topic);
         let own_id = node.config.node_id;
         // Its first local offset must not reach other brokers as the log start offset.

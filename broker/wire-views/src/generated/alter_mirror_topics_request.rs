@@ -28,6 +28,9 @@ impl Json for AlterMirrorTopic {
         object.insert("link".to_owned(), self.link.json(version));
         object.insert("info".to_owned(), self.info.json(version));
         object.insert("partitionCount".to_owned(), self.partition_count.json(version));
+        if version == 1 {
+            object.insert("cuts".to_owned(), self.cuts.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -42,6 +45,22 @@ impl Sample for AlterMirrorTopic {
             link: Sample::sample(random, version),
             info: Sample::sample(random, version),
             partition_count: Sample::sample(random, version),
+            cuts: if version == 1 { Sample::sample(random, version) } else { None },
         }
+    }
+}
+
+impl Json for AlterMirrorTopicCut {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("index".to_owned(), self.index.json(version));
+        object.insert("offset".to_owned(), self.offset.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for AlterMirrorTopicCut {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self { index: Sample::sample(random, version), offset: Sample::sample(random, version) }
     }
 }

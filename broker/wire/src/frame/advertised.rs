@@ -125,7 +125,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::AlterShareGroupOffsets, Some((0, 0)), None),
     (ApiKey::DeleteShareGroupOffsets, Some((0, 0)), None),
     (ApiKey::DescribeMirrorTopics, Some((0, 0)), None),
-    (ApiKey::AlterMirrorTopics, Some((0, 0)), Some((0, 0))),
+    (ApiKey::AlterMirrorTopics, Some((0, 1)), Some((0, 1))),
     (ApiKey::MirrorAppend, Some((0, 0)), None),
 ];
 

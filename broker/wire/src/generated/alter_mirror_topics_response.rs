@@ -10,7 +10,7 @@ pub struct AlterMirrorTopicsResponse {
 
 impl Message for AlterMirrorTopicsResponse {
     const NAME: &'static str = "AlterMirrorTopicsResponse";
-    const VERSIONS: RangeInclusive<i16> = 0..=0;
+    const VERSIONS: RangeInclusive<i16> = 0..=1;
     const FLEXIBLE: Option<i16> = Some(0);
 
     fn decode(d: &mut Decoder, version: i16) -> Result<Self, DecodeError> {

@@ -93,6 +93,6 @@ crate::api_key::api_keys! {
     93 StreamsGroupTopologyDescriptionUpdate 0..=0 Some(0);
     94 UnregisterController 0..=0 Some(0);
     20000 DescribeMirrorTopics 0..=0 Some(0);
-    20001 AlterMirrorTopics 0..=0 Some(0);
+    20001 AlterMirrorTopics 0..=1 Some(0);
     20002 MirrorAppend 0..=0 Some(0);
 }

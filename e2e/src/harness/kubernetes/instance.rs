@@ -252,7 +252,9 @@ impl Instance {
 
     /// `kubectl apply` of a manifest's text.
     pub fn apply(&self, manifest: &str) -> Result<()> {
-        let input = process::input(manifest)?;
+        // kubectl 1.31 takes YAML that starts with a brace for JSON.
+        let is_flow = manifest.starts_with("{apiVersion");
+        let input = process::input(&format!("{}{manifest}", if is_flow { "---\n" } else { "" }))?;
         let output = self.kubectl(&["apply", "-f", "-"], input, Duration::from_secs(60))?;
         output.success("kubectl apply").map(drop)
     }

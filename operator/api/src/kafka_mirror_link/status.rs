@@ -59,7 +59,7 @@ pub struct KafkaMirrorLinkStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub warnings: Vec<LinkProblem>,
-    /// Topics of the target that differ from their sources, and are deleted and copied again only after an approval.
+    /// Topics of the target that differ from their sources, and are truncated or copied again only after an approval.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recopy: Option<RecopyStatus>,
 }
@@ -100,12 +100,44 @@ pub struct LinkProblem {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RecopyStatus {
-    /// Set the annotation `ottla.dev/approve-recopy` to this value to delete the topics on the target and copy
-    /// them again. It changes with their contents.
+    /// Set the annotation `ottla.dev/approve-recopy` to this value to remove these records from the target and
+    /// continue copying. New records in the topics void it.
     pub approval: String,
     /// The number of records that exist only on the target, and would be lost.
     pub records_lost: i64,
     /// The number of such records in each topic.
     #[serde(default)]
     pub topics: BTreeMap<String, i64>,
+    /// The offsets that are removed, for at most 1,000 partitions. A topic that cannot be truncated has none, and is
+    /// deleted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ranges: Vec<RemovedRange>,
+}
+
+/// The end of a partition of the target, which an approval removes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RemovedRange {
+    /// The topic.
+    pub topic: String,
+    /// The partition.
+    pub partition: i32,
+    /// The first offset that is removed.
+    pub first_offset: i64,
+    /// The last one.
+    pub last_offset: i64,
+    /// If the whole partition is copied afresh, why.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
+}
+
+impl std::fmt::Display for RemovedRange {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(
+            f,
+            "offsets {} to {} of {}-{}",
+            self.first_offset, self.last_offset, self.topic, self.partition
+        )?;
+        self.cause.iter().try_for_each(|cause| write!(f, " (all of it, because {cause})"))
+    }
 }

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use crate::kafka_mirror_link::RemovedRange;
+
 /// The maximum number of problems, and of warnings, in a report.
 pub const PROBLEMS_MAX: usize = 20;
 
@@ -232,7 +234,7 @@ pub enum Reason {
     Unknown,
 }
 
-/// Diverged topics of the target, which the link can only delete and copy again.
+/// Diverged topics of the target, which the link must truncate, or delete and copy again.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Recopy {
@@ -242,6 +244,9 @@ pub struct Recopy {
     pub topics: BTreeMap<String, u64>,
     /// The sum of those.
     pub records_lost: u64,
+    /// What is removed of the topics that are truncated. The others are deleted.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ranges: Vec<RemovedRange>,
 }
 
 impl Report {

@@ -34,11 +34,19 @@ pub fn text(link: &Link, args: OutputArgs) -> String {
     if let Some(recopy) = &report.recopy {
         let topics: Vec<String> =
             recopy.topics.iter().map(|(name, count)| format!("{name}: {count}")).collect();
+        let is_deleted = |name: &String| !recopy.ranges.iter().any(|range| range.topic == *name);
+        let action = match recopy.ranges.is_empty() {
+            true => "deleting these topics here and copying them again",
+            false => "removing the following",
+        };
         lines.push(format!(
-            "Recopy:      deleting these topics here and copying them again loses up to {} that the source lacks ({})",
+            "Recopy:      {action} loses up to {} that the source lacks ({})",
             records(recopy.records_lost),
             topics.join(", ")
         ));
+        lines.extend(recopy.ranges.iter().map(|range| format!("Removes:     {range}")));
+        let deleted = recopy.topics.keys().filter(|name| !recopy.ranges.is_empty() && is_deleted(name));
+        lines.extend(deleted.map(|name| format!("Removes:     topic {name}, with its configs")));
         lines.push(format!(
             "Approval:    {} (to approve that, set it as the annotation ottla.dev/approve-recopy, or as 'approval' \
              in the worker's file)",

@@ -139,6 +139,9 @@ pub fn effect_of_release(mark: &str) -> String {
             "read-only as the source of a promotion by the link '{link}'; once it is released, both clusters may \
              accept writes"
         ),
+        ReadOnly::Diverged(link) => format!(
+            "read-only until the link '{link}' may truncate it; stop that link first, or it makes the topic read-only again"
+        ),
         ReadOnly::FailingOver(link) => {
             format!(
                 "read-only because a failover of the link '{link}' is not complete; releasing it completes that"

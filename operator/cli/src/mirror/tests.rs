@@ -86,7 +86,8 @@ fn problems_and_the_approval_are_shown() {
     let link = link(TopicState::Mirroring, |report| {
         records_lost(report);
         let topics = [("orders".to_owned(), 7)].into();
-        report.recopy = Some(Recopy { approval: "3f9a".to_owned(), topics, records_lost: 7 });
+        report.recopy =
+            Some(Recopy { approval: "3f9a".to_owned(), topics, records_lost: 7, ranges: Vec::new() });
     });
     let text = text(&link);
     for part in

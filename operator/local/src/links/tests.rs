@@ -33,7 +33,10 @@ fn a_link_has_a_user_on_each_secured_cluster_and_deletes_only_with_an_approval()
         assert!(declared.clusters.iter().all(|cluster| cluster.users.len() == 1));
         let has_delete = |user: &api::KafkaUser| {
             let rules = &user.spec.authorization.as_ref().unwrap().acls;
-            rules.iter().any(|rule| rule.operations.contains(&AclOperation::Delete))
+            rules.iter().any(|rule| {
+                rule.resource.kind == api::AclResourceType::Topic
+                    && rule.operations.contains(&AclOperation::Delete)
+            })
         };
         declared.links[0].users.iter().map(has_delete).collect::<Vec<_>>()
     };

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use api::mirror_worker::Problem;
 use bytes::Bytes;
 use client::{Client, ClientError, FetchedPartition, IsolationLevel};
 use env::Env;
@@ -12,6 +13,7 @@ use records::{BatchHeader, Batches, RecordView, TimestampType};
 use super::convert::open;
 use super::resume::Comparison;
 use crate::mark::digest_bytes;
+use crate::problem::Side;
 
 const PARTITIONS_PER_REQUEST: usize = 256;
 /// How many batches without committed records are passed on the way back to a copy's last record.
@@ -155,6 +157,34 @@ pub(super) async fn compare<E: Env>(
         .into_iter()
         .map(|(at, found)| (at, found.map(|found| found.unwrap_or(Some(Comparison::Unknown)))))
         .collect()
+}
+
+/// Of partitions with the same offsets on both clusters: those whose last committed record before an offset differs.
+pub(crate) async fn differing<E: Env>(
+    source: &Client<E>,
+    target: &Client<E>,
+    ends: &BTreeMap<TopicPartition, i64>,
+    is_compacted: bool,
+) -> Result<Vec<TopicPartition>, Problem> {
+    const ACTION: &str = "read the last copied record";
+    let mut last = BTreeMap::new();
+    for (at, record) in
+        fingerprints(target, ends.iter().map(|(at, end)| (at.clone(), end - 1)).collect(), true).await
+    {
+        let record = record.map_err(|error| Side::Target.failed(ACTION, &error))?;
+        let next = if is_compacted { record.offset + 1 } else { ends[&at] };
+        last.insert(at, (record, next));
+    }
+    let mut differing = Vec::new();
+    for (at, comparison) in compare(source, &last).await {
+        let lagging =
+            || ClientError::NotAvailable(format!("the leader of {at} does not serve what was copied yet"));
+        let comparison = comparison
+            .and_then(|it| it.ok_or_else(lagging))
+            .map_err(|error| Side::Source.failed(ACTION, &error))?;
+        differing.extend(matches!(comparison, Comparison::Differs(_)).then_some(at));
+    }
+    Ok(differing)
 }
 
 fn compare_one(fetched: &FetchedPartition, copied: &Fingerprint, next: i64) -> Option<Comparison> {

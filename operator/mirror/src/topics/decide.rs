@@ -14,7 +14,7 @@ use super::origins::{Origin, Origins};
 use super::provenance::Provenance;
 use crate::filters::{Filters, is_internal};
 use crate::findings::ways_out;
-use crate::mark::{Ends, FENCE_SUFFIX, Info, STOPPING_SUFFIX, Stage};
+use crate::mark::{DIVERGED_SUFFIX, Ends, FENCE_SUFFIX, Info, STOPPING_SUFFIX, Stage};
 use crate::problem::of_topic;
 use crate::route::Route;
 
@@ -72,7 +72,7 @@ pub(super) enum Decision {
         info: Info,
         is_reversal: bool,
     },
-    /// Check the log ends again, now that the topic is read-only.
+    /// Check the log ends again, now that the topic is read-only; or truncate it, if it has diverged.
     Verify(Info),
     /// Create the copy if necessary, and store its origin.
     Claim(Origin),
@@ -284,7 +284,7 @@ impl Facts<'_> {
         if mark.link.strip_suffix(STOPPING_SUFFIX) == Some(link) {
             return Decision::FinishFailover;
         }
-        if let Some(info) = info.as_ref().filter(|_| mark.link == *link) {
+        if let Some(info) = info.as_ref().filter(|_| mark.link.trim_end_matches(DIVERGED_SUFFIX) == link) {
             return self.changed(topic, &info.source_cluster_id, &info.source_topic_id).unwrap_or_else(
                 || match info.stage {
                     Stage::Adopting => Decision::Verify(info.clone()),
@@ -298,10 +298,10 @@ impl Facts<'_> {
                     == (&self.target.id, &copy.id.to_string())
                 && upstream.generation > info.as_ref().map_or(0, |info| info.generation)
         });
-        let adopt = |ends, groups, is_reversal| {
+        let adopt = |Info { ends, end_offsets, groups, .. }, is_reversal| {
             let latest = if is_reversal { 0 } else { new.latest };
             Decision::Adopt {
-                info: Info { stage: Stage::Adopting, ends, latest, groups, ..new.clone() },
+                info: Info { stage: Stage::Adopting, ends, end_offsets, latest, groups, ..new.clone() },
                 is_reversal,
             }
         };
@@ -332,8 +332,10 @@ impl Facts<'_> {
                 );
                 Decision::Refuse(of_topic(Reason::TopicsSwitched, name, message))
             }
-            (Some(upstream), _) => adopt(upstream.ends, upstream.groups, true),
-            (None, None) if mark.link.is_empty() => adopt(Some(Ends::default()), Vec::new(), false),
+            (Some(upstream), _) => adopt(upstream, true),
+            (None, None) if mark.link.is_empty() => {
+                adopt(Info { ends: Some(Ends::default()), ..Info::default() }, false)
+            }
             (None, Some(info)) if info.has_switched() && info.source_cluster_id == self.source.id => {
                 let message = format!(
                     "topic {name} is not copied, because link {} has made it writable on the target; exclude it, copy \

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use api::mirror_worker::{Problem, Reason, Recopy, origins_topic};
 use client::{ClientError, CreateTopic, MirrorChange, MirrorMark, NewPartitions, OffsetSpec, Topic};
 use env::Env;
+use futures::FutureExt;
 use model::{ErrorCode, TopicPartition, Uuid};
 
 use super::decide::{Decision, Facts};
@@ -12,10 +13,11 @@ use super::existing;
 use super::origins::Origin;
 use super::recopy::{Cause, Diverged, recopy};
 use super::stored::Copy;
+use crate::failback::{self, Failback};
 use crate::findings::Finding;
 use crate::lag::offsets;
 use crate::link::{Link, Session};
-use crate::mark::{Ends, Info, Stage};
+use crate::mark::{Ends, Stage};
 use crate::problem::Side;
 use crate::store::{Defaults, append, first_partition};
 use crate::{configs, switch};
@@ -76,6 +78,8 @@ pub(super) async fn prepare<E: Env>(
     let (mut creations, mut claims, mut changes, mut growths) =
         (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     let (mut diverged, mut origins) = (Vec::new(), Vec::new());
+    // One approval covers all diverged topics, so none is offered before all their losses are known.
+    let mut is_known = true;
     for (topic, decision) in decisions {
         let name = facts.target_name(&topic.name);
         let copy = facts.target.metadata.topics.get(&name);
@@ -126,10 +130,39 @@ pub(super) async fn prepare<E: Env>(
                         changes.push(switch::change(&marked, info.mark(link.id())))
                     }
                     Ok(_) if *is_reversal => {
-                        diverged.push(Diverged { source: topic, copy, cause: Cause::Reversal(info.ends) })
+                        match failback::fence(link, topic, copy, &marked, info).boxed().await {
+                            Ok(false) => diverged.push(Diverged {
+                                source: topic,
+                                copy,
+                                cause: Cause::Reversal(info.ends),
+                            }),
+                            fenced => {
+                                is_known = false;
+                                prepared.note(&name, "make the diverged topic read-only", fenced);
+                            }
+                        }
                     }
                     Ok(_) => prepared.problems.push(facts.exists(&name, "has had records of its own")),
-                    Err(error) => drop(prepared.note::<()>(&name, "list offsets", Err(error))),
+                    Err(error) => {
+                        is_known &= !is_reversal;
+                        prepared.note::<()>(&name, "list offsets", Err(error));
+                    }
+                }
+            }
+            (Decision::Verify(info), Some((copy, marked))) if info.truncations.is_some() => {
+                match Failback::advance(session, marked, info.clone()).boxed().await {
+                    Ok(Some(failback)) => {
+                        diverged.push(Diverged {
+                            source: topic,
+                            copy,
+                            cause: Cause::Tails(Box::new(failback)),
+                        });
+                    }
+                    Ok(None) => prepared.has_changed = true,
+                    Err(problem) => {
+                        is_known = false;
+                        prepared.problems.push(Problem { topic: Some(name), ..problem });
+                    }
                 }
             }
             (Decision::Verify(info), Some((_, marked))) => {
@@ -138,8 +171,7 @@ pub(super) async fn prepare<E: Env>(
                         if Some(Ends::of(&ends)) == info.ends && ends.len() <= topic.partitions.len() =>
                     {
                         tracing::info!(topic = name, "adopted the existing topic as a mirror");
-                        let info = Info { stage: Stage::Mirroring, ends: None, ..info.clone() };
-                        changes.push(switch::change(&marked, info.mark(link.id())));
+                        changes.push(switch::change(&marked, info.adopted().mark(link.id())));
                     }
                     // A producer was faster than the mark.
                     Ok(_) => changes.push(switch::change(&marked, MirrorMark::default())),
@@ -186,7 +218,9 @@ pub(super) async fn prepare<E: Env>(
         }
         store_origins(link, origins, &mut prepared).await;
     }
-    recopy(session, &diverged, &mut prepared).await;
+    if is_known {
+        recopy(session, &diverged, &mut prepared).boxed().await;
+    }
     prepared
 }
 

@@ -1,4 +1,4 @@
-//! Offers to delete and copy again the topics that have diverged from their sources, and does so once that is approved.
+//! Offers to truncate or delete the topics that have diverged from their sources, and does so once that is approved.
 
 use api::mirror_worker::{Problem, Reason, Recopy};
 use client::{OffsetSpec, Topic};
@@ -6,10 +6,11 @@ use env::Env;
 
 use super::approval;
 use super::prepare::{Prepared, log_offsets};
+use crate::failback::Failback;
 use crate::link::Session;
 use crate::mark::Ends;
 use crate::partition::Progress;
-use crate::problem::{Side, of_topic};
+use crate::problem::{Side, of_topic, some_of};
 
 /// A topic of the target that has records which its source lacks.
 pub(super) struct Diverged<'a> {
@@ -21,12 +22,17 @@ pub(super) struct Diverged<'a> {
 pub(super) enum Cause {
     /// It is the former source, and was written to after the switch at these ends.
     Reversal(Option<Ends>),
+    /// The same, but it is read-only and can be truncated.
+    Tails(Box<Failback>),
     /// It is the copy with this id, which has a stored problem.
     Findings(String),
 }
 
 /// How many records only the copy has, at most, and a text that changes with them.
 async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<(u64, String), Problem> {
+    if let Cause::Tails(failback) = &topic.cause {
+        return Ok(failback.loss());
+    }
     let link = session.link;
     let failed = |side: Side| move |error| side.failed("list offsets", &error);
     let starts =
@@ -40,6 +46,7 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
     let mut stopped_ends = ends.clone();
     match &topic.cause {
         Cause::Reversal(at_switch) => newer = total.saturating_sub(at_switch.map_or(0, |ends| ends.sum)),
+        Cause::Tails(_) => {}
         Cause::Findings(copy_id) => {
             let mut findings = session.findings(copy_id).all();
             findings.retain(|it| matches!(it.reason, Reason::LocalRecords) || it.is_problem());
@@ -69,7 +76,7 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
     ))
 }
 
-/// Reports the records that new copies lose, and deletes the topics if exactly that was approved.
+/// Reports the records that are lost, and removes them if exactly that was approved.
 pub(super) async fn recopy<E: Env>(
     session: &Session<'_, E>,
     diverged: &[Diverged<'_>],
@@ -82,6 +89,9 @@ pub(super) async fn recopy<E: Env>(
             Ok((count, text)) => {
                 recopy.topics.insert(topic.copy.name.clone(), count);
                 contents.push(text);
+                if let Cause::Tails(failback) = &topic.cause {
+                    recopy.ranges.extend(failback.ranges());
+                }
             }
             Err(problem) => return prepared.problems.push(problem),
         }
@@ -97,8 +107,18 @@ pub(super) async fn recopy<E: Env>(
     };
     if let Some(given) = given {
         recopy.approval = given;
-        let names: Vec<String> = recopy.topics.keys().cloned().collect();
-        let problems = prepared.problems.len();
+        let (mut names, problems) = (Vec::new(), prepared.problems.len());
+        for Diverged { copy, cause, .. } in diverged {
+            match cause {
+                Cause::Tails(failback) => match failback.truncate(link).await {
+                    Ok(()) => prepared.has_changed = true,
+                    Err(problem) => {
+                        prepared.problems.push(Problem { topic: Some(copy.name.clone()), ..problem })
+                    }
+                },
+                _ => names.push(copy.name.clone()),
+            }
+        }
         for (name, outcome) in link.target.delete_topics(&names).await {
             let source = diverged.iter().find(|it| it.copy.name == name).map_or(&name, |it| &it.source.name);
             if prepared.note(source, "delete the diverged topic", outcome).is_some() {
@@ -109,15 +129,27 @@ pub(super) async fn recopy<E: Env>(
                 );
             }
         }
-        // The operator grants the right to delete the topics while they are reported.
-        prepared.recopy = (prepared.problems.len() > problems).then_some(recopy);
+        // The operator grants the rights for all this while the topics are reported.
+        prepared.recopy = (prepared.problems.len() > problems || !recopy.ranges.is_empty()).then_some(recopy);
         return;
     }
-    for Diverged { copy, .. } in diverged.iter().filter(|topic| matches!(topic.cause, Cause::Reversal(_))) {
+    for Diverged { copy, cause, .. } in diverged {
+        let (first, effect) = match cause {
+            Cause::Findings(_) => continue,
+            Cause::Reversal(_) => {
+                ("Stop its writers", "delete it, with its own configs, and copy it afresh".to_owned())
+            }
+            Cause::Tails(failback) => {
+                ("It is read-only now. Stop its consumers", format!("remove {}", some_of(failback.ranges())))
+            }
+        };
         let message = format!(
-            "topic {} on the target has diverged: {} of its records are not on the source. Stop its writers and save what \
-             you need; then approve '{}' to delete it and copy it afresh",
-            copy.name, recopy.topics[&copy.name], recopy.approval
+            "topic {} on the target has diverged: up to {} of its records are not on the source. {first}, and keep \
+             what you need with 'ottla mirror save {}'; then approve '{}' to {effect}",
+            copy.name,
+            recopy.topics[&copy.name],
+            link.id(),
+            recopy.approval
         );
         prepared.problems.push(of_topic(Reason::Diverged, &copy.name, message));
     }

@@ -193,6 +193,11 @@ impl Link {
         self.findings().into_iter().filter(|it| it.reason == reason).filter_map(|it| it.topic).collect()
     }
 
+    /// How many records the running workers have copied.
+    pub fn record_count(&self) -> u64 {
+        self.workers.iter().flat_map(|worker| worker.monitor.partitions()).map(|it| it.record_count).sum()
+    }
+
     pub fn checkpoint_count(&self) -> usize {
         self.workers.iter().map(|worker| worker.monitor.checkpoints().len()).sum()
     }

@@ -11,6 +11,7 @@ mod disks;
 mod divergence;
 mod exactly_once;
 mod existing_topics;
+mod failback;
 mod faults;
 mod groups;
 mod invariants;

@@ -123,7 +123,7 @@ fn overlapping_failovers_all_succeed() {
 }
 
 #[test]
-fn a_diverged_topic_is_copied_afresh_only_with_an_approval_of_its_current_loss() {
+fn a_diverged_topic_is_truncated_only_with_an_approval_of_its_current_loss() {
     with_clusters(1, 1, async |a, b| {
         let link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         link.stop().await;
@@ -136,6 +136,8 @@ fn a_diverged_topic_is_copied_afresh_only_with_an_approval_of_its_current_loss()
         reverse.expect(Some(4), async || reverse.report().recopy.map(|recopy| recopy.records_lost)).await;
         let outdated = reverse.report().recopy.unwrap().approval;
         reverse.stop().await;
+        assert!(!a.is_writable(TOPIC).await);
+        ottla_mirror::release(&a.client, &[TOPIC.to_owned()]).await.remove(0).1.unwrap();
         a.write(TOPIC, 0, 104..106).await;
         reverse.restart(json!({"approval": outdated})).await;
         reverse.expect(Some(6), async || reverse.report().recopy.map(|recopy| recopy.records_lost)).await;

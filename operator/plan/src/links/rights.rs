@@ -138,6 +138,15 @@ impl KafkaMirrorLink {
                     single(recopy.iter().flat_map(|recopy| recopy.topics.keys()).collect()),
                     &[Delete],
                 );
+                // Every group must be lowered to the cuts, also one that the link does not copy.
+                let truncates = recopy.is_some_and(|recopy| !recopy.ranges.is_empty())
+                    // Under `ottla up`, a link has no status.
+                    || self.status.state.is_none() && self.request.as_ref().is_some_and(|it| it.starts_with("lose-"));
+                rules.allow(
+                    Group,
+                    within(truncates.then(|| Names::Prefix(String::new())), prefixes),
+                    &[Read],
+                );
             }
         }
         rules.allow(Topic, [Names::Prefix(ORIGINS_PREFIX.to_owned())], &[Read]);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use api::kafka_mirror_link::{
     KafkaMirrorLinkStatus, LinkProblem, LinkState, MirrorMode, ObservedLinkState as State, RecopyStatus,
+    RemovedRange,
 };
 use api::mirror_worker::{PROBLEMS_MAX, Problem, Reason as WorkerReason, Report, TopicState};
 use jiff::{SignedDuration, Timestamp};
@@ -17,7 +18,7 @@ const LAG_REFRESH: SignedDuration = SignedDuration::from_secs(15);
 /// How long it keeps times and messages when nothing else has changed.
 const REFRESH: SignedDuration = SignedDuration::from_secs(30);
 const MESSAGE_BYTES_MAX: usize = 1024;
-/// The most topics that `status.recopy` names.
+/// The most topics, and ranges, that `status.recopy` names.
 const RECOPY_TOPICS_MAX: usize = 1000;
 /// The most topics that a message names.
 const NAMED_TOPICS_MAX: usize = 5;
@@ -177,6 +178,13 @@ impl KafkaMirrorLink {
             records_lost: signed(recopy.records_lost),
             topics: (recopy.topics.iter().take(RECOPY_TOPICS_MAX))
                 .map(|(topic, records)| (shortened(topic), signed(*records)))
+                .collect(),
+            ranges: (recopy.ranges.iter().take(RECOPY_TOPICS_MAX))
+                .map(|range| RemovedRange {
+                    topic: shortened(&range.topic),
+                    cause: range.cause.as_deref().map(shortened),
+                    ..*range
+                })
                 .collect(),
         });
         status

@@ -1,6 +1,6 @@
 //! The rights to read and change mirror marks, and to write as a mirror link.
 
-use security::acl::Operation::{Alter, Describe, Write};
+use security::acl::Operation::{Alter, Delete, Describe, Write};
 use security::acl::ResourceType::Topic;
 use wire::alter_mirror_topics_response::AlterMirrorTopicResult;
 use wire::mirror_append_response::{MirrorAppendPartitionResult, MirrorAppendTopicResult};
@@ -17,14 +17,18 @@ impl RequiredRights for wire::DescribeMirrorTopicsRequest {
     }
 }
 
-/// ALTER on each topic.
+/// ALTER on each topic, and DELETE to truncate it.
 impl RequiredRights for wire::AlterMirrorTopicsRequest {
     fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
         let denied = remove_denied(&mut self.topics, |topic| {
-            (!access.check(Alter, Topic, &topic.name)).then(|| {
-                let (error_code, error_message) = access.denial(Alter, Topic).fields();
-                AlterMirrorTopicResult { name: topic.name.clone(), error_code, error_message }
-            })
+            let required: &[_] =
+                if topic.cuts.as_ref().is_none_or(Vec::is_empty) { &[Alter] } else { &[Alter, Delete] };
+            required.iter().find(|operation| !access.check(**operation, Topic, &topic.name)).map(
+                |operation| {
+                    let (error_code, error_message) = access.denial(*operation, Topic).fields();
+                    AlterMirrorTopicResult { name: topic.name.clone(), error_code, error_message }
+                },
+            )
         });
         Verdict::append(denied, |response: &mut Self::Response| &mut response.topics)
     }

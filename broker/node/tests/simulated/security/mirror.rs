@@ -70,6 +70,19 @@ fn each_mirror_api_needs_its_right_and_appends_count_as_produce() {
                 ErrorCode::None
             );
             assert_eq!(send(append).await, (ErrorCode::None, true));
+
+            let (expected, mut mark) = (change[0].mark.clone(), change[0].mark.clone());
+            mark.info.push_str("truncated");
+            let cuts = [(
+                MirrorChange { expected, mark, ..change[0].clone() },
+                [(PartitionIndex(0), model::Offset(0))].into(),
+            )];
+            assert_eq!(
+                shop.truncate_mirror_topics(&cuts).await.remove(0).1.unwrap_err().code(),
+                Some(denied)
+            );
+            grant(Operation::Delete).await;
+            shop.truncate_mirror_topics(&cuts).await.remove(0).1.unwrap();
         },
     );
 }

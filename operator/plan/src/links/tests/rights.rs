@@ -113,13 +113,14 @@ fn the_source_can_be_altered_only_while_something_is_to_be_promoted() {
 fn only_an_approval_allows_deletion_and_only_within_the_grant() {
     let mut link = link("target: {cluster: standby, clusterNamespace: prod}");
     let topics = [("shop.orders".to_owned(), 3), ("salaries".to_owned(), 0)].into();
-    link.status.recopy = Some(RecopyStatus { approval: "abc".to_owned(), records_lost: 3, topics });
+    link.status.recopy =
+        Some(RecopyStatus { approval: "abc".to_owned(), records_lost: 3, topics, ranges: Vec::new() });
     let cluster = format!("{ACLS}, {}", grant("shop.", "Write"));
     for (request, expected) in
         [(None, &[][..]), (Some("old"), &[]), (Some("abc"), &["Topic shop.orders [Delete]"])]
     {
         link.request = request.map(str::to_owned);
-        assert_eq!(with("Delete", lines(access(&link, Side::Target, SCRAM, &cluster))), expected);
+        assert_eq!(with("[Delete]", lines(access(&link, Side::Target, SCRAM, &cluster))), expected);
     }
 }
 
@@ -290,5 +291,5 @@ fn accepting_warnings_reaches_the_workers_and_allows_no_deletion() {
     let link = KafkaMirrorLink { request: Some("accept-1798556400000".to_owned()), ..link("") };
     let config = link.worker_config(Endpoint::default(), Endpoint::default()).unwrap();
     assert_eq!(config.approval, link.request);
-    assert!(with("Delete", lines(access(&link, Side::Target, SCRAM, ACLS))).is_empty());
+    assert!(with("[Delete]", lines(access(&link, Side::Target, SCRAM, ACLS))).is_empty());
 }

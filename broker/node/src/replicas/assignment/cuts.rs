@@ -1,0 +1,65 @@
+//! Truncates a replica where a mirror link has cut its partition, before it leads or follows in the new leader epoch.
+//!
+//! A log that has that epoch or a later one has been truncated already, so the cut stays in the metadata without effect.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use env::Env;
+use image::{MetadataImage, PartitionRegistration};
+use model::Offset;
+use storage::LogAccess;
+
+use super::Assigner;
+use crate::logs::LogOwner;
+use crate::replicas::truncation::Truncation;
+use crate::replicas::{Partition, ReplicaManager};
+
+const RETRY_BACKOFF: Duration = Duration::from_secs(1);
+
+impl<E: Env> Assigner<E> {
+    /// Returns whether the replica may take its role. Otherwise it has none, and its truncation begins if it can.
+    pub(super) fn apply_cut(
+        &self,
+        image: &MetadataImage,
+        partition: &Arc<Partition<E>>,
+        registration: &PartitionRegistration,
+    ) -> bool {
+        let cut = image.mirror_cuts(&partition.at.topic).find(|cut| cut.partition == partition.at.partition);
+        let Some(cut) = cut.filter(|cut| cut.epoch <= registration.leader_epoch) else { return true };
+        if partition.check_replica(-1).is_ok_and(|epoch| epoch >= cut.epoch) {
+            return true;
+        }
+        // Without a role, nothing is appended after the log was found to be short enough.
+        if self.cutting.lock().contains(&partition.key())
+            || !self.stop_leading(partition, || partition.resign())
+        {
+            return false;
+        }
+        let is_due = partition.try_with(|log| {
+            log.log_end_offset() > cut.offset
+                && log.leader_epochs().latest().is_some_and(|epoch| epoch < cut.epoch)
+        });
+        if is_due == Some(true) {
+            self.cutting.lock().insert(partition.key());
+            let (replicas, partition, cutting) =
+                (Arc::clone(&self.replicas), Arc::clone(partition), Arc::clone(&self.cutting));
+            self.replicas.node.env.spawn("cut-log", async move {
+                truncate(&replicas, &partition, cut.offset).await;
+                cutting.lock().remove(&partition.key());
+            });
+        }
+        is_due == Some(false)
+    }
+}
+
+async fn truncate<E: Env>(replicas: &ReplicaManager<E>, partition: &Arc<Partition<E>>, offset: Offset) {
+    let (truncation, from) = (Truncation::begin(partition), partition.with(|log| log.log_end_offset()).0);
+    tracing::info!(partition = %partition.at, from, to = offset.0, "truncating the log for a mirror link");
+    if let Err(error) = storage::truncate_to(&**partition, offset, || !replicas.node.is_stopping()).await {
+        replicas.logs.failures.log_failed(&partition.at, &error);
+        replicas.node.env.sleep(RETRY_BACKOFF).await;
+    }
+    replicas.logs.failures.queue_corrupt_segments(&**partition);
+    replicas.truncations.checkpoint(vec![truncation]).await;
+}

@@ -1,0 +1,134 @@
+//! Makes a former source that has diverged the copy of its standby, by removing only the ends of its partitions.
+//!
+//! The topic is made read-only, its cuts are chosen and stored (`plan`), a person approves them, its groups are lowered
+//! (`groups`), the brokers truncate it, and it becomes a mirror. Each step is a compare-and-set of the topic's mark or can
+//! be repeated, so any worker can continue, and a slow one can truncate nothing that was copied since.
+
+mod boundary;
+mod groups;
+mod plan;
+
+use std::collections::BTreeMap;
+
+use api::kafka_mirror_link::RemovedRange;
+use api::mirror_worker::Problem;
+use client::{ClientError, MirrorTopic, Topic};
+use env::Env;
+use futures::FutureExt;
+use model::{ErrorCode, Offset, PartitionIndex};
+
+use crate::link::{Link, Session};
+use crate::mark::{DIVERGED_SUFFIX, Info};
+use crate::problem::{Side, is_unsupported};
+use crate::switch::{change, final_ends};
+use plan::Cut;
+
+/// A read-only topic that has records past its cuts.
+pub(crate) struct Failback {
+    topic: MirrorTopic,
+    info: Info,
+    cuts: Vec<Cut>,
+}
+
+/// Makes a diverged topic read-only. Returns `false`, and changes nothing, if it cannot be truncated.
+pub(crate) async fn fence<E: Env>(
+    link: &Link<E>,
+    source: &Topic,
+    copy: &Topic,
+    marked: &MirrorTopic,
+    info: &Info,
+) -> Result<bool, ClientError> {
+    if info.end_offsets.is_empty() || copy.partitions.len() > source.partitions.len() {
+        return Ok(false);
+    }
+    let earlier = Info::parse(&marked.mark.info);
+    let info = Info {
+        truncations: Some(0),
+        // If the topic is released and written to, the next fence does not find this one's cuts.
+        attempt: link.env().random_u64() as u32,
+        replaced: earlier
+            .map(|it| Box::new(Info { replaced: None, groups: Vec::new(), end_offsets: Vec::new(), ..it })),
+        ..info.clone()
+    };
+    let fence = [(change(marked, info.mark(format!("{}{DIVERGED_SUFFIX}", link.id()))), BTreeMap::new())];
+    match link.target.truncate_mirror_topics(&fence).await.into_iter().try_for_each(|(_, outcome)| outcome) {
+        Err(error) if is_unsupported(&error) => Ok(false),
+        outcome => outcome.map(|()| true),
+    }
+}
+
+/// Whether a mark was changed. If it was out of date, the next round reads it again.
+fn changed(outcomes: Vec<(String, Result<(), ClientError>)>, action: &str) -> Result<bool, Problem> {
+    match outcomes.into_iter().try_for_each(|(_, outcome)| outcome) {
+        Err(error) if error.code() == Some(ErrorCode::InvalidUpdateVersion) => Ok(false),
+        outcome => outcome.map(|()| true).map_err(|error| Side::Target.failed(action, &error)),
+    }
+}
+
+impl Failback {
+    /// Takes the steps that need no approval. Returns `None` once the topic is a mirror.
+    pub(crate) async fn advance<E: Env>(
+        session: &Session<'_, E>,
+        topic: MirrorTopic,
+        info: Info,
+    ) -> Result<Option<Self>, Problem> {
+        let (link, store) = (session.link, &session.store);
+        let ends = final_ends(&link.target, &topic.mark.link, &topic.name).await;
+        let ends = ends.map_err(|error| Side::Target.failed("find the log ends", &error))?;
+        let key = format!("cuts/{}/{}", info.copy_id(topic.id), info.attempt);
+        let cuts: Vec<Cut> = match store.get(&key) {
+            Some(cuts) => cuts,
+            None => {
+                let cuts = plan::cuts(link, &topic.name, &ends, &info.end_offsets).boxed().await?;
+                let stored = store.put(&[store.record(key, &cuts)]).await;
+                stored.map_err(|error| Side::Target.failed("write to the state topic", &error))?;
+                cuts
+            }
+        };
+        let is_made =
+            |cut: &Cut| ends.get(cut.range.partition as usize).is_some_and(|end| *end <= cut.offset);
+        if !cuts.iter().all(is_made) {
+            return Ok(Some(Self { topic, info, cuts }));
+        }
+        // Again, because a consumer may have committed in between.
+        groups::lower(link, &cuts).boxed().await?;
+        let outcomes =
+            link.target.alter_mirror_topics(&[change(&topic, info.adopted().mark(link.id()))]).await;
+        if changed(outcomes, "change the mirror topic")? {
+            tracing::info!(topic = topic.name, "adopted the truncated topic as a mirror");
+        }
+        Ok(None)
+    }
+
+    pub(crate) fn ranges(&self) -> impl Iterator<Item = RemovedRange> {
+        self.cuts.iter().map(|cut| cut.range.clone())
+    }
+
+    /// How many records are lost at most, and a text that changes with them.
+    pub(crate) fn loss(&self) -> (u64, String) {
+        let offsets = Vec::from_iter(
+            self.cuts.iter().map(|cut| (cut.range.partition, cut.offset, cut.range.last_offset)),
+        );
+        let count = self.cuts.iter().fold(0, |sum, cut| cut.records_lost.saturating_add(sum));
+        (count, format!("{}:{}:{offsets:?};", self.info.copy_id(self.topic.id), self.info.attempt))
+    }
+
+    /// Removes the records past the cuts. The caller has an approval.
+    pub(crate) async fn truncate<E: Env>(&self, link: &Link<E>) -> Result<(), Problem> {
+        groups::lower(link, &self.cuts).boxed().await?;
+        let info = Info {
+            truncations: self.info.truncations.map(|count| count.wrapping_add(1)),
+            ..self.info.clone()
+        };
+        let offsets =
+            self.cuts.iter().map(|cut| (PartitionIndex(cut.range.partition), Offset(cut.offset))).collect();
+        let outcomes = link
+            .target
+            .truncate_mirror_topics(&[(change(&self.topic, info.mark(&self.topic.mark.link)), offsets)])
+            .await;
+        if changed(outcomes, "truncate the diverged topic")? {
+            self.ranges().for_each(|range| tracing::warn!("removed {range}, as approved"));
+        }
+        Ok(())
+    }
+}
