@@ -31,6 +31,7 @@ mod fmt;
 mod full_disks;
 mod fuzz;
 mod gitops;
+mod gitops_lint;
 mod health_checks;
 mod hostile;
 mod incidents;

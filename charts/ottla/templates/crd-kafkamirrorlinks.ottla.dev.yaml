@@ -222,7 +222,8 @@ spec:
               onGap:
                 default: Stop
                 description: |-
-                  What happens to a partition when the source has deleted records that were not copied yet.
+                  What happens to a partition when the source has deleted records that were not copied yet. A first copy always
+                  continues.
                   Stop: Stop the partition and report the range.
                   Skip: Report the range and continue after it.
                 enum:
@@ -614,7 +615,8 @@ spec:
                           type: string
                         onGap:
                           description: |-
-                            What happens when the source has deleted records of this topic that were not copied yet. Defaults to the link's.
+                            What happens when the source has deleted records of this topic that were not copied yet. Defaults to the link's,
+                            and to `Skip` for the repartition topics of Kafka Streams.
                             Stop: Stop the partition and report the range.
                             Skip: Report the range and continue after it.
                           enum:
@@ -960,13 +962,45 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               recopy:
-                description: Topics of the target that differ from their sources, and are deleted and copied again only after an approval.
+                description: Topics of the target that differ from their sources, and are truncated or copied again only after an approval.
                 properties:
                   approval:
                     description: |-
-                      Set the annotation `ottla.dev/approve-recopy` to this value to delete the topics on the target and copy
-                      them again. It changes with their contents.
+                      Set the annotation `ottla.dev/approve-recopy` to this value to remove these records from the target and
+                      continue copying. New records in the topics void it.
                     type: string
+                  ranges:
+                    description: |-
+                      The offsets that are removed, for at most 1,000 partitions. A topic that cannot be truncated has none, and is
+                      deleted.
+                    items:
+                      description: The end of a partition of the target, which an approval removes.
+                      properties:
+                        cause:
+                          description: If the whole partition is copied afresh, why.
+                          type: string
+                        firstOffset:
+                          description: The first offset that is removed.
+                          format: int64
+                          type: integer
+                        lastOffset:
+                          description: The last one.
+                          format: int64
+                          type: integer
+                        partition:
+                          description: The partition.
+                          format: int32
+                          type: integer
+                        topic:
+                          description: The topic.
+                          type: string
+                      required:
+                      - topic
+                      - partition
+                      - firstOffset
+                      - lastOffset
+                      type: object
+                    type: array
                   recordsLost:
                     description: The number of records that exist only on the target, and would be lost.
                     format: int64

@@ -10,8 +10,6 @@ mod platform;
 mod resources;
 mod stuck;
 
-use std::process::Command;
-
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
@@ -19,8 +17,7 @@ use super::scenarios::lab::{LIMIT, Lab, text};
 use super::scenarios::runner::{self, INSTALL, scenario};
 use crate::harness::context::Context;
 use crate::harness::process;
-use crate::harness::programs::BUILD_LIMIT;
-use crate::harness::tally::{Checks, Tally};
+use crate::harness::tally::Tally;
 
 pub fn run(context: &Context) -> Result<Tally> {
     runner::run(
@@ -61,15 +58,6 @@ pub fn run(context: &Context) -> Result<Tally> {
             scenario("the rendered chart is applied twice", chart::applied_twice).isolated("rendered"),
         ],
     )
-}
-
-/// The stage `gitops-lint`.
-pub fn lint(context: &Context) -> Result<Tally> {
-    let mut vet = Command::new("go");
-    vet.current_dir(context.root().join("e2e/gitops")).args(["vet", "."]);
-    let mut checks = Checks::new();
-    checks.check("go vet", process::run("go", &mut vet, BUILD_LIMIT)?.success("go vet").map(drop));
-    Ok(checks.tally())
 }
 
 /// Writes a manifest to a file, and returns its path.

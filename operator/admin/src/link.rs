@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::mirror_worker::{KnownLag, Report, TopicState};
+use api::mirror_worker::{KnownLag, Reason, Report, TopicState};
 use client::{Client, ClientError};
 use env::Env;
 use model::TimestampMs;
@@ -25,7 +25,7 @@ pub struct Link {
     pub report: Report,
     /// The state in the mark of each topic; empty in mode MirrorMaker2.
     pub stored: BTreeMap<String, TopicState>,
-    /// Its former copies that a later link has fenced or taken over.
+    /// Its former topics: copies that a later link has fenced or taken over, and diverged ones that were released.
     pub superseded: BTreeSet<String>,
     /// When it was read.
     pub now: TimestampMs,
@@ -71,8 +71,7 @@ impl Link {
                 topic.is_none_or(|topic| topic.target == *name) && link.report.known_lag(name).is_some()
             };
             let names = marked.into_iter().map(|topic| topic.name);
-            link.superseded =
-                names.filter(|name| was_copy(name) && !link.stored.contains_key(name)).collect();
+            link.superseded.extend(names.filter(|name| was_copy(name) && !link.stored.contains_key(name)));
         }
         Ok(link)
     }
@@ -95,8 +94,25 @@ impl Link {
         if !stored.is_empty() && stored.keys().chain(report.topics.keys()).all(is_writable) {
             report.problem_count = report.problems.len() as u64;
         }
+        let fenced =
+            report.recopy.iter().flat_map(|it| &it.ranges).map(|range| range.topic.clone()).collect();
         report.recopy.take_if(|recopy| recopy.topics.keys().any(is_writable));
-        Self { report, stored, superseded: BTreeSet::new(), now }
+        let mut link = Self { report, stored, superseded: BTreeSet::new(), now };
+        if !link.has_workers() {
+            link.forget_released(fenced);
+        }
+        link
+    }
+
+    /// Drops what the last report says of the topics that were fenced for a truncation, and no longer are.
+    fn forget_released(&mut self, mut topics: BTreeSet<String>) {
+        topics.retain(|name| !self.stored.contains_key(name));
+        let report = &mut self.report;
+        let ended =
+            report.problems.extract_if(.., |it| it.topic.as_ref().is_some_and(|name| topics.contains(name)));
+        report.problem_count = report.problem_count.saturating_sub(ended.count() as u64);
+        report.recopy.take_if(|_| !topics.is_empty());
+        self.superseded = topics;
     }
 
     /// The time from `time_ms` until the link was read.
@@ -164,6 +180,9 @@ impl Link {
             reasons.push("the workers have not measured the lag yet".to_owned());
         } else {
             reasons.extend(self.unverified_topics());
+        }
+        if report.warnings.iter().any(|warning| warning.reason == Reason::TopicsSwitched) {
+            reasons.push("it would leave out topics that are already writable (TopicsSwitched)".to_owned());
         }
         if report.problem_count > 0 {
             let kinds: BTreeSet<_> = report.problems.iter().map(|problem| problem.reason).collect();

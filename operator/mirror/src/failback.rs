@@ -15,7 +15,7 @@ use api::mirror_worker::Problem;
 use client::{ClientError, MirrorTopic, Topic};
 use env::Env;
 use futures::FutureExt;
-use model::{ErrorCode, Offset, PartitionIndex};
+use model::{Offset, PartitionIndex};
 
 use crate::link::{Link, Session};
 use crate::mark::{DIVERGED_SUFFIX, Info};
@@ -23,11 +23,16 @@ use crate::problem::{Side, is_unsupported};
 use crate::switch::{change, final_ends};
 use plan::Cut;
 
-/// A read-only topic that has records past its cuts.
+/// By topic.
+pub(crate) type Outcomes = Vec<(String, Result<(), ClientError>)>;
+
+/// A read-only topic, and its cuts.
 pub(crate) struct Failback {
     topic: MirrorTopic,
     info: Info,
     cuts: Vec<Cut>,
+    /// Whether no partition is longer than its cut.
+    pub(crate) is_truncated: bool,
 }
 
 /// Makes a diverged topic read-only. Returns `false`, and changes nothing, if it cannot be truncated.
@@ -57,21 +62,38 @@ pub(crate) async fn fence<E: Env>(
     }
 }
 
-/// Whether a mark was changed. If it was out of date, the next round reads it again.
-fn changed(outcomes: Vec<(String, Result<(), ClientError>)>, action: &str) -> Result<bool, Problem> {
-    match outcomes.into_iter().try_for_each(|(_, outcome)| outcome) {
-        Err(error) if error.code() == Some(ErrorCode::InvalidUpdateVersion) => Ok(false),
-        outcome => outcome.map(|()| true).map_err(|error| Side::Target.failed(action, &error)),
+/// Removes the records past the cuts. The caller has an approval.
+pub(crate) async fn truncate<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Result<Outcomes, Problem> {
+    groups::lower(link, topics).boxed().await?;
+    let truncation = |Failback { topic, info, cuts, .. }: &&Failback| {
+        let info = Info { truncations: info.truncations.map(|count| count.wrapping_add(1)), ..info.clone() };
+        let offsets = cuts.iter().map(|cut| (PartitionIndex(cut.range.partition), Offset(cut.offset)));
+        (change(topic, info.mark(&topic.mark.link)), offsets.collect())
+    };
+    let changes: Vec<_> = topics.iter().map(truncation).collect();
+    let outcomes = link.target.truncate_mirror_topics(&changes).await;
+    for (topic, _) in topics.iter().zip(&outcomes).filter(|(_, (_, outcome))| outcome.is_ok()) {
+        topic.ranges().for_each(|range| tracing::warn!("removed {range}, as approved"));
     }
+    Ok(outcomes)
+}
+
+/// Makes topics mirrors that end at their cuts.
+pub(crate) async fn adopt<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Result<Outcomes, Problem> {
+    // Again, because a consumer may have committed in between.
+    groups::lower(link, topics).boxed().await?;
+    let changes: Vec<_> =
+        topics.iter().map(|it| change(&it.topic, it.info.adopted().mark(link.id()))).collect();
+    Ok(link.target.alter_mirror_topics(&changes).await)
 }
 
 impl Failback {
-    /// Takes the steps that need no approval. Returns `None` once the topic is a mirror.
-    pub(crate) async fn advance<E: Env>(
+    /// Reads a fenced topic's cuts, or chooses and stores them.
+    pub(crate) async fn read<E: Env>(
         session: &Session<'_, E>,
         topic: MirrorTopic,
         info: Info,
-    ) -> Result<Option<Self>, Problem> {
+    ) -> Result<Self, Problem> {
         let (link, store) = (session.link, &session.store);
         let ends = final_ends(&link.target, &topic.mark.link, &topic.name).await;
         let ends = ends.map_err(|error| Side::Target.failed("find the log ends", &error))?;
@@ -87,17 +109,7 @@ impl Failback {
         };
         let is_made =
             |cut: &Cut| ends.get(cut.range.partition as usize).is_some_and(|end| *end <= cut.offset);
-        if !cuts.iter().all(is_made) {
-            return Ok(Some(Self { topic, info, cuts }));
-        }
-        // Again, because a consumer may have committed in between.
-        groups::lower(link, &cuts).boxed().await?;
-        let outcomes =
-            link.target.alter_mirror_topics(&[change(&topic, info.adopted().mark(link.id()))]).await;
-        if changed(outcomes, "change the mirror topic")? {
-            tracing::info!(topic = topic.name, "adopted the truncated topic as a mirror");
-        }
-        Ok(None)
+        Ok(Self { is_truncated: cuts.iter().all(is_made), topic, info, cuts })
     }
 
     pub(crate) fn ranges(&self) -> impl Iterator<Item = RemovedRange> {
@@ -111,24 +123,5 @@ impl Failback {
         );
         let count = self.cuts.iter().fold(0, |sum, cut| cut.records_lost.saturating_add(sum));
         (count, format!("{}:{}:{offsets:?};", self.info.copy_id(self.topic.id), self.info.attempt))
-    }
-
-    /// Removes the records past the cuts. The caller has an approval.
-    pub(crate) async fn truncate<E: Env>(&self, link: &Link<E>) -> Result<(), Problem> {
-        groups::lower(link, &self.cuts).boxed().await?;
-        let info = Info {
-            truncations: self.info.truncations.map(|count| count.wrapping_add(1)),
-            ..self.info.clone()
-        };
-        let offsets =
-            self.cuts.iter().map(|cut| (PartitionIndex(cut.range.partition), Offset(cut.offset))).collect();
-        let outcomes = link
-            .target
-            .truncate_mirror_topics(&[(change(&self.topic, info.mark(&self.topic.mark.link)), offsets)])
-            .await;
-        if changed(outcomes, "truncate the diverged topic")? {
-            self.ranges().for_each(|range| tracing::warn!("removed {range}, as approved"));
-        }
-        Ok(())
     }
 }

@@ -155,20 +155,19 @@ async fn try_fail_over<E: Env>(
     let mut releases = Vec::new();
     for (topic, ends) in stopped.iter().zip(join_all(probes).await) {
         let info = Info::parse(&topic.mark.info).unwrap_or_default();
-        let mark = match info.truncations {
-            // A diverged topic has not become a copy, so no later link may take it for one.
-            Some(_) => info.replaced.map(|earlier| earlier.mark("")).unwrap_or_default(),
-            None => Info {
-                link: link.to_owned(),
-                stage: Stage::FailedOver,
-                is_promoting: false,
-                groups: Vec::new(),
-                ..info
-            }
-            .ending_at(ends.and_then(Result::ok).as_deref())
-            .mark(""),
+        let mut ends = ends.and_then(Result::ok);
+        // A diverged topic is a copy only up to the earlier switch.
+        for (index, end) in ends.iter_mut().flatten().enumerate().filter(|_| info.truncations.is_some()) {
+            *end = info.end_offsets.get(index).map_or(0, |common| *common.min(end));
+        }
+        let info = Info {
+            link: link.to_owned(),
+            stage: Stage::FailedOver,
+            is_promoting: false,
+            groups: Vec::new(),
+            ..info.adopted()
         };
-        releases.push(change(topic, mark));
+        releases.push(change(topic, info.ending_at(ends.as_deref()).mark("")));
     }
     let mut names = Vec::new();
     for (name, outcome) in target.alter_mirror_topics(&releases).await {
@@ -229,8 +228,8 @@ pub async fn switched_topics<E: Env>(
     Ok(target.describe_mirror_topics().await?.into_iter().filter_map(state).collect())
 }
 
-/// Makes read-only topics writable, whichever link they belong to: the source of a promotion, or a mirror topic, which
-/// is failed over.
+/// Makes read-only topics writable, whichever link they belong to: the source of a promotion, a diverged topic, or a
+/// mirror topic, which is failed over.
 pub async fn release<E: Env>(
     client: &Client<E>,
     topics: &[String],
@@ -249,11 +248,16 @@ async fn release_one<E: Env>(client: &Client<E>, name: &str) -> Result<(), Clien
             "topic {name} does not exist, or no link has made it read-only"
         )));
     };
-    if Info::parse(&topic.mark.info).is_some_and(|info| info.stage != Stage::Fenced) {
-        let link = topic.mark.link.trim_end_matches(STOPPING_SUFFIX).trim_end_matches(DIVERGED_SUFFIX);
-        return fail_over(client, link, |other| other == name).await.map(drop);
-    }
-    let mark = MirrorMark { link: String::new(), info: topic.mark.info.clone() };
+    let mark = match Info::parse(&topic.mark.info) {
+        Some(info) if topic.mark.link.ends_with(DIVERGED_SUFFIX) => {
+            info.replaced.map(|earlier| earlier.mark("")).unwrap_or_default()
+        }
+        Some(info) if info.stage != Stage::Fenced => {
+            let link = topic.mark.link.trim_end_matches(STOPPING_SUFFIX);
+            return fail_over(client, link, |other| other == name).await.map(drop);
+        }
+        _ => MirrorMark { link: String::new(), info: topic.mark.info.clone() },
+    };
     for (_, outcome) in client.alter_mirror_topics(&[change(topic, mark)]).await {
         outcome?;
     }

@@ -162,6 +162,7 @@ pub(crate) async fn discover<E: Env>(
     }
     let mut warnings = warnings(&facts, &routes, topics.is_empty());
     warnings.extend(unconfirmed.into_iter().chain(facts.left_out(&decisions)));
+    warnings.extend(switched_against_spec(&facts, &topics));
     let deleted = without_source(&facts, &copies, &mut topics);
     let routes = Arc::new(routes);
     session.routes.send_if_modified(|current| current.replace(Arc::clone(&routes)).as_ref() != Some(&routes));
@@ -255,6 +256,22 @@ fn without_source<'a>(
         topics.insert(source.clone(), TopicReport { target: target.clone(), state, ..Default::default() });
     }
     refused
+}
+
+/// The warning about topics that are writable on the target, although the file asks to copy or to promote them.
+fn switched_against_spec(facts: &Facts<'_>, topics: &BTreeMap<String, TopicReport>) -> Option<Problem> {
+    let names = topics.iter().filter(|(name, topic)| match facts.config.settings.state_of(name) {
+        LinkState::Mirroring => matches!(topic.state, TopicState::Promoted | TopicState::FailedOver),
+        LinkState::Promoted => topic.state == TopicState::FailedOver,
+        LinkState::Paused | LinkState::FailedOver => false,
+    });
+    let names = Vec::from_iter(names.map(|(name, _)| name));
+    let message = format!(
+        "topics are already writable on the target, so they are neither copied nor made read-only on the source: {}; \
+         give them their state in topics.overrides, or delete them on the target for a new copy",
+        some_of(&names)
+    );
+    (!names.is_empty()).then(|| of_link(Reason::TopicsSwitched, message))
 }
 
 /// The warning about another link's record for a copy that belongs to this link.

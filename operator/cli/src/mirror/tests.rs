@@ -177,3 +177,21 @@ fn a_failover_without_a_worker_ends_the_problems_and_the_offer_to_delete() {
     let text = text(&link);
     assert!(!text.contains("Problem:") && !text.contains("Approval:"), "{text}");
 }
+
+#[test]
+fn a_link_back_has_ended_once_its_diverged_topic_is_released() {
+    let report = serde_json::json!({
+        "topics": {"t": {"state": "Failed"}},
+        "problems": [{"reason": "Diverged", "topic": "t", "message": ""}],
+        "problemCount": 1,
+        "recopy": {"topics": {"t": 1}, "ranges": [{"topic": "t", "partition": 0, "firstOffset": 5, "lastOffset": 5}]},
+    });
+    for is_released in [false, true] {
+        let stored = (!is_released).then(|| ("t".to_owned(), TopicState::Mirroring)).into_iter().collect();
+        let link = Link::new("back", serde_json::from_value(report.clone()).unwrap(), stored, TimestampMs(0));
+        assert_eq!(
+            [link.is_healthy(), link.report.recopy.is_none(), link.report.problems.is_empty()],
+            [is_released; 3]
+        );
+    }
+}

@@ -8,6 +8,7 @@ use env::Env;
 use futures::{FutureExt, StreamExt, stream};
 use model::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicPartition};
 
+use super::Failback;
 use super::plan::Cut;
 use crate::link::{Link, offsets_of};
 use crate::problem::{Side, cause, of_link, some_of};
@@ -15,8 +16,15 @@ use crate::problem::{Side, cause, of_link, some_of};
 const CONCURRENT_GROUPS: usize = 8;
 
 /// Fails while such a group has members. It covers the groups that the link does not copy, as far as it may describe them.
-pub(super) async fn lower<E: Env>(link: &Link<E>, cuts: &[Cut]) -> Result<(), Problem> {
+pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Result<(), Problem> {
     use ErrorCode::{IllegalGeneration, RebalanceInProgress, StaleMemberEpoch, UnknownMemberId};
+    let limit = |Cut { range, next, .. }: &Cut| {
+        (TopicPartition::new(&range.topic, PartitionIndex(range.partition)), Offset(*next))
+    };
+    let cuts = &BTreeMap::from_iter(topics.iter().flat_map(|topic| &topic.cuts).map(limit));
+    if cuts.is_empty() {
+        return Ok(());
+    }
     let failed = |error| Side::Target.failed("lower the offsets of groups", &error);
     let groups = link.target.list_groups(&[], &[]).await.map_err(failed)?;
     let (mut commits, mut active) = (Vec::new(), Vec::new());
@@ -49,15 +57,15 @@ pub(super) async fn lower<E: Env>(link: &Link<E>, cuts: &[Cut]) -> Result<(), Pr
     Err(of_link(Reason::Diverged, message))
 }
 
-async fn lower_one<E: Env>(link: &Link<E>, group: &str, cuts: &[Cut]) -> Result<(), ClientError> {
-    let (mut current, mut commits) = (offsets_of(&link.target, group).await?, BTreeMap::new());
-    for Cut { range, next, .. } in cuts {
-        let at = TopicPartition::new(&range.topic, PartitionIndex(range.partition));
-        if let Some(commit) = current.remove(&at).filter(|commit| commit.offset.0 > *next) {
-            commits.insert(
-                at,
-                OffsetCommit { offset: Offset(*next), leader_epoch: LeaderEpoch::NONE, ..commit },
-            );
+async fn lower_one<E: Env>(
+    link: &Link<E>,
+    group: &str,
+    cuts: &BTreeMap<TopicPartition, Offset>,
+) -> Result<(), ClientError> {
+    let mut commits = BTreeMap::new();
+    for (at, commit) in offsets_of(&link.target, group).await? {
+        if let Some(&offset) = cuts.get(&at).filter(|cut| commit.offset > **cut) {
+            commits.insert(at, OffsetCommit { offset, leader_epoch: LeaderEpoch::NONE, ..commit });
         }
     }
     link.target.commit_offsets(group, &commits).await.into_iter().try_for_each(|(_, outcome)| outcome)

@@ -36,6 +36,12 @@ pub(super) struct Prepared {
 }
 
 impl Prepared {
+    pub(super) fn note_all(&mut self, action: &str, outcomes: Result<failback::Outcomes, Problem>) {
+        for (topic, outcome) in outcomes.map_err(|problem| self.problems.push(problem)).unwrap_or_default() {
+            self.note(&topic, action, outcome);
+        }
+    }
+
     pub(super) fn note<T>(
         &mut self,
         topic: &str,
@@ -77,7 +83,7 @@ pub(super) async fn prepare<E: Env>(
     let (link, mut prepared) = (session.link, Prepared::default());
     let (mut creations, mut claims, mut changes, mut growths) =
         (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    let (mut diverged, mut origins) = (Vec::new(), Vec::new());
+    let (mut diverged, mut truncated, mut origins) = (Vec::new(), Vec::new(), Vec::new());
     // One approval covers all diverged topics, so none is offered before all their losses are known.
     let mut is_known = true;
     for (topic, decision) in decisions {
@@ -150,15 +156,15 @@ pub(super) async fn prepare<E: Env>(
                 }
             }
             (Decision::Verify(info), Some((copy, marked))) if info.truncations.is_some() => {
-                match Failback::advance(session, marked, info.clone()).boxed().await {
-                    Ok(Some(failback)) => {
+                match Failback::read(session, marked, info.clone()).boxed().await {
+                    Ok(failback) if failback.is_truncated => truncated.push(failback),
+                    Ok(failback) => {
                         diverged.push(Diverged {
                             source: topic,
                             copy,
                             cause: Cause::Tails(Box::new(failback)),
                         });
                     }
-                    Ok(None) => prepared.has_changed = true,
                     Err(problem) => {
                         is_known = false;
                         prepared.problems.push(Problem { topic: Some(name), ..problem });
@@ -218,6 +224,10 @@ pub(super) async fn prepare<E: Env>(
         }
         store_origins(link, origins, &mut prepared).await;
     }
+    prepared.note_all(
+        "adopt the truncated topic",
+        failback::adopt(link, &Vec::from_iter(&truncated)).boxed().await,
+    );
     if is_known {
         recopy(session, &diverged, &mut prepared).boxed().await;
     }

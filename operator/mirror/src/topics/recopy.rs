@@ -6,7 +6,7 @@ use env::Env;
 
 use super::approval;
 use super::prepare::{Prepared, log_offsets};
-use crate::failback::Failback;
+use crate::failback::{self, Failback};
 use crate::link::Session;
 use crate::mark::Ends;
 use crate::partition::Progress;
@@ -107,18 +107,14 @@ pub(super) async fn recopy<E: Env>(
     };
     if let Some(given) = given {
         recopy.approval = given;
-        let (mut names, problems) = (Vec::new(), prepared.problems.len());
+        let (mut names, mut tails, problems) = (Vec::new(), Vec::new(), prepared.problems.len());
         for Diverged { copy, cause, .. } in diverged {
             match cause {
-                Cause::Tails(failback) => match failback.truncate(link).await {
-                    Ok(()) => prepared.has_changed = true,
-                    Err(problem) => {
-                        prepared.problems.push(Problem { topic: Some(copy.name.clone()), ..problem })
-                    }
-                },
+                Cause::Tails(failback) => tails.push(&**failback),
                 _ => names.push(copy.name.clone()),
             }
         }
+        prepared.note_all("truncate the diverged topic", failback::truncate(link, &tails).await);
         for (name, outcome) in link.target.delete_topics(&names).await {
             let source = diverged.iter().find(|it| it.copy.name == name).map_or(&name, |it| &it.source.name);
             if prepared.note(source, "delete the diverged topic", outcome).is_some() {

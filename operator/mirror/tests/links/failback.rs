@@ -112,6 +112,24 @@ fn a_partition_whose_earlier_records_cannot_be_trusted_is_copied_afresh() {
 }
 
 #[test]
+fn if_the_link_back_fails_over_before_its_approval_the_standby_is_truncated_instead() {
+    with_clusters(1, 1, async |a, b| {
+        Link::with_ten_records(a, b, PRESERVING, json!({})).await.fail_over(b).await;
+        a.write(TOPIC, 0, 100..104).await;
+        b.write(TOPIC, 0, 10..20).await;
+        let mut back = Link::start(b, a, PRESERVING, json!({}));
+        offered(&back).await;
+        back.fail_over(a).await;
+        back.restart(json!({})).await;
+        assert!(back.reports(Reason::TopicsSwitched).await.message.contains(TOPIC));
+        let mut again = Link::start(a, b, PRESERVING, json!({}));
+        assert_eq!(offered(&again).await, [(0, 10, 19, false)]);
+        again.approve_recopy().await;
+        becomes_identical(&again, b, a, 0).await;
+    });
+}
+
+#[test]
 fn an_old_source_that_has_only_lost_records_needs_no_approval() {
     with_clusters(1, 1, async |a, b| {
         Link::with_ten_records(a, b, PRESERVING, json!({})).await.fail_over(b).await;

@@ -67,7 +67,7 @@ fn a_link_gets_only_the_rights_that_its_filters_need() {
     let target = [
         "Topic shop.… [Create, Read, Write, DescribeConfigs, AlterConfigs, Alter]",
         "Topic audit [Create, Read, Write, DescribeConfigs, AlterConfigs, Alter]",
-        "Group web [Read]",
+        "Group web [Read, Delete]",
         "Topic __ottla-mirror.dr.copy [Create, Read, Write]",
         "Group __ottla-mirror.dr.copy [Read]",
         "Topic __ottla-origins.… [Read]",
