@@ -32,7 +32,7 @@ use volume::Volume;
 pub use disk::{MachineDisk, MachineFile, MachineLock};
 pub use net::{MachineConn, MachineListener, MachineNet, MachineReader, MachineWriter};
 pub use socket_buffers::{SocketSizes, limit_socket_buffers, set_socket_sizes};
-pub use tls::{ClientAuth, Tls, TlsAlgorithms, TlsError, TlsIdentity, TlsPolicy};
+pub use tls::{ClientAuth, ClientChain, Tls, TlsAlgorithms, TlsError, TlsIdentity, TlsPolicy};
 
 /// The maximum number of threads for the blocking calls of one volume.
 pub const BLOCKING_THREADS_MAX: usize = 8;

@@ -16,7 +16,7 @@ pub use peer_domain::PeerDomain;
 pub(crate) use self::dynamic::DynamicConfig;
 pub use self::logging::Loggers;
 pub use self::memory::MemoryConfig;
-pub use self::security::{ListenerSecurity, QuotaWindows, SecurityConfig};
+pub use self::security::{ClientTrust, ListenerSecurity, QuotaWindows, SecurityConfig};
 
 /// The address of a controller listener.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

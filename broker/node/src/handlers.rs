@@ -11,6 +11,7 @@ mod configs;
 mod consumer_groups;
 mod current_leader;
 mod delete_records;
+mod describe_access;
 mod describe_producers;
 mod describe_topic_partitions;
 mod envelope;

@@ -26,7 +26,7 @@ mod raft;
 mod replicas;
 
 pub use config::{
-    ClusterConfig, ControllerAddress, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole,
+    ClientTrust, ClusterConfig, ControllerAddress, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole,
     ListenerSecurity, Loggers, MemoryConfig, NodeConfig, PeerDomain, QuotaWindows,
     REQUEST_MEMORY_BYTES_DEFAULT, SecurityConfig, SecurityProtocol,
 };

@@ -22,16 +22,18 @@ const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 /// How long the requests in progress may take at a shutdown.
 const DRAIN_LIMIT: Duration = Duration::from_secs(10);
 
-/// Serves until `stop`, and then finishes the requests in progress. With a `handshake`, connections use TLS. The future
-/// of a request is dropped when its client disconnects.
-pub async fn serve<Handshake, Stream, Failure, Reply, Content>(
+/// Serves until `stop`, and then finishes the requests in progress. With a `handshake`, connections use TLS, and
+/// what it returns about the client is an extension of each request. The future of a request is dropped when its
+/// client disconnects.
+pub async fn serve<Handshake, Stream, Peer, Failure, Reply, Content>(
     listener: TcpListener,
     handshake: Option<impl Fn(TcpStream) -> Handshake + Clone + Send + 'static>,
     respond: impl Fn(Request<Incoming>) -> Reply + Clone + Send + Sync + 'static,
     stop: impl Future<Output = ()>,
 ) where
-    Handshake: Future<Output = Result<Stream, Failure>> + Send,
+    Handshake: Future<Output = Result<(Stream, Peer), Failure>> + Send,
     Stream: AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    Peer: Clone + Send + Sync + 'static,
     Failure: Display + Send,
     Reply: Future<Output = Response<Content>> + Send + 'static,
     Content: Body<Data: Send, Error: std::error::Error + Send + Sync> + Send + 'static,
@@ -56,7 +58,13 @@ pub async fn serve<Handshake, Stream, Failure, Reply, Content>(
                 match handshake {
                     None => connection(respond, stream, stopped).await,
                     Some(handshake) => match handshake(stream).await {
-                        Ok(stream) => connection(respond, stream, stopped).await,
+                        Ok((stream, client)) => {
+                            let respond = move |mut request: Request<Incoming>| {
+                                request.extensions_mut().insert(client.clone());
+                                respond(request)
+                            };
+                            connection(respond, stream, stopped).await
+                        }
                         Err(error) => {
                             tracing::debug!(%peer, %error, "TLS handshake failed; the URL must start with https")
                         }

@@ -14,6 +14,9 @@ pub struct Principal {
 impl Principal {
     const USER_TYPE: &str = "User";
     const NODE: &str = "Ottla:node";
+    const REGISTRY: &str = "Ottla:schema-registry";
+    /// How the common name of the schema registry's certificate for an internal listener starts.
+    pub const REGISTRY_COMMON_NAME: &str = "Ottla schema registry";
 
     /// A principal of any type.
     pub fn new(principal_type: &str, name: &str) -> Self {
@@ -34,6 +37,26 @@ impl Principal {
     /// as it because its type is not `User`.
     pub fn node() -> Self {
         Self::parse(Self::NODE).expect("it has a type")
+    }
+
+    /// `Ottla:schema-registry`. It has fixed rights, whether or not the cluster has an authorizer.
+    pub fn registry() -> Self {
+        Self::parse(Self::REGISTRY).expect("it has a type")
+    }
+
+    /// The peer on an internal listener whose certificate has this subject.
+    pub fn of_internal_peer(subject: &str) -> Self {
+        let mut names = subject.split(',').filter_map(|attribute| attribute.strip_prefix("CN="));
+        if names.any(|name| name.starts_with(Self::REGISTRY_COMMON_NAME)) {
+            Self::registry()
+        } else {
+            Self::node()
+        }
+    }
+
+    /// Whether this is [`Principal::registry`].
+    pub fn is_registry(&self) -> bool {
+        self.text == Self::REGISTRY
     }
 
     /// Parses `type:name`; the name may contain further colons.

@@ -101,7 +101,7 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
     machine::set_socket_sizes(sockets);
     let metadata_dir = storage::metadata_partition_dir(&config.log_dirs[0]);
     let env = env.for_node(config.log_dirs.iter().cloned().chain([metadata_dir])).map_err(thread_failure)?;
-    let (env, certificates) = load_security(env, security).await?;
+    let (env, certificates) = load_security(env, security, &config.security).await?;
     let mut triggers = ShutdownTriggers::new(options.stop_on_stdin_eof)
         .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot handle signals: {error}")))?;
     let observer = Arc::new(Observer::new(&config));
@@ -163,14 +163,31 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
     stop(&env, node, failure).await
 }
 
+#[derive(Debug)]
+struct ListenerTrust(Arc<machine::Tls>);
+
+impl node::ClientTrust for ListenerTrust {
+    fn verify(&self, chain: &[&[u8]]) -> Result<(), String> {
+        self.0.verify_client(chain)
+    }
+}
+
 /// Loads certificates and keys, keeps them current, and returns the machine whose listeners use them.
-async fn load_security(env: Machine, sources: SecuritySources) -> Result<(Machine, Vec<SharedTls>), Failure> {
+async fn load_security(
+    env: Machine,
+    sources: SecuritySources,
+    config: &node::SecurityConfig,
+) -> Result<(Machine, Vec<SharedTls>), Failure> {
     let config_failure = |message: String| Failure::new(ExitCode::Configuration, message);
     let mut listeners = std::collections::BTreeMap::new();
     let mut certificates = Vec::new();
     for (name, settings) in sources.tls {
+        let asks_for_certificates = settings.policy.client_auth != machine::ClientAuth::None;
         let tls = ReloadingTls::open(settings)
             .map_err(|error| config_failure(format!("TLS of listener {name}: {error}")))?;
+        if let Some(listener) = config.listeners.get(&name).filter(|_| asks_for_certificates) {
+            listener.client_trust.get_or_init(|| Box::new(ListenerTrust(tls.tls())));
+        }
         listeners.insert(name, tls.tls());
         let tls = tls.into_shared();
         tokio::spawn(tls.clone().follow());

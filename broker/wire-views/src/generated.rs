@@ -89,6 +89,8 @@ mod delete_share_group_state_request;
 mod delete_share_group_state_response;
 mod delete_topics_request;
 mod delete_topics_response;
+mod describe_access_request;
+mod describe_access_response;
 mod describe_acls_request;
 mod describe_acls_response;
 mod describe_client_quotas_request;
@@ -371,6 +373,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::DeleteShareGroupStateResponse>(Kind::Response),
     MessageType::of::<wire::DeleteTopicsRequest>(Kind::Request(20)),
     MessageType::of::<wire::DeleteTopicsResponse>(Kind::Response),
+    MessageType::of::<wire::DescribeAccessRequest>(Kind::Request(20003)),
+    MessageType::of::<wire::DescribeAccessResponse>(Kind::Response),
     MessageType::of::<wire::DescribeAclsRequest>(Kind::Request(29)),
     MessageType::of::<wire::DescribeAclsResponse>(Kind::Response),
     MessageType::of::<wire::DescribeClientQuotasRequest>(Kind::Request(48)),

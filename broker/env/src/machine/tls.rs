@@ -13,14 +13,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
 use tokio_rustls::rustls::crypto::{CryptoProvider, aws_lc_rs};
 use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::{ClientConfig, ServerConfig};
 use tokio_rustls::{FallibleAccept, TlsAcceptor, TlsConnector, TlsStream};
@@ -59,7 +59,14 @@ pub enum ClientAuth {
     Requested,
     /// A valid certificate is required.
     Required,
+    /// A certificate is optional, and the handshake proves only that the client has its key. The server must have it
+    /// [verified](Tls::verify_client) before it trusts anything in it.
+    Deferred,
 }
+
+/// The certificates that a client has presented, in DER and leaf first.
+#[derive(Clone, Debug, Default)]
+pub struct ClientChain(pub Arc<[Bytes]>);
 
 /// How peers are verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,6 +105,7 @@ struct Configs {
     /// `None` without a key.
     server: Option<Arc<ServerConfig>>,
     client: Arc<ClientConfig>,
+    verifier: Arc<Verifier>,
 }
 
 impl Tls {
@@ -165,16 +173,33 @@ impl Tls {
         self.handshake(host, stream).await
     }
 
-    /// The server's end of a connection as a stream, for protocols other than Kafka's.
+    /// The server's end of a connection as a stream, for protocols other than Kafka's, and the client's certificates.
     ///
     /// # Errors
     /// When the handshake fails, or takes too long.
     pub async fn wrap_accepted(
         &self,
         stream: TcpStream,
-    ) -> io::Result<impl AsyncRead + AsyncWrite + Send + Unpin + use<>> {
+    ) -> io::Result<(impl AsyncRead + AsyncWrite + Send + Unpin + use<>, ClientChain)> {
         let accept = TlsAcceptor::from(self.server_config()?).accept(stream);
-        timeout_at(Instant::now() + HANDSHAKE_LIMIT, accept).await?
+        let stream = timeout_at(Instant::now() + HANDSHAKE_LIMIT, accept).await??;
+        let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
+        let chain = ClientChain(chain.iter().map(|der| Bytes::copy_from_slice(der)).collect());
+        Ok((stream, chain))
+    }
+
+    /// Verifies a client's certificates, in DER and leaf first, against the trust store.
+    ///
+    /// # Errors
+    /// Why a handshake would refuse them.
+    pub fn verify_client(&self, chain: &[&[u8]]) -> Result<(), String> {
+        let chain: Vec<CertificateDer<'_>> = chain.iter().map(|der| (*der).into()).collect();
+        let (leaf, intermediates) = chain.split_first().ok_or("the client has no certificate")?;
+        let configs = self.configs.load();
+        let Verifier { trusted, algorithms, .. } = &*configs.verifier;
+        let verified =
+            trusted.verify(leaf, intermediates, trust::Purpose::Client, algorithms.all, UnixTime::now());
+        verified.map_err(|error| explain::describe(&error))
     }
 
     fn server_config(&self) -> io::Result<Arc<ServerConfig>> {
@@ -211,7 +236,7 @@ impl Configs {
             [] => Vec::new(),
             pem => certificates("truststore", pem)?,
         };
-        if trusted.is_empty() && policy.client_auth != ClientAuth::None {
+        if trusted.is_empty() && matches!(policy.client_auth, ClientAuth::Requested | ClientAuth::Required) {
             return Err(TlsError::Certificate("truststore"));
         }
         let verifier = Arc::new(Verifier {
@@ -225,13 +250,13 @@ impl Configs {
             .dangerous()
             .with_custom_certificate_verifier(verifier.clone());
         if identity.keystore.is_empty() {
-            return Ok(Self { server: None, client: Arc::new(client.with_no_client_auth()) });
+            return Ok(Self { server: None, client: Arc::new(client.with_no_client_auth()), verifier });
         }
         let key = PrivateKeyDer::from_pem_slice(identity.keystore).map_err(TlsError::Key)?;
         let chain = certificates("keystore", identity.keystore)?;
         let clients = match policy.client_auth {
             ClientAuth::None => WebPkiClientVerifier::no_client_auth(),
-            _ => verifier,
+            _ => verifier.clone(),
         };
         let mut server = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(&versions)
@@ -244,7 +269,7 @@ impl Configs {
             server.session_storage = Arc::new(tokio_rustls::rustls::server::NoServerSessionStorage {});
         }
         let client = client.with_client_auth_cert(chain, key).map_err(|error| unusable(&error))?;
-        Ok(Self { server: Some(Arc::new(server)), client: Arc::new(client) })
+        Ok(Self { server: Some(Arc::new(server)), client: Arc::new(client), verifier })
     }
 }
 

@@ -1,10 +1,11 @@
 //! How a node authenticates, authorizes and throttles its clients.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use client::Sasl;
+use security::Principal;
 use security::acl::AuthorizerConfig;
 use security::certificate::Serial;
 use security::mapping::MappingRules;
@@ -69,7 +70,8 @@ pub struct QuotaWindows {
 /// How one listener finds the principal of a connection. The watched values change while the node runs.
 #[derive(Debug, Default)]
 pub struct ListenerSecurity {
-    /// `ottla.internal.listeners`: every peer is the reserved super user. The listener must require certificates.
+    /// `ottla.internal.listeners`: every peer but the schema registry is the reserved super user. The listener must
+    /// require certificates.
     pub is_internal: bool,
     /// `ssl.principal.mapping.rules`.
     pub mapping_rules: MappingRules,
@@ -83,4 +85,26 @@ pub struct ListenerSecurity {
     pub signing_keys: watch::Sender<KeySet>,
     /// Notified when a token names a key that is not among them.
     pub unknown_signing_key: Notify,
+    /// The trust store of a listener that asks for client certificates, once it is loaded.
+    pub client_trust: OnceLock<Box<dyn ClientTrust>>,
+}
+
+/// Verifies a client's certificates outside a handshake.
+pub trait ClientTrust: std::fmt::Debug + Send + Sync {
+    /// `chain` is in DER, leaf first.
+    ///
+    /// # Errors
+    /// Why a handshake would refuse it.
+    fn verify(&self, chain: &[&[u8]]) -> Result<(), String>;
+}
+
+impl ListenerSecurity {
+    /// The principal of a verified certificate with this subject.
+    pub(crate) fn principal_of(&self, subject: &str) -> Result<Principal, String> {
+        if self.is_internal {
+            return Ok(Principal::of_internal_peer(subject));
+        }
+        let unmapped = || format!("none of ssl.principal.mapping.rules matches the subject {subject:?}");
+        Ok(Principal::user(&self.mapping_rules.apply(subject).ok_or_else(unmapped)?))
+    }
 }

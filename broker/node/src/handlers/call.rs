@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use env::Env;
 use image::MetadataImage;
+use security::Requester;
 use security::quota::QuotaKind;
 
 use super::authorization::{Access, AccessControl};
 use crate::config::ListenerRole;
 use crate::context::NodeContext;
 use crate::network::dispatch::RequestContext;
-use crate::network::{ClientQuotas, PeerKind};
+use crate::network::{ClientQuotas, PeerKind, ScramCredentials};
 use crate::raft::{ControllerChannel, MetadataCache, MetadataLog};
 
 /// The parts that every node has, whatever its roles.
@@ -24,7 +25,19 @@ pub(crate) struct CommonParts<E: Env> {
     pub(crate) controller: Arc<ControllerChannel<E>>,
     /// `None` without an authorizer.
     pub(crate) access_control: Option<Arc<AccessControl>>,
+    pub(crate) registry_access: Arc<AccessControl>,
+    pub(crate) credentials: Arc<ScramCredentials>,
     pub(crate) client_quotas: Arc<ClientQuotas<E>>,
+}
+
+impl<E: Env> CommonParts<E> {
+    fn control_of(&self, requester: &Requester) -> Option<&Arc<AccessControl>> {
+        if requester.principal().is_registry() {
+            Some(&self.registry_access)
+        } else {
+            self.access_control.as_ref()
+        }
+    }
 }
 
 /// Everything about a request but its body: its header, its client, and that client's rights and quotas.
@@ -59,6 +72,10 @@ impl<E: Env> Call<E> {
         &self.parts.controller
     }
 
+    pub(super) fn credentials(&self) -> &ScramCredentials {
+        &self.parts.credentials
+    }
+
     /// The latest published metadata.
     pub(super) fn image(&self) -> Arc<MetadataImage> {
         self.parts.metadata.image()
@@ -80,8 +97,10 @@ impl<E: Env> Call<E> {
         let is_used_by_nodes = listener.role == ListenerRole::Controller
             || listener.name == self.node().config.inter_broker_listener;
         // An administrator may send WriteTxnMarkers without these rights.
-        let has_rights =
-            self.parts.access_control.as_ref().is_none_or(|control| control.has_node_rights(&self.requester));
+        let has_rights = self
+            .parts
+            .control_of(&self.requester)
+            .is_none_or(|control| control.has_node_rights(&self.requester));
         self.peer.is_node.store(is_used_by_nodes && has_rights, Ordering::Relaxed);
     }
 
@@ -91,11 +110,15 @@ impl<E: Env> Call<E> {
 
     /// The principal's rights; `None` if it has all, as a super user or without an authorizer.
     pub(super) fn access(&self) -> Option<Access> {
-        let control =
-            self.parts.access_control.as_ref().filter(|control| !control.is_super_user(&self.requester))?;
+        self.access_of(&self.requester)
+    }
+
+    /// The same for any principal.
+    pub(super) fn access_of(&self, requester: &Arc<Requester>) -> Option<Access> {
+        let control = self.parts.control_of(requester).filter(|control| !control.is_super_user(requester))?;
         Some(Access {
             control: Arc::clone(control),
-            requester: Arc::clone(&self.requester),
+            requester: Arc::clone(requester),
             image: self.image(),
             listener: self.listener(),
             api: self.head.api_key,

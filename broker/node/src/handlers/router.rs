@@ -100,6 +100,7 @@ impl<E: Env> Router<E> {
             ApiKey::AlterClientQuotas => respond(call, body, h::security::alter_quotas),
             ApiKey::DescribeUserScramCredentials => respond(call, body, h::security::describe_credentials),
             ApiKey::AlterUserScramCredentials => respond(call, body, h::security::alter_credentials),
+            ApiKey::DescribeAccess => respond(call, body, h::describe_access::handle),
             ApiKey::DescribeMirrorTopics => respond(call, body, h::mirror_topics::describe),
             ApiKey::AlterMirrorTopics => respond(call, body, h::mirror_topics::alter),
             _ => self.broker.as_ref().map_or(Ok(Outcome::Close), |broker| broker.route(call, body)),

@@ -54,13 +54,16 @@ impl<E: Env> Node<E> {
             metadata: metadata.clone(),
             controller: controller.clone(),
             access_control: access_control.clone(),
+            registry_access: Arc::new(AccessControl::of_registry(node.metrics.clone())),
+            credentials: credentials.clone(),
             client_quotas: client_quotas.clone(),
         };
         let router = Arc::new(Router::new(common, broker.clone()));
         let handler = Box::new(move |request, body| router.route(request, body));
         let control = access_control.clone();
-        let has_node_rights = Box::new(move |requester: &_| {
-            control.as_ref().is_none_or(|control| control.has_node_rights(requester))
+        let has_node_rights = Box::new(move |requester: &security::Requester| {
+            !requester.principal().is_registry()
+                && control.as_ref().is_none_or(|control| control.has_node_rights(requester))
         });
         let server = Arc::new(SocketServer::new(
             node.clone(),

@@ -145,6 +145,7 @@ fn is_exempt(request: &RequestContext, kind: QuotaKind) -> bool {
         QuotaKind::Produce | QuotaKind::Connections => false,
     };
     request.requester.principal().is_node()
+        || request.requester.principal().is_registry()
         || request.opens_connection
         || is_used_by_nodes && !request.is_forwarded && request.peer.is_node.load(Ordering::Relaxed)
 }

@@ -202,6 +202,7 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::DescribeMirrorTopics,
     ApiKey::AlterMirrorTopics,
     ApiKey::MirrorAppend,
+    ApiKey::DescribeAccess,
 ];
 
 /// Whether ApiVersions names this API on such a listener.

@@ -1,5 +1,6 @@
 //! A dedicated controller and two brokers that log in to each other, with an authorizer.
 
+mod access;
 mod authorization;
 mod logins;
 mod memory;

@@ -45,6 +45,41 @@ pub struct ServerContext<'a> {
 }
 
 impl ServerContext<'_> {
+    /// Whether a login with `mechanism` would accept this password.
+    ///
+    /// # Errors
+    /// It would not.
+    pub fn verify_password(
+        &self,
+        mechanism: Mechanism,
+        user: &str,
+        password: &str,
+    ) -> Result<Login, Failure> {
+        if user.is_empty() || password.is_empty() || user.len().max(password.len()) > FIELD_BYTES_MAX {
+            return Err(Failure::public(format_args!(
+                "the user name and the password must have 1 to {FIELD_BYTES_MAX} bytes"
+            )));
+        }
+        let against_scram = |mechanisms: &[ScramMechanism]| {
+            let stored = mechanisms.iter().find_map(|it| Some((*it, (self.credential)(*it, user)?)));
+            let decoy = || (mechanisms[0], self.decoy(mechanisms[0], user));
+            let (is_known, (mechanism, credential)) = (stored.is_some(), stored.unwrap_or_else(decoy));
+            (is_known, credential.verifies(mechanism, password), Some(mechanism))
+        };
+        let (is_known, is_valid, credential) = match (mechanism, self.config.plain_users.get(user)) {
+            (Mechanism::Scram(mechanism), _) => against_scram(&[mechanism]),
+            (Mechanism::Plain, Some(expected)) => (true, expected.matches(password), None),
+            (Mechanism::Plain, None) if self.config.plain_uses_scram => {
+                against_scram(&[ScramMechanism::Sha512, ScramMechanism::Sha256])
+            }
+            _ => (false, Secret::default().matches(password), None),
+        };
+        match is_known && is_valid {
+            true => Ok(Login { user: user.to_owned(), expires_at: None, credential }),
+            false => Err(Failure::invalid_credentials(user, is_known)),
+        }
+    }
+
     fn decoy(&self, mechanism: ScramMechanism, user: &str) -> Credential {
         Credential::decoy(mechanism, (self.nearest_credential)(mechanism, user), user)
     }
@@ -247,30 +282,8 @@ fn plain(message: &str, context: &ServerContext<'_>) -> Result<ServerStep, Failu
     let [authorization_id, user, password] = message.splitn(4, '\0').collect::<Vec<_>>()[..] else {
         return Err(Failure::malformed(Mechanism::Plain));
     };
-    if user.is_empty() || password.is_empty() || user.len().max(password.len()) > FIELD_BYTES_MAX {
-        return Err(Failure::public(format_args!(
-            "the user name and the password must have 1 to {FIELD_BYTES_MAX} bytes"
-        )));
-    }
     check_authorization_id(Some(authorization_id).filter(|id| !id.is_empty()), user)?;
-    let (is_known, is_valid, credential) = match context.config.plain_users.get(user) {
-        Some(expected) => (true, expected.matches(password), None),
-        None if context.config.plain_uses_scram => {
-            let mut mechanisms = ScramMechanism::ALL.into_iter().rev();
-            let stored =
-                mechanisms.find_map(|mechanism| Some((mechanism, (context.credential)(mechanism, user)?)));
-            let decoy = || (ScramMechanism::Sha512, context.decoy(ScramMechanism::Sha512, user));
-            let (is_known, (mechanism, credential)) = (stored.is_some(), stored.unwrap_or_else(decoy));
-            (is_known, credential.verifies(mechanism, password), Some(mechanism))
-        }
-        None => (false, Secret::default().matches(password), None),
-    };
-    match is_known && is_valid {
-        true => {
-            Ok(ServerStep::Success(Vec::new(), Login { user: user.to_owned(), expires_at: None, credential }))
-        }
-        false => Err(Failure::invalid_credentials(user, is_known)),
-    }
+    Ok(ServerStep::Success(Vec::new(), context.verify_password(Mechanism::Plain, user, password)?))
 }
 
 fn scram_final(mechanism: ScramMechanism, message: &str, state: ScramState) -> Result<ServerStep, Failure> {

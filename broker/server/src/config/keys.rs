@@ -126,7 +126,8 @@ pub const OWN_KEYS: &[OwnKey] = &[
         is_per_listener: false,
         default: "",
         doc: "Listeners whose peers are the reserved super user `Ottla:node`. Each must use SSL with \
-              `ssl.client.auth=required`, and trust a CA that signs only for nodes.",
+              `ssl.client.auth=required`, and trust a CA that signs only for nodes. A certificate whose common name \
+              starts with `Ottla schema registry` gets only the rights of the schema registry.",
     },
     OwnKey {
         name: AUTHENTICATION_TIMEOUT,

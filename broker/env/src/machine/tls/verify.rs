@@ -94,7 +94,9 @@ impl ClientCertVerifier for Verifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        self.trusted.verify(end_entity, intermediates, Purpose::Client, self.algorithms.all, now)?;
+        if self.policy.client_auth != ClientAuth::Deferred {
+            self.trusted.verify(end_entity, intermediates, Purpose::Client, self.algorithms.all, now)?;
+        }
         Ok(ClientCertVerified::assertion())
     }
 

@@ -8,8 +8,11 @@ use image::MetadataImage;
 use imbl::ordmap::DiffItem;
 use model::{ErrorCode, Uuid};
 use parking_lot::RwLock;
-use security::Requester;
-use security::acl::{Authorizer, AuthorizerConfig, CLUSTER_NAME, Decision, Operation, ResourceType};
+use security::acl::{
+    Acl, Authorizer, AuthorizerConfig, CLUSTER_NAME, Decision, Operation, PatternType, Permission,
+    ResourceType, WILDCARD,
+};
+use security::{Principal, Requester};
 use wire::ApiKey;
 use wire::frame::Listener;
 
@@ -27,6 +30,23 @@ pub(crate) struct AccessControl {
 impl AccessControl {
     pub(crate) fn new(config: AuthorizerConfig, metrics: Arc<Metrics>) -> Self {
         Self { config, authorizer: RwLock::new(None), version: AtomicU64::new(0), metrics }
+    }
+
+    /// The fixed rights of [`Principal::registry`]. No ACL and no setting of the cluster adds to them or limits them.
+    pub(crate) fn of_registry(metrics: Arc<Metrics>) -> Self {
+        let mut authorizer = Authorizer::default();
+        for operation in [Operation::Create, Operation::Read, Operation::Write, Operation::DescribeConfigs] {
+            authorizer.insert(&Acl {
+                resource_type: ResourceType::Topic,
+                resource_name: "_schemas".to_owned(),
+                pattern_type: PatternType::Literal,
+                principal: Principal::registry().to_string(),
+                host: WILDCARD.to_owned(),
+                operation,
+                permission: Permission::Allow,
+            });
+        }
+        Self { authorizer: RwLock::new(Some(authorizer)), ..Self::new(AuthorizerConfig::default(), metrics) }
     }
 
     /// Changes whenever the ACLs do. A check that follows this call sees at least that version.
@@ -165,7 +185,7 @@ impl Access {
     }
 
     /// Reduces a bit set of operations (KIP-430) to those that are allowed, unless it says "not requested".
-    pub(super) fn restrict(&self, operations: &mut i32, resource_type: ResourceType, name: &str) {
+    pub(crate) fn restrict(&self, operations: &mut i32, resource_type: ResourceType, name: &str) {
         if *operations != i32::MIN {
             let allowed = resource_type
                 .operations()

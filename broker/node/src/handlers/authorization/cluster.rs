@@ -65,6 +65,19 @@ on_cluster!(UnregisterBrokerRequest: Alter, error_message);
 on_cluster!(UpdateFeaturesRequest: Alter, error_message);
 on_cluster!(ListConfigResourcesRequest: DescribeConfigs);
 
+/// The schema registry needs no right for it, so that it has none on the cluster.
+impl RequiredRights for wire::DescribeAccessRequest {
+    fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
+        if access.requester.principal().is_registry() {
+            return Verdict::Allow;
+        }
+        require(access, Describe, |error| {
+            let (error_code, error_message) = error.fields();
+            wire::DescribeAccessResponse { error_code, error_message, ..Default::default() }
+        })
+    }
+}
+
 on_cluster!(DescribeAclsRequest: Describe, error_message);
 on_cluster!(CreateAclsRequest: Alter => controller::failed_acl_creation);
 on_cluster!(DeleteAclsRequest: Alter => controller::failed_acl_deletion);

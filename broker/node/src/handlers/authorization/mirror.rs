@@ -8,9 +8,12 @@ use wire::mirror_append_response::{MirrorAppendPartitionResult, MirrorAppendTopi
 use super::{Access, RequiredRights, Verdict, remove_denied};
 use crate::handlers::mirror_append::is_probe;
 
-/// Lists only the topics with DESCRIBE.
+/// Lists only the topics with DESCRIBE. The schema registry sees all, because any copy makes its cluster a standby.
 impl RequiredRights for wire::DescribeMirrorTopicsRequest {
-    fn authorize(&mut self, _: &Access) -> Verdict<Self::Response> {
+    fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
+        if access.requester.principal().is_registry() {
+            return Verdict::Allow;
+        }
         Verdict::amend(|response: &mut Self::Response, access| {
             response.topics.retain(|topic| access.reveals(Describe, Topic, &topic.name));
         })

@@ -73,12 +73,8 @@ impl Session {
         if let (Some(security), Some(der)) = (&security, certificate) {
             let identity =
                 CertificateIdentity::parse(der).ok_or("the client certificate cannot be parsed")?;
-            if !has_sasl && !security.is_internal {
-                let unmapped = || {
-                    format!("none of ssl.principal.mapping.rules matches the subject {:?}", identity.subject)
-                };
-                principal =
-                    Principal::user(&security.mapping_rules.apply(&identity.subject).ok_or_else(unmapped)?);
+            if !has_sasl {
+                principal = security.principal_of(&identity.subject)?;
             }
             let mut refused = security.refused_serials.subscribe();
             refused.mark_changed();

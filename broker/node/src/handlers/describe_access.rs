@@ -1,0 +1,169 @@
+//! DescribeAccess: whom a password, a token or a certificate identifies on this broker's listeners, and what that
+//! principal may do to topics. The connection keeps its own principal.
+
+use std::sync::Arc;
+
+use env::Env;
+use model::{ErrorCode, TimestampMs};
+use security::acl::ResourceType;
+use security::certificate::CertificateIdentity;
+use security::oauth::TokenError;
+use security::sasl::{Mechanism, ServerContext};
+use security::{Principal, Requester};
+use wire::{DescribeAccessRequest, DescribeAccessResponse};
+
+use super::Call;
+use crate::config::{ListenerRole, ListenerSecurity};
+
+const CERTIFICATES_MAX: usize = 10;
+/// The size of a token or a certificate chain.
+const CREDENTIAL_BYTES_MAX: usize = 64 << 10;
+
+/// A principal and when its credential expires, or why each listener refuses it.
+type Identified = Result<(Principal, Option<TimestampMs>), Vec<String>>;
+
+pub(crate) async fn handle<E: Env>(call: Call<E>, request: DescribeAccessRequest) -> DescribeAccessResponse {
+    let failure = |code: ErrorCode, message: &str| DescribeAccessResponse {
+        error_code: code.code(),
+        error_message: Some(message.to_owned()),
+        ..Default::default()
+    };
+    let Some(identified) = identify(&call, &request) else {
+        let message = format!(
+            "send exactly one of a principal as TYPE:NAME, a user with a password, a token, or up to \
+             {CERTIFICATES_MAX} certificates; the last two may have {CREDENTIAL_BYTES_MAX} bytes"
+        );
+        return failure(ErrorCode::InvalidRequest, &message);
+    };
+    let node = call.node();
+    let (principal, expires_at) = match identified {
+        Ok(identified) => identified,
+        Err(reasons) if reasons.is_empty() => {
+            return failure(
+                ErrorCode::UnsupportedSaslMechanism,
+                "no listener of the cluster takes this kind of credential",
+            );
+        }
+        Err(reasons) => {
+            let (checked_for, reason) = (call.requester.principal().as_str(), reasons.join("; "));
+            tracing::info!(peer = %call.peer.address, checked_for, reason, "authentication failed");
+            node.metrics.failed_authentications.add(1);
+            let message = format!(
+                "no listener of the cluster accepts the credentials; the log of broker {} has the reason",
+                node.config.node_id
+            );
+            return failure(ErrorCode::SaslAuthenticationFailed, &message);
+        }
+    };
+    let requester = Arc::new(Requester::new(principal, call.requester.address()));
+    let access = call.access_of(&requester);
+    let all: i32 = ResourceType::Topic.operations().iter().map(|operation| 1 << operation.code()).sum();
+    let operations = request.topics.iter().map(|topic| {
+        let mut operations = all;
+        access.iter().for_each(|access| access.restrict(&mut operations, ResourceType::Topic, topic));
+        operations
+    });
+    DescribeAccessResponse {
+        principal: requester.principal().to_string(),
+        lifetime_ms: expires_at.map_or(-1, |at| at.0.saturating_sub(node.env.wall_clock().0).max(0)),
+        topic_operations: operations.collect(),
+        ..Default::default()
+    }
+}
+
+/// `None` if the request is invalid.
+fn identify<E: Env>(call: &Call<E>, request: &DescribeAccessRequest) -> Option<Identified> {
+    let DescribeAccessRequest { principal, user, password, token, certificates, .. } = request;
+    match (principal, user, password, token, certificates.len()) {
+        (Some(principal), None, None, None, 0) => Some(Ok((Principal::parse(principal)?, None))),
+        (None, Some(user), Some(password), None, 0) => Some(by_password(call, user, password)),
+        (None, None, None, Some(token), 0) => {
+            (token.len() <= CREDENTIAL_BYTES_MAX).then(|| by_token(call, token))
+        }
+        (None, None, None, None, 1..=CERTIFICATES_MAX) => {
+            let chain: Vec<&[u8]> = certificates.iter().map(|certificate| &certificate.der[..]).collect();
+            let bytes: usize = chain.iter().map(|der| der.len()).sum();
+            (bytes <= CREDENTIAL_BYTES_MAX).then(|| by_certificate(call, &chain))
+        }
+        _ => None,
+    }
+}
+
+/// The broker's listeners with or without SASL. The internal ones come last.
+fn listeners<E: Env>(call: &Call<E>, has_sasl: bool) -> Vec<(&str, &ListenerSecurity)> {
+    let config = &call.node().config;
+    let mut all: Vec<_> = (config.listeners.iter())
+        .filter(|it| it.role != ListenerRole::Controller && it.security_protocol.has_sasl() == has_sasl)
+        .filter_map(|it| Some((it.name.as_str(), &**config.security.listeners.get(&it.name)?)))
+        .collect();
+    all.sort_by_key(|(_, security)| security.is_internal);
+    all
+}
+
+fn by_password<E: Env>(call: &Call<E>, user: &str, password: &str) -> Identified {
+    let (env, mut reasons, mut tried) = (&call.node().env, Vec::new(), vec![Mechanism::OAuthBearer]);
+    for (name, security) in listeners(call, true) {
+        let context = ServerContext {
+            config: &security.sasl,
+            credential: &|mechanism, user| call.credentials().get(mechanism, user),
+            keys: &security.signing_keys.borrow(),
+            now: env.wall_clock(),
+            random: &mut || env.random_u64(),
+            nearest_credential: &|mechanism, user| call.credentials().nearest(mechanism, user),
+        };
+        for &mechanism in &security.sasl.mechanisms {
+            if tried.contains(&mechanism) {
+                continue;
+            }
+            match context.verify_password(mechanism, user, password) {
+                Ok(login) => return Ok((Principal::user(&login.user), None)),
+                Err(failure) => reasons.push(format!("{name}: {}", failure.reason)),
+            }
+            // SCRAM has the same users on every listener, and each check takes milliseconds.
+            tried.extend((mechanism != Mechanism::Plain).then_some(mechanism));
+        }
+    }
+    Err(reasons)
+}
+
+fn by_token<E: Env>(call: &Call<E>, token: &str) -> Identified {
+    let (mut reasons, mut without_key) = (Vec::new(), Vec::new());
+    for (name, security) in listeners(call, true) {
+        let is_enabled = security.sasl.mechanisms.contains(&Mechanism::OAuthBearer);
+        let Some(validator) = security.sasl.oauth.as_ref().filter(|_| is_enabled) else { continue };
+        match validator.validate(token, &security.signing_keys.borrow(), call.node().env.wall_clock()) {
+            Ok(token) => return Ok((Principal::user(&token.subject), Some(token.expires_at))),
+            Err(error) => {
+                without_key.extend(matches!(error, TokenError::UnknownKey(_)).then_some(security));
+                reasons.push(format!("{name}: {error}"));
+            }
+        }
+    }
+    without_key.iter().for_each(|security| security.unknown_signing_key.notify_one());
+    Err(reasons)
+}
+
+/// The first listener that trusts the certificate decides.
+fn by_certificate<E: Env>(call: &Call<E>, chain: &[&[u8]]) -> Identified {
+    let mut reasons = Vec::new();
+    for (name, security) in listeners(call, false) {
+        let Some(trust) = security.client_trust.get() else { continue };
+        if let Err(reason) = trust.verify(chain) {
+            reasons.push(format!("{name}: {reason}"));
+            continue;
+        }
+        let principal = match CertificateIdentity::parse(chain[0]) {
+            None => Err("the client certificate cannot be parsed".to_owned()),
+            Some(CertificateIdentity { subject, serial })
+                if security.refused_serials.borrow().contains(&serial) =>
+            {
+                Err(format!("the certificate of {subject} is refused by its serial number {serial}"))
+            }
+            Some(identity) => security.principal_of(&identity.subject),
+        };
+        return principal
+            .map(|principal| (principal, None))
+            .map_err(|reason| vec![format!("{name}: {reason}")]);
+    }
+    Err(reasons)
+}
