@@ -69,7 +69,7 @@ def test_errors_have_their_codes(api):
         (40407, "DELETE", "/subjects/codes/versions/1?permanent=true", None),
         (40408, "GET", "/config/codes", None),
         (40409, "GET", "/mode/codes", None),
-        (409, "POST", "/subjects/codes/versions", body(record("Codes", "b"))),
+        (40901, "POST", "/subjects/codes/versions", body(record("Codes", "b"))),
         (42201, "POST", "/subjects/codes/versions", body("{")),
         (42202, "GET", "/subjects/codes/versions/0", None),
         (42203, "PUT", "/config/codes", {"compatibility": "SIDEWAYS"}),
@@ -160,3 +160,36 @@ def test_the_command_line_finds_the_context_of_an_id(up, api):
     api.register(":.staging:staged-value", ["null", "Name"], references=[reference])
     ottla(up, "produce", "staged", "--value-schema", ":.staging:staged-value", input='{"text":"a"}')
     assert ottla(up, "consume", "staged", "--from-beginning", "--exit-at-end", "--decode") == '{"text":"a"}\n'
+
+
+def test_a_verbose_check_reports_an_invalid_schema(api):
+    verdict = api.ok("POST", "/compatibility/subjects/invalid/versions?verbose=true", body("{"))
+    assert not verdict["is_compatible"]
+    assert verdict["messages"][0].startswith("Invalid schema")
+
+
+def test_recent_fields_and_parameters(api):
+    api.session.headers["Confluent-Accept-Unknown-Properties"] = "true"
+    api.register(":.recent:part", record("Part"))
+    references = [{"name": "Part", "subject": "part", "version": "1"}]
+    id = api.register(":.recent:whole", ["Part"], references=references, **RULES)
+    found = api.get(f"/schemas/ids/{id}?subject=:.recent:whole&referenceFormat=qualified")
+    assert (found["subject"], found["version"], found["deleted"]) == (":.recent:whole", 1, False)
+    assert found["ts"] > 0
+    assert found["references"] == [{"name": "Part", "subject": ":.recent:part", "version": 1}]
+    assert api.get(f"/schemas/guids/{found['guid']}/ids") == [{"context": ".recent", "id": id}]
+    assert [one["id"] for one in api.get("/schemas?subjectPrefix=:.recent:&ruleType=CEL")] == [id]
+    assert api.get("/contexts?contextPrefix=.rec") == [".recent"]
+    api.ok("DELETE", "/subjects/:.recent:whole")
+    api.register(":.recent:whole", '"int"')
+    assert api.get("/subjects/:.recent:whole/versions?deletedAsNegative=true") == [-1, 2]
+    assert api.get("/subjects/:.recent:part/versions/1/referencedby?deleted=true") == [id]
+
+
+@pytest.mark.parametrize(
+    "removal", [("PUT", "/mode/:.modes:a", {"mode": None}), ("DELETE", "/mode/:.modes:?recursive=true")]
+)
+def test_other_ways_to_remove_a_mode(api, removal):
+    api.ok("PUT", "/mode/:.modes:a", {"mode": "READONLY"})
+    api.ok(*removal)
+    assert api.code("GET", "/mode/:.modes:a") == 40409

@@ -29,7 +29,7 @@ pub mod code {
     pub const VERSION_NOT_SOFT_DELETED: u32 = 40407;
     pub const NO_SUBJECT_CONFIG: u32 = 40408;
     pub const NO_SUBJECT_MODE: u32 = 40409;
-    pub const INCOMPATIBLE: u32 = 409;
+    pub const INCOMPATIBLE: u32 = 40901;
     pub const INVALID_SCHEMA: u32 = 42201;
     pub const INVALID_VERSION: u32 = 42202;
     pub const INVALID_LEVEL: u32 = 42203;

@@ -4,18 +4,20 @@ pub mod compatibility;
 mod contract;
 pub mod delete;
 pub mod lookup;
+mod matching;
 pub mod register;
 mod resolve;
 pub mod settings;
 
 use schemas::SchemaType;
 use serde::Deserialize;
-use serde_json::Value;
+use serde::de::IgnoredAny;
 
 pub use resolve::{REFERENCE_DEPTH_MAX, parse};
 
+use crate::coerce;
 use crate::error::{ApiError, Result, code};
-use crate::store::{Change, Reference, State, Version};
+use crate::store::{Change, Json, Reference, State, Version};
 
 /// The records to write, and the result once they are written.
 pub type Decision<T> = Result<(Vec<Change>, T)>;
@@ -25,15 +27,20 @@ pub type Decision<T> = Result<(Vec<Change>, T)>;
 #[serde(rename_all = "camelCase", default)]
 #[allow(missing_docs)] // the names are the API's
 pub struct SchemaRequest {
+    #[serde(deserialize_with = "coerce::optional_text")]
     pub schema: Option<String>,
+    #[serde(deserialize_with = "coerce::optional_text")]
     pub schema_type: Option<String>,
     pub references: Option<Vec<Reference>>,
-    pub metadata: Option<Value>,
-    pub rule_set: Option<Value>,
+    pub metadata: Option<Json>,
+    pub rule_set: Option<Json>,
+    #[serde(deserialize_with = "coerce::optional_integer")]
     pub id: Option<i32>,
+    #[serde(deserialize_with = "coerce::optional_integer")]
     pub version: Option<i32>,
-    pub schema_tags_to_add: Option<Vec<Value>>,
-    pub schema_tags_to_remove: Option<Vec<Value>>,
+    pub schema_tags_to_add: Option<Vec<IgnoredAny>>,
+    pub schema_tags_to_remove: Option<Vec<IgnoredAny>>,
+    #[serde(deserialize_with = "coerce::optional_flag")]
     pub propagate_schema_tags: Option<bool>,
 }
 
@@ -44,8 +51,9 @@ impl SchemaRequest {
 
     /// Whether the schema is a Protobuf descriptor in base64, as serializers send it. Source text has other characters.
     pub fn is_descriptor(&self) -> bool {
-        let is_base64 =
-            |text: &str| text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte));
+        let is_base64 = |text: &str| {
+            text.trim().bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte))
+        };
         self.is_protobuf() && self.schema.as_deref().is_some_and(is_base64)
     }
 }

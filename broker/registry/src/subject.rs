@@ -4,6 +4,8 @@ use crate::error::{ApiError, Result, code};
 
 /// The context of a subject without a prefix.
 pub const DEFAULT_CONTEXT: &str = ".";
+/// The scope whose config and mode all contexts inherit.
+pub const GLOBAL_SCOPE: &str = ":.__GLOBAL:";
 /// As a prefix, it stands for all contexts.
 const ANY_CONTEXT: &str = ":*:";
 /// The longest subject.

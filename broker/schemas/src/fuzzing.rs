@@ -1,6 +1,6 @@
 //! The entry point that the fuzz target and the property tests share.
 
-use crate::{Decoder, Dependency, Encoder, Framed, Schema, SchemaType};
+use crate::{Decoder, Dependency, Encoder, Framed, Rewrite, Schema, SchemaType};
 
 /// Inputs for [`exercise`] that use most features of each language.
 pub const SEEDS: [&str; 4] = [
@@ -75,6 +75,14 @@ fn check_forms(schema: &Schema, references: &[Dependency<'_>]) {
     assert_eq!(formatted.iter().flatten().count(), usize::from(schema.kind() != SchemaType::Json));
     if schema.validate().is_err() {
         return;
+    }
+    // Laying out a text must not change a verdict about it.
+    let stored = Schema::parse(schema.kind(), &schema.canonical(), references).expect("it was validated");
+    if schema.kind() == SchemaType::Protobuf {
+        assert_eq!(stored.incompatibilities(schema, true), schema.incompatibilities(schema, true));
+    }
+    for rewrite in [Rewrite::AllOptions, Rewrite::Confluent, Rewrite::Karapace] {
+        assert_ne!(schema.rewritten(rewrite, false), Some(String::new()));
     }
     for form in [Schema::canonical, Schema::normalized] {
         let text = form(schema);

@@ -7,6 +7,7 @@ mod compatibility;
 mod content_model;
 mod keywords;
 mod load;
+mod pattern;
 mod references;
 mod validator;
 
@@ -153,7 +154,25 @@ impl JsonSchema {
     }
 
     pub(crate) fn validate(&self) -> Result<(), Invalid> {
+        self.check_keywords()?;
+        let patterns = self.nodes.iter().flat_map(|node| match &node.kind {
+            Kind::String(rules) => rules.pattern.iter().collect(),
+            Kind::Object(rules) => rules.pattern_properties.iter().map(|(pattern, _)| pattern).collect(),
+            _ => Vec::new(),
+        });
+        for text in patterns {
+            pattern::check(text).map_err(|problem| Invalid::new(format!("the pattern {text:?} is not a regular expression for Java: {problem}; correct it, or escape the character")))?;
+        }
+        Ok(())
+    }
+
+    fn check_keywords(&self) -> Result<(), Invalid> {
         self.problem.clone().map_or(Ok(()), Err)
+    }
+
+    /// The text after a pass through a library that reads fractions as doubles.
+    pub(crate) fn print_with_doubles(&self, sorts_keys: bool) -> String {
+        self.documents[0].json.to_text(Style { numbers: Numbers::Double, sorts_keys })
     }
 
     pub(crate) fn print(&self, sorts_keys: bool) -> String {

@@ -5,6 +5,7 @@
 
 mod avro;
 mod codec;
+mod comparable;
 mod comparison;
 pub mod fuzzing;
 mod json;
@@ -15,6 +16,7 @@ mod protobuf;
 pub use codec::{
     Decoder, Encoder, Framed, KEY_SCHEMA_HEADER, RECORD_BYTES_MAX, SchemaId, VALUE_SCHEMA_HEADER,
 };
+pub use comparable::Rewrite;
 
 /// The maximum size of a schema's text.
 pub const TEXT_BYTES_MAX: usize = 1 << 20;
@@ -146,7 +148,7 @@ impl Schema {
         match &self.0 {
             Language::Avro(schema) => schema.print(avro::Form::Canonical),
             Language::Json(schema) => schema.print(false),
-            Language::Protobuf(schema) => schema.print(false),
+            Language::Protobuf(schema) => schema.canonical(),
         }
     }
 
@@ -155,7 +157,7 @@ impl Schema {
         match &self.0 {
             Language::Avro(schema) => schema.print(avro::Form::Normalized),
             Language::Json(schema) => schema.print(true),
-            Language::Protobuf(schema) => schema.print(true),
+            Language::Protobuf(schema) => schema.normalized(),
         }
     }
 

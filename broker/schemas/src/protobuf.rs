@@ -11,14 +11,18 @@ mod link;
 mod options;
 mod print;
 mod records;
+mod rewrite;
 mod source;
+mod statement;
 mod symbols;
+mod tokens;
 
 use std::borrow::Cow;
 
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{DescriptorProto, FieldDescriptorProto, FileDescriptorProto};
 
+pub(crate) use self::print::Form;
 pub(crate) use self::records::{Messages, decode, encode};
 use self::symbols::{Definition, SymbolId, Symbols};
 use crate::{Dependency, Invalid};
@@ -29,12 +33,19 @@ const DEPTH_MAX: usize = 31;
 /// The file name of the schema itself, as in Confluent's serialized form.
 const ROOT_NAME: &str = "default";
 
+type Files = Vec<Cow<'static, FileDescriptorProto>>;
+
 /// A file, its references and the built-in files.
 #[derive(Debug)]
 pub(crate) struct Protobuf {
     /// The schema itself is last.
-    files: Vec<Cow<'static, FileDescriptorProto>>,
+    files: Files,
     symbols: Symbols,
+    /// The text from which the last file was parsed.
+    source: String,
+    /// The descriptor from which that text was printed.
+    pub(crate) descriptor: Option<Vec<u8>>,
+    pub(crate) normalized_form: Form,
 }
 
 impl Protobuf {
@@ -54,36 +65,34 @@ impl Protobuf {
             files.push(Cow::Owned(file));
         }
         let Some(bytes) = descriptor::from_base64(text) else {
-            return Self::new(files, source::parse(text)?);
+            return Ok(Self { source: text.to_owned(), ..Self::new(files, source::parse(text)?)? });
         };
-        let mut schema = Self::new(files, descriptor::decode(&bytes, None)?)?;
-        // Custom options can only be read once the files that define them are linked.
-        if !schema.root().dependency.is_empty()
-            && let Ok(pool) = schema.link_for_options()
-        {
-            schema = schema.with_root(descriptor::decode(&bytes, Some(&pool))?)?;
-        }
-        // Passing through text gives both forms the same checks and the same canonical form.
-        let text = schema.print(false);
+        let schema = Self::from_descriptor(files, descriptor::decode_portable(&bytes)?)?;
+        Ok(Self { descriptor: Some(bytes), ..schema })
+    }
+
+    /// Passing through text gives a descriptor the same checks and the same forms.
+    fn from_descriptor(files: Files, root: FileDescriptorProto) -> Result<Self, Invalid> {
+        let mut schema = Self::new(files, root)?;
+        let text = schema.print(Form::Descriptor);
         crate::check_sizes(&text, &[])?;
         let file = source::parse(&text).map_err(|error| {
             Invalid::new(format!("the FileDescriptorProto is not a valid .proto file: {error}"))
         })?;
-        schema.with_root(file)
+        schema.files.pop();
+        Ok(Self { source: text, ..Self::new(schema.files, file)? })
     }
 
-    fn new(
-        mut files: Vec<Cow<'static, FileDescriptorProto>>,
-        mut root: FileDescriptorProto,
-    ) -> Result<Self, Invalid> {
+    fn new(mut files: Files, mut root: FileDescriptorProto) -> Result<Self, Invalid> {
         root.name = Some(ROOT_NAME.to_owned());
         files.push(Cow::Owned(root));
-        Ok(Self { symbols: Symbols::new(&files)?, files })
-    }
-
-    fn with_root(mut self, root: FileDescriptorProto) -> Result<Self, Invalid> {
-        self.files.pop();
-        Self::new(self.files, root)
+        Ok(Self {
+            symbols: Symbols::new(&files)?,
+            files,
+            source: String::new(),
+            descriptor: None,
+            normalized_form: Form::Normalized,
+        })
     }
 
     fn root_index(&self) -> usize {
@@ -102,8 +111,27 @@ impl Protobuf {
         Some((nested.iter().fold(top, |message, &index| &message.nested_type[index]), *file))
     }
 
-    /// Checks that every type that the file uses is defined.
+    /// Checks that every type that the file uses is defined, and that its stored text can be read.
     pub(crate) fn validate(&self) -> Result<(), Invalid> {
+        let text = self.canonical();
+        crate::check_sizes(&text, &[])?;
+        source::parse(&text)?;
+        let tokens: Vec<_> = tokens::split(&text).collect();
+        // Confluent's registry refuses such a text, but accepts its descriptor.
+        if self.descriptor.is_none()
+            && let Some(group) =
+                statement::read(&mut &tokens[..], None).iter().find_map(|top| top.complex_group())
+        {
+            return Err(Invalid::new(format!(
+                "\"{}\" has more than plain fields, which Java's deserializer cannot parse; use a message instead",
+                group.head.join(" ")
+            )));
+        }
+        if tokens.contains(&"/") {
+            return Err(Invalid::new(
+                "an option writes an Any as [URL] { ... }, which Java's deserializer cannot parse; set its type_url and value instead",
+            ));
+        }
         let mut undefined = None;
         link::visit_type_names(&mut self.root().clone(), &self.symbols, &mut |scope, name, _| {
             if undefined.is_none() && self.symbols.resolve_type(scope, name).is_none() {

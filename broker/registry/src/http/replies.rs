@@ -1,17 +1,18 @@
 //! Schemas in responses. Strict clients fail on a field that they do not know, so each has only the fields that it
 //! must have, unless the client accepts more.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use ::schemas::SchemaType;
 use serde::Serialize;
-use serde_json::Value;
 
 use super::call::Call;
 use crate::error::Result;
 use crate::log::View;
 use crate::rules;
-use crate::store::{Content, Reference, Version};
+use crate::store::{Content, Json, Reference, Version};
+use crate::subject;
 
 /// A schema, with as much about its version as the route has.
 #[derive(Serialize)]
@@ -28,43 +29,44 @@ pub struct SchemaReply<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     schema_type: Option<&'static str>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    references: &'a [Reference],
+    references: Cow<'a, [Reference]>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    metadata: Option<&'a Value>,
+    metadata: Option<&'a Json>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    rule_set: Option<&'a Value>,
+    rule_set: Option<&'a Json>,
     pub schema: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max_id: Option<i32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ts: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     deleted: Option<bool>,
 }
 
 impl Call {
-    pub fn content_reply<'a>(&self, content: &'a Content) -> SchemaReply<'a> {
-        SchemaReply {
-            subject: None,
-            version: None,
-            id: None,
-            guid: self.accepts_unknown.then(|| content.guid_text()),
-            schema_type: (self.accepts_unknown || content.kind != SchemaType::Avro)
-                .then(|| content.kind.name()),
-            references: &content.references,
-            metadata: content.metadata.as_deref(),
-            rule_set: content.rule_set.as_deref(),
-            schema: &content.text,
-            max_id: None,
-            deleted: None,
-        }
-    }
-
     pub fn version_reply<'a>(&self, subject: &'a str, version: &'a Version) -> SchemaReply<'a> {
+        let content = &version.content;
+        let mut references = Cow::from(&content.references);
+        if self.query("referenceFormat") == Some("qualified") {
+            for reference in references.to_mut() {
+                reference.subject = subject::qualify(subject::split(subject).0, &reference.subject);
+            }
+        }
+        let is_written = self.accepts_unknown && version.timestamp != 0;
         SchemaReply {
             subject: Some(subject),
             version: Some(version.number),
             id: Some(version.id),
-            deleted: self.accepts_unknown.then_some(version.is_deleted),
-            ..self.content_reply(&version.content)
+            guid: self.accepts_unknown.then(|| content.guid_text()),
+            schema_type: (self.accepts_unknown || content.kind != SchemaType::Avro)
+                .then(|| content.kind.name()),
+            references,
+            metadata: content.metadata.as_ref(),
+            rule_set: content.rule_set.as_ref(),
+            schema: &content.text,
+            max_id: None,
+            ts: is_written.then_some(version.timestamp),
+            deleted: is_written.then_some(version.is_deleted),
         }
     }
 

@@ -11,7 +11,7 @@ use super::access::Right;
 use super::call::{Call, Reply, reply};
 use crate::error::{ApiError, Result, code};
 use crate::log::View;
-use crate::store::{Content, State};
+use crate::store::{Content, Digest, RuleSet, State, Version};
 use crate::subject::{self, DEFAULT_CONTEXT};
 
 /// How long a lookup of a known id waits for the brokers. Only a permanent deletion could make it stale.
@@ -89,10 +89,25 @@ async fn find_by_id(call: &Call) -> Result<Found> {
 
 async fn content(call: &Call, found: &Found) -> Reply {
     let formatted = call.formatted(&found.view, &subject::join(&found.context, ""), &found.content).await?;
-    let mut body = call.content_reply(&found.content);
+    let version_in =
+        |subject: &str| found.view.state.versions(subject).iter().rfind(|version| version.id == found.id);
+    let named = call.query("subject").filter(|_| call.accepts_unknown);
+    let hint = named.map(|name| subject::qualify(&found.context, name));
+    let subject = match hint
+        .as_deref()
+        .filter(|hint| subject::split(hint).0 == found.context && version_in(hint).is_some())
+    {
+        Some(hint) if hint == &*found.subject || call.require(Right::Read, Some(hint)).await.is_ok() => hint,
+        _ => &found.subject,
+    };
+    let version = version_in(subject).ok_or_else(|| not_found(&found.id.to_string()))?;
+    let version = Version { content: Arc::clone(&found.content), ..*version };
+    let mut body = call.version_reply(subject, &version);
     body.schema = formatted.as_deref().unwrap_or(body.schema);
+    (body.id, body.version) = (None, named.and(body.version));
     // It tells the client the context of the references.
-    body.subject = (call.accepts_unknown && found.context != DEFAULT_CONTEXT).then_some(&*found.subject);
+    body.subject =
+        (named.is_some() || (call.accepts_unknown && found.context != DEFAULT_CONTEXT)).then_some(subject);
     body.max_id = call.flag("fetchMaxId").then(|| found.view.state.max_id(&found.context));
     reply(&body)
 }
@@ -101,9 +116,26 @@ pub async fn by_id(call: Call) -> Reply {
     content(&call, &find_by_id(&call).await?).await
 }
 
-pub async fn by_guid(call: Call) -> Reply {
+/// The path's GUID, as text and as bytes.
+fn guid(call: &Call) -> Result<(&str, Digest)> {
     let text = call.path("guid").unwrap_or_default();
-    let guid = u128::from_str_radix(&text.replace('-', ""), 16).map_err(|_| not_found(text))?.to_be_bytes();
+    Ok((text, u128::from_str_radix(&text.replace('-', ""), 16).map_err(|_| not_found(text))?.to_be_bytes()))
+}
+
+pub async fn ids(call: Call) -> Reply {
+    let view = call.app.log.read().await?;
+    let users = view
+        .state
+        .with_digest(guid(&call)?.1)
+        .flat_map(|(context, id)| view.state.users(context, id).map(move |(subject, _)| (subject, id)))
+        .collect();
+    let users = call.readable(users, |(subject, _)| subject).await?;
+    let ids: BTreeSet<_> = users.into_iter().map(|(subject, id)| (subject::split(subject).0, id)).collect();
+    reply(&Vec::from_iter(ids.into_iter().map(|(context, id)| json!({"context": context, "id": id}))))
+}
+
+pub async fn by_guid(call: Call) -> Reply {
+    let (text, guid) = guid(&call)?;
     let locate = |state: &State| {
         state
             .with_digest(guid)
@@ -160,6 +192,11 @@ pub async fn list(call: Call) -> Reply {
             versions.iter().rev().filter(|version| with_deleted || !version.is_deleted).take(count).collect();
         shown.into_iter().rev().map(move |version| (subject, version))
     });
+    let rule_type = call.query("ruleType").filter(|name| !name.is_empty());
+    let versions = versions.filter(|(_, version)| {
+        let rule_set = || version.content.rule_set.as_ref()?.read::<RuleSet>();
+        rule_type.is_none_or(|name| rule_set().is_some_and(|set| set.rules().any(|rule| rule.r#type == name)))
+    });
     let replies: Vec<_> = call
         .page(versions)
         .into_iter()
@@ -176,5 +213,7 @@ pub async fn contexts(call: Call) -> Reply {
     let view = call.app.log.read().await?;
     let sees_all = call.require(Right::Read, None).await.is_ok();
     let others = view.state.max_ids().map(|(context, _)| context).filter(|_| sees_all);
-    reply(&call.page(others.chain([DEFAULT_CONTEXT]).collect::<BTreeSet<_>>()))
+    let prefix = call.query("contextPrefix").unwrap_or_default();
+    let contexts = others.chain([DEFAULT_CONTEXT]).filter(|context| context.starts_with(prefix));
+    reply(&call.page(contexts.collect::<BTreeSet<_>>()))
 }

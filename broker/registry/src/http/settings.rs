@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::access::Right;
 use super::call::{Call, Reply, reply};
@@ -54,7 +54,7 @@ pub async fn mode(call: Call) -> Reply {
 }
 
 pub async fn set_mode(call: Call) -> Reply {
-    let (request, is_forced): (Value, _) = (call.body()?, call.flag("force"));
+    let (request, is_forced): (Config, _) = (call.body()?, call.flag("force"));
     let mode = write(&call, move |state, current, scope| {
         settings::set_mode(state, current, scope, &request, is_forced)
     })
@@ -63,5 +63,16 @@ pub async fn set_mode(call: Call) -> Reply {
 }
 
 pub async fn delete_mode(call: Call) -> Reply {
-    reply(&json!({"mode": write(&call, settings::delete_mode).await?}))
+    let mut below = None;
+    if call.flag("recursive") {
+        let (scope, view) = (scope(&call, Right::Configure).await?, call.app.log.read().await?);
+        for subject in below.insert(settings::modes_below(&view.state, &scope)) {
+            call.require(Right::Configure, subject.as_deref()).await?;
+        }
+    }
+    let mode = write(&call, move |state, current, scope| {
+        settings::delete_mode(state, current, scope, below.as_deref())
+    })
+    .await?;
+    reply(&mode.map_or(json!({}), |mode| json!({"mode": mode})))
 }

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::access::Right;
 use super::call::{Call, Reply, reply};
-use crate::error::Result;
+use crate::error::{Result, code};
 use crate::log::View;
 use crate::rules::{self, SchemaRequest, VersionId, compatibility, delete, lookup};
 use crate::store::Version;
@@ -38,9 +38,12 @@ pub async fn list(call: Call) -> Reply {
 
 pub async fn versions(call: Call) -> Reply {
     let (view, subject) = call.subject(Right::Read).await?;
-    let only_deleted = call.flag("deletedOnly");
-    let versions = rules::versions(&view.state, &subject, only_deleted || call.flag("deleted"))?;
-    let sign = |version: &Version| if version.is_deleted && call.flag("deletedAsNegative") { -1 } else { 1 };
+    let (only_deleted, as_negative) = (call.flag("deletedOnly"), call.flag("deletedAsNegative"));
+    let mut versions = rules::versions(&view.state, &subject, only_deleted || call.flag("deleted"))?;
+    if as_negative {
+        versions = view.state.versions(&subject).iter().collect();
+    }
+    let sign = |version: &Version| if version.is_deleted && as_negative { -1 } else { 1 };
     reply(
         &call.page(
             versions
@@ -86,7 +89,7 @@ pub async fn referenced_by(call: Call) -> Reply {
     let ids: BTreeSet<i32> = view
         .state
         .referrers(&subject, number)
-        .filter(|(_, version)| !version.is_deleted)
+        .filter(|(_, version)| call.flag("deleted") || !version.is_deleted)
         .map(|(_, version)| version.id)
         .collect();
     reply(&call.page(ids))
@@ -152,9 +155,8 @@ pub async fn register(call: Call) -> Reply {
     }
     let view = call.app.log.last_view().unwrap_or(view);
     let formatted = call.formatted_as(format, &view, &subject, &version.content).await?;
-    let mut body = call.content_reply(&version.content);
-    (body.id, body.version, body.schema) =
-        (Some(version.id), Some(version.number), formatted.as_deref().unwrap_or(body.schema));
+    let mut body = call.version_reply(&subject, &version);
+    (body.subject, body.schema) = (None, formatted.as_deref().unwrap_or(body.schema));
     reply(&body)
 }
 
@@ -165,7 +167,10 @@ pub async fn compatibility(call: Call) -> Reply {
     let (settings, normalize) = (call.app.settings(&view.state, Some(&subject)), call.flag("normalize"));
     let check =
         move |state: &_| compatibility::check(state, &settings, &subject, against, &request, normalize);
-    let problems = call.app.log.compute(&view, check).await?;
+    let problems = match call.app.log.compute(&view, check).await {
+        Err(error) if error.code == code::INVALID_SCHEMA && call.flag("verbose") => vec![error.message],
+        problems => problems?,
+    };
     match call.flag("verbose") {
         true => reply(&json!({"is_compatible": problems.is_empty(), "messages": problems})),
         false => reply(&json!({"is_compatible": problems.is_empty()})),

@@ -11,7 +11,7 @@ use records::{BatchHeader, DECOMPRESSED_BYTES_MAX, Record, RecordIter, increment
 
 use super::Log;
 use super::writer::{Cursor, PRODUCER_ID, WRITE_ID_HEADER};
-use crate::store::State;
+use crate::store::{State, Written};
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 /// Further skipped records are only counted.
@@ -100,10 +100,11 @@ impl<E: Env> Log<E> {
     }
 
     fn apply_batch(&self, view: &mut View, batch: &Bytes) {
-        let mut offset = view.position;
+        let (mut offset, mut is_by_ottla) = (view.position, false);
         if let Ok(header) = BatchHeader::parse(batch) {
             offset = header.base_offset;
-            if header.producer_id == PRODUCER_ID {
+            is_by_ottla = header.producer_id == PRODUCER_ID;
+            if is_by_ottla {
                 let cursor = Cursor {
                     epoch: header.producer_epoch.0,
                     sequence: increment_sequence(header.last_sequence(), 1),
@@ -112,14 +113,14 @@ impl<E: Env> Log<E> {
             }
         }
         let applied = RecordIter::new(batch, DECOMPRESSED_BYTES_MAX).and_then(|mut records| {
-            records.try_for_each(|record| record.map(|record| self.apply_record(view, &record)))
+            records.try_for_each(|record| record.map(|record| self.apply_record(view, &record, is_by_ottla)))
         });
         if let Err(error) = applied {
             self.skip(view, offset, &format!("its batch cannot be decoded: {error}"));
         }
     }
 
-    fn apply_record(&self, view: &mut View, record: &Record) {
+    fn apply_record(&self, view: &mut View, record: &Record, is_by_ottla: bool) {
         if record.offset < view.position {
             return;
         }
@@ -131,7 +132,8 @@ impl<E: Env> Log<E> {
                 self.0.awaited_write.compare_exchange(id.unwrap_or(0), 0, Ordering::SeqCst, Ordering::SeqCst);
         }
         let key = record.key.as_deref().ok_or_else(|| "it has no key".to_owned());
-        if let Err(reason) = key.and_then(|key| view.state.apply(key, record.value.as_deref())) {
+        let written = Written { timestamp: record.timestamp.0, is_by_ottla };
+        if let Err(reason) = key.and_then(|key| view.state.apply(key, record.value.as_deref(), written)) {
             self.skip(view, record.offset, &reason);
         }
     }

@@ -1,9 +1,7 @@
 //! Compatibility levels, and the check of a new schema against earlier versions.
 
-use serde_json::Value;
-
 use super::contract::{self, Contract};
-use super::lookup::Candidate;
+use super::lookup::{Candidate, Normalize};
 use super::resolve::parse;
 use super::settings::Settings;
 use super::{SchemaRequest, VersionId, version};
@@ -37,10 +35,10 @@ pub(super) fn problems(
     if level == "NONE" {
         return Vec::new();
     }
-    let group = settings.config.get("compatibilityGroup").and_then(Value::as_str);
+    let group = settings.get::<String>("compatibilityGroup");
     let is_in_group = |version: &&&Version| {
-        group.is_none_or(|name| {
-            contract::property(version.content.metadata.as_deref(), name)
+        group.as_ref().is_none_or(|name| {
+            contract::property(version.content.metadata.as_ref(), name)
                 == contract::property(contract.metadata.as_ref(), name)
         })
     };
@@ -88,7 +86,8 @@ pub fn check(
             vec![version(state, subject, id, false).map_err(|_| ApiError::version_not_found(number))?]
         }
     };
-    let candidate = Candidate::new(state, subject, request, normalize || settings.normalizes(), None)?;
+    let normalize = Normalize { by_client: normalize, by_config: settings.normalizes() };
+    let candidate = Candidate::new(state, subject, request, normalize, None)?;
     candidate.validate(settings)?;
     let contract = candidate.contract.completed(
         &settings.config,

@@ -1,14 +1,13 @@
 //! Finds the version of a subject that has a schema, however it is written.
 
-use aws_lc_rs::digest::{SHA256, digest};
 use schemas::{DEPENDENCIES_MAX, Schema, SchemaType, TEXT_BYTES_MAX};
 
 use super::contract::{self, Contract};
-use super::resolve::parse;
+use super::resolve::{parse, target};
 use super::settings::Settings;
-use super::{SchemaRequest, VersionId, version, versions};
+use super::{SchemaRequest, versions};
 use crate::error::{ApiError, Result, code};
-use crate::store::{Content, Reference, State, Version};
+use crate::store::{Content, Metadata, Reference, State, Version};
 use crate::subject;
 
 /// The schema of a request, parsed.
@@ -18,11 +17,17 @@ pub(super) struct Candidate {
     pub text: String,
     pub references: Vec<Reference>,
     pub contract: Contract,
-    is_normalized: bool,
+    pub is_normalized: bool,
+    pub is_descriptor: bool,
+    /// A lookup ignores differences in order, for which a registration adds a version.
+    pub is_lookup: bool,
 }
 
-fn hash(text: &str) -> [u8; 32] {
-    digest(&SHA256, text.as_bytes()).as_ref().try_into().expect("SHA-256 has 32 bytes")
+/// Why a schema is normalized.
+#[derive(Clone, Copy)]
+pub(super) struct Normalize {
+    pub by_client: bool,
+    pub by_config: bool,
 }
 
 impl Candidate {
@@ -31,10 +36,14 @@ impl Candidate {
         state: &State,
         subject: &str,
         request: &SchemaRequest,
-        is_normalized: bool,
+        normalize: Normalize,
         previous: Option<&Content>,
     ) -> Result<Self> {
-        let contract = Contract::checked(request.metadata.clone(), request.rule_set.clone())?;
+        let is_normalized = normalize.by_client || normalize.by_config;
+        let contract = Contract {
+            metadata: request.metadata.as_ref().map(contract::metadata).transpose()?,
+            rule_set: request.rule_set.as_ref().map(contract::rule_set).transpose()?,
+        };
         let has_contract = contract != Contract::default();
         let (kind, text, mut references) =
             match (request.schema.as_deref().filter(|text| !text.trim().is_empty()), previous) {
@@ -60,18 +69,27 @@ impl Candidate {
             );
             return Err(ApiError::new(code::TOO_LARGE, message));
         }
-        for reference in references.iter_mut().filter(|reference| reference.version == -1) {
-            let (subject, _) = reference.key(subject::split(subject).0);
-            reference.version =
-                version(state, &subject, VersionId::Latest, false).map_or(-1, |latest| latest.number);
+        for reference in &mut references {
+            reference.version = target(state, subject::split(subject).0, reference).1;
         }
-        let schema = parse(state, subject, kind, text, &references)?;
+        let mut schema = parse(state, subject, kind, text, &references)?;
+        if normalize.by_client {
+            schema.set_normalized_by_client();
+        }
         if is_normalized {
-            references.sort();
+            references.sort_by(|a, b| (&a.subject, a.version).cmp(&(&b.subject, b.version)));
             references.dedup();
         }
         let text = if is_normalized { schema.normalized() } else { schema.canonical() };
-        Ok(Self { schema, text, references, contract, is_normalized })
+        Ok(Self {
+            schema,
+            text,
+            references,
+            contract,
+            is_normalized,
+            is_descriptor: request.is_descriptor(),
+            is_lookup: false,
+        })
     }
 
     /// The further checks of a schema that is new.
@@ -82,7 +100,7 @@ impl Candidate {
                 "once formatted it exceeds the limit of {TEXT_BYTES_MAX} bytes; move parts of it into references"
             )));
         }
-        if settings.config.get("validateNewSchemas") == Some(&false.into()) {
+        if settings.get("validateNewSchemas") == Some(false) {
             return Ok(());
         }
         self.schema.validate().map_err(|error| {
@@ -90,43 +108,6 @@ impl Candidate {
                 "{error} (validateNewSchemas=false in the config skips this check)"
             ))
         })
-    }
-
-    /// The newest of `versions` that has this schema and one of `contracts`.
-    pub fn find<'a>(
-        &self,
-        state: &State,
-        subject: &str,
-        versions: &[&'a Version],
-        contracts: &[&Contract],
-    ) -> Option<&'a Version> {
-        let own_hash = hash(&self.text);
-        // Another registry, or another release, may have formatted the stored text differently.
-        let has_text = |content: &Content| {
-            let forms = || {
-                let schema = parse(state, subject, content.kind, &content.text, &content.references).ok()?;
-                Some(Box::new([hash(&schema.canonical()), hash(&schema.normalized())]))
-            };
-            *content.text == self.text
-                || content
-                    .forms
-                    .get_or_init(forms)
-                    .as_ref()
-                    .is_some_and(|forms| forms[usize::from(self.is_normalized)] == own_hash)
-        };
-        let has_references = |content: &Content| {
-            let (own, other) = (&self.references, &content.references);
-            own.len() == other.len() && own.iter().all(|reference| other.contains(reference))
-        };
-        let mut alike = versions.iter().rev().copied().filter(|version| {
-            version.content.kind == self.schema.kind()
-                && has_references(&version.content)
-                && contracts.iter().any(|contract| contract.is_that_of(&version.content))
-        });
-        alike
-            .clone()
-            .find(|version| *version.content.text == self.text)
-            .or_else(|| alike.find(|version| has_text(&version.content)))
     }
 }
 
@@ -141,18 +122,15 @@ pub fn by_schema(
 ) -> Result<Version> {
     let versions = versions(state, subject, with_deleted)?;
     let latest = versions.last().map(|version| &*version.content);
-    let find = |is_normalized| {
-        let candidate = Candidate::new(state, subject, request, is_normalized, None)?;
-        let completed = candidate.contract.completed(&settings.config, latest, 0, false);
+    let normalize = Normalize { by_client: normalize, by_config: settings.normalizes() };
+    let mut candidate = Candidate::new(state, subject, request, normalize, None)?;
+    let completed = candidate.contract.completed(&settings.config, latest, 0, false);
+    // What a registration would find comes first.
+    let found = [false, true].into_iter().find_map(|is_lookup| {
+        candidate.is_lookup = is_lookup;
         let find = |contract| candidate.find(state, subject, &versions, &[contract]);
-        Ok(find(&candidate.contract).or_else(|| find(&completed)))
-    };
-    let is_normalized = normalize || settings.normalizes();
-    let found = match find(is_normalized)? {
-        // The order of JSON keys is an accident of the client's library. In Protobuf's text, order is the author's.
-        None if !is_normalized && (!request.is_protobuf() || request.is_descriptor()) => find(true)?,
-        found => found,
-    };
+        find(&candidate.contract).or_else(|| (completed != candidate.contract).then(|| find(&completed))?)
+    });
     found.cloned().ok_or_else(ApiError::schema_not_found)
 }
 
@@ -164,9 +142,11 @@ pub fn by_metadata<'a>(
     with_deleted: bool,
 ) -> Result<&'a Version> {
     let has_all = |version: &&Version| {
-        properties.iter().all(|(name, value)| {
-            contract::property(version.content.metadata.as_deref(), name).is_some_and(|found| found == value)
-        })
+        let metadata: Metadata =
+            version.content.metadata.as_ref().and_then(|json| json.read()).unwrap_or_default();
+        properties
+            .iter()
+            .all(|(name, value)| metadata.properties.get(*name).is_some_and(|found| found == value))
     };
     versions(state, subject, with_deleted)?.into_iter().rfind(has_all).ok_or_else(ApiError::schema_not_found)
 }

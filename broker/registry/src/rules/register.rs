@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use super::lookup::Candidate;
+use super::contract::Contract;
+use super::lookup::{Candidate, Normalize};
 use super::settings::Settings;
 use super::{Decision, SchemaRequest, compatibility};
 use crate::error::{ApiError, Result, code};
-use crate::store::{Change, Content, Key, Mode, State, Version};
+use crate::store::{Change, Content, Key, Mode, Origin, State, Version};
 use crate::subject::{self, DEFAULT_CONTEXT};
 
 /// The version that has the schema, which is new unless there are no changes.
@@ -32,13 +33,8 @@ pub fn register(
     let is_import = settings.mode == Mode::Import;
     let live: Vec<&Version> = state.versions(subject).iter().filter(|version| !version.is_deleted).collect();
     let previous = live.last().map(|version| &*version.content);
-    let candidate = Candidate::new(
-        state,
-        subject,
-        request,
-        normalize || (settings.normalizes() && !is_import),
-        previous,
-    )?;
+    let normalize = Normalize { by_client: normalize, by_config: settings.normalizes() && !is_import };
+    let candidate = Candidate::new(state, subject, request, normalize, previous)?;
     let last = state
         .versions(subject)
         .last()
@@ -93,20 +89,15 @@ pub fn register(
     let deleted: Vec<&Version> =
         state.versions(subject).iter().filter(|version| version.is_deleted).collect();
     let revived = candidate.find(state, subject, &deleted, &[&contract]).filter(|version| {
-        !is_import && version.content.has_contract(contract.metadata.as_ref(), contract.rule_set.as_ref())
+        !is_import
+            && version.content.references.len() == candidate.references.len()
+            && version.content.has_contract(contract.metadata.as_ref(), contract.rule_set.as_ref())
     });
-    let content = match revived {
-        Some(version) => Arc::clone(&version.content),
-        None => Arc::new(Content::new(
-            candidate.schema.kind(),
-            candidate.text.into(),
-            candidate.references,
-            contract.metadata,
-            contract.rule_set,
-        )),
+    let (id, content) = match revived {
+        Some(version) => (version.id, Arc::clone(&version.content)),
+        None => choose_id(state, subject, &candidate, &contract, given_id)?,
     };
-    let id = choose_id(state, context, &content, given_id)?;
-    let version = Version { number, id, is_deleted: false, content };
+    let version = Version { number, id, is_deleted: false, timestamp: 0, content };
 
     let mut changes = Vec::new();
     if context != DEFAULT_CONTEXT && state.max_ids().all(|(known, _)| known != context) {
@@ -138,7 +129,7 @@ fn check_new(
     settings: &Settings,
     subject: &str,
     candidate: &Candidate,
-    contract: &super::contract::Contract,
+    contract: &Contract,
     live: &[&Version],
 ) -> Result<()> {
     for reference in &candidate.references {
@@ -163,30 +154,38 @@ fn check_new(
 }
 
 /// The given id, or that of the same schema in any subject of the context, or a new one.
-fn choose_id(state: &State, context: &str, content: &Content, given: Option<i32>) -> Result<i32> {
-    if let Some(id) = given {
-        let is_same =
-            |known: &Content| known.is_same(content) || has_same_form(state, context, known, content);
-        return match state.schema(context, id) {
-            Some(known) if !is_same(known) => {
-                Err(ApiError::not_permitted(format!("Overwrite new schema with id {id} is not permitted.")))
-            }
-            _ => Ok(id),
-        };
-    }
-    let is_same = |(found, id): &(&str, i32)| {
-        *found == context && state.schema(context, *id).is_some_and(|known| known.is_same(content))
+/// An id that is in use keeps its text, since Confluent's registry skips a record with another.
+fn choose_id(
+    state: &State,
+    subject: &str,
+    candidate: &Candidate,
+    contract: &Contract,
+    given: Option<i32>,
+) -> Result<(i32, Arc<Content>)> {
+    let context = subject::split(subject).0;
+    let with_text = |text: &str| {
+        let Contract { metadata, rule_set } = contract.clone();
+        Content::new(candidate.schema.kind(), text.into(), candidate.references.clone(), metadata, rule_set)
     };
-    let known = state.with_digest(content.digest).find(is_same).map(|(_, id)| id);
-    known
-        .or(state.max_id(context).checked_add(1))
+    let content = with_text(&candidate.text);
+    if let Some(id) = given {
+        let Some(known) = state.schema(context, id) else { return Ok((id, Arc::new(content))) };
+        let known = Version { number: 0, id, is_deleted: false, timestamp: 0, content: Arc::clone(known) };
+        let is_same = known.content.has_contract(contract.metadata.as_ref(), contract.rule_set.as_ref())
+            && candidate.find(state, subject, &[&known], &[contract]).is_some();
+        let refusal =
+            || ApiError::not_permitted(format!("Overwrite new schema with id {id} is not permitted."));
+        return is_same.then_some((id, known.content)).ok_or_else(refusal);
+    }
+    let find = |content: &Content| {
+        state.with_digest(content.digest).filter(|(found, _)| *found == context).find_map(|(_, id)| {
+            Some((id, Arc::clone(state.schema(context, id).filter(|known| known.is_same(content))?)))
+        })
+    };
+    let shortened = candidate.shortened().and_then(|text| find(&with_text(&text)));
+    shortened
+        .filter(|(_, known)| known.origin == Origin::Shortened)
+        .or_else(|| find(&content))
+        .or_else(|| Some((state.max_id(context).checked_add(1)?, Arc::new(content))))
         .ok_or_else(|| ApiError::not_permitted("The registry has used up its ids; use another context"))
-}
-
-/// Whether `known`, which another registry may have formatted, is the canonical `content`.
-fn has_same_form(state: &State, context: &str, known: &Content, content: &Content) -> bool {
-    let schema = super::parse(state, &subject::join(context, ""), known.kind, &known.text, &known.references);
-    known.references == content.references
-        && known.has_contract(content.metadata.as_deref(), content.rule_set.as_deref())
-        && schema.is_ok_and(|schema| schema.kind() == content.kind && schema.canonical() == *content.text)
 }

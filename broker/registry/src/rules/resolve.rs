@@ -24,6 +24,13 @@ pub fn parse(
     Schema::parse(kind, text, &closure.dependencies).map_err(ApiError::invalid_schema)
 }
 
+/// The version that a reference of a schema in `context` names. The number -1 is the latest.
+pub(super) fn target(state: &State, context: &str, reference: &Reference) -> VersionKey {
+    let (subject, number) = reference.key(context);
+    let latest = (number == -1).then(|| state.versions(&subject).iter().rfind(|version| !version.is_deleted));
+    (subject, latest.flatten().map_or(number, |latest| latest.number))
+}
+
 struct Closure<'a> {
     state: &'a State,
     kind: SchemaType,
@@ -41,7 +48,7 @@ impl<'a> Closure<'a> {
         depth: usize,
     ) -> std::result::Result<(), String> {
         for reference in references {
-            let (subject, number) = reference.key(context);
+            let (subject, number) = target(self.state, context, reference);
             if !self.seen.insert((&reference.name, (subject.clone(), number))) {
                 continue;
             }

@@ -1,15 +1,16 @@
-//! Configs and modes. A subject inherits those of its context, and a context the global ones.
+//! Configs and modes. A subject inherits those of its context, and a context those of `:.__GLOBAL:`.
 
-use serde::Deserialize;
-use serde_json::Value;
+use serde::de::DeserializeOwned;
 
-use super::contract::Contract;
-use super::{Decision, compatibility};
+use super::{Decision, compatibility, contract};
+use crate::coerce;
 use crate::error::{ApiError, Result, code};
-use crate::store::{Change, Config, Key, Mode, Scope, State};
-use crate::subject::{self, DEFAULT_CONTEXT};
+use crate::store::{Change, Config, Json, Key, Mode, Scope, State};
+use crate::subject::{self, DEFAULT_CONTEXT, GLOBAL_SCOPE};
 
 const LEVEL: &str = "compatibilityLevel";
+/// What a request to change the level calls it.
+const REQUESTED_LEVEL: &str = "compatibility";
 const ALIAS: &str = "alias";
 
 /// The config and mode that apply to a scope.
@@ -19,6 +20,7 @@ pub struct Settings {
     pub config: Config,
     /// Its mode.
     pub mode: Mode,
+    default_level: Json,
 }
 
 impl Settings {
@@ -26,9 +28,13 @@ impl Settings {
     pub fn of(state: &State, default_level: &str, scope: Option<&str>) -> Self {
         let context =
             scope.map(|subject| subject::split(subject).0).filter(|context| *context != DEFAULT_CONTEXT);
-        let scopes: [Scope; 3] =
-            [None, context.map(|context| subject::join(context, "")), scope.map(str::to_owned)];
-        let mut config = Config::from_iter([(LEVEL.to_owned(), default_level.into())]);
+        let scopes: [Scope; 3] = [
+            Some(GLOBAL_SCOPE.to_owned()),
+            context.map(|context| subject::join(context, "")),
+            scope.map(str::to_owned),
+        ];
+        let default_level = Json::of(&default_level);
+        let mut config = Config::from_iter([(LEVEL.to_owned(), default_level.clone())]);
         config.extend(
             scopes
                 .iter()
@@ -38,16 +44,20 @@ impl Settings {
         );
         let mut modes = scopes.iter().filter_map(|scope| state.mode(scope));
         let mode = modes.clone().find(|mode| *mode == Mode::ReadOnlyOverride).or(modes.next_back());
-        Self { config, mode: mode.unwrap_or(Mode::ReadWrite) }
+        Self { config, mode: mode.unwrap_or(Mode::ReadWrite), default_level }
+    }
+
+    pub(super) fn get<T: DeserializeOwned>(&self, field: &str) -> Option<T> {
+        self.config.get(field)?.read()
     }
 
     /// The compatibility level. One that is unknown counts as the strictest.
     pub fn level(&self) -> &'static str {
-        compatibility::level(self.config[LEVEL].as_str().unwrap_or_default()).unwrap_or("FULL_TRANSITIVE")
+        compatibility::level(&self.get::<String>(LEVEL).unwrap_or_default()).unwrap_or("FULL_TRANSITIVE")
     }
 
     pub(super) fn normalizes(&self) -> bool {
-        self.config.get("normalize") == Some(&Value::Bool(true))
+        self.get("normalize") == Some(true)
     }
 
     pub(super) fn require_writable(&self, name: &str) -> Result<()> {
@@ -63,76 +73,84 @@ impl Settings {
 /// The subject that `subject` is an alias of, or else itself.
 pub fn resolve_alias(state: &State, subject: String) -> String {
     let scope = Some(subject.clone());
-    let alias =
-        state.config(&scope).and_then(|config| config.get(ALIAS)?.as_str()).filter(|alias| !alias.is_empty());
-    alias.map(|alias| subject::qualify(subject::split(&subject).0, alias)).unwrap_or(subject)
+    let alias = state
+        .config(&scope)
+        .and_then(|config| config.get(ALIAS)?.read::<String>())
+        .filter(|alias| !alias.is_empty());
+    alias.map(|alias| subject::qualify(subject::split(&subject).0, &alias)).unwrap_or(subject)
 }
 
 fn name(scope: &Scope) -> &str {
     scope.as_deref().unwrap_or("(global)")
 }
 
-/// `PUT /config`. It changes the fields of the request, and returns them.
+/// Whether a scope has settings even if none are set.
+fn has_defaults(scope: &Scope) -> bool {
+    scope.as_deref().is_none_or(|scope| scope == GLOBAL_SCOPE)
+}
+
+/// `PUT /config`. It changes the fields of the request, removes those that are null, and returns all.
 pub fn set_config(state: &State, settings: &Settings, scope: &Scope, request: &Config) -> Decision<Config> {
     subject::validate(name(scope), true)?;
-    let mut config = state.config(scope).cloned().unwrap_or_default();
     let mut accepted = Config::new();
-    for (field, value) in request {
-        let refuse =
-            |reason: &str| Err(ApiError::not_permitted(format!("The config field {field} {reason}")));
-        let mut value = value.clone();
-        match (field.as_str(), &value) {
-            ("compatibility", Value::Null) => continue,
-            ("compatibility", level) => {
-                value = compatibility::level(level.as_str().unwrap_or_default())?.into()
-            }
-            (ALIAS, Value::String(_)) if scope.is_none() => return refuse("needs a subject"),
-            ("validateFields", Value::Bool(true)) => return refuse("is not supported; omit it"),
-            ("compatibilityPolicy", Value::String(policy)) if policy != "STRICT" => {
-                return refuse("can only be STRICT");
-            }
-            (ALIAS | "compatibilityGroup" | "compatibilityPolicy", Value::String(_) | Value::Null) => {}
-            (
-                "normalize" | "validateFields" | "validateRules" | "validateNewSchemas",
-                Value::Bool(_) | Value::Null,
-            ) => {}
-            ("defaultMetadata" | "overrideMetadata" | "defaultRuleSet" | "overrideRuleSet", Value::Null) => {}
-            ("defaultMetadata" | "overrideMetadata", _) => {
-                drop(Contract::checked(Some(value.clone()), None)?)
-            }
-            ("defaultRuleSet" | "overrideRuleSet", _) => drop(Contract::checked(None, Some(value.clone()))?),
-            (
-                ALIAS
-                | "compatibilityGroup"
-                | "compatibilityPolicy"
-                | "normalize"
-                | "validateFields"
-                | "validateRules"
-                | "validateNewSchemas",
-                _,
-            ) => {
-                return refuse("has a value of the wrong type");
-            }
-            _ => continue,
-        }
-        config.insert(if field == "compatibility" { LEVEL } else { field }.to_owned(), value.clone());
-        accepted.insert(field.clone(), value);
+    for (field, sent) in request {
+        let stored_name = if field == REQUESTED_LEVEL { LEVEL } else { field };
+        accepted.extend(config_value(scope, field, sent)?.map(|value| (stored_name.to_owned(), value)));
     }
-    if accepted.is_empty() {
+    // Such a request has most likely misspelled the level's field.
+    if accepted.is_empty() && !request.is_empty() {
         compatibility::level("")?;
     }
     settings.require_writable(name(scope))?;
+    let before = state.config(scope).cloned().unwrap_or_default();
+    let mut config = before.clone();
+    config.extend(accepted);
     config.retain(|_, value| !value.is_null());
-    accepted.retain(|_, value| !value.is_null());
-    let change = (state.config(scope) != Some(&config)).then(|| Change::Config(scope.clone(), config));
-    Ok((change.into_iter().collect(), accepted))
+    let change = (before != config).then(|| Change::Config(scope.clone(), config.clone()));
+    let level = config.remove(LEVEL);
+    config.extend(level.map(|level| (REQUESTED_LEVEL.to_owned(), level)));
+    Ok((change.into_iter().collect(), config))
 }
 
-/// `GET /config`.
+/// A field of a request as it is stored; `None` if a config has no such field.
+fn config_value(scope: &Scope, field: &str, sent: &Json) -> Result<Option<Json>> {
+    let refusal = |reason: &str| ApiError::not_permitted(format!("The config field {field} {reason}"));
+    let input = || serde_json::Deserializer::from_str(sent.text());
+    let text = || coerce::optional_text(&mut input()).map_err(|_| refusal("must be a string"));
+    let flag = || coerce::optional_flag(&mut input()).map_err(|_| refusal("must be true or false"));
+    Ok(Some(match field {
+        REQUESTED_LEVEL
+        | "compatibilityPolicy"
+        | "defaultMetadata"
+        | "overrideMetadata"
+        | "defaultRuleSet"
+        | "overrideRuleSet"
+            if sent.is_null() =>
+        {
+            sent.clone()
+        }
+        REQUESTED_LEVEL => Json::of(&compatibility::level(&sent.read::<String>().unwrap_or_default())?),
+        "compatibilityPolicy" if text()?.is_some_and(|policy| policy.eq_ignore_ascii_case("STRICT")) => {
+            Json::of(&"STRICT")
+        }
+        "compatibilityPolicy" => return Err(refusal("can only be STRICT")),
+        ALIAS if scope.is_none() && !sent.is_null() => return Err(refusal("needs a subject")),
+        ALIAS | "aliasForDeks" | "compatibilityGroup" => Json::of(&text()?),
+        "validateFields" if flag()? == Some(true) => return Err(refusal("is not supported; omit it")),
+        "normalize" | "validateFields" | "validateRules" | "validateNewSchemas" => Json::of(&flag()?),
+        "defaultMetadata" | "overrideMetadata" => contract::metadata(sent)?,
+        "defaultRuleSet" | "overrideRuleSet" => contract::rule_set(sent)?,
+        _ => return Ok(None),
+    }))
+}
+
+/// `GET /config`. It always has a level.
 pub fn config(state: &State, settings: &Settings, scope: &Scope, inherits: bool) -> Result<Config> {
+    let level = |level: &Json| [(LEVEL.to_owned(), level.clone())].into_iter();
     match state.config(scope) {
-        _ if inherits || scope.is_none() => Ok(settings.config.clone()),
-        Some(own) => Ok(own.clone()),
+        _ if inherits => Ok(settings.config.clone()),
+        Some(own) => Ok(level(&settings.config[LEVEL]).chain(own.clone()).collect()),
+        None if has_defaults(scope) => Ok(level(&settings.default_level).collect()),
         None => Err(ApiError::new(
             code::NO_SUBJECT_CONFIG,
             format!("Subject '{}' does not have subject-level compatibility configured", name(scope)),
@@ -151,18 +169,20 @@ pub fn delete_config(state: &State, settings: &Settings, scope: &Scope) -> Decis
     ))
 }
 
-/// `PUT /mode`.
+/// `PUT /mode`. The mode null removes it.
 pub fn set_mode(
     state: &State,
     settings: &Settings,
     scope: &Scope,
-    request: &Value,
+    request: &Config,
     is_forced: bool,
-) -> Decision<Mode> {
+) -> Decision<Option<Mode>> {
     subject::validate(name(scope), true)?;
-    let text = request["mode"].as_str().map(str::to_ascii_uppercase).filter(|text| text != "FORWARD");
-    let mode = Mode::deserialize(Value::from(text));
-    let mode = mode.map_err(|_| {
+    if request.get("mode").is_some_and(Json::is_null) {
+        return Ok((mode_removals(state, [scope]), None));
+    }
+    let text = request.get("mode").and_then(Json::read::<String>).map(|text| text.to_ascii_uppercase());
+    let mode: Mode = Json::of(&text.filter(|text| text != "FORWARD")).read().ok_or_else(|| {
         ApiError::new(
             code::INVALID_MODE,
             "Invalid mode. Valid values are READWRITE, READONLY, READONLY_OVERRIDE, and IMPORT.",
@@ -191,12 +211,13 @@ pub fn set_mode(
         );
     }
     changes.extend((state.mode(scope) != Some(mode)).then(|| Change::Mode(scope.clone(), mode)));
-    Ok((changes, mode))
+    Ok((changes, Some(mode)))
 }
 
 /// `GET /mode`.
 pub fn mode(state: &State, settings: &Settings, scope: &Scope, inherits: bool) -> Result<Mode> {
-    let mode = if inherits || scope.is_none() { Some(settings.mode) } else { state.mode(scope) };
+    let own = state.mode(scope).or(has_defaults(scope).then_some(Mode::ReadWrite));
+    let mode = if inherits { Some(settings.mode) } else { own };
     mode.ok_or_else(|| {
         ApiError::new(
             code::NO_SUBJECT_MODE,
@@ -205,9 +226,30 @@ pub fn mode(state: &State, settings: &Settings, scope: &Scope, inherits: bool) -
     })
 }
 
-/// `DELETE /mode`; returns the mode that it had.
-pub fn delete_mode(state: &State, settings: &Settings, scope: &Scope) -> Decision<Mode> {
-    let previous =
-        mode(state, settings, scope, false).map_err(|_| ApiError::subject_not_found(name(scope)))?;
-    Ok((state.mode(scope).map(|_| Change::Remove(Key::Mode(scope.clone()))).into_iter().collect(), previous))
+/// The subjects with a mode of their own in `scope`, if that is a context.
+pub fn modes_below(state: &State, scope: &Scope) -> Vec<Scope> {
+    let context = subject::split(scope.as_deref().unwrap_or_default());
+    let is_below = |other: &&Scope| {
+        *other != scope && (subject::split(other.as_deref().unwrap_or_default()).0, "") == context
+    };
+    state.mode_scopes().filter(is_below).cloned().collect()
+}
+
+/// `DELETE /mode`, which if it is recursive also deletes the modes `below`. Returns the mode that it had.
+pub fn delete_mode(
+    state: &State,
+    settings: &Settings,
+    scope: &Scope,
+    below: Option<&[Scope]>,
+) -> Decision<Option<Mode>> {
+    let previous = mode(state, settings, scope, false).ok();
+    if previous.is_none() && below.is_none() {
+        return Err(ApiError::subject_not_found(name(scope)));
+    }
+    Ok((mode_removals(state, below.into_iter().flatten().chain([scope])), previous))
+}
+
+fn mode_removals<'a>(state: &State, scopes: impl IntoIterator<Item = &'a Scope>) -> Vec<Change> {
+    let scopes = scopes.into_iter().filter(|scope| state.mode(scope).is_some());
+    scopes.map(|scope| Change::Remove(Key::Mode(scope.clone()))).collect()
 }

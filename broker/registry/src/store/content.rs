@@ -2,25 +2,45 @@
 
 use std::sync::OnceLock;
 
-use md5::{Digest as _, Md5};
 use schemas::SchemaType;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
-use super::VersionKey;
-use crate::subject;
+use super::{Digest, Json, VersionKey, digest};
+use crate::{coerce, subject};
 
-/// An MD5 digest. It only finds candidates: contents are compared before they share an id.
-pub type Digest = [u8; 16];
+/// Which registry has stored a schema. Each rewrites a schema in its own way.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    /// This one.
+    Ottla,
+    /// Release 8ced473, which shortened the names and maps of Protobuf schemas. Its records have no `md5`.
+    Shortened,
+    /// Karapace.
+    Karapace,
+    /// Confluent's, or one that is not known.
+    Other,
+}
+
+/// The SHA-256 of the texts by which a schema is recognized.
+#[derive(Debug)]
+pub struct Forms {
+    /// The canonical text.
+    pub canonical: [u8; 32],
+    /// The comparable text, without and with normalization.
+    pub comparable: [[u8; 32]; 2],
+}
 
 /// A schema that another one uses.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Reference {
     /// What the using schema calls it: a type's name, an import path or a URL.
+    #[serde(deserialize_with = "coerce::text")]
     pub name: String,
     /// Its subject.
+    #[serde(deserialize_with = "coerce::text")]
     pub subject: String,
     /// Its version.
+    #[serde(deserialize_with = "coerce::integer")]
     pub version: i32,
 }
 
@@ -41,15 +61,17 @@ pub struct Content {
     /// The schemas that it uses.
     pub references: Vec<Reference>,
     /// `metadata`, which clients interpret.
-    pub metadata: Option<Box<Value>>,
+    pub metadata: Option<Json>,
     /// `ruleSet`, which clients enforce.
-    pub rule_set: Option<Box<Value>>,
-    /// The digest of the above. Without rules it is Confluent's.
+    pub rule_set: Option<Json>,
+    /// The digest of the above.
     pub digest: Digest,
     /// The digest, unless the record has another.
     pub guid: Digest,
-    /// The SHA-256 of the canonical and the normalized text, once it has been parsed; `None` if it cannot be.
-    pub forms: OnceLock<Option<Box<[[u8; 32]; 2]>>>,
+    /// Which registry has stored it.
+    pub origin: Origin,
+    /// Set once it has been parsed; `None` if it cannot be.
+    pub forms: OnceLock<Option<Box<Forms>>>,
 }
 
 impl Content {
@@ -58,29 +80,21 @@ impl Content {
         kind: SchemaType,
         text: Box<str>,
         references: Vec<Reference>,
-        metadata: Option<Value>,
-        rule_set: Option<Value>,
+        metadata: Option<Json>,
+        rule_set: Option<Json>,
     ) -> Self {
-        let mut md5 = Md5::new();
-        md5.update(text.as_bytes());
-        for reference in &references {
-            md5.update(&reference.name);
-            md5.update(&reference.subject);
-            md5.update(reference.version.to_be_bytes());
+        let digest = digest::of(&text, &references, metadata.as_ref(), rule_set.as_ref());
+        Self {
+            kind,
+            text,
+            references,
+            metadata,
+            rule_set,
+            digest,
+            guid: digest,
+            origin: Origin::Ottla,
+            forms: OnceLock::new(),
         }
-        if let Some(metadata) = &metadata {
-            md5.update([1]);
-            ["tags", "properties", "sensitive"]
-                .iter()
-                .for_each(|field| digest_texts(&metadata[field], &mut md5));
-        }
-        if let Some(rule_set) = &rule_set {
-            md5.update([1]);
-            md5.update(significant(rule_set).to_string());
-        }
-        let digest = md5.finalize().into();
-        let (metadata, rule_set) = (metadata.map(Box::new), rule_set.map(Box::new));
-        Self { kind, text, references, metadata, rule_set, digest, guid: digest, forms: OnceLock::new() }
     }
 
     /// Whether both may have the same id.
@@ -88,48 +102,20 @@ impl Content {
         self.kind == other.kind
             && self.text == other.text
             && self.references == other.references
-            && self.has_contract(other.metadata.as_deref(), other.rule_set.as_deref())
+            && self.has_contract(other.metadata.as_ref(), other.rule_set.as_ref())
     }
 
     /// Whether it has this metadata and these rules.
-    pub fn has_contract(&self, metadata: Option<&Value>, rule_set: Option<&Value>) -> bool {
-        let is_equal = |own: Option<&Value>, other: Option<&Value>| {
-            own.map_or(Value::Null, significant) == other.map_or(Value::Null, significant)
+    pub fn has_contract(&self, metadata: Option<&Json>, rule_set: Option<&Json>) -> bool {
+        let is_equal = |own: Option<&Json>, other: Option<&Json>| {
+            own.map_or("{}", Json::text) == other.map_or("{}", Json::text)
         };
-        is_equal(self.metadata.as_deref(), metadata) && is_equal(self.rule_set.as_deref(), rule_set)
+        is_equal(self.metadata.as_ref(), metadata) && is_equal(self.rule_set.as_ref(), rule_set)
     }
 
     /// The GUID as text.
     pub fn guid_text(&self) -> String {
         let hex = format!("{:032x}", u128::from_be_bytes(self.guid));
         [&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]].join("-")
-    }
-}
-
-fn digest_texts(value: &Value, md5: &mut Md5) {
-    match value {
-        Value::String(text) => md5.update(text),
-        Value::Array(items) => items.iter().for_each(|item| digest_texts(item, md5)),
-        Value::Object(fields) => fields.iter().for_each(|(name, field)| {
-            md5.update(name);
-            digest_texts(field, md5);
-        }),
-        _ => {}
-    }
-}
-
-/// A value without the fields that clients send or omit as they please: null, false and empty ones.
-fn significant(value: &Value) -> Value {
-    let is_default = |value: &Value| {
-        matches!(value, Value::Null | Value::Bool(false)) || value.as_array().is_some_and(Vec::is_empty)
-    };
-    match value {
-        Value::Array(items) => items.iter().map(significant).collect(),
-        Value::Object(fields) => {
-            let fields = fields.iter().map(|(name, field)| (name.clone(), significant(field)));
-            let fields: serde_json::Map<_, _> = fields.filter(|(_, field)| !is_default(field)).collect();
-            if fields.is_empty() { Value::Null } else { fields.into() }
-        }
-        other => other.clone(),
     }
 }

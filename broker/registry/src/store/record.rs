@@ -1,16 +1,12 @@
 //! The keys and values of the topic, in Confluent's format.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
-use schemas::SchemaType;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{Config, Content, Reference, Scope, State, Version};
+use super::{Config, Json, Metadata, RuleSet, Scope, State, Version, schema_value};
 
 /// Which changes a scope accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,27 +96,13 @@ impl Key {
     }
 }
 
-#[derive(Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct SchemaValue {
-    #[serde(skip_deserializing)]
-    subject: String,
-    #[serde(skip_deserializing)]
-    version: i32,
-    id: i32,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    md5: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    schema_type: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    references: Option<Vec<Reference>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    metadata: Option<Value>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    rule_set: Option<Value>,
-    schema: Box<str>,
-    #[serde(default)]
-    deleted: Option<bool>,
+/// When and by which product a record was written.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Written {
+    /// Milliseconds since 1970.
+    pub timestamp: i64,
+    /// Whether its batch has the producer id of Ottla's registries.
+    pub is_by_ottla: bool,
 }
 
 /// What a record with a value says.
@@ -134,12 +116,12 @@ pub(super) enum Entry {
     MaxIds(BTreeMap<String, i32>),
 }
 
-fn parse<'a, T: Deserialize<'a>>(value: &'a [u8]) -> Result<T, String> {
+pub(super) fn parse<'a, T: Deserialize<'a>>(value: &'a [u8]) -> Result<T, String> {
     serde_json::from_slice(value).map_err(|error| format!("the value cannot be read: {error}"))
 }
 
 fn field<T: serde::de::DeserializeOwned>(value: &[u8], name: &str) -> Result<T, String> {
-    T::deserialize(&parse::<Value>(value)?[name])
+    serde_json::from_str(parse::<Config>(value)?.get(name).map_or("null", Json::text))
         .map_err(|error| format!("the value's field '{name}' cannot be read: {error}"))
 }
 
@@ -149,30 +131,21 @@ pub(super) fn id_in(value: &[u8]) -> Option<i32> {
 }
 
 impl Entry {
-    pub(super) fn decode(key: &Key, value: &[u8]) -> Result<Entry, String> {
+    pub(super) fn decode(key: &Key, value: &[u8], written: Written) -> Result<Entry, String> {
         Ok(match key.clone() {
             Key::Schema(subject, number) => {
-                let value: SchemaValue = parse(value)?;
-                let kind = value.schema_type.as_deref().map_or(Some(SchemaType::Avro), SchemaType::from_name);
-                let kind = kind.ok_or("the schema type is not AVRO, JSON or PROTOBUF")?;
-                let mut content = Content::new(
-                    kind,
-                    value.schema,
-                    value.references.unwrap_or_default(),
-                    value.metadata,
-                    value.rule_set,
-                );
-                let guid = value.md5.and_then(|text| BASE64_STANDARD.decode(text).ok()?.try_into().ok());
-                content.guid = guid.unwrap_or(content.digest);
-                let is_deleted = value.deleted.unwrap_or(false);
-                Entry::Version(
-                    subject,
-                    Version { number, id: value.id, is_deleted, content: Arc::new(content) },
-                )
+                Entry::Version(subject, schema_value::decode(number, value, written)?)
             }
             Key::Config(scope) => {
                 let mut config: Config = parse(value)?;
                 config.retain(|name, value| name != "subject" && !value.is_null());
+                for (name, value) in &mut config {
+                    if name.ends_with("Metadata") {
+                        *value = value.clone().conformed::<Metadata>();
+                    } else if name.ends_with("RuleSet") {
+                        *value = value.clone().conformed::<RuleSet>();
+                    }
+                }
                 Entry::Config(scope, config)
             }
             Key::Mode(scope) => Entry::Mode(scope, field(value, "mode")?),
@@ -206,18 +179,18 @@ pub enum Change {
 impl Change {
     pub(super) fn encode(&self, state: &State) -> (Bytes, Option<Bytes>) {
         let with_subject = |scope: &Scope, mut fields: Config| {
-            fields.extend(scope.iter().map(|subject| ("subject".to_owned(), json!(subject))));
-            Value::Object(fields).to_string()
+            fields.extend(scope.iter().map(|subject| ("subject".to_owned(), Json::of(subject))));
+            Json::of(&fields).text().to_owned()
         };
         let (key, value) = match self.clone() {
             Change::Remove(key) => return (key.encode(), None),
             Change::Version(subject, version) => {
-                (Key::Schema(subject.clone(), version.number), encode_version(subject, &version))
+                (Key::Schema(subject.clone(), version.number), schema_value::encode(subject, &version))
             }
             Change::Config(scope, config) => (Key::Config(scope.clone()), with_subject(&scope, config)),
             Change::Mode(scope, mode) => (
                 Key::Mode(scope.clone()),
-                with_subject(&scope, Config::from_iter([("mode".to_owned(), json!(mode))])),
+                with_subject(&scope, Config::from_iter([("mode".to_owned(), Json::of(&mode))])),
             ),
             Change::DeleteSubject(subject, last) => (
                 Key::DeleteSubject(subject.clone()),
@@ -232,23 +205,4 @@ impl Change {
         };
         (key.encode(), Some(value.into()))
     }
-}
-
-fn encode_version(subject: String, version: &Version) -> String {
-    let content = &version.content;
-    // Another registry would compute another GUID for a schema with rules.
-    let has_own_guid = content.rule_set.is_some() || content.guid != content.digest;
-    let value = SchemaValue {
-        subject,
-        version: version.number,
-        id: version.id,
-        md5: has_own_guid.then(|| BASE64_STANDARD.encode(content.guid)),
-        schema_type: (content.kind != SchemaType::Avro).then(|| content.kind.name().to_owned()),
-        references: Some(content.references.clone()).filter(|references| !references.is_empty()),
-        metadata: content.metadata.as_deref().cloned(),
-        rule_set: content.rule_set.as_deref().cloned(),
-        schema: content.text.clone(),
-        deleted: Some(version.is_deleted),
-    };
-    serde_json::to_string(&value).expect("the value has only strings as keys")
 }

@@ -1,15 +1,19 @@
 //! The registry's rules and records, without a broker. The simulator runs its log in `operator/mirror/tests/links`.
 
 mod config;
+mod moving;
 mod records;
+mod requests;
 mod rules;
 
 use bytes::Bytes;
 use ottla_registry::error::Result;
 use ottla_registry::rules::settings::{self, Settings};
-use ottla_registry::rules::{Decision, SchemaRequest, VersionId, delete, register};
-use ottla_registry::store::{Scope, State, Version};
+use ottla_registry::rules::{Decision, VersionId, delete, register};
+use ottla_registry::store::{Scope, State, Version, Written};
 use serde_json::{Value, json};
+
+const BY_OTTLA: Written = Written { timestamp: 1, is_by_ottla: true };
 
 /// A state, and the records that it was made from.
 #[derive(Default)]
@@ -18,8 +22,8 @@ struct Registry {
     topic: Vec<(Bytes, Option<Bytes>)>,
 }
 
-fn request(body: &Value) -> SchemaRequest {
-    serde_json::from_value(body.clone()).unwrap()
+fn request<T: serde::de::DeserializeOwned>(body: &Value) -> T {
+    serde_json::from_str(&body.to_string()).unwrap()
 }
 
 /// The body for an Avro record with these fields of type int; one that ends in `?` has a default.
@@ -43,7 +47,7 @@ fn code<T: std::fmt::Debug>(result: Result<T>) -> u32 {
 impl Registry {
     fn append(&mut self, key: &str, value: Option<&str>) -> std::result::Result<(), String> {
         self.topic.push((key.to_owned().into(), value.map(|value| value.to_owned().into())));
-        self.state.apply(key.as_bytes(), value.map(str::as_bytes))
+        self.state.apply(key.as_bytes(), value.map(str::as_bytes), Written::default())
     }
 
     fn settings(&self, scope: Option<&str>) -> Settings {
@@ -57,7 +61,7 @@ impl Registry {
     ) -> Result<T> {
         let (changes, result) = decide(&self.state, &self.settings(scope), &scope.map(str::to_owned))?;
         for (key, value) in self.state.encode(&changes) {
-            self.state.apply(&key, value.as_deref()).unwrap();
+            self.state.apply(&key, value.as_deref(), BY_OTTLA).unwrap();
             self.topic.push((key, value));
         }
         Ok(result)
@@ -87,15 +91,13 @@ impl Registry {
     }
 
     fn configure(&mut self, scope: Option<&str>, body: &Value) -> Result<()> {
-        self.write(scope, |state, current, scope| {
-            settings::set_config(state, current, scope, body.as_object().unwrap())
-        })
-        .map(drop)
+        self.write(scope, |state, current, scope| settings::set_config(state, current, scope, &request(body)))
+            .map(drop)
     }
 
     fn set_mode(&mut self, scope: Option<&str>, mode: &str, is_forced: bool) -> Result<()> {
         self.write(scope, |state, current, scope| {
-            settings::set_mode(state, current, scope, &json!({"mode": mode}), is_forced)
+            settings::set_mode(state, current, scope, &request(&json!({"mode": mode})), is_forced)
         })
         .map(drop)
     }
@@ -107,7 +109,7 @@ impl Registry {
             if value.is_some() && self.topic[index + 1..].iter().all(|(later, _)| later != key) {
                 registry.topic.push((key.clone(), value.clone()));
                 // It skips the same records as the first replica.
-                let _ = registry.state.apply(key, value.as_deref());
+                let _ = registry.state.apply(key, value.as_deref(), BY_OTTLA);
             }
         }
         registry

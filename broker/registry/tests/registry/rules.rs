@@ -32,7 +32,7 @@ fn each_level_checks_its_directions_and_versions() {
             registry.configure(None, &json!({"compatibility": level.to_lowercase()})).unwrap();
             registry.add("a", &record(&["x"]));
             registry.add("a", &record(&["x?"]));
-            registry.register("a", &next).map_err(|error| assert_eq!(error.code, 409)).is_ok()
+            registry.register("a", &next).map_err(|error| assert_eq!(error.code, 40901)).is_ok()
         });
         assert_eq!(accepted, expected, "{level}");
     }
@@ -40,7 +40,7 @@ fn each_level_checks_its_directions_and_versions() {
     registry.add("a", &record(&[]));
     registry.add("a", &record(&["x?"]));
     registry.configure(Some("a"), &json!({"compatibility": "BACKWARD_TRANSITIVE"})).unwrap();
-    assert_eq!(code(registry.register("a", &record(&["x"]))), 409);
+    assert_eq!(code(registry.register("a", &record(&["x"]))), 40901);
 }
 
 #[test]
@@ -182,12 +182,10 @@ fn metadata_and_rules_are_kept_inherited_and_merged() {
         [(1, 1); 3]
     );
     let second = registry.register("a", &record(&["x", "y?"])).unwrap();
-    assert_eq!(second.content.rule_set.as_deref(), Some(&rules));
-    assert_eq!(
-        second.content.metadata.as_deref(),
-        Some(&json!({"properties": {"major": "1", "owner": "shop"}}))
-    );
-    assert_eq!(code(registry.register("a", &record(&["z"]))), 409);
+    let rule = json!({"name": "positive", "kind": "CONDITION", "mode": "WRITEREAD", "expr": "message.x > 0", "disabled": false});
+    assert_eq!(json!(second.content.rule_set), json!({"domainRules": [rule]}));
+    assert_eq!(json!(second.content.metadata), json!({"properties": {"major": "1", "owner": "shop"}}));
+    assert_eq!(code(registry.register("a", &record(&["z"]))), 40901);
     assert_eq!(
         registry.add("a", &with(record(&["z"]), json!({"metadata": {"properties": {"major": "2"}}}))),
         (3, 3)

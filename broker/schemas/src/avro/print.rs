@@ -31,14 +31,19 @@ pub(crate) enum Form {
     Normalized,
     /// Referenced types are defined where they are first used.
     Resolved,
+    /// Both resolved and normalized.
+    Comparable,
 }
 
 impl Avro {
     pub(crate) fn print(&self, form: Form) -> String {
-        let known = if form == Form::Resolved { 0 } else { self.first_own };
+        let known = if matches!(form, Form::Resolved | Form::Comparable) { 0 } else { self.first_own };
         let mut printer = Printer {
             schema: self,
-            style: Style { numbers: Numbers::Double, sorts_keys: form == Form::Normalized },
+            style: Style {
+                numbers: Numbers::Double,
+                sorts_keys: matches!(form, Form::Normalized | Form::Comparable),
+            },
             known,
             defined: HashSet::new(),
             out: String::new(),

@@ -19,7 +19,7 @@ const REPAIRS_MAX: usize = 200;
 
 impl JsonSchema {
     pub(crate) fn validator(&self) -> Result<Validator, Invalid> {
-        self.validate()?;
+        self.check_keywords()?;
         let mut expansions = vec![None; self.nodes.len()];
         if (0..self.nodes.len()).any(|id| self.expansion(id, 0, &mut expansions) > EXPANSION_MAX) {
             return Err(Invalid::new(format!(

@@ -99,18 +99,16 @@ impl<'a> Files<'a> {
             message.field.iter().map(|field| (field.number(), field)).collect::<BTreeMap<_, _>>()
         });
         check_merged_oneofs(check, new, old, &old_fields);
-        // A oneof may be removed as a whole.
-        let new_names: HashSet<_> = new.oneof_decl.iter().map(|oneof| oneof.name()).collect();
-        let mut is_kept: Vec<_> =
-            old.oneof_decl.iter().map(|oneof| new_names.contains(oneof.name())).collect();
-        for field in old.field.iter().filter(|field| new_fields.contains_key(&field.number())) {
-            if let Some(index) = oneof_index(old, field) {
-                is_kept[index] = true;
-            }
-        }
+        // A oneof may be removed or renamed as a whole. Confluent does not compare a field that moves.
+        let oneofs = new.field.iter().filter_map(|field| oneof_index(new, field)).collect::<HashSet<_>>();
+        let by_name: HashMap<_, _> =
+            oneofs.into_iter().map(|index| (new.oneof_decl[index].name(), index)).collect();
+        let kept: Vec<_> = old.oneof_decl.iter().map(|oneof| by_name.get(oneof.name()).copied()).collect();
         for (number, &field) in &old_fields {
-            match (new_fields.get(number), oneof_index(old, field)) {
-                (Some(&new_field), _) => {
+            let oneof = oneof_index(old, field);
+            let has_stayed = |other| oneof_index(new, other).map(Some) == oneof.map(|index| kept[index]);
+            match (new_fields.get(number), oneof) {
+                (Some(&new_field), _) if has_stayed(new_field) => {
                     match oneof_index(new, new_field) {
                         Some(index) => check.enter(format_args!("{}/{number}", new.oneof_decl[index].name())),
                         None => check.enter(number),
@@ -118,7 +116,7 @@ impl<'a> Files<'a> {
                     self.check_field(check, (reader, new_field), (writer, field), false);
                     check.leave();
                 }
-                (None, Some(index)) if is_kept[index] => check.fail_at(
+                (_, Some(index)) if kept[index].is_some() => check.fail_at(
                     format_args!("{}/{number}", old.oneof_decl[index].name()),
                     "ONEOF_FIELD_REMOVED",
                     "The oneof field at {path} in {writer} is not in {reader}",
@@ -130,11 +128,12 @@ impl<'a> Files<'a> {
                         "The required field at {path} in {writer} is not in {reader}",
                     );
                 }
-                (None, _) => {}
+                _ => {}
             }
         }
         for (number, field) in new_fields {
-            if field.label() == Label::Required && !old_fields.contains_key(&number) {
+            let is_new = old_fields.get(&number).is_none_or(|before| oneof_index(old, before).is_some());
+            if field.label() == Label::Required && is_new {
                 check.fail_at(
                     number,
                     "REQUIRED_FIELD_ADDED",
@@ -165,6 +164,14 @@ impl<'a> Files<'a> {
                 for (new, old) in new.field.iter().zip(&old.field).take(if is_in_map { 0 } else { 2 }) {
                     self.check_field(check, (reader, new), (writer, old), true);
                 }
+            }
+            // Karapace stores the entry of a map as an ordinary message.
+            (Content::Map(reader, _), Content::Message(writer))
+            | (Content::Message(reader), Content::Map(writer, _))
+                if new.1.label() == old.1.label()
+                    && self.reader.symbols.full_name(reader) == self.writer.symbols.full_name(writer) =>
+            {
+                check.require_at("entry", Some(reader), Some(writer));
             }
             (Content::Message(reader), Content::Message(writer)) => {
                 self.check_message_type(check, reader, writer)
@@ -197,7 +204,7 @@ impl<'a> Files<'a> {
     }
 }
 
-/// Fields that a writer could set together must not share a oneof in the reader.
+/// A field may move into a oneof only if the writer has none of its other fields.
 fn check_merged_oneofs(
     check: &mut Check<'_, '_>,
     new: &DescriptorProto,
@@ -216,7 +223,9 @@ fn check_merged_oneofs(
         }
     }
     for (index, oneof) in new.oneof_decl.iter().enumerate() {
-        let Some((plain, _)) = origins.get(&index).filter(|(plain, oneofs)| plain + oneofs.len() > 1) else {
+        let Some((plain, _)) =
+            origins.get(&index).filter(|(plain, oneofs)| *plain > 0 && plain + oneofs.len() > 1)
+        else {
             continue;
         };
         let error_type =

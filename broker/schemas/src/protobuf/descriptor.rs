@@ -1,18 +1,46 @@
 //! Reads a serialized `FileDescriptorProto` into the form that the text parser produces.
 
+use std::sync::LazyLock;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use prost_reflect::{DescriptorPool, DynamicMessage, Kind, ReflectMessage, Value};
 use prost_types::uninterpreted_option::NamePart;
 use prost_types::{FileDescriptorProto, FileOptions, UninterpretedOption};
 
-use super::options::{self, quote};
+use super::tokens::quote;
+use super::{Protobuf, options};
 use crate::Invalid;
+
+/// The standard options that Confluent's registry leaves out of a descriptor, and that records do not depend on.
+const DROPPED_OPTIONS: [&str; 5] =
+    ["lazy", "unverified_lazy", "weak", "deprecated_legacy_json_field_conflicts", "php_generic_services"];
 
 /// The bytes of a schema that is base64. `.proto` text has other characters.
 pub(super) fn from_base64(text: &str) -> Option<Vec<u8>> {
     let text = text.trim().trim_end_matches('=');
     STANDARD_NO_PAD.decode(text).ok().filter(|_| !text.is_empty() && !text.starts_with('/'))
+}
+
+/// The file with only the options that Confluent's registry stores: the standard ones and its own. With
+/// any other, it would not recognize the descriptor.
+pub(super) fn decode_portable(bytes: &[u8]) -> Result<FileDescriptorProto, Invalid> {
+    static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| {
+        let mut schema = Protobuf::parse("import 'confluent/meta.proto';", &[]).expect("the text is valid");
+        // As a list instead of a map, `params` keeps its order.
+        for file in schema.files.iter_mut().filter(|file| file.package() == "confluent") {
+            file.to_mut().message_type[0].nested_type[0].options = None;
+        }
+        schema.link_for_options().expect("the built-in files are valid")
+    });
+    let mut file = decode(bytes, Some(&POOL)).or_else(|_| decode(bytes, None))?;
+    options::visit(&mut file, &mut |options| {
+        options.retain(|option| {
+            option.aggregate_value.as_deref() != Some("")
+                && !DROPPED_OPTIONS.contains(&options::name(option).as_str())
+        });
+    });
+    Ok(file)
 }
 
 /// Custom options are dropped unless `pool` defines them.
@@ -85,6 +113,18 @@ fn uninterpreted(options: &DynamicMessage) -> Vec<UninterpretedOption> {
 
 /// The fields of a message in text format, with spaces between all tokens.
 fn fields_text(message: &DynamicMessage) -> String {
+    if message.descriptor().full_name() == "confluent.Meta.ParamsEntry"
+        && let [Some(key), Some(value)] = [1, 2].map(|number| message.get_field_by_number(number))
+    {
+        // Confluent writes the parameters of a decimal in this order.
+        let is_reversed = matches!(key.as_str(), Some("precision" | "scale"));
+        let [key, value] = [key, value].map(|text| value_text(&text, &Kind::String));
+        return if is_reversed {
+            format!("value : {value} key : {key}")
+        } else {
+            format!("key : {key} value : {value}")
+        };
+    }
     let fields = message
         .fields()
         .map(|(field, value)| format!("{} : {}", field.name(), value_text(value, &field.kind())));

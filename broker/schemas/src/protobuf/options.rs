@@ -1,14 +1,16 @@
 //! Visits, checks and prints the options of a file.
 
+mod normalize;
 mod value;
 
+use prost_types::uninterpreted_option::NamePart;
 use prost_types::{
     DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorProto, UninterpretedOption,
 };
 
-pub(super) use self::value::{Value, quote};
+pub(super) use self::normalize::{Normalizer, sort_key};
+pub(super) use self::value::Value;
 use super::DEPTH_MAX;
-use super::symbols::{Definition, SymbolId, Symbols};
 use crate::Invalid;
 
 /// The options of an element of a descriptor, as they are written.
@@ -95,51 +97,15 @@ pub(super) fn keep_essential(file: &mut FileDescriptorProto) {
     });
 }
 
-fn name(option: &UninterpretedOption) -> String {
-    let parts = option.name.iter().map(|part| match part.is_extension {
-        true => format!("({})", part.name_part),
-        false => part.name_part.clone(),
-    });
-    parts.collect::<Vec<_>>().join(".")
+pub(super) fn name(option: &UninterpretedOption) -> String {
+    option.name.iter().map(part_name).collect::<Vec<_>>().join(".")
+}
+
+fn part_name(part: &NamePart) -> String {
+    if part.is_extension { format!("({})", part.name_part) } else { part.name_part.clone() }
 }
 
 /// Names and values in their written order.
 pub(super) fn as_written(options: &[UninterpretedOption]) -> Vec<(String, Value)> {
     options.iter().filter_map(|option| Some((name(option), Value::of(option)?))).collect()
-}
-
-/// Names and values in an order and form that do not depend on how they were written: extensions
-/// have their full names, and the parts of one message are merged.
-pub(super) fn normalize(
-    options: &[UninterpretedOption],
-    symbols: &Symbols,
-    scope: SymbolId,
-) -> Vec<(String, Value)> {
-    let mut entries = Vec::new();
-    for option in options {
-        let Some(value) = Value::of(option) else { continue };
-        let first = option.name.first().filter(|first| first.is_extension);
-        let Some(id) = first.and_then(|first| symbols.resolve_extension(scope, &first.name_part)) else {
-            entries.push((name(option), value, false));
-            continue;
-        };
-        let value = option.name[1..].iter().rev().fold(value, |value, part| {
-            let key =
-                if part.is_extension { format!("[{}]", part.name_part) } else { part.name_part.clone() };
-            Value::Message(vec![(key, value)])
-        });
-        let is_single = matches!(symbols.definition(id), Definition::Extension { is_repeated: false, .. });
-        entries.push((format!("({})", symbols.full_name(id)), value, is_single));
-    }
-    entries.sort_by(|a, b| a.0.trim_start_matches('(').cmp(b.0.trim_start_matches('(')));
-    let mut merged: Vec<(String, Value)> = Vec::new();
-    for (name, value, is_single) in entries {
-        match (merged.last_mut(), value) {
-            (Some((last, Value::Message(fields))), Value::Message(more)) if is_single && *last == name => {
-                fields.extend(more)
-            }
-            (_, value) => merged.push((name, value)),
-        }
-    }
-    merged.into_iter().map(|(name, value)| (name, value.normalized())).collect()
 }

@@ -1,23 +1,45 @@
 //! Writes a file as `.proto` text, in the layout of Confluent's registry.
 
 mod message;
+mod verbatim;
 
 use std::collections::HashSet;
 use std::fmt::Display;
 
 use prost_types::{EnumDescriptorProto, ServiceDescriptorProto, UninterpretedOption};
 
+pub(super) use self::message::groups;
 use super::Protobuf;
-use super::options::{self, Value, quote, written};
+use super::options::{self, Normalizer, Value, written};
 use super::symbols::SymbolId;
+use super::tokens::quote;
 
 /// The largest field number.
 const NUMBER_MAX: i32 = (1 << 29) - 1;
 
+/// A text form of a file. All but the last keep the indexes by which records name a nested message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Form {
+    /// Everything as a descriptor has it.
+    Descriptor,
+    /// As a person writes it. Release 8ced473 stored this text, so it must not change.
+    Short,
+    /// Sorted, with full names.
+    Normalized,
+    /// Normalized, with `map<K, V>` for every map.
+    NormalizedWithoutEntries,
+}
+
 impl Protobuf {
-    pub(crate) fn print(&self, normalizes: bool) -> String {
-        let package = self.symbols.package(self.root());
-        let mut printer = Printer { schema: self, normalizes, package, depth: 0, out: String::new() };
+    /// The normalized text to store, in which Confluent's registry expects every `json_name` that was sent.
+    pub(crate) fn normalized(&self) -> String {
+        let mut printer = Printer { keeps_json_names: true, ..Printer::new(self, self.normalized_form) };
+        printer.file();
+        printer.out
+    }
+
+    pub(crate) fn print(&self, form: Form) -> String {
+        let mut printer = Printer::new(self, form);
         printer.file();
         printer.out
     }
@@ -25,19 +47,31 @@ impl Protobuf {
 
 struct Printer<'a> {
     schema: &'a Protobuf,
+    form: Form,
     normalizes: bool,
+    /// Whether to write a `json_name` that is the implied one.
+    keeps_json_names: bool,
+    normalizer: Normalizer<'a>,
     package: SymbolId,
     depth: usize,
     out: String,
 }
 
-impl Printer<'_> {
+impl<'a> Printer<'a> {
+    fn new(schema: &'a Protobuf, form: Form) -> Self {
+        let normalizes = matches!(form, Form::Normalized | Form::NormalizedWithoutEntries);
+        let (normalizer, package) = (Normalizer::new(schema), schema.symbols.package(schema.root()));
+        let keeps_json_names = form == Form::Descriptor;
+        Self { schema, form, normalizes, keeps_json_names, normalizer, package, depth: 0, out: String::new() }
+    }
+
     fn file(&mut self) {
         let file = self.schema.root();
-        // A descriptor does not say whether its text declared the default syntax. The canonical form
+        // A descriptor does not say whether its text declared the default syntax. The short form
         // always does, and the normalized form never.
         match file.syntax() {
             "proto3" => self.line("syntax = \"proto3\";"),
+            "" if self.form == Form::Descriptor => {}
             _ if self.normalizes => {}
             _ => self.line("syntax = \"proto2\";"),
         }
@@ -69,10 +103,14 @@ impl Printer<'_> {
             imports.dedup();
         }
         self.section(!imports.is_empty());
+        let weak = file.weak_dependency.iter().filter(|_| self.form == Form::Descriptor);
+        let weak: HashSet<_> =
+            weak.filter_map(|&index| file.dependency.get(usize::try_from(index).ok()?)).collect();
         for (is_public, path) in imports {
+            let kind = if weak.contains(path) { "weak " } else { "" };
             self.line(format_args!(
                 "import {}{};",
-                if is_public { "public " } else { "" },
+                if is_public { "public " } else { kind },
                 quote(path.as_bytes())
             ));
         }
@@ -85,7 +123,10 @@ impl Printer<'_> {
         self.option_lines(written!(enumeration), scope);
         let mut values: Vec<_> = enumeration.value.iter().collect();
         if self.normalizes {
-            values.sort_by_key(|value| (value.number(), value.name()));
+            // The default must stay first.
+            let is_proto3 = self.schema.root().syntax() == "proto3";
+            let default = values.first().filter(|_| !is_proto3).map_or(0, |first| first.number());
+            values.sort_by_key(|value| (value.number() != default, value.number(), value.name()));
         }
         for value in values {
             let options = self.options(written!(value), scope);
@@ -132,10 +173,10 @@ impl Printer<'_> {
         }
     }
 
-    /// The same name for every way of writing it. A name that is not defined stays as it is.
+    /// The name in this form. A name that is not defined stays as it is.
     fn type_name(&self, scope: SymbolId, name: &str) -> String {
         let symbols = &self.schema.symbols;
-        match symbols.resolve_type(scope, name) {
+        match symbols.resolve_type(scope, name).filter(|_| self.form != Form::Descriptor) {
             Some(id) if self.normalizes => format!(".{}", symbols.full_name(id)),
             Some(id) => symbols.usual_name(scope, self.package, id),
             None => name.to_owned(),
@@ -143,15 +184,15 @@ impl Printer<'_> {
     }
 
     fn options(&self, options: &[UninterpretedOption], scope: SymbolId) -> Vec<(String, Value)> {
-        if self.normalizes {
-            options::normalize(options, &self.schema.symbols, scope)
-        } else {
-            options::as_written(options)
-        }
+        if self.normalizes { self.normalizer.options(options, scope) } else { options::as_written(options) }
     }
 
     fn option_lines(&mut self, options: &[UninterpretedOption], scope: SymbolId) {
-        for (name, value) in self.options(options, scope) {
+        self.option_statements(self.options(options, scope));
+    }
+
+    fn option_statements(&mut self, options: Vec<(String, Value)>) {
+        for (name, value) in options {
             self.start(format_args!("option {name} = "));
             value.write(self.depth, &mut self.out);
             self.out.push_str(";\n");

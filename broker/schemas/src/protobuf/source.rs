@@ -2,6 +2,7 @@
 
 use prost_types::{DescriptorProto, FileDescriptorProto};
 
+use super::tokens::{self, Escapes, is_comment, is_string};
 use super::{DEPTH_MAX, is_map_entry, options};
 use crate::Invalid;
 
@@ -33,87 +34,82 @@ fn move_map_entries_last(message: &mut DescriptorProto) {
     message.nested_type.iter_mut().for_each(move_map_entries_last);
 }
 
-/// Replaces comments with spaces, and limits nesting and the length of words. It also splits a
-/// `reserved` statement that has both numbers and names, which Confluent accepts.
+/// Replaces comments with spaces, and limits nesting and the length of words. It also respells what
+/// other registries store but the parser refuses, such as numbers and names in one `reserved`.
 fn without_comments(text: &str) -> Result<String, Invalid> {
     let mut out = String::with_capacity(text.len());
     let mut rest = text.trim_start_matches('\u{feff}');
-    let mut depth = 0_usize;
-    let mut is_in_reserved = false;
-    while let Some(first) = rest.chars().next() {
-        let comment = if rest.starts_with("//") {
-            Some(rest.find('\n').unwrap_or(rest.len()))
-        } else if let Some(body) = rest.strip_prefix("/*") {
-            Some(4 + body.find("*/").ok_or_else(|| refusal(&out, "a comment is not closed; add */"))?)
-        } else {
-            None
-        };
-        let length = match (comment, first) {
-            (Some(length), _) => length,
-            (_, '"' | '\'') => string_length(rest),
-            (_, '#') => return Err(refusal(&out, "a comment must start with // or /*, not with #")),
-            (_, '{') if depth == DEPTH_MAX => {
-                let problem =
-                    format!("blocks are nested more than {DEPTH_MAX} levels deep; use a flatter structure");
-                return Err(refusal(&out, &problem));
-            }
-            (_, '{' | '}') => {
-                depth = if first == '{' { depth + 1 } else { depth.saturating_sub(1) };
-                1
-            }
-            _ => match rest
-                .bytes()
-                .take_while(|byte| byte.is_ascii_alphanumeric() || b"_.".contains(byte))
-                .count()
-            {
-                0 => first.len_utf8(),
-                length if length <= WORD_BYTES_MAX => length,
-                _ => {
-                    return Err(refusal(
-                        &out,
-                        &format!("a name is longer than {WORD_BYTES_MAX} bytes; shorten it"),
-                    ));
-                }
-            },
-        };
-        let (token, after) = rest.split_at(length);
-        let is_next = |starts: fn(char) -> bool| after.trim_start().starts_with(starts);
+    let (mut depth, mut is_in_reserved, mut is_in_bytes) = (0_usize, false, false);
+    // The first token of the statement, and the last three tokens.
+    let (mut statement, mut before) = ("", [""; 3]);
+    while !rest.is_empty() {
+        let token;
+        (token, rest) = rest.split_at(tokens::length(rest));
+        check(token, depth).map_err(|problem| refusal(&out, &problem))?;
+        if is_comment(token) || token.trim_ascii().is_empty() {
+            out.extend(token.chars().map(|character| if character == '\n' { '\n' } else { ' ' }));
+            continue;
+        }
+        if [";", "{", "}"].contains(&before[2]) {
+            statement = token;
+        }
+        let next = || tokens::split(rest).next().unwrap_or_default();
         match token {
-            "reserved" => is_in_reserved = is_next(|next| next.is_ascii_digit() || is_quote(next)),
-            ";" => is_in_reserved = false,
+            "{" => depth += 1,
+            "}" => depth = depth.saturating_sub(1),
+            "reserved" => {
+                is_in_reserved = is_string(next()) || next().starts_with(|first: char| first.is_ascii_digit())
+            }
+            "=" if before[1] == "bytes" => is_in_bytes = true,
+            ";" => (is_in_reserved, is_in_bytes) = (false, false),
             _ => {}
         }
-        match comment {
-            None if is_in_reserved
-                && token == ","
-                && out.trim_end().ends_with(is_quote) != is_next(is_quote)
-                && !is_next(|next| next == '/') =>
-            {
-                out.push_str(";reserved ");
+        let respelled = match (before, token) {
+            ([.., last], ",") if is_in_reserved && is_string(last) != is_string(next()) => {
+                Some(";reserved ".to_owned())
             }
-            Some(_) => out.extend(token.chars().map(|character| if character == '\n' { '\n' } else { ' ' })),
-            None => out.push_str(token),
-        }
-        rest = after;
+            _ if is_string(token) => Some(token)
+                .filter(|token| token.contains(['\\', '\0']))
+                .and_then(|token| Some(tokens::quote(&tokens::unquote(token, Escapes::Protoc)?))),
+            ([_, "default", "="], _) if is_in_bytes && token.starts_with(char::is_alphanumeric) => {
+                Some(tokens::quote(token.as_bytes()))
+            }
+            // The parser accepts options only after a range.
+            ([_, "extensions" | ",", number], "[")
+                if statement == "extensions" && number.parse::<u32>().is_ok() =>
+            {
+                Some(format!(" to {number} ["))
+            }
+            ([_, "=", "-"], "inf") => Some("1e999".to_owned()),
+            _ => is_beyond_integers(token, before[2] == "-").then(|| format!("{token}.0")),
+        };
+        out.push_str(respelled.as_deref().unwrap_or(token));
+        before = [before[1], before[2], token];
     }
     Ok(out)
 }
 
-fn is_quote(character: char) -> bool {
-    matches!(character, '"' | '\'')
+fn check(token: &str, depth: usize) -> Result<(), String> {
+    Err(match token {
+        "#" => "a comment must start with // or /*, not with #".to_owned(),
+        "{" if depth == DEPTH_MAX => {
+            format!("blocks are nested more than {DEPTH_MAX} levels deep; use a flatter structure")
+        }
+        _ if token.strip_prefix("/*").is_some_and(|body| !body.ends_with("*/")) => {
+            "a comment is not closed; add */".to_owned()
+        }
+        _ if token.len() > WORD_BYTES_MAX && !is_comment(token) && !is_string(token) => {
+            format!("a name is longer than {WORD_BYTES_MAX} bytes; shorten it")
+        }
+        _ => return Ok(()),
+    })
 }
 
-/// The length of the string literal at the start of `text`. An unclosed one ends with its line.
-pub(super) fn string_length(text: &str) -> usize {
-    let bytes = text.as_bytes();
-    let mut is_escaped = false;
-    for (index, &byte) in bytes.iter().enumerate().skip(1) {
-        if byte == b'\n' || (byte == bytes[0] && !is_escaped) {
-            return index + 1;
-        }
-        is_escaped = byte == b'\\' && !is_escaped;
-    }
-    text.len()
+/// Confluent's normalization writes a large float with all its digits.
+fn is_beyond_integers(token: &str, is_negative: bool) -> bool {
+    !token.starts_with('0')
+        && token.bytes().all(|byte| byte.is_ascii_digit())
+        && !token.parse::<u64>().is_ok_and(|number| !is_negative || number <= i64::MIN.unsigned_abs())
 }
 
 fn refusal(before: &str, problem: &str) -> Invalid {

@@ -54,6 +54,7 @@ pub(super) enum Definition {
     Extension {
         file: usize,
         is_repeated: bool,
+        type_name: String,
     },
 }
 
@@ -92,7 +93,8 @@ impl Symbols {
     ) -> Result<(), Invalid> {
         for extension in extensions {
             let is_repeated = extension.label() == Label::Repeated;
-            self.add(scope, extension.name(), Some(Definition::Extension { file, is_repeated }))?;
+            let type_name = extension.type_name().to_owned();
+            self.add(scope, extension.name(), Some(Definition::Extension { file, is_repeated, type_name }))?;
         }
         for enumeration in enums {
             check_ranges(enumeration.name(), enumeration.reserved_range.len())?;
@@ -201,6 +203,12 @@ impl Symbols {
 
     pub(super) fn resolve_extension(&self, scope: SymbolId, name: &str) -> Option<SymbolId> {
         self.resolve(scope, name, |definition| matches!(definition, Definition::Extension { .. }))
+    }
+
+    /// Whether an extension is repeated, and its type unless that is a scalar.
+    pub(super) fn extension(&self, id: SymbolId) -> Option<(bool, Option<SymbolId>)> {
+        let Definition::Extension { is_repeated, type_name, .. } = self.definition(id) else { return None };
+        Some((*is_repeated, self.resolve_type(self.0[id].parent, type_name)))
     }
 
     /// The name that a person writes for `target` in `scope`: the shortest one within `package`,

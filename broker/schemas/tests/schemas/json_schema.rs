@@ -234,3 +234,23 @@ fn an_assumption_about_a_cycle_does_not_hide_a_failure() {
     let new = schema("{'anyOf':[{'$ref':'#/$defs/a'},{}]}", "null");
     assert_eq!(verdict(&new, &old), "TYPE_CHANGED #/properties/q/properties/a/properties/z");
 }
+
+#[test]
+fn a_new_pattern_must_be_one_for_java() {
+    let schemas = |pattern: &str| {
+        [format!(r#"{{"pattern":{pattern:?}}}"#), format!(r#"{{"patternProperties":{{{pattern:?}:{{}}}}}}"#)]
+    };
+    for text in ["[", "[]", "(a", "a)", "*a", "a**", "a{2,1}", "{a}", "[z-a]", r"\", r"\y", "(?P<a>b)"]
+        .map(schemas)
+        .concat()
+    {
+        assert!(refusal(Json, &text).contains("not a regular expression"), "{text}");
+        assert!(crate::try_parse(Json, &text, &[]).is_ok());
+    }
+    for text in [r"^[\w-.]+?$", "[]a][^]]", r"\p{L}{2,}+", "(?i)(?<n>a|)(?<!b)", r"\Q[\E", "[a-z&&[^b]]}"]
+        .map(schemas)
+        .concat()
+    {
+        valid(Json, &text, &[]);
+    }
+}

@@ -4,6 +4,7 @@ mod avro;
 mod json_schema;
 mod limits;
 mod protobuf;
+mod protobuf_forms;
 mod random;
 mod records;
 

@@ -1,5 +1,6 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use ottla_schemas::Rewrite;
 use ottla_schemas::SchemaType::Protobuf;
 use prost::Message;
 use prost_types::FileDescriptorProto;
@@ -92,12 +93,12 @@ fn descriptor(serialized: &str) -> FileDescriptorProto {
 }
 
 #[test]
-fn text_and_descriptor_have_the_same_canonical_form() {
+fn text_and_descriptor_have_the_same_comparable_form() {
     for text in [SHOP, LEGACY] {
         let schema = valid(Protobuf, text, &[]);
         assert_eq!(schema.canonical(), text);
         let from_descriptor = valid(Protobuf, &schema.formatted("serialized").unwrap(), &[]);
-        assert_eq!(from_descriptor.canonical(), text);
+        assert_eq!(from_descriptor.rewritten(Rewrite::AllOptions, false).unwrap(), text);
         assert_eq!(valid(Protobuf, &schema.normalized(), &[]).normalized(), schema.normalized());
     }
 }
@@ -110,13 +111,13 @@ fn layout_comments_and_qualification_do_not_matter() {
         "package a.b; message M { .a.b.E e = 1; repeated .a.b.M.ByIdEntry by_id = 2;
            message ByIdEntry { option map_entry = true; int32 key = 1; .a.b.M value = 2; } } enum E { X = 0; }",
     ] {
-        assert_eq!(valid(Protobuf, &proto3(body), &[]).canonical(), expected);
+        assert_eq!(valid(Protobuf, &proto3(body), &[]).comparable(false), expected);
     }
 }
 
 #[test]
 fn numbers_and_names_may_be_reserved_together() {
-    let canonical = valid(Protobuf, "message M { reserved 1, 'a', 'b', 3 to 4; }", &[]).canonical();
+    let canonical = valid(Protobuf, "message M { reserved 1, 'a', 'b', 3 to 4; }", &[]).comparable(false);
     assert!(
         canonical
             .ends_with("{\n  reserved 1;\n  reserved 3 to 4;\n  reserved \"a\";\n  reserved \"b\";\n}\n"),
@@ -127,7 +128,7 @@ fn numbers_and_names_may_be_reserved_together() {
 #[test]
 fn a_name_stays_qualified_where_a_shorter_one_means_something_else() {
     let body = "package p; message A { message B {} .p.B outer = 1; .p.string s = 2; } message B {} message string {}";
-    let canonical = valid(Protobuf, &proto3(body), &[]).canonical();
+    let canonical = valid(Protobuf, &proto3(body), &[]).comparable(false);
     assert!(canonical.contains("  p.B outer = 1;\n  p.string s = 2;"), "{canonical}");
 }
 
@@ -220,6 +221,18 @@ fn fields_must_keep_their_encoding() {
                 "ONEOF_FIELD_REMOVED #/M/o/2",
             ),
             ("oneof o { int32 a = 1; int32 b = 2; }", "", ""),
+            ("oneof o { int32 a = 1; int32 b = 2; }", "oneof renamed { int32 a = 1; }", ""),
+            (
+                "oneof o { int32 a = 1; int32 b = 2; }",
+                "oneof o { int32 a = 1; } int32 b = 2;",
+                "ONEOF_FIELD_REMOVED #/M/o/2",
+            ),
+            (
+                "oneof o { int32 a = 1; } oneof p { int32 b = 2; }",
+                "oneof o { int32 a = 1; int32 b = 2; }",
+                "",
+            ),
+            ("int32 a = 1;", "oneof o { string a = 1; }", ""),
         ],
     );
     check_verdicts(

@@ -148,7 +148,9 @@ fn json_schemas_that_bend_the_specification_validate_values() {
         encode(Json, &json(schema), &[], good).unwrap();
         assert!(encode(Json, &json(schema), &[], bad).unwrap_err().contains("violates"), "{schema}");
     }
-    assert!(encode(Json, &json("{'pattern':'('}"), &[], "1").unwrap_err().contains("at /pattern"));
+    assert!(
+        encode(Json, &json(r"{'pattern':'\\p{Unknown}'}"), &[], "1").unwrap_err().contains("at /pattern")
+    );
 }
 
 #[test]

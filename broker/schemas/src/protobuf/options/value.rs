@@ -1,12 +1,12 @@
 //! The value of an option, which for a message is in Protobuf's text format.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::fmt::Write;
 
 use prost_types::UninterpretedOption;
 
 use crate::protobuf::DEPTH_MAX;
-use crate::protobuf::source::string_length;
+use crate::protobuf::tokens::{self, Escapes, is_string, quote, string_length, unquote};
 
 /// The value of an option, or of a field in it.
 pub(in crate::protobuf) enum Value {
@@ -18,9 +18,9 @@ pub(in crate::protobuf) enum Value {
 
 impl Value {
     /// `None` if the value is malformed or nested too deeply.
-    pub(super) fn of(option: &UninterpretedOption) -> Option<Self> {
+    pub(in crate::protobuf) fn of(option: &UninterpretedOption) -> Option<Self> {
         if let Some(text) = &option.aggregate_value {
-            return Tokens(text).fields("", 1);
+            return Tokens { rest: text, keeps_escapes: false }.fields("", 1);
         }
         let scalar = (option.identifier_value.clone())
             .or_else(|| option.positive_int_value.map(|number| number.to_string()))
@@ -30,19 +30,52 @@ impl Value {
         scalar.map(Self::Scalar)
     }
 
-    /// Sorts fields, joins repeated ones in a list, and unwraps lists of one value.
-    pub(super) fn normalized(self) -> Self {
-        let Self::Message(fields) = self else { return self };
-        let mut by_name: BTreeMap<String, Vec<Self>> = BTreeMap::new();
-        for (name, value) in fields {
-            let values = if let Self::List(items) = value { items } else { vec![value] };
-            by_name.entry(name).or_default().extend(values.into_iter().map(Self::normalized));
+    /// Reads tokens that are separated by spaces, and keeps their spelling.
+    pub(in crate::protobuf) fn parse(text: &str) -> Option<Self> {
+        let value = Tokens { rest: text, keeps_escapes: true }.value(1)?;
+        // Java's parser ends a number at the sign of `1e+9`.
+        Some(value.map_scalars(&|text| if is_string(&text) { text } else { text.replace('+', "") }))
+    }
+
+    /// The message that has this value at `path`.
+    pub(in crate::protobuf) fn nested_in(self, path: Vec<String>) -> Self {
+        path.into_iter().rev().fold(self, |value, name| Self::Message(vec![(name, value)]))
+    }
+
+    pub(super) fn into_items(self) -> Vec<Self> {
+        if let Self::List(items) = self { items } else { vec![self] }
+    }
+
+    pub(in crate::protobuf) fn map_scalars(self, change: &dyn Fn(String) -> String) -> Self {
+        match self {
+            Self::Scalar(text) => Self::Scalar(change(text)),
+            Self::List(items) => Self::List(items.into_iter().map(|item| item.map_scalars(change)).collect()),
+            Self::Message(fields) => Self::Message(
+                fields.into_iter().map(|(name, value)| (name, value.map_scalars(change))).collect(),
+            ),
         }
-        let fields = by_name.into_iter().filter_map(|(name, mut values)| match values.len() {
-            0 | 1 => Some((name, values.pop()?)),
-            _ => Some((name, Self::List(values))),
-        });
-        Self::Message(fields.collect())
+    }
+
+    /// Joins the values of a field that is set several times, at its first position.
+    pub(in crate::protobuf) fn with_lists(self) -> Self {
+        let fields = match self {
+            Self::Scalar(_) => return self,
+            Self::List(items) => return Self::List(items.into_iter().map(Self::with_lists).collect()),
+            Self::Message(fields) => fields,
+        };
+        let (mut joined, mut positions) = (Vec::<(String, Self)>::new(), HashMap::new());
+        for (name, value) in fields {
+            let position = *positions.entry(name.clone()).or_insert(joined.len());
+            match joined.get_mut(position) {
+                Some((_, first)) => {
+                    let mut items = std::mem::replace(first, Self::List(Vec::new())).into_items();
+                    items.extend(value.with_lists().into_items());
+                    *first = Self::List(items);
+                }
+                None => joined.push((name, value.with_lists())),
+            }
+        }
+        Self::Message(joined)
     }
 
     /// Appends the value to a line that is indented by `depth` levels.
@@ -71,62 +104,27 @@ fn float(value: f64) -> String {
     format!("{value:?}").to_ascii_lowercase()
 }
 
-/// A string literal. Valid UTF-8 is not escaped, because Java reads escapes as characters.
-pub(in crate::protobuf) fn quote(bytes: &[u8]) -> String {
-    let mut out = String::from('"');
-    for chunk in bytes.utf8_chunks() {
-        for character in chunk.valid().chars() {
-            match character {
-                '"' | '\'' | '\\' | '\n' | '\r' | '\t' => out.extend(character.escape_default()),
-                '\0'..' ' => _ = write!(out, "\\{:03o}", u32::from(character)),
-                _ => out.push(character),
-            }
-        }
-        for byte in chunk.invalid() {
-            _ = write!(out, "\\{byte:03o}");
-        }
-    }
-    out + "\""
-}
-
-/// Appends the bytes of a literal as the parser or [`quote`] wrote it.
-fn unquote(literal: &str, out: &mut Vec<u8>) -> Option<()> {
-    let mut rest = literal.get(1..literal.len() - 1)?;
-    while let Some((before, after)) = rest.split_once('\\') {
-        out.extend(before.bytes());
-        let (byte, length) = match after.bytes().next()? {
-            b'n' => (b'\n', 1),
-            b'r' => (b'\r', 1),
-            b't' => (b'\t', 1),
-            b'x' => (u8::from_str_radix(after.get(1..3)?, 16).ok()?, 3),
-            b'0'..=b'3' => (u8::from_str_radix(after.get(..3)?, 8).ok()?, 3),
-            other => (other, 1),
-        };
-        out.push(byte);
-        rest = after.get(length..)?;
-    }
-    out.extend(rest.bytes());
-    Some(())
-}
-
 /// Tokens that are separated by spaces, which is how the parser stores a message value.
-struct Tokens<'a>(&'a str);
+struct Tokens<'a> {
+    rest: &'a str,
+    keeps_escapes: bool,
+}
 
 impl<'a> Tokens<'a> {
     /// The next token; empty at the end.
     fn peek(&mut self) -> &'a str {
-        self.0 = self.0.trim_start_matches(' ');
-        let length = if self.0.starts_with('"') {
-            string_length(self.0)
+        self.rest = self.rest.trim_start_matches(' ');
+        let length = if is_string(self.rest) {
+            string_length(self.rest)
         } else {
-            self.0.find(' ').unwrap_or(self.0.len())
+            self.rest.find(' ').unwrap_or(self.rest.len())
         };
-        &self.0[..length]
+        &self.rest[..length]
     }
 
     fn next(&mut self) -> &'a str {
         let token = self.peek();
-        self.0 = &self.0[token.len()..];
+        self.rest = &self.rest[token.len()..];
         token
     }
 
@@ -137,7 +135,7 @@ impl<'a> Tokens<'a> {
     fn word(&mut self) -> Option<&'a str> {
         Some(self.next()).filter(|token| {
             token.starts_with(|first: char| {
-                first.is_ascii_alphanumeric() || first == '_' || (first == '-' && token.len() > 1)
+                first.is_ascii_alphanumeric() || first == '_' || ("-.".contains(first) && token.len() > 1)
             })
         })
     }
@@ -156,14 +154,23 @@ impl<'a> Tokens<'a> {
     /// The name of a field, or of an extension in brackets.
     fn name(&mut self) -> Option<String> {
         if !self.take("[") {
-            return self.word().map(str::to_owned);
+            // Confluent's normalization writes the name of an extension without brackets.
+            let mut parts = vec![self.word()?];
+            while self.take(".") {
+                parts.push(self.word()?);
+            }
+            return Some(parts.join("."));
         }
         let mut name = format!("[{}", self.word()?);
         while !self.take("]") {
-            name.push_str(Some(self.next()).filter(|token| [".", "/"].contains(token))?);
-            name.push_str(self.word()?);
+            let is_part = |token: &&str| {
+                !token.is_empty()
+                    && token.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_./".contains(&byte))
+            };
+            let token = Some(self.next()).filter(is_part)?;
+            (name.ends_with(['.', '/']) != token.starts_with(['.', '/'])).then(|| name.push_str(token))?;
         }
-        Some(name + "]")
+        (!name.ends_with(['.', '/'])).then(|| name + "]")
     }
 
     fn value(&mut self, depth: usize) -> Option<Value> {
@@ -180,12 +187,15 @@ impl<'a> Tokens<'a> {
                 self.take(",");
             }
             Some(Value::List(items))
-        } else if self.peek().starts_with('"') {
-            let mut bytes = Vec::new();
-            while self.peek().starts_with('"') {
-                unquote(self.next(), &mut bytes)?;
+        } else if is_string(self.peek()) {
+            let literals: Vec<_> =
+                std::iter::from_fn(|| is_string(self.peek()).then(|| self.next())).collect();
+            if self.keeps_escapes {
+                return Some(Value::Scalar(tokens::join_strings(&literals)));
             }
-            Some(Value::Scalar(quote(&bytes)))
+            let parts: Option<Vec<_>> =
+                literals.iter().map(|literal| unquote(literal, Escapes::Protoc)).collect();
+            Some(Value::Scalar(quote(&parts?.concat())))
         } else {
             let sign = if self.take("-") { "-" } else { "" };
             Some(Value::Scalar(format!("{sign}{}", self.word()?)))

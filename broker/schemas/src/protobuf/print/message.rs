@@ -1,20 +1,24 @@
 //! Writes messages and their fields.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{HashMap, HashSet, VecDeque};
 
 use prost_types::field_descriptor_proto::{Label, Type};
 use prost_types::{DescriptorProto, EnumDescriptorProto, FieldDescriptorProto};
 
-use super::{NUMBER_MAX, Printer, range};
-use crate::protobuf::options::{Value, quote, written};
+use super::{Form, NUMBER_MAX, Printer, range};
+use crate::protobuf::options::{Value, sort_key, written};
 use crate::protobuf::symbols::SymbolId;
+use crate::protobuf::tokens::quote;
 use crate::protobuf::{is_group, is_map_entry, oneof_index};
 
 /// The nested messages, by name, that are written as part of a field: groups and map entries.
 type Inlined<'a> = HashMap<&'a str, &'a DescriptorProto>;
 
+/// The other nested messages, each with the number of groups between it and the one before.
+type Nested<'a> = VecDeque<(usize, &'a DescriptorProto)>;
+
 /// The messages that are the bodies of groups. Each belongs to exactly one field.
-pub(super) fn groups<'a>(
+pub(in crate::protobuf) fn groups<'a>(
     messages: &'a [DescriptorProto],
     fields: impl Iterator<Item = &'a FieldDescriptorProto>,
 ) -> Inlined<'a> {
@@ -54,7 +58,16 @@ impl Printer<'_> {
     fn body(&mut self, message: &DescriptorProto, outer: SymbolId) {
         let scope = self.schema.symbols.inner(outer, message.name());
         let mut inlined = groups(&message.nested_type, message.field.iter().chain(&message.extension));
-        self.inline_map_entries(message, scope, &mut inlined);
+        if self.form != Form::Descriptor {
+            self.inline_map_entries(message, scope, &mut inlined);
+        }
+        let (mut nested, mut group_count) = (Nested::new(), 0);
+        for inner in &message.nested_type {
+            match inlined.contains_key(inner.name()) {
+                true => group_count += usize::from(!is_map_entry(inner)),
+                false => nested.push_back((std::mem::take(&mut group_count), inner)),
+            }
+        }
 
         let ranges =
             message.reserved_range.iter().map(|range| (range.start(), range.end().saturating_sub(1)));
@@ -64,7 +77,7 @@ impl Printer<'_> {
             self.line("option map_entry = true;");
         }
         self.option_lines(written!(message), outer);
-        self.fields(message, &inlined, scope);
+        self.fields(message, &inlined, &mut nested, scope);
 
         let mut ranges: Vec<_> = message.extension_range.iter().collect();
         if self.normalizes {
@@ -82,14 +95,13 @@ impl Printer<'_> {
             );
         }
         self.extensions(&message.extension, &inlined, scope);
-        let nested: Vec<_> =
-            message.nested_type.iter().filter(|nested| !inlined.contains_key(nested.name())).collect();
+        let nested: Vec<_> = nested.into_iter().map(|(_, inner)| inner).collect();
         self.types(&nested, &message.enum_type, scope);
         self.close();
     }
 
     /// Chooses the entries that become `map<K, V>`. Records identify a nested message by its index,
-    /// so an entry that precedes another message stays, unless the schema is normalized.
+    /// so an entry that precedes another message stays.
     fn inline_map_entries<'a>(
         &self,
         message: &'a DescriptorProto,
@@ -114,13 +126,32 @@ impl Printer<'_> {
                 && is_map_key(&nested.field[0])
             {
                 inlined.insert(nested.name(), nested);
-            } else if !self.normalizes && !inlined.contains_key(nested.name()) {
+            } else if self.form != Form::NormalizedWithoutEntries && !inlined.contains_key(nested.name()) {
                 return;
             }
         }
     }
 
-    fn fields(&mut self, message: &DescriptorProto, inlined: &Inlined<'_>, scope: SymbolId) {
+    /// Writes the nested messages whose indexes are below those of the groups among `fields`.
+    fn before_groups(&mut self, fields: &[&FieldDescriptorProto], nested: &mut Nested<'_>, scope: SymbolId) {
+        for _ in fields.iter().filter(|field| is_group(field)) {
+            while let Some(&(0, message)) = nested.front() {
+                self.types(&[message], &[], scope);
+                nested.pop_front();
+            }
+            if let Some((group_count, _)) = nested.front_mut() {
+                *group_count -= 1;
+            }
+        }
+    }
+
+    fn fields(
+        &mut self,
+        message: &DescriptorProto,
+        inlined: &Inlined<'_>,
+        nested: &mut Nested<'_>,
+        scope: SymbolId,
+    ) {
         let mut fields: Vec<_> = message.field.iter().collect();
         if self.normalizes {
             fields.sort_by_key(|field| field.number());
@@ -136,10 +167,12 @@ impl Printer<'_> {
         }
         self.section(!plain.is_empty());
         for field in plain {
+            self.before_groups(&[field], nested, scope);
             self.field(field, false, inlined, scope);
         }
         self.section(!oneofs.is_empty());
         for (oneof, fields) in oneofs {
+            self.before_groups(&fields, nested, scope);
             self.open(format_args!("oneof {}", oneof.name()));
             self.option_lines(written!(oneof), scope);
             self.section(true);
@@ -233,12 +266,15 @@ impl Printer<'_> {
             options.push(("default".to_owned(), Value::Scalar(text)));
         }
         // Some compilers write the implied JSON name into the descriptor.
-        if let Some(name) = field.json_name.as_ref().filter(|&name| *name != camel_case(field.name(), false))
+        if let Some(name) = field
+            .json_name
+            .as_ref()
+            .filter(|&name| self.keeps_json_names || *name != camel_case(field.name(), false))
         {
             options.push(("json_name".to_owned(), Value::Scalar(quote(name.as_bytes()))));
         }
         if self.normalizes {
-            options.sort_by(|a, b| a.0.trim_start_matches('(').cmp(b.0.trim_start_matches('(')));
+            options.sort_by(|a, b| sort_key(&a.0).cmp(sort_key(&b.0)));
         }
         options
     }
