@@ -12,7 +12,9 @@ use crate::rules::compatibility;
 
 const KAFKA: &str = "kafkastore.";
 const LOGIN: &str = "authentication.";
-const OWN_KEYS: [&str; 6] = [
+const ALL_LISTENERS: &str = "authentication.all.listeners";
+const OWN_KEYS: [&str; 7] = [
+    ALL_LISTENERS,
     "listeners",
     "schema.compatibility.level",
     "kafkastore.bootstrap.servers",
@@ -39,7 +41,9 @@ pub struct Config {
     pub replication_factor: Option<i16>,
     /// The compatibility level where none is set.
     pub default_level: &'static str,
-    /// How callers are authenticated; without it, anyone may do anything.
+    /// Whether the brokers check callers against all their listeners.
+    pub accepts_all_listeners: bool,
+    /// Where callers are checked otherwise. With neither, anyone may do anything.
     pub login: Option<Login>,
 }
 
@@ -76,14 +80,20 @@ impl Config {
                 invalid("listeners", "must be one address such as http://127.0.0.1:8081 or https://:8081")
             })?;
         let tls = (scheme == "https").then(|| TlsSettings::read(&value, ClientAuth::None)).transpose();
-        let tls = tls.map_err(|error| invalid(error.key, &error.reason))?;
+        let mut tls = tls.map_err(|error| invalid(error.key, &error.reason))?;
+        let accepts_all_listeners = value(ALL_LISTENERS)
+            .map_or(Ok(false), |text| text.trim().to_lowercase().parse())
+            .map_err(|_| invalid(ALL_LISTENERS, "must be true or false"))?;
+        if let Some(tls) = tls.as_mut().filter(|_| accepts_all_listeners) {
+            tls.policy.client_auth = ClientAuth::Deferred;
+        }
         if tls.as_ref().is_some_and(|tls| !tls.has_keystore()) {
             return Err(invalid("listeners", "https needs ssl.keystore.location"));
         }
         if properties.contains_key("ssl.client.auth") {
             return Err(invalid(
                 "ssl.client.auth",
-                "callers log in with a password or a token, not with a certificate; remove it",
+                "the brokers verify client certificates; replace it with authentication.all.listeners=true",
             ));
         }
         let topic = value("kafkastore.topic").unwrap_or_else(|| "_schemas".to_owned());
@@ -106,9 +116,10 @@ impl Config {
             topic,
             replication_factor: replication_factor.transpose()?,
             default_level: level,
+            accepts_all_listeners,
             login: properties
                 .keys()
-                .any(|key| key.starts_with(LOGIN))
+                .any(|key| key.starts_with(LOGIN) && key != ALL_LISTENERS)
                 .then(|| login(prefixed(properties, LOGIN)))
                 .transpose()?,
         })

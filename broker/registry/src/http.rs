@@ -18,7 +18,7 @@ use env::machine::Machine;
 use serde_json::json;
 use tokio::sync::Semaphore;
 
-pub use access::Logins;
+pub use access::{LoginListener, Logins};
 pub use server::serve;
 
 use crate::log::Log;
@@ -66,6 +66,7 @@ fn router(app: Arc<App>) -> Router {
         .route("/schemas", get(schemas::list))
         .route("/schemas/types", get(schemas::types))
         .route("/schemas/guids/{guid}", get(schemas::by_guid))
+        .route("/schemas/guids/{guid}/ids", get(schemas::ids))
         .route("/schemas/ids/{id}", get(schemas::by_id))
         .route("/schemas/ids/{id}/schema", get(schemas::text))
         .route("/schemas/ids/{id}/subjects", get(schemas::subjects))

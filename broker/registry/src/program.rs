@@ -13,7 +13,7 @@ use process::{LogOptions, Signals};
 use tokio::net::TcpListener;
 
 use crate::config::Config;
-use crate::http::{self, App, Logins};
+use crate::http::{self, App, LoginListener, Logins};
 use crate::log::{self, Log};
 
 /// Schemas are parsed on other threads.
@@ -81,12 +81,14 @@ async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), F
         let env = properties.apply(env.clone(), &mut config).map_err(|error| invalid(what, &error))?;
         Client::new(env, config).map_err(|error| invalid(what, &error))
     };
+    // With connections of its own, a check never waits behind a write.
+    let brokers =
+        config.accepts_all_listeners.then(|| connect("kafkastore", config.kafka.clone())).transpose()?;
     let log = Log::new(connect("kafkastore", config.kafka)?, &config.topic, config.replication_factor);
-    let logins = config.login.map(|login| {
-        let client = connect("authentication", login.listener)?;
-        Ok(Logins::new(client.env().clone(), client.config().clone(), login.mechanisms))
+    let listener = config.login.map(|login| {
+        Ok(LoginListener { client: connect("authentication", login.listener)?, mechanisms: login.mechanisms })
     });
-    let app = Arc::new(App::new(log, config.default_level, logins.transpose()?));
+    let app = Arc::new(App::new(log, config.default_level, Logins::new(brokers, listener.transpose()?)));
     let tls = config.tls.map(ReloadingTls::open).transpose().map_err(|error| invalid("listeners", &error))?;
     let tls = tls.map(|reloading| {
         let tls = reloading.tls();

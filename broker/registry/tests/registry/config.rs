@@ -20,7 +20,8 @@ fn a_setting_that_would_leave_the_registry_open_is_refused() {
             "must be SASL_SSL or SASL_PLAINTEXT",
         ),
         ("listeners=https://:8081", "https needs ssl.keystore.location"),
-        ("ssl.client.auth=required", "not with a certificate"),
+        ("ssl.client.auth=required", "replace it with authentication.all.listeners=true"),
+        ("authentication.all.listeners=yes", "must be true or false"),
         ("listeners=http://a:1,https://a:2", "must be one address"),
     ] {
         let error = read(&format!("{kafka}{more}")).unwrap_err();
