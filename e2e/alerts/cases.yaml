@@ -417,6 +417,11 @@ KafkaResourcesNotReady:
   series:
     'ottla_operator_users{$operator, state="new"}': 1x16
     'ottla_operator_users{$operator, state="ready"}': 5x16
+- name: a schema is stalled
+  at: 16m
+  fires: 'namespace="ottla", kind="KafkaSchema"'
+  series:
+    'ottla_operator_schemas{$operator, state="stalled"}': 1x16
 - name: a link is reconciling
   at: 16m
   fires: 'namespace="ottla", kind="KafkaMirrorLink"'

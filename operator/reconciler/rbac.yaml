@@ -9,13 +9,13 @@ watched:
   resources: [kafkaclusters]
   verbs: [get, list, watch]
 - apiGroups: [ottla.dev]
-  resources: [kafkatopics, kafkamirrorlinks]      # patch: finalizers
+  resources: [kafkatopics, kafkamirrorlinks, kafkaschemas]  # patch: finalizers
   verbs: [get, list, watch, patch]
 - apiGroups: [ottla.dev]
   resources: [kafkausers]                         # create, delete: the users of links
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkamirrorlinks/status]
+  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkamirrorlinks/status, kafkaschemas/status]
   verbs: [patch]
 - apiGroups: [""]
   resources: [namespaces]                         # whether topics go with their whole namespace

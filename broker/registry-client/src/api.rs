@@ -1,16 +1,14 @@
-//! The calls of the registry's REST API.
+//! The calls for subjects and their schemas.
 
 use std::fmt;
 
 use hyper::Method;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use schemas::{SchemaId, SchemaType};
-use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::http::printable;
-use crate::{Error, Registry, code};
+use crate::{Error, Registry};
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 
@@ -75,15 +73,23 @@ pub struct StoredSchema {
     pub schema: String,
 }
 
+impl StoredSchema {
+    /// Whether a request for `version` of `subject` names this schema, given that it is its subject's latest.
+    pub fn is(&self, subject: &str, version: Version) -> bool {
+        self.subject.as_deref() == Some(subject.strip_prefix(":.:").unwrap_or(subject))
+            && (version == Version::Latest || self.version.map(Version::Number) == Some(version))
+    }
+}
+
 fn avro() -> String {
-    SchemaType::Avro.name().to_owned()
+    "AVRO".to_owned()
 }
 
 /// A schema to register or check.
 #[derive(Clone, Debug)]
 pub struct NewSchema {
-    /// The language.
-    pub kind: SchemaType,
+    /// The language: `AVRO`, `JSON` or `PROTOBUF`.
+    pub kind: &'static str,
     /// The text.
     pub text: String,
     /// The schemas that it uses directly.
@@ -92,28 +98,12 @@ pub struct NewSchema {
     pub normalize: bool,
 }
 
-/// A setting of the registry that a subject can override.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Setting {
-    /// The compatibility level, such as `BACKWARD`.
-    Compatibility,
-    /// The mode, such as `READWRITE`.
-    Mode,
-}
-
-impl Setting {
-    fn path(self, subject: Option<&str>) -> String {
-        let root = if self == Self::Mode { "/mode" } else { "/config" };
-        subject.map_or(root.to_owned(), |subject| format!("{root}/{}", encode(subject)))
-    }
-}
-
-fn encode(text: &str) -> impl fmt::Display {
+pub(crate) fn encode(text: &str) -> impl fmt::Display {
     utf8_percent_encode(text, ESCAPED)
 }
 
 impl Registry {
-    async fn get<T: serde::de::DeserializeOwned>(&self, target: &str) -> Result<T, Error> {
+    pub(crate) async fn get<T: serde::de::DeserializeOwned>(&self, target: &str) -> Result<T, Error> {
         self.transport.call(Method::GET, target, None).await
     }
 
@@ -123,8 +113,7 @@ impl Registry {
         query: &str,
         schema: &NewSchema,
     ) -> Result<T, Error> {
-        let body =
-            json!({"schemaType": schema.kind.name(), "schema": schema.text, "references": schema.references});
+        let body = json!({"schemaType": schema.kind, "schema": schema.text, "references": schema.references});
         self.transport
             .call(Method::POST, &format!("{path}?normalize={}{query}", schema.normalize), Some(body))
             .await
@@ -151,15 +140,11 @@ impl Registry {
         self.get(&format!("/subjects/{}/versions/{version}?deleted={deleted}", encode(subject))).await
     }
 
-    /// The schema with an id or GUID. Each context has ids of its own; the registry prefers the one in which
-    /// `subject` has this id.
-    pub async fn schema(&self, id: SchemaId, subject: Option<&str>) -> Result<StoredSchema, Error> {
-        let query = subject.map(|subject| format!("?subject={}", encode(subject))).unwrap_or_default();
-        match id {
-            SchemaId::Id(id) => {
-                Ok(StoredSchema { id: Some(id), ..self.get(&format!("/schemas/ids/{id}{query}")).await? })
-            }
-            SchemaId::Guid(_) => self.get(&format!("/schemas/guids/{id}")).await,
+    /// The version of a subject that has this schema, if there is one.
+    pub async fn lookup(&self, subject: &str, schema: &NewSchema) -> Result<Option<StoredSchema>, Error> {
+        match self.post(&format!("/subjects/{}", encode(subject)), "", schema).await {
+            Err(error) if error.is_not_found() => Ok(None),
+            found => found.map(Some),
         }
     }
 
@@ -219,46 +204,4 @@ impl Registry {
                 .await?,
         ])
     }
-
-    /// The registry's value of a setting, or the subject's own value, which it may not have unless it `inherits`.
-    pub async fn setting(
-        &self,
-        setting: Setting,
-        subject: Option<&str>,
-        inherits: bool,
-    ) -> Result<Option<String>, Error> {
-        let target = setting.path(subject) + if inherits { "?defaultToGlobal=true" } else { "" };
-        let key = if setting == Setting::Mode { "mode" } else { "compatibilityLevel" };
-        match self.get::<Value>(&target).await {
-            Ok(response) => Ok(response[key].as_str().map(printable)),
-            Err(error) if is_unset(&error) => Ok(None),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// Changes a setting. `force` allows the mode `IMPORT` although there are schemas.
-    pub async fn set(
-        &self,
-        setting: Setting,
-        subject: Option<&str>,
-        value: &str,
-        force: bool,
-    ) -> Result<(), Error> {
-        let body =
-            if setting == Setting::Mode { json!({"mode": value}) } else { json!({"compatibility": value}) };
-        let target = setting.path(subject) + if force { "?force=true" } else { "" };
-        self.transport.call(Method::PUT, &target, Some(body)).await.map(|IgnoredAny| ())
-    }
-
-    /// Removes a subject's own value of a setting, if it has one.
-    pub async fn unset(&self, setting: Setting, subject: &str) -> Result<(), Error> {
-        match self.transport.call::<IgnoredAny>(Method::DELETE, &setting.path(Some(subject)), None).await {
-            Err(error) if !is_unset(&error) => Err(error),
-            _ => Ok(()),
-        }
-    }
-}
-
-fn is_unset(error: &Error) -> bool {
-    matches!(error.code(), Some(code::SUBJECT_NOT_FOUND | code::LEVEL_NOT_SET | code::MODE_NOT_SET))
 }

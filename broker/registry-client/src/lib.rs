@@ -6,16 +6,15 @@
 mod api;
 mod config;
 mod http;
+#[cfg(feature = "parse")]
 mod resolve;
+mod settings;
 
-use std::collections::HashMap;
-use std::sync::Arc;
 use std::time::Duration;
 
-pub use api::{NewSchema, Reference, Setting, StoredSchema, Version};
+pub use api::{NewSchema, Reference, StoredSchema, Version};
 pub use config::{Config, DEFAULT_URL};
-use parking_lot::Mutex;
-use schemas::{Decoder, Invalid, SchemaId};
+pub use settings::{Setting, SubjectConfig};
 
 /// The `error_code`s that callers branch on.
 pub mod code {
@@ -33,18 +32,29 @@ pub mod code {
     pub const LEVEL_NOT_SET: u32 = 40408;
     /// The subject has no mode of its own.
     pub const MODE_NOT_SET: u32 = 40409;
+    /// The text is not a schema of its type.
+    pub const INVALID_SCHEMA: u32 = 42201;
+    /// The mode does not allow the change.
+    pub const NOT_PERMITTED: u32 = 42205;
+    /// Other schemas refer to what is to be deleted.
+    pub const REFERENCED: u32 = 42206;
 }
 
 /// A schema registry.
 pub struct Registry {
     transport: http::Transport,
-    decoders: Mutex<HashMap<(SchemaId, String), Arc<Decoder>>>,
+    #[cfg(feature = "parse")]
+    decoders: resolve::Decoders,
 }
 
 impl Registry {
     /// Reads the trust store and key store, if any. It connects with each call.
     pub fn new(config: Config) -> Result<Self, Error> {
-        Ok(Self { transport: http::Transport::new(config)?, decoders: Mutex::default() })
+        Ok(Self {
+            transport: http::Transport::new(config)?,
+            #[cfg(feature = "parse")]
+            decoders: Default::default(),
+        })
     }
 }
 
@@ -94,14 +104,21 @@ pub enum Error {
 }
 
 impl Error {
+    /// Whether the subject, version or schema does not exist, or is soft-deleted.
+    pub fn is_not_found(&self) -> bool {
+        matches!(
+            self.code(),
+            Some(
+                code::SUBJECT_NOT_FOUND
+                    | code::VERSION_NOT_FOUND
+                    | code::SCHEMA_NOT_FOUND
+                    | code::SUBJECT_SOFT_DELETED
+            )
+        )
+    }
+
     /// The registry's `error_code`, if it refused the request.
     pub fn code(&self) -> Option<u32> {
         if let Self::Refused { code, .. } = self { Some(*code) } else { None }
-    }
-}
-
-impl From<Invalid> for Error {
-    fn from(error: Invalid) -> Self {
-        Self::Unusable(error.to_string())
     }
 }

@@ -305,12 +305,13 @@ groups:
       sum by (namespace, kind) (
         label_replace(ottla_operator_topics{state!~"ready|inactive"}, "kind", "KafkaTopic", "", "")
         or label_replace(ottla_operator_users{state!~"ready|inactive"}, "kind", "KafkaUser", "", "")
+        or label_replace(ottla_operator_schemas{state!~"ready|inactive"}, "kind", "KafkaSchema", "", "")
         or label_replace(ottla_operator_mirror_links{state!~"ready|inactive"}, "kind", "KafkaMirrorLink", "", "")
       ) > 0
     for: 15m
     labels: {severity: warning}
     annotations:
-      summary: Topics, users or mirror links are not ready.
+      summary: Topics, users, schemas or mirror links are not ready.
       description: '{{ $value }} {{ $labels.kind }} resources of the operator in {{ $labels.namespace }} are not ready.'
       runbook_url: docs/runbooks/alerts.md#kafkaresourcesnotready
   - alert: OttlaOperatorDown

@@ -13,6 +13,7 @@
   resources:
   - kafkatopics
   - kafkamirrorlinks
+  - kafkaschemas
   verbs:
   - get
   - list
@@ -36,6 +37,7 @@
   - kafkatopics/status
   - kafkausers/status
   - kafkamirrorlinks/status
+  - kafkaschemas/status
   verbs:
   - patch
 - apiGroups:

@@ -9,10 +9,10 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters, kafkatopics, kafkausers, kafkamirrorlinks]
+  resources: [kafkaclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkaschemas]
   verbs: [get, list, watch]
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkamirrorlinks/status]
+  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkamirrorlinks/status, kafkaschemas/status]
   verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -25,6 +25,6 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters, kafkatopics, kafkausers, kafkamirrorlinks]
+  resources: [kafkaclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkaschemas]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 {{- end }}

@@ -1611,11 +1611,198 @@ spec:
                     - message: 'this field belongs in the pod template: move it to template.spec.affinity'
                       reason: FieldValueForbidden
                       rule: 'false'
+                  alternativeNames:
+                    description: |-
+                      Further DNS names and IP addresses at which clients reach the registry. They are added to its
+                      certificate, and the first is the host of `status.schemaRegistry.externalUrl` unless there is an Ingress.
+                    items:
+                      maxLength: 253
+                      minLength: 1
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
                   enabled:
                     description: |-
                       Whether the registry runs. If false, its pods and its Service are deleted; the topic `_schemas` is
                       kept.
                     type: boolean
+                  ingress:
+                    description: Creates an Ingress for clients outside the Kubernetes cluster.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations of the Ingress. They override those that the operator sets for TLS.
+                        maxProperties: 64
+                        type: object
+                      className:
+                        description: Name of an IngressClass. If not set, the default class.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      host:
+                        description: The DNS name that clients connect to.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels of the Ingress.
+                        maxProperties: 64
+                        type: object
+                      secretName:
+                        description: |-
+                          Name of a TLS Secret with which the Ingress terminates TLS; client certificates then do not reach the
+                          registry. If not set, the Ingress passes the registry's own HTTPS or HTTP through.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                    required:
+                    - host
+                    type: object
+                    x-kubernetes-validations:
+                    - fieldPath: .host
+                      message: use a lower-case DNS name, without a scheme or a port
+                      reason: FieldValueForbidden
+                      rule: '!isIP(self.host) && self.host.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                  networkPolicyPeers:
+                    description: |-
+                      The clients that the registry's NetworkPolicy admits. If not set, those that some listener admits, or all
+                      if the registry has an Ingress or a Service for clients outside.
+                    items:
+                      description: Clients that may connect, as in a NetworkPolicy.
+                      properties:
+                        ipBlock:
+                          description: Selects IP addresses.
+                          properties:
+                            cidr:
+                              description: The range, such as `192.0.2.0/24`.
+                              maxLength: 49
+                              minLength: 1
+                              type: string
+                            except:
+                              description: Ranges within it that are excluded.
+                              items:
+                                maxLength: 49
+                                minLength: 1
+                                type: string
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          required:
+                          - cidr
+                          type: object
+                        namespaceSelector:
+                          description: Selects namespaces. `{}` selects all.
+                          properties:
+                            matchExpressions:
+                              description: Further requirements.
+                              items:
+                                description: A requirement of a label selector.
+                                properties:
+                                  key:
+                                    description: Key of the label.
+                                    maxLength: 317
+                                    minLength: 1
+                                    type: string
+                                  operator:
+                                    description: |-
+                                      How the label is tested.
+                                      In: The label has one of the values.
+                                      NotIn: The label has none of the values.
+                                      Exists: The label is set.
+                                      DoesNotExist: The label is not set.
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: The values for `In` and `NotIn`.
+                                    items:
+                                      maxLength: 63
+                                      type: string
+                                    maxItems: 100
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              description: Labels that an object must have.
+                              maxProperties: 32
+                              type: object
+                          type: object
+                        podSelector:
+                          description: Selects pods in the namespaces of `namespaceSelector`, or else in the cluster's namespace.
+                          properties:
+                            matchExpressions:
+                              description: Further requirements.
+                              items:
+                                description: A requirement of a label selector.
+                                properties:
+                                  key:
+                                    description: Key of the label.
+                                    maxLength: 317
+                                    minLength: 1
+                                    type: string
+                                  operator:
+                                    description: |-
+                                      How the label is tested.
+                                      In: The label has one of the values.
+                                      NotIn: The label has none of the values.
+                                      Exists: The label is set.
+                                      DoesNotExist: The label is not set.
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: The values for `In` and `NotIn`.
+                                    items:
+                                      maxLength: 63
+                                      type: string
+                                    maxItems: 100
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              description: Labels that an object must have.
+                              maxProperties: 32
+                              type: object
+                          type: object
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set either ipBlock, or podSelector, namespaceSelector or both
+                        reason: FieldValueForbidden
+                        rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector))
+                      - fieldPath: .ipBlock
+                        message: use CIDR ranges, such as 192.0.2.0/24 or 2001:db8::/32
+                        reason: FieldValueForbidden
+                        rule: '!has(self.ipBlock) || (isCIDR(self.ipBlock.cidr) && (!has(self.ipBlock.except) || self.ipBlock.except.all(range, isCIDR(range))))'
+                    maxItems: 32
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
                   nodeSelector:
                     description: 'Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector.'
                     type: object
@@ -1703,6 +1890,76 @@ spec:
                       message: 'a request is larger than its limit: raise the limit'
                       reason: FieldValueForbidden
                       rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)'
+                  service:
+                    description: Settings of the registry's Service.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations of the Service.
+                        maxProperties: 64
+                        type: object
+                      externalTrafficPolicy:
+                        description: |-
+                          For `NodePort` and `LoadBalancer`: `Local` keeps the clients' addresses for the NetworkPolicy, and only
+                          Kubernetes nodes with a registry pod accept connections.
+                          Cluster: Every node accepts connections, and hides the client's address.
+                          Local: Only the broker's node accepts connections, and the broker sees the client's address.
+                        enum:
+                        - Cluster
+                        - Local
+                        type: string
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels of the Service.
+                        maxProperties: 64
+                        type: object
+                      loadBalancerClass:
+                        description: 'For `LoadBalancer`: the implementation of the load balancer.'
+                        maxLength: 317
+                        minLength: 1
+                        type: string
+                      loadBalancerSourceRanges:
+                        description: 'For `LoadBalancer`: the CIDR ranges of the clients that may connect.'
+                        items:
+                          maxLength: 49
+                          minLength: 1
+                          type: string
+                        maxItems: 100
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      nodePort:
+                        description: 'For `NodePort` and `LoadBalancer`: a fixed node port. If not set, Kubernetes allocates one.'
+                        maximum: 65535
+                        minimum: 1
+                        type: integer
+                      type:
+                        default: ClusterIP
+                        description: |-
+                          The type of the Service.
+                          ClusterIP: Only inside the Kubernetes cluster.
+                          NodePort: Also on a port of each Kubernetes node.
+                          LoadBalancer: Also through a load balancer.
+                        enum:
+                        - ClusterIP
+                        - NodePort
+                        - LoadBalancer
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - fieldPath: .type
+                      message: nodePort and externalTrafficPolicy need the type NodePort or LoadBalancer
+                      reason: FieldValueForbidden
+                      rule: self.type != 'ClusterIP' || !(has(self.nodePort) || has(self.externalTrafficPolicy))
+                    - fieldPath: .type
+                      message: loadBalancerClass and loadBalancerSourceRanges need the type LoadBalancer
+                      reason: FieldValueForbidden
+                      rule: self.type == 'LoadBalancer' || !has(self.loadBalancerClass) && (!has(self.loadBalancerSourceRanges) || size(self.loadBalancerSourceRanges) == 0)
+                    - fieldPath: .loadBalancerSourceRanges
+                      message: use CIDR ranges, such as 192.0.2.0/24 or 2001:db8::/32
+                      reason: FieldValueForbidden
+                      rule: '!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, isCIDR(range))'
                   template:
                     description: Additions to the registry's pods, such as tolerations or a node selector.
                     properties:
@@ -1760,6 +2017,11 @@ spec:
                 required:
                 - enabled
                 type: object
+                x-kubernetes-validations:
+                - fieldPath: .alternativeNames
+                  message: use lower-case DNS names, which may start with '*.', or IP addresses, without a port
+                  reason: FieldValueForbidden
+                  rule: '!has(self.alternativeNames) || self.alternativeNames.all(name, isIP(name) || name.matches(''^([*][.])?[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$''))'
               serviceAccount:
                 description: Labels and annotations of the pods' ServiceAccount.
                 properties:
@@ -1805,8 +2067,8 @@ spec:
                 type: string
               topicNamespaces:
                 description: |-
-                  Other namespaces whose `KafkaTopic` resources are allowed to reference this cluster. `*` allows all
-                  namespaces.
+                  Other namespaces whose `KafkaTopic` and `KafkaSchema` resources are allowed to reference this cluster.
+                  `*` allows all namespaces.
                 items:
                   maxLength: 63
                   minLength: 1
@@ -1816,8 +2078,8 @@ spec:
                 x-kubernetes-list-type: set
               userNamespaces:
                 description: |-
-                  Other namespaces whose `KafkaUser` and `KafkaTopic` resources are allowed to reference this cluster,
-                  each limited to names with its prefixes.
+                  Other namespaces whose `KafkaUser`, `KafkaTopic` and `KafkaSchema` resources are allowed to reference
+                  this cluster, each limited to names with its prefixes.
                 items:
                   description: Allows another namespace to have `KafkaUser` and `KafkaTopic` resources of this cluster.
                   properties:
@@ -1898,9 +2160,9 @@ spec:
               reason: FieldValueForbidden
               rule: self.pools.all(pool, oldSelf.pools.all(old, old.name == pool.name || pool.firstNodeId >= old.firstNodeId + old.replicas || old.firstNodeId >= pool.firstNodeId + pool.replicas))
             - fieldPath: .schemaRegistry
-              message: 'the cluster has authentication or authorization, so the schema registry requires logins, but no internal listener checks passwords or tokens: add one to spec.listeners, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}'
+              message: 'the cluster has authorization, so the schema registry requires logins, but no listener has authentication: add one to spec.listeners, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}'
               reason: FieldValueForbidden
-              rule: '!has(self.schemaRegistry) || !self.schemaRegistry.enabled || !(has(self.authorization) || self.listeners.exists(listener, has(listener.authentication))) || self.listeners.exists(listener, listener.type == ''internal'' && has(listener.authentication) && listener.authentication.type != ''tls'')'
+              rule: '!has(self.schemaRegistry) || !self.schemaRegistry.enabled || !has(self.authorization) || self.listeners.exists(listener, has(listener.authentication))'
           status:
             default: {}
             description: Observed state of a `KafkaCluster`.
@@ -2332,6 +2594,9 @@ spec:
                       type: string
                     type: array
                     x-kubernetes-list-type: atomic
+                  externalUrl:
+                    description: The same for clients outside the Kubernetes cluster, once an Ingress, a load balancer or a node port exists.
+                    type: string
                   readyReplicas:
                     description: Number of ready pods.
                     minimum: 0

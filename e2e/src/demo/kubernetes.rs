@@ -19,6 +19,7 @@ const NAMESPACE: &str = "ottla-demo";
 const CLUSTERS: &str = "kafkaclusters.ottla.dev";
 const TOPICS: &str = "kafkatopics.ottla.dev";
 const USERS: &str = "kafkausers.ottla.dev";
+const SCHEMAS: &str = "kafkaschemas.ottla.dev";
 const LINKS: &str = "kafkamirrorlinks.ottla.dev";
 const RECORDS: usize = 100_000;
 const LIMIT: Duration = Duration::from_secs(300);
@@ -49,6 +50,7 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
             TOPICS,
             USERS,
             LINKS,
+            SCHEMAS,
         ])?;
         ensure!(
             installed.stdout.is_empty(),
@@ -168,7 +170,7 @@ impl Cluster {
         self.run("kubectl", &["delete", "kafkatopic,kafkacluster", "--all"])?;
         self.run("helm", &["uninstall", "ottla", "--wait"])?;
         self.run("kubectl", &["delete", "namespace", NAMESPACE])?;
-        self.run("kubectl", &["delete", "crd", CLUSTERS, TOPICS, USERS, LINKS]).map(drop)
+        self.run("kubectl", &["delete", "crd", CLUSTERS, TOPICS, USERS, LINKS, SCHEMAS]).map(drop)
     }
 
     fn run(&self, program: &str, arguments: &[&str]) -> Result<Output> {

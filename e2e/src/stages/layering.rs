@@ -46,6 +46,8 @@ const DESTRUCTIVE_CALLS: [(&str, &[&str]); 5] = [
             // A StatefulSet whose volume template is corrected; its pods and PVCs stay.
             "reconciler/src/cluster/write.rs",
             "reconciler/src/links/objects.rs",
+            // A subject is soft-deleted, so its records stay readable.
+            "registrar/src/lib.rs",
         ],
     ),
     (".delete_opt(", &["reconciler/src/cluster/write.rs"]),

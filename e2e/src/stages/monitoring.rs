@@ -68,6 +68,16 @@ metadata: {name: billing}
 spec: {cluster: main, authentication: {type: scram-sha-512}}
 ---
 apiVersion: ottla.dev/v1alpha1
+kind: KafkaTopic
+metadata: {name: own-schemas}
+spec: {cluster: standby, topicName: _schemas, partitions: 1, config: {cleanup.policy: compact}, adopt: true}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaSchema
+metadata: {name: any}
+spec: {cluster: standby, type: JSON, schema: '{}'}
+---
+apiVersion: ottla.dev/v1alpha1
 kind: KafkaMirrorLink
 metadata: {name: dr}
 spec:
@@ -91,6 +101,7 @@ fn create(lab: &Lab) -> Result<()> {
         "kafkacluster/standby",
         "kafkatopic/orders",
         "kafkauser/billing",
+        "kafkaschema/any",
         "kafkamirrorlink/dr",
     ]
     .iter()

@@ -1,5 +1,7 @@
 //! The stage `registry`: the schema registry under `ottla up`, with the clients and steps in `e2e/registry`.
 
+mod manifests;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -32,9 +34,12 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
     checks.check("the serializers of confluent-kafka", suite.pytest(&up, "test_serializers.py"));
     checks.check("the API and bad input", suite.pytest(&up, "test_api.py"));
+    checks.check("passwords, tokens and certificates", suite.pytest(&up, "test_logins.py"));
     checks.check("franz-go's client", suite.franz_go(&url));
     checks.check("the cluster stops cleanly", up.stop(Signal::INT));
+    checks.check("KafkaSchemas are checked and registered", manifests::lifecycle(context));
     if context.full() {
+        checks.check("KafkaSchemas wait on a secured standby", manifests::standby(context));
         let up = Up::start(context, &suite.sources.join("secured.yaml"), &dir.join("secured"))?;
         checks.check("logins and rights", suite.pytest(&up, "test_secured.py"));
         checks.check("replicas and brokers are killed", suite.pytest(&up, "test_replicas.py"));

@@ -10,6 +10,7 @@ pub mod neighbours;
 pub mod pages;
 pub mod replicated;
 pub mod runner;
+pub mod schemas;
 pub mod secure;
 pub mod upgrades;
 pub mod users;
@@ -281,6 +282,7 @@ fn check_crds(lab: &Lab) -> Result<()> {
         "crd/kafkaclusters.ottla.dev",
         "crd/kafkatopics.ottla.dev",
         "crd/kafkausers.ottla.dev",
+        "crd/kafkaschemas.ottla.dev",
         "crd/kafkamirrorlinks.ottla.dev",
     ])
     .map(drop)

@@ -62,7 +62,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
     checks.check(
         "nothing unexpected in the operator's log",
-        lab.fixture.check_log(&["/kafkatopics\"", "/kafkausers\"", "/kafkamirrorlinks\""]),
+        lab.fixture.check_log(&["/kafkatopics\"", "/kafkausers\"", "/kafkaschemas\"", "/kafkamirrorlinks\""]),
     );
     Ok(checks.tally())
 }

@@ -1,4 +1,4 @@
-# Argo CD health checks for Ottla's four kinds. Paste the entries of `data` into the ConfigMap argocd-cm, or run:
+# Argo CD health checks for Ottla's kinds. Paste the entries of `data` into the ConfigMap argocd-cm, or run:
 #   kubectl patch configmap argocd-cm -n argocd --patch-file health-checks.yaml
 # The script uses no Lua library, so it does not need resource.customizations.useOpenLibs.
 data:
@@ -53,4 +53,5 @@ data:
     return health("Progressing", ready)
   resource.customizations.health.ottla.dev_KafkaTopic: *ottla-health
   resource.customizations.health.ottla.dev_KafkaUser: *ottla-health
+  resource.customizations.health.ottla.dev_KafkaSchema: *ottla-health
   resource.customizations.health.ottla.dev_KafkaMirrorLink: *ottla-health

@@ -17,6 +17,8 @@ pub struct Objects {
     pub users: Listed,
     /// The `KafkaMirrorLink`s.
     pub links: Listed,
+    /// The `KafkaSchema`s.
+    pub schemas: Listed,
     /// Whether resources in other namespaces are missing, because they cannot be listed.
     pub lacks_other_namespaces: bool,
 }

@@ -23,13 +23,14 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
     let is_side = |link: &Value| {
         ["source", "target"].iter().any(|side| names_cluster(link, &link["spec"][side], cluster))
     };
-    let [topics, users, links] = [
+    let [topics, users, links, schemas] = [
         resources(&objects.topics, is_member),
         resources(&objects.users, is_member),
         resources(&objects.links, is_side),
+        resources(&objects.schemas, is_member),
     ];
     let are_resources_ready =
-        [&topics, &users, &links].iter().all(|kind| items(&kind["notReady"]).is_empty());
+        [&topics, &users, &links, &schemas].iter().all(|kind| items(&kind["notReady"]).is_empty());
 
     let needs_attention = |one: &&Value| one["status"] != "True" && !OVERALL.contains(&text(&one["type"]));
     let conditions: Vec<&Value> = items(&status["conditions"]).iter().filter(needs_attention).collect();
@@ -45,6 +46,7 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
         ("topics", &objects.topics),
         ("users", &objects.users),
         ("links", &objects.links),
+        ("schemas", &objects.schemas),
     ];
     let mut not_shown: Vec<String> =
         lists.iter().filter_map(|(kind, list)| Some(format!("{kind}: {}", list.as_ref().err()?))).collect();
@@ -72,6 +74,7 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
         "topics": topics,
         "users": users,
         "links": links,
+        "schemas": schemas,
         "notShown": not_shown,
     })
 }

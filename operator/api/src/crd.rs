@@ -8,13 +8,13 @@ use crate::resource::API_VERSION;
 use crate::rule::validations;
 use crate::schema::schema_of;
 use crate::{
-    KafkaClusterSpec, KafkaClusterStatus, KafkaTopicSpec, KafkaTopicStatus, KafkaUserSpec, KafkaUserStatus,
-    kafka_cluster, kafka_topic, kafka_user,
+    KafkaClusterSpec, KafkaClusterStatus, KafkaSchemaSpec, KafkaSchemaStatus, KafkaTopicSpec,
+    KafkaTopicStatus, KafkaUserSpec, KafkaUserStatus, kafka_cluster, kafka_schema, kafka_topic, kafka_user,
 };
 
 /// The CustomResourceDefinitions of all kinds.
-pub fn crds() -> [Value; 4] {
-    [kafka_cluster(), kafka_topic(), kafka_user(), kafka_mirror_link()]
+pub fn crds() -> [Value; 5] {
+    [kafka_cluster(), kafka_topic(), kafka_user(), kafka_mirror_link(), kafka_schema()]
 }
 
 fn kafka_cluster() -> Value {
@@ -83,6 +83,26 @@ fn kafka_mirror_link() -> Value {
     let mut schema = resource::<KafkaMirrorLinkSpec, KafkaMirrorLinkStatus>(description);
     schema["x-kubernetes-validations"] = validations(kafka_mirror_link::LINK, &[]).into();
     crd("KafkaMirrorLink", "okml", schema, columns)
+}
+
+fn kafka_schema() -> Value {
+    let columns = json!([
+        column("Cluster", "string", ".spec.cluster", 0),
+        column("Type", "string", ".spec.type", 0),
+        column("Version", "integer", ".status.version", 0),
+        column("Id", "integer", ".status.id", 0),
+        condition("Ready", "status", 0),
+        condition("Reason", "reason", 0),
+        column("Subject", "string", ".status.subject", 1),
+        column("Age", "date", ".metadata.creationTimestamp", 0),
+    ]);
+    let mut schema = resource::<KafkaSchemaSpec, KafkaSchemaStatus>(
+        "A subject in the schema registry of a Kafka cluster.",
+    );
+    schema["x-kubernetes-validations"] = validations::<()>(&[], kafka_schema::CHANGES).into();
+    let mut crd = crd("KafkaSchema", "oks", schema, columns);
+    crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
+    crd
 }
 
 fn crd(kind: &str, short_name: &str, schema: Value, columns: Value) -> Value {

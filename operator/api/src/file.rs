@@ -56,9 +56,7 @@ impl ManifestFile {
     /// # Errors
     /// All errors of the first invalid object, or that the file contains no Ottla resource.
     pub fn parse(&self) -> Result<Manifest, Vec<FileError>> {
-        let mut objects = objects::Objects::default();
-        self.visit(&mut |place, object_type| objects.add(place, object_type))?;
-        let manifest = objects.into_manifest();
+        let manifest = self.manifest()?;
         if manifest.documents.is_empty() {
             let others: Vec<String> = manifest.skipped.iter().take(5).map(Skipped::objects).collect();
             let only =
@@ -70,6 +68,20 @@ impl ManifestFile {
             return Err(self.error(manifest.skipped.first().map_or(1, |skipped| skipped.line), message));
         }
         Ok(manifest)
+    }
+
+    /// The validated resources of a file that need not have any.
+    ///
+    /// # Errors
+    /// All errors of the first invalid object.
+    pub fn documents(&self) -> Result<Vec<Document>, Vec<FileError>> {
+        Ok(self.manifest()?.documents)
+    }
+
+    fn manifest(&self) -> Result<Manifest, Vec<FileError>> {
+        let mut objects = objects::Objects::default();
+        self.visit(&mut |place, object_type| objects.add(place, object_type))?;
+        Ok(objects.into_manifest())
     }
 
     /// All objects of the file, of any API group and not validated, with lists flattened.

@@ -8,6 +8,7 @@ mod crd;
 mod file;
 mod kafka_cluster;
 pub mod kafka_mirror_link;
+mod kafka_schema;
 mod kafka_topic;
 mod kafka_user;
 pub mod mirror_worker;
@@ -27,6 +28,7 @@ pub use config_value::ConfigValue;
 pub use crd::crds;
 pub use file::{Document, FileError, Manifest, ManifestFile, Place, Skipped, read_documents};
 pub use kafka_cluster::*;
+pub use kafka_schema::{Compatibility, KafkaSchemaSpec, KafkaSchemaStatus, SchemaReference, SchemaType};
 pub use kafka_topic::{Drift, DriftMode, KafkaTopicSpec};
 pub use kafka_user::{
     AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, IssuedCertificate,
@@ -36,7 +38,8 @@ pub use kafka_user::{
 };
 pub use quantity::{InvalidQuantity, Quantity, thousandths};
 pub use resource::{
-    API_VERSION, AnyResource, KafkaCluster, KafkaMirrorLink, KafkaTopic, KafkaUser, ObjectMeta, Resource,
+    API_VERSION, AnyResource, KafkaCluster, KafkaMirrorLink, KafkaSchema, KafkaTopic, KafkaUser, ObjectMeta,
+    Resource,
 };
 pub use status::*;
 pub use template::*;

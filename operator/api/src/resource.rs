@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::kafka_mirror_link::{self, KafkaMirrorLinkSpec};
 use crate::{
-    KafkaClusterSpec, KafkaTopicSpec, KafkaUserSpec, Role, Violation, kafka_cluster, kafka_topic, kafka_user,
+    KafkaClusterSpec, KafkaSchemaSpec, KafkaTopicSpec, KafkaUserSpec, Role, Violation, kafka_cluster,
+    kafka_schema, kafka_topic, kafka_user,
 };
 
 /// The group and version of all resources.
@@ -52,6 +53,8 @@ pub type KafkaTopic = Resource<KafkaTopicSpec>;
 pub type KafkaUser = Resource<KafkaUserSpec>;
 /// A link between two clusters.
 pub type KafkaMirrorLink = Resource<KafkaMirrorLinkSpec>;
+/// A subject of a cluster's schema registry.
+pub type KafkaSchema = Resource<KafkaSchemaSpec>;
 
 /// A resource of any kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,6 +68,8 @@ pub enum AnyResource {
     KafkaUser(KafkaUser),
     /// A link.
     KafkaMirrorLink(Box<KafkaMirrorLink>),
+    /// A schema.
+    KafkaSchema(KafkaSchema),
 }
 
 impl KafkaCluster {
@@ -105,6 +110,7 @@ impl AnyResource {
             AnyResource::KafkaTopic(topic) => (&topic.metadata, topic.violations()),
             AnyResource::KafkaUser(user) => (&user.metadata, kafka_user::violations(user)),
             AnyResource::KafkaMirrorLink(link) => (&link.metadata, kafka_mirror_link::violations(link)),
+            AnyResource::KafkaSchema(schema) => (&schema.metadata, kafka_schema::violations(schema)),
         };
         name_violation(&metadata.name).into_iter().chain(violations).collect()
     }

@@ -7,8 +7,9 @@ const HEAD: &str = "\
 
 # Resource fields
 
-[KafkaCluster](#kafkacluster), [KafkaTopic](#kafkatopic), [KafkaUser](#kafkauser) and \
-[KafkaMirrorLink](#kafkamirrorlink) have `apiVersion: ottla.dev/v1alpha1`. A default or *required* applies \
+[KafkaCluster](#kafkacluster), [KafkaTopic](#kafkatopic), [KafkaUser](#kafkauser), \
+[KafkaMirrorLink](#kafkamirrorlink) and [KafkaSchema](#kafkaschema) \
+have `apiVersion: ottla.dev/v1alpha1`. A default or *required* applies \
 only if the field's parent is present, and a default that the API server does not fill in is in the \
 description. [The CRDs](../../crds) also have the rules that relate fields to \
 each other.
@@ -21,12 +22,13 @@ fn page() -> String {
         let schema = &crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
         let kind = text(&names["kind"]);
         page += &format!("\n## {kind}\n\nShort name: {}.", code_list(&names["shortNames"]));
-        page += " Rules for `metadata.name`:\n\n";
         let rules = schema["x-kubernetes-validations"].as_array().into_iter().flatten();
         let limits_name = |rule: &&Value| {
             rule["fieldPath"] == ".metadata.name" || text(&rule["rule"]).contains("size(self.metadata.name)")
         };
-        for rule in rules.filter(limits_name) {
+        let rules: Vec<_> = rules.filter(limits_name).collect();
+        page += if rules.is_empty() { "\n" } else { " Rules for `metadata.name`:\n\n" };
+        for rule in rules {
             page += &format!("- {}\n", text(&rule["message"]));
         }
         for part in ["spec", "status"] {

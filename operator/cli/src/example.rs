@@ -30,6 +30,8 @@ pub enum Manifest {
     Secure,
     /// One broker with a schema registry
     SchemaRegistry,
+    /// A schema registry, and two schemas of which one uses the other
+    Schemas,
     /// Two clusters and a mirror link that keeps offsets
     Mirror,
     /// Two secured clusters and a link for disaster recovery
@@ -51,6 +53,7 @@ impl Manifest {
             Manifest::SeparateControllers => include_str!("../../../examples/separate-controllers.yaml"),
             Manifest::Secure => include_str!("../../../examples/secure.yaml"),
             Manifest::SchemaRegistry => include_str!("../../../examples/schema-registry.yaml"),
+            Manifest::Schemas => include_str!("../../../examples/schemas.yaml"),
             Manifest::Mirror => include_str!("../../../examples/mirror.yaml"),
             Manifest::Standby => include_str!("../../../examples/standby.yaml"),
             Manifest::DedicatedNodes => include_str!("../../../examples/dedicated-nodes.yaml"),

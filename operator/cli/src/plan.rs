@@ -55,7 +55,7 @@ pub async fn run(args: Plan) -> Outcome {
         })?;
     }
     if !found {
-        note("the file has no KafkaCluster: topics and users change without a restart");
+        note("the file has no KafkaCluster: topics, users and schemas change without a restart");
     }
     Ok(exit)
 }

@@ -27,7 +27,7 @@ use crate::{invocation, output};
 /// Without Kubernetes, it asks the brokers for their nodes, quorum and partitions. It does so with --bootstrap-server, or
 /// if no argument names anything on Kubernetes and either OTTLA_BOOTSTRAP is set or kubectl has no current context.
 #[derive(Debug, Args)]
-#[command(after_help = "Exit code 3: a cluster, or one of its topics, users or links, is not ready.
+#[command(after_help = "Exit code 3: a cluster, or one of its topics, users, schemas or links, is not ready.
 
 Examples:
   ottla status

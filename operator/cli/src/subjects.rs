@@ -2,6 +2,8 @@
 
 mod delete;
 mod file;
+mod manifests;
+mod preview;
 mod register;
 mod settings;
 

@@ -25,8 +25,8 @@ const FILE_ERRORS_MAX: usize = 50;
   ottla example three-brokers > cluster.yaml
   ottla up -f cluster.yaml --data-dir data --free-ports -o json")]
 pub struct Up {
-    /// A manifest with KafkaClusters, their KafkaTopics, KafkaUsers and KafkaMirrorLinks, or - for standard input;
-    /// defaults to the built-in quickstart
+    /// A manifest with KafkaClusters, their KafkaTopics, KafkaUsers, KafkaSchemas and KafkaMirrorLinks, or - for
+    /// standard input; defaults to the built-in quickstart
     #[arg(short, long, value_name = "FILE")]
     file: Option<PathBuf>,
     /// The data directory; defaults to .ottla/CLUSTER
@@ -140,6 +140,13 @@ fn cluster_text(ready: &Ready) -> String {
     }
     for topic in &ready.topics {
         text += &format!("  topic {}   {}\n", topic.name, plan::topics::partitions(topic.partitions));
+    }
+    for schema in &ready.schemas {
+        let state = match schema.version.zip(schema.id) {
+            Some((version, id)) => format!("version {version}   id {id}"),
+            None => format!("not applied ({})", schema.reason),
+        };
+        text += &format!("  schema {}   {state}\n", schema.subject);
     }
     for user in &ready.users {
         let properties = user.client_properties.as_ref().map(|path| format!("   {}", path.display()));

@@ -26,6 +26,8 @@ pub enum ObjectKind {
     User,
     /// `KafkaMirrorLink`.
     Link,
+    /// `KafkaSchema`.
+    Schema,
     /// The pods of nodes, which have the label [`POD_SELECTOR`].
     Pod,
 }
@@ -44,19 +46,20 @@ impl ObjectKind {
             Self::Topic => "kafkatopics",
             Self::User => "kafkausers",
             Self::Link => "kafkamirrorlinks",
+            Self::Schema => "kafkaschemas",
             Self::Pod => "pods",
         }
     }
 
     /// How long a list is shown again. There may be thousands of topics and users.
     fn age_max(self) -> Duration {
-        Duration::from_secs(if matches!(self, Self::Topic | Self::User) { 30 } else { 2 })
+        Duration::from_secs(if matches!(self, Self::Topic | Self::User | Self::Schema) { 30 } else { 2 })
     }
 
     /// Whether a cluster may have objects of this kind in a namespace.
     fn may_be_in(self, namespace: &str, cluster: &Value) -> bool {
         let fields: &[&str] = match self {
-            Self::Topic => &["topicNamespaces", "userNamespaces"],
+            Self::Topic | Self::Schema => &["topicNamespaces", "userNamespaces"],
             Self::User => &["userNamespaces"],
             Self::Link => &["mirrorNamespaces"],
             Self::Cluster | Self::Pod => &[],
@@ -85,6 +88,7 @@ impl ObjectKind {
                 (pick(spec, &["cluster", "clusterNamespace", "topicName"]), pick(status, &["topicId"]))
             }
             Self::User => (pick(spec, &["cluster", "clusterNamespace"]), pick(status, &["username"])),
+            Self::Schema => (pick(spec, &["cluster", "clusterNamespace"]), pick(status, &["subject", "id"])),
             Self::Link => {
                 (pick(spec, &["source", "target", "mode", "state", "mirrorMaker2"]), status.clone())
             }
@@ -144,7 +148,7 @@ pub(crate) struct List {
 /// A source, and its last list of each kind.
 pub(crate) struct Resources {
     source: Box<dyn Source>,
-    lists: [Mutex<Option<List>>; 5],
+    lists: [Mutex<Option<List>>; 6],
     /// The last list of clusters that could be read.
     clusters: parking_lot::Mutex<Option<List>>,
 }

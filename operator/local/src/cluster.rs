@@ -219,6 +219,12 @@ impl LocalCluster {
         self.security.ca_file(listener)
     }
 
+    /// The path of its nodes' key store, if it is secured.
+    #[cfg(feature = "schemas")]
+    pub(crate) fn node_keystore(&self) -> Option<&str> {
+        self.security.nodes.as_ref().map(|(files, _)| files.keystore.as_str())
+    }
+
     /// The URL of its schema registry, if that is enabled.
     pub(crate) fn registry_url(&self) -> Option<String> {
         let scheme = if self.resources.cluster.spec.registry_has_tls() { "https" } else { "http" };
@@ -303,6 +309,7 @@ impl LocalCluster {
             bootstrap,
             listeners: self.resources.cluster.spec.listeners.iter().map(listener).collect(),
             schema_registry: None,
+            schemas: Vec::new(),
             nodes,
             topics: counts.into_iter().map(|(name, partitions)| ReadyTopic { name, partitions }).collect(),
             users,

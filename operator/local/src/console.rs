@@ -112,7 +112,8 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
     // Clusters have distinct names in a manifest, so namespaces are left out.
     let object =
         |name: &str, spec, status| json!({"metadata": {"name": name}, "spec": spec, "status": status});
-    let [mut described, mut topics, mut users] = [Vec::new(), Vec::new(), Vec::new()];
+    let [mut described, mut topics, mut users, mut schemas] =
+        [Vec::new(), Vec::new(), Vec::new(), Vec::new()];
     for cluster in clusters {
         let (resources, name) = (&cluster.resources, cluster.name());
         let registry = cluster
@@ -126,6 +127,13 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
                 &topic.resource_name,
                 json!({"cluster": name, "topicName": topic_name}),
                 Value::Null,
+            ));
+        }
+        for (schema, _) in &resources.schemas {
+            schemas.push(object(
+                &schema.name,
+                json!({"cluster": name}),
+                json!({"subject": schema.subject()}),
             ));
         }
         for user in resources.users.values().map(|user| &user.resource) {
@@ -144,5 +152,11 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
         object(&resource.name, spec, json!({"id": resource.id()}))
     };
     let links: Vec<Value> = links.iter().map(link).collect();
-    json!({"kafkaclusters": described, "kafkatopics": topics, "kafkausers": users, "kafkamirrorlinks": links})
+    json!({
+        "kafkaclusters": described,
+        "kafkatopics": topics,
+        "kafkausers": users,
+        "kafkaschemas": schemas,
+        "kafkamirrorlinks": links,
+    })
 }

@@ -1,4 +1,4 @@
-//! The resources of a manifest, checked against each other: clusters with their topics and users, and links.
+//! The resources of a manifest, checked against each other: clusters with their topics, users and schemas, and links.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -52,6 +52,8 @@ pub(crate) struct Resources {
     pub(crate) topics: BTreeMap<String, Topic>,
     /// Its users by the names of their directories.
     pub(crate) users: BTreeMap<String, User>,
+    /// Its schemas, each after those that it refers to.
+    pub(crate) schemas: Vec<(plan::schemas::KafkaSchema, Place)>,
     /// What its listeners take from the Secrets of the file, by their names.
     pub(crate) given: BTreeMap<String, Given>,
 }
@@ -90,6 +92,7 @@ impl Declared {
         let manifest = file.parse()?;
         let mut clusters: Vec<(KafkaCluster, Place)> = Vec::new();
         let (mut topics, mut users, mut links) = (Vec::new(), Vec::new(), Vec::new());
+        let mut schemas = Vec::new();
         let first = manifest.documents.first().map(|document| document.place.clone());
         for Document { resource, place, .. } in manifest.documents {
             match resource {
@@ -103,6 +106,7 @@ impl Declared {
                 }
                 AnyResource::KafkaTopic(topic) => topics.push((topic, place)),
                 AnyResource::KafkaUser(user) => users.push((user, place)),
+                AnyResource::KafkaSchema(schema) => schemas.push((schema, place)),
                 AnyResource::KafkaMirrorLink(link) => links.push((*link, place)),
             }
         }
@@ -124,14 +128,18 @@ impl Declared {
             let name = &cluster.metadata.name;
             let topics = topics.extract_if(.., |(topic, _)| topic.spec.cluster == *name).collect();
             let users = users.extract_if(.., |(user, _)| user.spec.cluster == *name).collect();
+            let schemas = schemas.extract_if(.., |(schema, _)| schema.spec.cluster == *name).collect();
+            let schemas = crate::schemas::declared(&cluster, schemas);
+            let schemas = schemas.map_err(|error| errors.push(error)).unwrap_or_default();
             match Resources::new(cluster, place, topics, users, &manifest.secrets) {
-                Ok(resources) => declared.push(resources),
+                Ok(resources) => declared.push(Resources { schemas, ..resources }),
                 Err(more) => errors.extend(more),
             }
         }
         let users = users.iter().map(|(user, place)| (&user.spec.cluster, place));
-        for (cluster, place) in users.chain(topics.iter().map(|(topic, place)| (&topic.spec.cluster, place)))
-        {
+        let topics = topics.iter().map(|(topic, place)| (&topic.spec.cluster, place));
+        let schemas = schemas.iter().map(|(schema, place)| (&schema.spec.cluster, place));
+        for (cluster, place) in users.chain(topics).chain(schemas) {
             let message =
                 format!("there is no KafkaCluster '{cluster}' in this file, only {}", names.join(", "));
             errors.push(place.error_at("spec.cluster", message));
@@ -173,7 +181,8 @@ impl Resources {
         };
         let given = security::given(&cluster, &place, secrets, jiff::Timestamp::now());
         let given = given.map_err(|error| errors.push(error)).unwrap_or_default();
-        let mut resources = Resources { cluster, place, topics: BTreeMap::new(), users, given };
+        let mut resources =
+            Resources { cluster, place, topics: BTreeMap::new(), users, schemas: Vec::new(), given };
         let mut names = BTreeMap::new();
         for (topic, place) in topics {
             match resources.checked(topic, place, &names) {
@@ -280,6 +289,12 @@ impl Resources {
         let of_cluster = [
             ("schemaRegistry.replicas", registry.is_some_and(|registry| registry.replicas > 1)),
             ("schemaRegistry.resources", registry.is_some_and(|registry| registry.resources.is_some())),
+            ("schemaRegistry.service", registry.is_some_and(|registry| registry.service.is_some())),
+            ("schemaRegistry.ingress", registry.is_some_and(|registry| registry.ingress.is_some())),
+            (
+                "schemaRegistry.networkPolicyPeers",
+                registry.is_some_and(|it| it.network_policy_peers.is_some()),
+            ),
             ("schemaRegistry.template", registry.is_some_and(|registry| registry.template.is_some())),
             ("image", spec.image.is_some()),
             ("networkPolicy", spec.network_policy.is_some()),
@@ -294,6 +309,9 @@ impl Resources {
         fields.extend(
             of_cluster.iter().filter(|(_, is_set)| *is_set).map(|(field, _)| format!("spec.{field}")),
         );
+        if self.schemas.iter().any(|(schema, _)| schema.deletes_subject()) {
+            fields.push("spec.deletionPolicy of schemas".to_owned());
+        }
         let mut topics_by_field: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (name, topic) in &self.topics {
             for field in &topic.ignored_fields {

@@ -17,6 +17,7 @@ use crate::links::{self, Link, ReadyLink};
 use crate::ports::Ports;
 use crate::registry::{self, ReadyRegistry};
 use crate::resources::{Declared, Input};
+use crate::schemas::ReadySchema;
 use crate::signals::Signals;
 use crate::users::ReadyUser;
 use crate::worker::Worker;
@@ -28,7 +29,7 @@ const RESTART_DELAY: Duration = Duration::from_secs(1);
 /// What to bring up, and how.
 #[derive(Clone, Debug)]
 pub struct UpOptions {
-    /// The resources: `KafkaCluster`s with their `KafkaTopic`s, `KafkaUser`s and `KafkaMirrorLink`s.
+    /// The resources: `KafkaCluster`s with their `KafkaTopic`s, `KafkaUser`s, `KafkaSchema`s and `KafkaMirrorLink`s.
     pub input: Input,
     /// Where the data is kept; `.ottla/<cluster>` in the current directory when `None`.
     pub data_dir: Option<PathBuf>,
@@ -78,6 +79,9 @@ pub struct Ready {
     pub topics: Vec<ReadyTopic>,
     /// The users of the file.
     pub users: Vec<ReadyUser>,
+    /// The schemas of the file.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub schemas: Vec<ReadySchema>,
     /// Client properties with every right; only of a cluster with security settings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub admin_properties: Option<PathBuf>,
@@ -314,6 +318,10 @@ async fn reconcile(
     emit: &(dyn Fn(Event) + Send + Sync),
 ) -> Result<(Ready, Vec<Worker>), UpError> {
     let (mut all, mut workers, deadline) = (Vec::new(), Vec::new(), times.started + times.limit);
+    // A source gets its schemas before its links start, and a target after they have failed over.
+    #[cfg(feature = "schemas")]
+    let is_target =
+        |cluster: &LocalCluster| links.iter().any(|link| link.with_target(cluster.name()).is_some());
     for (cluster, data_dir) in clusters.iter().zip(data_dirs) {
         let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
         let nodes = nodes.drain(..cluster.nodes.len()).collect();
@@ -325,12 +333,21 @@ async fn reconcile(
             ready.schema_registry = Some(registry);
             workers.push(worker);
         }
+        #[cfg(feature = "schemas")]
+        if !is_target(cluster) {
+            ready.schemas = crate::schemas::register(cluster, links, |text| emit(Event::Note(text))).await?;
+        }
         all.push(ready);
     }
     let note = |text| emit(Event::Note(text));
-    let (links, of_links) = links::start(env, links, clusters, deadline, note).await?;
+    let (started, of_links) = links::start(env, links, clusters, deadline, note).await?;
     workers.extend(of_links);
-    let ready = Ready { links, ..all[0].clone() };
+    #[cfg(feature = "schemas")]
+    for (cluster, ready) in clusters.iter().zip(&mut all).filter(|(cluster, _)| is_target(cluster)) {
+        let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
+        ready.schemas = crate::schemas::register(cluster, links, |text| emit(Event::Note(text))).await?;
+    }
+    let ready = Ready { links: started, ..all[0].clone() };
     Ok((if all.len() > 1 { Ready { clusters: all, ..ready } } else { ready }, workers))
 }
 

@@ -57,6 +57,11 @@ pub(crate) fn is_internal(topic: &str, separator: &str) -> bool {
         || ends_with(&["", "checkpoints", "internal"])
 }
 
+/// Whether the filters of a link select a topic. Invalid filters may be meant to, so they do.
+pub fn selects_topic(settings: &LinkSettings, topic: &str) -> bool {
+    Filters::new(settings).ok().is_none_or(|filters| filters.includes_topic(topic))
+}
+
 /// Checks the regular expressions of a link. Paths start below `spec`.
 pub fn check_filters(settings: &LinkSettings) -> Vec<Violation> {
     Filters::new(settings).err().into_iter().collect()

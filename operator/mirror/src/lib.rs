@@ -41,7 +41,7 @@ mod transaction;
 mod worker;
 
 pub use buffers::Buffers;
-pub use filters::check_filters;
+pub use filters::{check_filters, selects_topic};
 pub use link::client_config;
 pub use meter::Summary;
 pub use monitor::{CheckpointStats, Monitor, PartitionStats};

@@ -14,6 +14,7 @@ mod object;
 pub mod pki;
 mod pod_spec;
 mod reason;
+pub mod schemas;
 pub mod security_names;
 pub mod takeover;
 pub mod throttle;

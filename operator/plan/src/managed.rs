@@ -1,4 +1,4 @@
-//! What `KafkaTopic`, `KafkaUser` and `KafkaMirrorLink` have in common: metadata, the availability of their cluster,
+//! What the kinds that belong to a cluster have in common: metadata, the availability of their cluster,
 //! namespace grants and verdicts.
 
 use api::{ClusterState, Condition, KafkaClusterSpec, MirrorNamespace, Role, UserNamespace, Violation};
@@ -27,6 +27,23 @@ pub struct Managed<Spec, Status> {
     pub spec: Spec,
     /// The last status that was written.
     pub status: Status,
+}
+
+impl<Spec: Clone, Status: Default> Managed<Spec, Status> {
+    /// A resource of a manifest, as the operator sees it when it is new.
+    pub fn declared(resource: &api::Resource<Spec>) -> Self {
+        Self {
+            namespace: resource.metadata.namespace.clone().unwrap_or_default(),
+            name: resource.metadata.name.clone(),
+            created_at: 0,
+            generation: 1,
+            is_deleting: false,
+            has_finalizer: true,
+            request: None,
+            spec: resource.spec.clone(),
+            status: Status::default(),
+        }
+    }
 }
 
 /// The fields that every spec has.

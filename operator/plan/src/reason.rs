@@ -50,7 +50,7 @@ reasons! {
         ClusterNotFound,
         /// The resource waits for its cluster, a listener's address or CA, or a link's credentials.
         ClusterNotReady,
-        /// The cluster of a topic or user [is stopped](../operations/stop-and-start.md).
+        /// The cluster of a topic, user or schema [is stopped](../operations/stop-and-start.md).
         ClusterStopped,
         /// A user's credentials could not be generated, or the `KafkaUser` of a link's workers is stalled.
         CredentialsFailed,
@@ -67,7 +67,7 @@ reasons! {
         /// Kafka rejected the spec. The message has its error.
         KafkaRefuses,
         /// The operator [cannot list a watched namespace](../runbooks/alerts.md#ottlaoperatorcontrollernotrunning)
-        /// that has the resource's cluster, or may have another resource for its topic or user.
+        /// that has the resource's cluster, or may have another resource for its topic, user or subject.
         NamespaceNotListed,
         /// No listener, or not the one in `spec.listener`, accepts this user or this link's workers.
         NoListener,
@@ -158,8 +158,8 @@ reasons! {
     "Clusters that wait" {
         /// The namespace is being deleted.
         NamespaceTerminating,
-        /// The schema registry waits for its certificates, for the cluster's held changes, or for brokers with stricter
-        /// security settings to restart.
+        /// The schema registry waits for its certificates or its load balancer, for the cluster's held changes, or for brokers
+        /// with stricter security settings to restart.
         RegistryPending,
         /// The plan needs an [approval](../operations/approve-changes.md). The message has the command.
         WaitingForApproval,
@@ -286,7 +286,7 @@ reasons! {
     }
 
     "Topics" {
-        /// The resource is deleted, and its topic [will be shortly](../concepts/topics.md#deleting-topics).
+        /// The resource is deleted, and its topic or subject [will be shortly](../concepts/topics.md#deleting-topics).
         DeletionDelayed,
         /// The topic is a [link's copy](../concepts/topics.md#copies-of-mirror-links), and keeps values that differ
         /// from the spec. `Ready` stays `True`.
@@ -339,6 +339,32 @@ reasons! {
         UserExists,
         /// Another `KafkaUser` owns the principal.
         UserTaken,
+    }
+
+    "Schemas" {
+        /// The text breaks the subject's compatibility level, and nothing was registered. The message has the
+        /// registry's reasons.
+        IncompatibleSchema,
+        /// The text is not a schema of its type, or references without a version form a cycle.
+        InvalidSchema,
+        /// The resource waits until its cluster has `schemaRegistry.enabled`.
+        NoRegistry,
+        /// The subject has the text, but [not as its latest version](../concepts/schemas.md#changes). `Ready`
+        /// is `True`.
+        OlderVersion,
+        /// The resource waits for a subject or version that it refers to.
+        ReferenceNotFound,
+        /// The resource waits, because the cluster is [a standby](../concepts/schemas.md#standbys) or the
+        /// subject's mode is not `READWRITE`.
+        RegistryReadOnly,
+        /// The registry refused a request, or the subject is an alias.
+        RegistryRefuses,
+        /// The registry does not respond, fails, or does not accept the operator. The operator retries.
+        RegistryUnavailable,
+        /// The subject of a deleted resource cannot be deleted while other schemas refer to it.
+        SubjectReferenced,
+        /// Another `KafkaSchema` has the same subject.
+        SubjectTaken,
     }
 
     "Mirror links" {
@@ -478,6 +504,10 @@ reasons! {
         Revoked,
         /// A topic has [settings that can lose records or availability](../concepts/topics.md#risky-settings).
         RiskySettings,
+        /// A `KafkaSchema` has a new id or version.
+        SchemaRegistered,
+        /// A subject was [kept](../concepts/schemas.md#deleting) in spite of `deletionPolicy: Delete`.
+        SubjectKept,
         /// The topic was deleted in Kafka, and is created again, empty.
         TopicLost,
         /// The topic was deleted and recreated directly in Kafka.

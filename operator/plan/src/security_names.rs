@@ -12,6 +12,11 @@ pub const CA_STORE_PASSWORD: &str = "ca.password";
 /// In [`refused_certificates`]: hexadecimal serial numbers, one on each line.
 pub const REFUSED_SERIALS: &str = "serials";
 
+/// The Secret with the certificate of the nodes.
+pub fn node_certificates(cluster: &str) -> String {
+    format!("{cluster}-certificates")
+}
+
 /// The private Secret of the CA that signs listener certificates.
 pub fn listener_ca(cluster: &str) -> String {
     format!("{cluster}-cluster-ca")

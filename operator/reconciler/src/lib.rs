@@ -1,4 +1,4 @@
-//! Reconciles `KafkaCluster`, `KafkaTopic`, `KafkaUser` and `KafkaMirrorLink` resources.
+//! Reconciles `KafkaCluster`, `KafkaTopic`, `KafkaUser`, `KafkaSchema` and `KafkaMirrorLink` resources.
 //!
 //! One process is the leader (see `lease`). It runs the cluster controller, and the controller of `managed` for each kind
 //! that belongs to a cluster. A controller is a future that may be dropped at any time: at SIGTERM, or when the lease is
@@ -20,6 +20,7 @@ mod metrics;
 mod namespace_policy;
 mod options;
 mod resources;
+mod schemas;
 mod secret_access;
 mod supervisor;
 mod topics;
@@ -63,6 +64,7 @@ async fn lead<E: Env>(context: &Arc<Context<E>>, lease: &Lease<E>) -> anyhow::Er
         () = cluster::run(Arc::clone(context)) => anyhow::anyhow!("the cluster controller stopped unexpectedly"),
         () = managed::run::<E, topics::Topics>(Arc::clone(context)) => anyhow::anyhow!("the topic controller stopped unexpectedly"),
         () = managed::run::<E, users::Users>(Arc::clone(context)) => anyhow::anyhow!("the user controller stopped unexpectedly"),
+        () = managed::run::<E, schemas::Schemas>(Arc::clone(context)) => anyhow::anyhow!("the schema controller stopped unexpectedly"),
         () = managed::run::<E, links::Links>(Arc::clone(context)) => anyhow::anyhow!("the mirror link controller stopped unexpectedly"),
     }
 }

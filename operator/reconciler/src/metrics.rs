@@ -31,6 +31,7 @@ pub(crate) struct Metrics {
     topics: Family<State, Gauge>,
     users: Family<State, Gauge>,
     links: Family<State, Gauge>,
+    schemas: Family<State, Gauge>,
     user_drifts: Counter,
     blocked_since: Family<Labels, Gauge>,
     certificates_expire: Family<Labels, Gauge>,
@@ -113,6 +114,8 @@ impl Default for Metrics {
         registry.register("user_drifts", help, user_drifts.clone());
         let links = Family::<State, Gauge>::default();
         registry.register("mirror_links", "KafkaMirrorLink resources, by state", links.clone());
+        let schemas = Family::<State, Gauge>::default();
+        registry.register("schemas", "KafkaSchema resources, by state", schemas.clone());
         let (blocked_since, certificates_expire) = (Family::default(), Family::default());
         let help = "Unix time since which a condition of a cluster has not been True";
         registry.register("blocked_since_timestamp_seconds", help, blocked_since.clone());
@@ -132,6 +135,7 @@ impl Default for Metrics {
             topics,
             users,
             links,
+            schemas,
             user_drifts,
             blocked_since,
             certificates_expire,
@@ -220,6 +224,11 @@ impl Metrics {
     /// Sets how many links are in a state.
     pub(crate) fn links(&self, state: &'static str, count: i64) {
         self.links.get_or_create(&State { state }).set(count);
+    }
+
+    /// Sets how many schemas are in a state.
+    pub(crate) fn schemas(&self, state: &'static str, count: i64) {
+        self.schemas.get_or_create(&State { state }).set(count);
     }
 
     /// Counts a correction of a user's drift.

@@ -58,7 +58,7 @@ pub struct Options {
     /// How long a reconciliation may take before it is cancelled and retried.
     #[arg(long, env = "OTTLA_RECONCILE_TIMEOUT_SECONDS", default_value_t = 180, value_parser = seconds())]
     pub(crate) reconcile_timeout_seconds: u64,
-    /// How long after the deletion of a KafkaTopic its topic is deleted.
+    /// How long after the deletion of a KafkaTopic or KafkaSchema its topic or subject is deleted.
     #[arg(long, env = "OTTLA_TOPIC_DELETION_DELAY_SECONDS", default_value_t = 15)]
     #[arg(value_parser = clap::value_parser!(u64).range(..=86_400))]
     pub(crate) topic_deletion_delay_seconds: u64,

@@ -92,8 +92,7 @@ impl InKafka for Topics {
     }
 
     async fn delete<E: Env>(batch: &Batch<'_, E>, resources: Vec<Arc<Resource<Self>>>) -> Vec<Report<Self>> {
-        let mut reports = Vec::new();
-        let resources = batch::due_for_deletion(batch, resources, &mut reports);
+        let (resources, mut reports) = batch.due_for_deletion(resources, KafkaTopic::deletion_delayed);
         batch::delete(batch.context, batch.client, resources, &mut reports).await;
         reports
     }

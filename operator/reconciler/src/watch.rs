@@ -96,7 +96,8 @@ impl<E: Env, K> Watch<E, K> {
                 tracing::warn!(
                     path = self.path,
                     %error,
-                    "failed to watch resources; retrying. If their namespace was deleted, remove it from watchNamespaces"
+                    "failed to watch resources; retrying. If their CRD is missing, install it; if their namespace was \
+                     deleted, remove it from watchNamespaces"
                 );
                 self.running.set(0);
                 self.has_failed = true;

@@ -38,8 +38,10 @@ impl Type<'_> {
                 || group.len() < 2 * own_group.len() && strsim::damerau_levenshtein(&group, own_group) <= 2
         };
         group == own_group
-            || matches!(self.kind, "KafkaCluster" | "KafkaTopic" | "KafkaUser" | "KafkaMirrorLink")
-                && is_similar()
+            || matches!(
+                self.kind,
+                "KafkaCluster" | "KafkaTopic" | "KafkaUser" | "KafkaSchema" | "KafkaMirrorLink"
+            ) && is_similar()
     }
 }
 

@@ -10,7 +10,10 @@ use super::objects::Type;
 use super::{FileError, Place};
 use crate::schema::{field_path, schema_violations};
 use crate::yaml::Node;
-use crate::{API_VERSION, AnyResource, Resource, kafka_cluster, kafka_mirror_link, kafka_topic, kafka_user};
+use crate::{
+    API_VERSION, AnyResource, Resource, kafka_cluster, kafka_mirror_link, kafka_schema, kafka_topic,
+    kafka_user,
+};
 
 /// The fields of `metadata` that only an API server sets or acts on. They are accepted with any value.
 const SERVER_METADATA: [&str; 11] = [
@@ -58,6 +61,7 @@ pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, 
         "KafkaCluster" => AnyResource::KafkaCluster(typed(place, object_type, &kafka_cluster::SCHEMA)?),
         "KafkaTopic" => AnyResource::KafkaTopic(typed(place, object_type, &kafka_topic::SCHEMA)?),
         "KafkaUser" => AnyResource::KafkaUser(typed(place, object_type, &kafka_user::SCHEMA)?),
+        "KafkaSchema" => AnyResource::KafkaSchema(typed(place, object_type, &kafka_schema::SCHEMA)?),
         "KafkaMirrorLink" => {
             AnyResource::KafkaMirrorLink(Box::new(typed(place, object_type, &kafka_mirror_link::SCHEMA)?))
         }
@@ -65,7 +69,7 @@ pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, 
             return at(
                 "kind",
                 format!(
-                    "'{other}' is not a kind: use KafkaCluster, KafkaTopic, KafkaUser or KafkaMirrorLink"
+                    "'{other}' is not a kind: use KafkaCluster, KafkaTopic, KafkaUser, KafkaSchema or KafkaMirrorLink"
                 ),
             );
         }

@@ -169,6 +169,10 @@ fn wrong_type(schema: &Value, value: &Value) -> Option<String> {
             ": put it in quotes, since YAML reads true, false, yes, no, y, n, on and off as booleans"
         }
         Value::Number(_) if expected == "a string" => ": put it in quotes, since YAML reads it as a number",
+        // Only the text of a schema may be this long.
+        Value::Object(_) | Value::Array(_) if schema["maxLength"].as_u64() >= Some(1 << 20) => {
+            ": write '|' after the key, and the text on the lines below it"
+        }
         _ => "",
     };
     (!fits).then(|| format!("expected {expected}{advice}"))

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::kafka_mirror_link::Side;
-use api::{AnyResource, KafkaCluster, ListenerStatus, Resource, Violation};
+use api::{AnyResource, KafkaCluster, ListenerStatus, Violation};
 use import::{Checks, Scope, Support};
 use plan::cluster::{Facts, Inputs};
 use plan::links::CREDENTIALS_LABEL;
@@ -50,14 +50,16 @@ impl Checks for Ottla {
             let violations = match resource {
                 AnyResource::KafkaCluster(cluster) => of_cluster(cluster),
                 AnyResource::KafkaTopic(topic) => {
-                    let topic: KafkaTopic = managed(topic);
+                    let topic: KafkaTopic = Managed::declared(topic);
                     of_topic(&topic, find(topic.cluster_namespace(), &topic.spec.cluster), &mut topics)
                 }
                 AnyResource::KafkaUser(user) => {
-                    let user: KafkaUser = managed(user);
+                    let user: KafkaUser = Managed::declared(user);
                     of_user(&user, find(user.cluster_namespace(), &user.spec.cluster))
                 }
-                AnyResource::KafkaMirrorLink(link) => of_link(&managed(link), &clusters),
+                AnyResource::KafkaMirrorLink(link) => of_link(&Managed::declared(link), &clusters),
+                // Strimzi has no such kind.
+                AnyResource::KafkaSchema(_) => Vec::new(),
             };
             refusals.extend(violations.into_iter().map(|violation| (index, violation)));
         }
@@ -89,21 +91,6 @@ impl<'a> Cluster<'a> {
     }
 }
 
-/// A resource as the operator sees it when it is new.
-fn managed<Spec: Clone, Status: Default>(resource: &Resource<Spec>) -> Managed<Spec, Status> {
-    Managed {
-        namespace: resource.metadata.namespace.clone().unwrap_or_default(),
-        name: resource.metadata.name.clone(),
-        created_at: 0,
-        generation: 1,
-        is_deleting: false,
-        has_finalizer: true,
-        request: None,
-        spec: resource.spec.clone(),
-        status: Status::default(),
-    }
-}
-
 /// A status message, at the field that it starts with.
 fn at_field(message: &str) -> Violation {
     let split = message.split_once(": ").filter(|(path, _)| path.starts_with("spec.") && !path.contains(' '));
@@ -126,6 +113,7 @@ fn of_cluster(cluster: &KafkaCluster) -> Vec<Violation> {
         operator_image: "ottla".to_owned(),
         upgrades_clusters: false,
         image_pull_secrets: Vec::new(),
+        operator_namespace: String::new(),
         new_cluster_id: "A".repeat(22),
         replication_factors: BTreeMap::new(),
         now: jiff::Timestamp::now().to_string(),

@@ -29,20 +29,29 @@ pub async fn read(kubectl: &Kubectl, name: Option<&str>, all_namespaces: bool) -
         listed => (listed, false),
     };
     let pods = ["pods", "--selector", "ottla.dev/pool"];
-    let (pods, topics, users, links) = tokio::join!(
+    let (pods, topics, users, links, schemas) = tokio::join!(
         list(kubectl, &pods, all_namespaces),
         resources("kafkatopics.ottla.dev"),
         resources("kafkausers.ottla.dev"),
         resources("kafkamirrorlinks.ottla.dev"),
+        resources("kafkaschemas.ottla.dev"),
     );
+    // An installation from before this kind lacks its CRD.
+    let schemas = match schemas {
+        (Err(failure), _) if failure.message.contains("doesn't have a resource type") => {
+            (Ok(Vec::new()), false)
+        }
+        listed => listed,
+    };
     let listed = |result: Result<Vec<Value>, Failure>| result.map_err(|failure| failure.message);
     Ok(Objects {
         clusters,
-        lacks_other_namespaces: topics.1 || users.1 || links.1,
+        lacks_other_namespaces: topics.1 || users.1 || links.1 || (schemas.1 && schemas.0.is_ok()),
         pods: listed(pods),
         topics: listed(topics.0),
         users: listed(users.0),
         links: listed(links.0),
+        schemas: listed(schemas.0),
     })
 }
 

@@ -60,13 +60,14 @@ pub fn list(clusters: &[Value]) -> String {
             ["namespace", "name", "health", "reason"].map(|field| printable(text(&cluster[field]))).to_vec();
         cells.push(format!("{}/{}", sum("ready"), sum("replicas")));
         cells.extend(
-            ["topics", "users", "links"].map(|kind| ready_of(&cluster[kind]).unwrap_or_else(|| "?".into())),
+            ["topics", "users", "links", "schemas"]
+                .map(|kind| ready_of(&cluster[kind]).unwrap_or_else(|| "?".into())),
         );
         Row { name: String::new(), cells, json: Value::Null }
     };
     let rows: Vec<Row> = clusters.into_iter().map(row).collect();
     output::table(
-        &["NAMESPACE", "NAME", "HEALTH", "REASON", "NODES", "TOPICS", "USERS", "LINKS"],
+        &["NAMESPACE", "NAME", "HEALTH", "REASON", "NODES", "TOPICS", "USERS", "LINKS", "SCHEMAS"],
         &rows,
         false,
     )
@@ -117,7 +118,10 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
         }
     };
     screen.list("Attention", items(&cluster["conditions"]).iter().map(condition), 3);
-    for (label, kind) in [("Topics", "topics"), ("Users", "users"), ("Links", "links")] {
+    let schemas = (cluster["schemas"]["count"] != 0).then_some(("Schemas", "schemas"));
+    for (label, kind) in
+        [("Topics", "topics"), ("Users", "users"), ("Links", "links")].into_iter().chain(schemas)
+    {
         let Some(ready) = ready_of(&cluster[kind]) else { continue };
         screen.entry(
             label,
@@ -185,7 +189,9 @@ fn nodes_and_listeners(screen: &mut Screen, cluster: &Value) {
     let registry = &cluster["schemaRegistry"];
     if !registry.is_null() {
         let (url, ready) = (text(&registry["url"]), &registry["readyReplicas"]);
-        screen.entry("Registry", &format!("{url}  {ready}/{} ready", registry["replicas"]), 2);
+        let outside =
+            registry.get("externalUrl").map(|url| format!("  outside: {}", text(url))).unwrap_or_default();
+        screen.entry("Registry", &format!("{url}  {ready}/{} ready{outside}", registry["replicas"]), 2);
     }
 }
 

@@ -38,6 +38,7 @@ fn objects(conditions: &[Value]) -> Objects {
         topics: Ok(Vec::new()),
         users: Ok(Vec::new()),
         links: Ok(Vec::new()),
+        schemas: Ok(Vec::new()),
         lacks_other_namespaces: false,
     }
 }
@@ -119,6 +120,7 @@ fn large(message: &str) -> Value {
         pods: Ok((0..300).map(|number| pod(number, number != 250)).collect()),
         topics: resources.clone(),
         users: resources.clone(),
+        schemas: resources.clone(),
         links: resources,
         ..objects(&conditions)
     };
@@ -166,4 +168,13 @@ fn a_schema_registry_is_shown_with_its_ready_pods() {
         json!({"url": "http://r:8081", "replicas": 2, "readyReplicas": 1});
     let text = screen::one(&summarise(&objects));
     assert!(text.contains("Registry    http://r:8081  1/2 ready"), "{text}");
+}
+
+#[test]
+fn a_schema_that_is_not_ready_is_shown_and_is_unhealthy() {
+    let conditions = [condition("Ready", "False", "IncompatibleSchema", "why")];
+    let schemas = Ok(vec![resource("s", json!({"cluster": "main"}), &conditions)]);
+    let summary = summarise(&Objects { schemas, ..objects(&[ready()]) });
+    assert_eq!(summary["healthy"], false);
+    assert!(screen::one(&summary).contains("Schemas     0/1 ready\n            s (IncompatibleSchema): why"));
 }

@@ -29,15 +29,28 @@ pub struct Register {
 }
 
 /// Check a schema against a subject's compatibility level, and exit 3 if it is incompatible.
+///
+/// With -f, check the KafkaSchema resources of manifests, which may refer to each other, and exit 3 if one cannot be
+/// registered. The registry is only read.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla schemas check orders-value order.avsc
-  ottla schemas check orders-value order.avsc --version 1 -o json")]
+  ottla schemas check orders-value order.avsc --version 1 -o json
+  ottla schemas check -f schemas/*.yaml
+  kubectl kustomize overlays/production | ottla schemas check -f -")]
+#[command(mut_args(unless_manifests))]
 pub struct Check {
     #[command(flatten)]
     connect: RegistryConnect,
     #[command(flatten)]
-    candidate: Candidate,
+    candidate: Option<Candidate>,
+    /// Manifests with KafkaSchema resources, instead of SUBJECT and FILE; - for standard input
+    #[arg(short = 'f', long = "file", value_name = "MANIFEST", num_args = 1..)]
+    #[arg(conflicts_with_all = ["subject", "file", "kind", "reference", "normalize", "version"])]
+    manifests: Vec<PathBuf>,
+    /// With -f: only the resources with this spec.cluster
+    #[arg(long, value_name = "NAME", conflicts_with = "subject")]
+    cluster: Option<String>,
     /// Compare with this version only [default: the versions that registering compares with]
     #[arg(long)]
     version: Option<Version>,
@@ -63,6 +76,11 @@ struct Candidate {
     normalize: bool,
 }
 
+/// Makes the positional arguments optional with `-f`.
+fn unless_manifests(arg: clap::Arg) -> clap::Arg {
+    if arg.is_positional() { arg.required(false).required_unless_present("manifests") } else { arg }
+}
+
 fn reference(text: &str) -> Result<(String, String, Version), String> {
     let (name, target) = text.split_once('=').unwrap_or_default();
     match split_version(target)? {
@@ -86,7 +104,7 @@ impl Candidate {
                 version: stored.version.unwrap_or(-1),
             });
         }
-        Ok(NewSchema { kind, text, references, normalize: self.normalize })
+        Ok(NewSchema { kind: kind.name(), text, references, normalize: self.normalize })
     }
 }
 
@@ -104,8 +122,12 @@ pub async fn register(args: Register) -> Outcome {
 }
 
 pub async fn check(args: Check) -> Outcome {
-    let (registry, subject) = (args.connect.client()?, &args.candidate.subject);
-    let schema = args.candidate.load(&registry).await?;
+    let registry = args.connect.client()?;
+    let Some(candidate) = &args.candidate else {
+        return super::manifests::check(&registry, &args.manifests, args.cluster.as_deref(), args.output)
+            .await;
+    };
+    let (subject, schema) = (&candidate.subject, candidate.load(&registry).await?);
     let reasons = registry.incompatibilities(subject, args.version, &schema).await.map_err(about(subject))?;
     let is_compatible = reasons.is_empty();
     // A mistyped subject would otherwise pass without a sign.

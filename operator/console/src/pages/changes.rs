@@ -29,6 +29,7 @@ pub async fn summary(call: &Call<'_>) -> Result<Option<Value>> {
         topics: Ok(Vec::new()),
         users: Ok(Vec::new()),
         links: Ok(Vec::new()),
+        schemas: Ok(Vec::new()),
         lacks_other_namespaces: false,
     };
     Ok(Some(admin::summary::of(cluster, &objects)))

@@ -1,5 +1,6 @@
 //! The subjects of the schema registry, and their versions.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use registry_client::{Registry, Setting, Version};
@@ -7,6 +8,7 @@ use serde_json::{Value, json};
 
 use crate::call::Call;
 use crate::error::{Kind, Result};
+use crate::resources::Owner;
 
 pub fn registry(call: &Call<'_>) -> Result<Arc<Registry>> {
     call.session.registry(call.target)?.ok_or_else(|| {
@@ -15,6 +17,12 @@ pub fn registry(call: &Call<'_>) -> Result<Arc<Registry>> {
              console with --schema-registry URL.",
         )
     })
+}
+
+/// The `KafkaSchema`s by their subjects, as far as they can be listed. They are only labels: no page changes a subject.
+async fn owners(call: &Call<'_>) -> BTreeMap<String, Owner> {
+    let Some((resources, cluster)) = call.resources() else { return BTreeMap::new() };
+    resources.subject_owners(cluster).await.unwrap_or_default()
 }
 
 pub async fn list(call: &Call<'_>) -> Result<Value> {
@@ -30,10 +38,11 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     subjects.retain(|subject| selects(subject));
     subjects.sort();
     let topics = call.snapshot().await.ok().map(|snapshot| Arc::clone(&snapshot.metadata));
+    let owners = owners(call).await;
     Ok(call.page(&subjects, |subject| {
         let topic = subject.strip_suffix("-value").or(subject.strip_suffix("-key"));
         let topic = topic.filter(|name| topics.as_ref().is_some_and(|it| it.topics.contains_key(*name)));
-        json!({"subject": subject, "topic": topic})
+        json!({"subject": subject, "topic": topic, "owner": owners.get(subject)})
     }))
 }
 
@@ -47,11 +56,13 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         registry.setting(Setting::Mode, Some(subject), true),
     );
     let (versions, stored) = (versions?, stored?);
+    let owner = owners(call).await.remove(subject);
     let references = stored.references.iter();
     let references =
         references.map(|it| json!({"name": it.name, "subject": it.subject, "version": it.version}));
     Ok(json!({
         "versions": versions,
+        "owner": owner,
         "version": stored.version,
         "id": stored.id,
         "type": stored.schema_type,

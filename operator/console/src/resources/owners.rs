@@ -1,4 +1,4 @@
-//! Which resource owns a topic or a user.
+//! Which resource owns a topic, a user or a subject.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -39,6 +39,12 @@ impl Resources {
         }))
     }
 
+    /// The `KafkaSchema`s of a cluster, by their subjects.
+    pub async fn subject_owners(&self, cluster: &Value) -> Owners {
+        let list = self.list(ObjectKind::Schema, cluster).await;
+        Ok(owners("KafkaSchema", list.as_deref()?, cluster, |schema| schema["status"]["subject"].as_str()))
+    }
+
     /// The `KafkaUser`s of a cluster, by their principals without `User:`.
     pub async fn user_owners(&self, cluster: &Value) -> Owners {
         let list = self.list(ObjectKind::User, cluster).await;
@@ -54,8 +60,8 @@ fn owners(
 ) -> BTreeMap<String, Owner> {
     let mut members: Vec<&Value> =
         objects.iter().filter(|object| names_cluster(object, &object["spec"], cluster)).collect();
-    // Of several resources that name one topic, the last wins: the one that has the topic.
-    members.sort_by_key(|object| !object["status"]["topicId"].is_null());
+    // Of several resources that name one topic or subject, the last wins: the one that has it.
+    members.sort_by_key(|object| ["topicId", "id"].iter().any(|id| !object["status"][id].is_null()));
     let owner = |object: &Value| {
         let [namespace, name] = ["namespace", "name"].map(|key| text(&object["metadata"][key]).to_owned());
         Some((name_in_kafka(object)?.to_owned(), Owner { kind, namespace, name }))

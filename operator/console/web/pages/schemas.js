@@ -4,12 +4,13 @@ import { h, listed } from "../lib/dom.js";
 import { indented, UNKNOWN } from "../lib/format.js";
 import { searchBox } from "../lib/forms.js";
 import { pagedTable } from "../lib/tables.js";
-import { card, code, empty, facts, heading, muted, tabs } from "../lib/widgets.js";
+import { card, code, empty, facts, heading, muted, ownerBadge, ownerName, tabs } from "../lib/widgets.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Page } from "../lib/tables.js" */
 /** @import { View } from "../lib/view.js" */
-/** @typedef {Page<{subject: string, topic: string | null}> | null} Subjects */
+/** @import { Owner } from "../lib/widgets.js" */
+/** @typedef {Page<{subject: string, topic: string | null, owner: Owner | null}> | null} Subjects */
 /**
  * @typedef {object} Version
  * @property {number[]} versions
@@ -20,6 +21,7 @@ import { card, code, empty, facts, heading, muted, tabs } from "../lib/widgets.j
  * @property {{name: string, subject: string, version: number}[]} references
  * @property {string | null} compatibility
  * @property {string | null} mode
+ * @property {Owner | null} owner
  */
 
 const REFRESH_MS = 10000;
@@ -43,7 +45,7 @@ function subjectList(view, subjects) {
   return pagedTable(
     view,
     [
-      { title: "Subject", style: "name", cell: ({ subject }) => view.link(subject, ["schemas", subject]) },
+      { title: "Subject", style: "name", cell: ({ subject, owner }) => [view.link(subject, ["schemas", subject]), ownerBadge(owner)] },
       { title: "Topic", style: "name", cell: ({ topic }) => (topic ? view.link(topic, ["topics", topic]) : UNKNOWN) },
     ],
     subjects,
@@ -66,6 +68,7 @@ function versionPage(view, subject, { versions, references, ...shown }) {
     ["Versions", versions.length],
     ["Compatibility", shown.compatibility ?? UNKNOWN],
     ["Mode", shown.mode ?? UNKNOWN],
+    ["Owner", shown.owner ? `${shown.owner.kind} ${ownerName(shown.owner)}` : UNKNOWN],
   ]);
   summary.classList.add("small");
   const used = references.map(({ name, subject, version }) => view.link(name, ["schemas", subject], { version }));

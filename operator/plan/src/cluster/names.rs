@@ -122,7 +122,7 @@ impl Names<'_> {
 
     /// The Secret of the nodes' certificates.
     pub(crate) fn certificates(&self) -> String {
-        format!("{}-certificates", self.cluster())
+        crate::security_names::node_certificates(self.cluster())
     }
 
     /// The PDB of dedicated controllers.

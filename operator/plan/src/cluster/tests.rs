@@ -45,7 +45,7 @@ fn parse(text: &str) -> KafkaCluster {
     let documents = read_documents("cluster.yaml", text).unwrap();
     let mut cluster = documents.into_iter().find_map(|document| match document.resource {
         AnyResource::KafkaCluster(cluster) => Some(cluster),
-        AnyResource::KafkaTopic(_) | AnyResource::KafkaUser(_) | AnyResource::KafkaMirrorLink(_) => None,
+        _ => None,
     });
     cluster.as_mut().unwrap().metadata.namespace = Some("ns".to_owned());
     cluster.unwrap()

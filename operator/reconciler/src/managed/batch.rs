@@ -4,6 +4,7 @@
 //! It may be cancelled between any two steps; the next one continues from what it finds.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use client::{Client, ClientError};
 use env::Env;
@@ -12,6 +13,7 @@ use plan::Reason;
 use plan::cluster::Outage;
 use plan::managed::{Approach, ManagedStatus, Verdict};
 
+use super::kind::Object;
 use super::queue::{Item, Requeue};
 use super::scope::BatchScope;
 use super::{InKafka, Listed, Outcomes, Report, Resource, add_finalizer};
@@ -28,6 +30,28 @@ pub(crate) struct Batch<'a, E: Env> {
     pub(crate) client: &'a Client<E>,
     /// A time from before the state of the cluster and the rivals of the resources were read.
     pub(crate) observed_at: jiff::Timestamp,
+}
+
+impl<E: Env> Batch<'_, E> {
+    /// The resources whose deletion delay has passed, and the reports that requeue the others for its end.
+    pub(crate) fn due_for_deletion<K: InKafka>(
+        &self,
+        mut resources: Vec<Arc<Resource<K>>>,
+        delayed: fn(&Object<K>, jiff::Timestamp) -> Verdict,
+    ) -> (Vec<Arc<Resource<K>>>, Vec<Report<K>>) {
+        let delay = Duration::from_secs(self.context.options.topic_deletion_delay_seconds);
+        let mut reports = Vec::new();
+        resources.retain(|resource| {
+            let due = resource.deleted_at.and_then(|time| time.checked_add(delay).ok());
+            let Some(due) = due.filter(|due| !delay.is_zero() && *due > self.observed_at) else {
+                return true;
+            };
+            let requeue = Requeue::After(due.duration_since(self.observed_at).unsigned_abs());
+            reports.push(Report::with_verdict(Arc::clone(resource), delayed(&resource.object, due), requeue));
+            false
+        });
+        (resources, reports)
+    }
 }
 
 /// Runs some futures, a bounded number at a time. The results are in any order.

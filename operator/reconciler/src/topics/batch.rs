@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use client::Client;
 use env::Env;
@@ -33,27 +32,6 @@ pub(super) struct Task {
 struct Brokers {
     ready: usize,
     desired: usize,
-}
-
-/// The resources whose deletion delay has passed. The others are requeued for its end.
-pub(super) fn due_for_deletion<E: Env>(
-    batch: &Batch<'_, E>,
-    mut resources: Vec<Arc<Resource>>,
-    reports: &mut Vec<Report>,
-) -> Vec<Arc<Resource>> {
-    let delay = Duration::from_secs(batch.context.options.topic_deletion_delay_seconds);
-    resources.retain(|resource| {
-        let due = resource.deleted_at.and_then(|time| time.checked_add(delay).ok());
-        let Some(due) = due.filter(|due| !delay.is_zero() && *due > batch.observed_at) else { return true };
-        let requeue = Requeue::After(due.duration_since(batch.observed_at).unsigned_abs());
-        reports.push(Report::with_verdict(
-            Arc::clone(resource),
-            resource.object.deletion_delayed(due),
-            requeue,
-        ));
-        false
-    });
-    resources
 }
 
 /// Deletes topics, and releases the resources of those that no longer exist.

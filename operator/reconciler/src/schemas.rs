@@ -1,0 +1,101 @@
+//! `KafkaSchema`, as a kind of the shared controller.
+
+mod batch;
+mod connect;
+
+use std::sync::Arc;
+
+use api::{KafkaSchemaSpec, KafkaSchemaStatus};
+use env::Env;
+use plan::cluster::Outage;
+use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
+use plan::schemas::{KafkaSchema, Registered, references_first};
+
+use crate::catalog::ClusterEntry;
+use crate::context::Context;
+use crate::managed::{self, Batch, InKafka, Item, Kind, Listed, Outcomes, Report, Resource};
+use crate::metrics::Metrics;
+
+/// The kind `KafkaSchema`.
+#[derive(Clone, Debug)]
+pub(crate) struct Schemas;
+
+impl Kind for Schemas {
+    type Spec = KafkaSchemaSpec;
+    type Status = KafkaSchemaStatus;
+    type Observed = Registered;
+
+    const NAME: &str = "KafkaSchema";
+    const PLURAL: &str = "kafkaschemas";
+    const FINALIZER: &str = plan::schemas::FINALIZER;
+
+    fn claim(schema: &KafkaSchema) -> String {
+        schema.subject().to_owned()
+    }
+
+    fn status(
+        schema: &KafkaSchema,
+        verdict: &Verdict,
+        registered: Option<&Registered>,
+        now: &str,
+    ) -> KafkaSchemaStatus {
+        schema.status(verdict, registered, now)
+    }
+
+    fn count(metrics: &Metrics, state: &'static str, count: i64) {
+        metrics.schemas(state, count);
+    }
+
+    fn is_affected<E: Env>(before: &ClusterEntry<E>, after: &ClusterEntry<E>) -> bool {
+        before.users.registry != after.users.registry || before.outage != after.outage
+    }
+
+    async fn act<E: Env>(
+        context: &Context<E>,
+        cluster: Option<&ClusterEntry<E>>,
+        listed: &Listed,
+        items: Vec<Item<Self>>,
+    ) -> Outcomes<Self> {
+        managed::act_in_kafka(context, cluster, listed, items).await
+    }
+}
+
+impl InKafka for Schemas {
+    const SURVIVES_BULK_DELETION: bool = true;
+
+    fn denial(schema: &KafkaSchema, grants: &Grants) -> Option<Verdict> {
+        schema.denial(grants)
+    }
+
+    fn approach(
+        schema: &KafkaSchema,
+        cluster: ClusterAvailability,
+        denial: Option<Verdict>,
+        rivals: &[&KafkaSchema],
+    ) -> Approach {
+        schema.approach(cluster, denial, rivals)
+    }
+
+    fn needs_namespace(schema: &KafkaSchema, namespace: &str, grants: &Grants) -> bool {
+        schema.needs_namespace(namespace, grants)
+    }
+
+    fn during_outage(schema: &KafkaSchema, outage: &Outage, verdict: Option<&Verdict>) -> Option<Verdict> {
+        schema.during_outage(outage, verdict)
+    }
+
+    async fn delete<E: Env>(batch: &Batch<'_, E>, resources: Vec<Arc<Resource<Self>>>) -> Vec<Report<Self>> {
+        let (due, mut reports) = batch.due_for_deletion(resources, KafkaSchema::deletion_delayed);
+        let mut due = references_first(due, |resource| &resource.object);
+        due.reverse();
+        reports.extend(batch::run(batch, due).await);
+        reports
+    }
+
+    async fn reconcile<E: Env>(
+        batch: &Batch<'_, E>,
+        resources: Vec<Arc<Resource<Self>>>,
+    ) -> Vec<Report<Self>> {
+        batch::run(batch, references_first(resources, |resource| &resource.object)).await
+    }
+}

@@ -1,0 +1,64 @@
+//! Reads from Kubernetes how to log in to a cluster's registry, and whether the cluster is a standby.
+
+use std::collections::BTreeSet;
+
+use api::kafka_mirror_link::Side;
+use env::Env;
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
+use kube::api::ListParams;
+use plan::links::KafkaMirrorLink;
+use plan::schemas::{Failure, TOPIC, makes_standby};
+use registrar::Registrar;
+use render::CertificateFiles;
+
+use crate::catalog::Key;
+use crate::links::Links;
+use crate::managed::{Batch, Kind, Resource, visible};
+use crate::resources::RawResource;
+
+/// The registry of the batch's cluster, which is `key`.
+pub(super) async fn registrar<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<Registrar, Failure> {
+    let registry = batch.cluster.users.registry.as_ref().ok_or(Failure::NoRegistry)?;
+    let keystore = if registry.url.starts_with("https:") { Some(keystore(batch, key).await?) } else { None };
+    Registrar::new(registry, keystore.as_deref(), standby_link(batch, key).await?)
+}
+
+/// The key and the certificate of the cluster's nodes.
+async fn keystore<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<String, Failure> {
+    let name = plan::security_names::node_certificates(&key.name);
+    let failed = |cause: String| {
+        Failure::Transient(format!("failed to read the node certificate from Secret {name}: {cause}"))
+    };
+    let secrets: Api<Secret> = Api::namespaced(batch.context.kube.clone(), &key.namespace);
+    let secret = secrets.get(&name).await.map_err(|error| failed(error.to_string()))?;
+    let bytes = secret.data.and_then(|mut data| data.remove(CertificateFiles::KEYSTORE));
+    bytes
+        .and_then(|bytes| String::from_utf8(bytes.0).ok())
+        .ok_or_else(|| failed(format!("it has no {}", CertificateFiles::KEYSTORE)))
+}
+
+/// The id of the link that copies the registry's topic to the cluster, or is about to.
+async fn standby_link<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<Option<String>, Failure> {
+    let grants = &batch.cluster.grants;
+    let copies_schemas = |link: &KafkaMirrorLink| {
+        link.cluster_of(Side::Target) == Some((&key.namespace, &key.name))
+            && makes_standby(link, grants)
+            && mirror::selects_topic(&link.spec.settings, TOPIC)
+    };
+    let granted = grants.mirror_namespaces.iter().map(|grant| &grant.namespace);
+    let namespaces: BTreeSet<&String> = granted.chain([&key.namespace]).collect();
+    for namespace in namespaces {
+        let api: Api<RawResource> = batch.context.namespaced(namespace, &Links::api_resource());
+        let listed = visible(api.list(&ListParams::default()).await.map(Some)).map_err(|error| {
+            Failure::Transient(format!(
+                "failed to list the KafkaMirrorLink resources in namespace '{namespace}': {error}"
+            ))
+        })?;
+        let links = listed.into_iter().flatten().filter_map(Resource::<Links>::of);
+        if let Some(link) = links.map(|link| link.object).find(copies_schemas) {
+            return Ok(Some(link.id()));
+        }
+    }
+    Ok(None)
+}
