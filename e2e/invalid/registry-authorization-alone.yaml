@@ -1,4 +1,4 @@
-# refused: spec.schemaRegistry: no internal listener checks passwords or tokens
+# refused: spec.schemaRegistry: no listener has authentication
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

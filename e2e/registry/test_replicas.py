@@ -26,7 +26,9 @@ def configure(registry, directory):
     with socket.create_server(("127.0.0.1", 0)) as free:
         url = f"https://127.0.0.1:{free.getsockname()[1]}"
     config = directory / url.rsplit(":")[-1]
-    config.write_text(re.sub("^listeners=.*", f"listeners={url}", Path(registry["config"]).read_text()))
+    # These replicas log in as their callers, as they would at Apache Kafka's brokers.
+    text = Path(registry["config"]).read_text().replace("authentication.all.listeners=true", "")
+    config.write_text(re.sub("^listeners=.*", f"listeners={url}", text))
     return {**registry, "url": url, "config": config}
 
 

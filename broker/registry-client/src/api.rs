@@ -182,6 +182,12 @@ impl Registry {
             Verdict { messages, .. } if messages.is_empty() => {
                 vec!["the registry gives no reason".to_owned()]
             }
+            // A verbose check reports an invalid schema as an incompatible one.
+            Verdict { messages, .. }
+                if ["Invalid schema", "Empty schema"].iter().any(|start| messages[0].starts_with(start)) =>
+            {
+                return Err(Error::Refused { status: 422, code: 42201, message: printable(&messages[0]) });
+            }
             Verdict { messages, .. } => messages.iter().map(|message| printable(message)).collect(),
         })
     }

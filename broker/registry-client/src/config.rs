@@ -19,6 +19,7 @@ pub const DEFAULT_URL: &str = "http://127.0.0.1:8081";
 const PREFIX: &str = "schema.registry.";
 const SOURCE: &str = "basic.auth.credentials.source";
 const USER_INFO: &str = "basic.auth.user.info";
+const TOKEN: &str = "bearer.auth.token";
 
 /// How to reach a registry.
 #[derive(Clone, Debug)]
@@ -60,8 +61,12 @@ impl Config {
             None => configured_login(lookup)
                 .map_err(|KeyError { key, reason }| Error::Config(format!("{key}: {reason}")))?,
         };
+        let token = prefixed(TOKEN).or_else(|| lookup(TOKEN)).filter(|token| !token.trim().is_empty());
+        let basic = login.map(|login| format!("Basic {}", STANDARD.encode(login)));
         let authorization =
-            login.and_then(|login| HeaderValue::try_from(format!("Basic {}", STANDARD.encode(login))).ok());
+            basic.or(token.map(|token| format!("Bearer {}", token.trim()))).map(HeaderValue::try_from);
+        let authorization =
+            authorization.transpose().map_err(|_| Error::Config(format!("{TOKEN}: must be one line")))?;
         let authorization = authorization.map(|mut value| {
             value.set_sensitive(true);
             value

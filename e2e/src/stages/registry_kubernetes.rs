@@ -23,8 +23,10 @@ const SCENARIOS: &[Scenario] = &[
     INSTALL,
     scenario("enabling the registry restarts no broker", enabled),
     scenario("a user's Secret registers a schema at one replica and reads it at the other", serves),
+    scenario("a user with a certificate reaches it through a node port, and its Ingress is valid", exposed),
     scenario("a killed replica returns, and the other serves meanwhile", killed),
     extra("the replicas follow a renewal of all certificates without a restart", renewed),
+    scenario("KafkaSchemas are registered, changed and deleted", super::scenarios::schemas::lifecycle),
     scenario("disabling the registry removes its objects and keeps its schemas", disabled),
 ];
 
@@ -34,8 +36,18 @@ kind: KafkaCluster
 metadata: {name: main}
 spec:
   pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi}}]
-  listeners: [{name: scram, port: 9093, type: internal, tls: true, authentication: {type: scram-sha-512}}]
+  listeners:
+  - {name: scram, port: 9093, type: internal, tls: true, authentication: {type: scram-sha-512}}
+  - {name: outside, port: 9094, type: nodeport, tls: true, authentication: {type: tls}}
   authorization: {type: simple}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaUser
+metadata: {name: partner}
+spec:
+  cluster: main
+  authentication: {type: tls}
+  authorization: {type: simple, acls: [{resource: {type: topic, name: orders}, operations: [Read]}]}
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaUser
@@ -76,6 +88,36 @@ fn serves(lab: &Lab) -> Result<()> {
     ensure!(anonymous["error_code"] == 40101, "without a login: {anonymous}");
     let denied = call_as_user(lab, &first, "/subjects/other-value/versions", &["--data", &body("int")])?;
     ensure!(denied["error_code"] == 40301, "without the right: {denied}");
+    Ok(())
+}
+
+fn exposed(lab: &Lab) -> Result<()> {
+    let change = |settings: Value, is_expected: fn(&str) -> bool| {
+        let patch = json!({"spec": {"schemaRegistry": settings}});
+        lab.kubectl(&["patch", CLUSTER, "--type=merge", "--patch", &patch.to_string()])?;
+        process::wait_for_slowly("the URL in the user's Secret", LIMIT, || {
+            Ok(Some(entry(lab, "partner", URL)?).filter(|url| is_expected(url)))
+        })
+    };
+    let url = change(json!({"service": {"type": "NodePort"}}), |url| !url.contains(NAME))?;
+    let (dir, mut curl) = (lab.context.scratch("partner")?, Command::new("curl"));
+    curl.args(["--silent", "--show-error", "--noproxy", "*", &format!("{url}{VERSIONS}")]);
+    for (flag, file) in [("--cacert", "ca.crt"), ("--cert", "user.crt"), ("--key", "user.key")] {
+        std::fs::write(dir.join(file), entry(lab, "partner", file)?)?;
+        curl.arg(flag).arg(dir.join(file));
+    }
+    let mut last = String::new();
+    let read = process::wait_for_slowly("the subject's versions", LIMIT, || {
+        let output = process::run("curl", &mut curl, LIMIT)?;
+        last = output.stdout + &output.stderr;
+        Ok((last == "[1]").then_some(()))
+    });
+    read.context(last)?;
+    change(json!({"service": null, "ingress": {"host": "a.example.com"}}), |url| {
+        url == "https://a.example.com"
+    })?;
+    change(json!({"ingress": null}), |url| url.contains(NAME))?;
+    ensure!(!json!(replicas(lab)?).to_string().contains("node.pem"), "its pods mount the nodes' certificate");
     Ok(())
 }
 

@@ -21,7 +21,7 @@ mod storage;
 
 pub use listener::*;
 pub use log_level::LogLevel;
-pub use schema_registry::SchemaRegistry;
+pub use schema_registry::{RegistryIngress, RegistryService, SchemaRegistry, ServiceType};
 pub use storage::*;
 
 pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, is_label_key, violations};

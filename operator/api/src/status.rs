@@ -93,6 +93,9 @@ pub struct KafkaClusterStatus {
 pub struct SchemaRegistryStatus {
     /// Value for the clients' `schema.registry.url`.
     pub url: String,
+    /// The same for clients outside the Kubernetes cluster, once an Ingress, a load balancer or a node port exists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_url: Option<String>,
     /// Number of pods that should run.
     pub replicas: u32,
     /// Number of ready pods.

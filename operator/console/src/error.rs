@@ -105,7 +105,7 @@ impl From<registry_client::Error> for Error {
         let kind = match &error {
             registry_client::Error::Refused { status: 401, .. } => {
                 return Kind::Denied.error(
-                    "The schema registry needs a user name and password that it accepts. Log in as a user who has them.",
+                    "The schema registry does not accept your login. Log in again, or as a user with a password.",
                 );
             }
             registry_client::Error::Refused { status: 403, .. } => Kind::Denied,

@@ -121,6 +121,13 @@ impl Credential {
             ("basic.auth.user.info", Self::Password { user, password }) => {
                 Some(format!("{user}:{}", password.expose()))
             }
+            ("bearer.auth.token", Self::Token(token)) => Some(token.expose().to_owned()),
+            ("schema.registry.ssl.keystore.certificate.chain", Self::Certificate { certificate, .. }) => {
+                Some(certificate.clone())
+            }
+            ("schema.registry.ssl.keystore.key", Self::Certificate { key, .. }) => {
+                Some(key.expose().to_owned())
+            }
             _ => keys.get(key).cloned(),
         };
         Ok(Registry::new(registry_client::Config::read(None, &lookup, CALL_TIME_MAX / 2)?)?)

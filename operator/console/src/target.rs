@@ -88,7 +88,7 @@ impl Target {
                         .to_owned());
                 }
             });
-            let secrets = ["sasl.", "ssl.key", "basic.auth.", credentials::KEY_LOCATION];
+            let secrets = ["sasl.", "ssl.key", "bearer.auth.", "basic.auth.", credentials::KEY_LOCATION];
             keys.retain(|key, _| {
                 !secrets.iter().any(|start| key.trim_start_matches("schema.registry.").starts_with(start))
             });

@@ -202,10 +202,9 @@ impl LocalCluster {
         let registry = self.registry_url().map(|url| UserRegistry {
             url,
             certificates: self.security.server_cas.get(REGISTRY_LISTENER).cloned().unwrap_or_default(),
-            authentication: cluster
-                .spec
-                .registry_login_listener()
-                .and_then(api::Listener::authentication_type),
+            accepts_all_listeners: true,
+            authentication: cluster.spec.listeners.iter().find_map(api::Listener::authentication_type),
+            ..Default::default()
         });
         let clients_ca = self.security.clients_ca.clone();
         ClusterFacts {
@@ -233,7 +232,7 @@ impl LocalCluster {
 
     /// The facts from which the file of its schema registry is rendered, if that is enabled.
     pub(crate) fn registry_facts(&self) -> Option<RegistryFacts> {
-        let certificates = self.security.nodes.as_ref().map(|(files, _)| files.clone());
+        let certificates = self.security.registry.clone();
         let own =
             if certificates.is_some() { REPLICATION_LISTENER } else { &self.spec.inter_broker_listener };
         let login = self.resources.cluster.spec.registry_login_listener().map(|listener| &listener.name);
@@ -242,6 +241,7 @@ impl LocalCluster {
             keystore: self.security.paths.file(REGISTRY_LISTENER, ListenerFile::Keystore),
             bootstrap: self.bootstrap(own),
             certificates,
+            accepts_all_listeners: true,
             login_bootstrap: login.map(|name| self.bootstrap(name)).unwrap_or_default(),
             login_truststore: login
                 .and_then(|name| self.ca_file(name))

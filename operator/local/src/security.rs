@@ -88,6 +88,8 @@ pub(crate) struct Security {
     pub(crate) paths: ListenerPaths,
     /// The nodes' certificate, and TLS that presents it; `None` for a cluster without security settings.
     pub(crate) nodes: Option<(CertificateFiles, Arc<Tls>)>,
+    /// The schema registry's certificate for the nodes' listener, if they have theirs.
+    pub(crate) registry: Option<CertificateFiles>,
     /// The CA that signs client certificates.
     pub(crate) clients_ca: Option<CertifiedKey>,
     /// The CAs that verify each listener, by its name.
@@ -108,7 +110,8 @@ impl Security {
             dir: text(dir.join("listeners")),
             refused_serials: text(data_dir.join("refused-serials")),
         };
-        let mut security = Self { paths, nodes: None, clients_ca: None, server_cas: BTreeMap::new() };
+        let mut security =
+            Self { paths, nodes: None, registry: None, clients_ca: None, server_cas: BTreeMap::new() };
         if !cluster.spec.is_secured() {
             return Ok(security);
         }
@@ -116,6 +119,7 @@ impl Security {
         let created = DirBuilder::new().recursive(true).mode(0o700).create(listeners);
         created.map_err(|error| failed("create", listeners, &error))?;
         security.nodes = Some(node_certificate(&dir, cluster, now)?);
+        security.registry = Some(CertificateFiles::of_registry(&text(dir.clone())));
 
         let listeners = &cluster.spec.listeners;
         let brings_certificate =
@@ -159,8 +163,9 @@ impl Security {
                 _ => {}
             }
         }
-        if let Some(ca) = listener_ca.filter(|_| cluster.spec.registry_has_tls()) {
-            let CertifiedKey { certificate, key } = issue(&ca, cluster, REGISTRY_LISTENER, &[], now)?;
+        if let Some((ca, registry)) = listener_ca.zip(cluster.spec.enabled_registry()) {
+            let CertifiedKey { certificate, key } =
+                issue(&ca, cluster, REGISTRY_LISTENER, &registry.alternative_names, now)?;
             let path = |file| security.paths.file(REGISTRY_LISTENER, file);
             write_private(path(ListenerFile::Keystore).as_ref(), key + &certificate)?;
             write_private(path(ListenerFile::ServerCas).as_ref(), ca.bundle())?;
@@ -189,7 +194,7 @@ pub(crate) fn write_admin_properties(
     Ok(path)
 }
 
-/// Issues the nodes' certificate from a CA that signs nothing else, and discards the CA's key.
+/// Issues the nodes' and the registry's certificates from a CA that signs nothing else, and discards the CA's key.
 fn node_certificate(
     dir: &Path,
     cluster: &KafkaCluster,
@@ -198,6 +203,8 @@ fn node_certificate(
     let name = &cluster.metadata.name;
     let ca = CertifiedKey::new_ca(&format!("{name} nodes CA"), now, VALID_DAYS).map_err(not_issued)?;
     let node = ca.issue(&format!("{name} nodes"), Usage::Node, now, VALID_DAYS).map_err(not_issued)?;
+    let registry = ca.issue(pki::REGISTRY_COMMON_NAME, Usage::Client, now, VALID_DAYS).map_err(not_issued)?;
+    write_private(&dir.join(CertificateFiles::REGISTRY_KEYSTORE), registry.key + &registry.certificate)?;
     let (files, keystore) =
         (CertificateFiles::of_dir(&dir.display().to_string()), node.key + &node.certificate);
     write_private(files.keystore.as_ref(), &keystore)?;

@@ -67,6 +67,9 @@ pub enum Usage<'a> {
     Server(&'a [String]),
 }
 
+/// The brokers know the schema registry by a common name that starts with this.
+pub const REGISTRY_COMMON_NAME: &str = security::Principal::REGISTRY_COMMON_NAME;
+
 impl CertifiedKey {
     /// Creates a self-signed CA that can sign only leaf certificates.
     ///

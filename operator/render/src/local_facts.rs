@@ -64,8 +64,15 @@ pub struct CertificateFiles {
 impl CertificateFiles {
     /// The name of the keystore in a pod's directory of certificates, and in their Secret.
     pub const KEYSTORE: &str = "node.pem";
+    /// The name of the schema registry's keystore, whose certificate has the same CA and only the registry's rights.
+    pub const REGISTRY_KEYSTORE: &str = "schema-registry.pem";
     /// The name of the truststore in the same places.
     pub const TRUSTSTORE: &str = "authorities.pem";
+
+    /// The files of a schema registry with this directory of certificates.
+    pub fn of_registry(dir: &str) -> Self {
+        Self { keystore: format!("{dir}/{}", Self::REGISTRY_KEYSTORE), ..Self::of_dir(dir) }
+    }
 
     /// The files of a pod with this directory of certificates.
     pub fn of_dir(dir: &str) -> Self {

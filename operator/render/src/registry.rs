@@ -21,8 +21,10 @@ pub struct RegistryFacts {
     pub keystore: String,
     /// The brokers through which it reads and writes its topic.
     pub bootstrap: String,
-    /// The nodes' certificate, if `bootstrap` is of the replication listener.
+    /// Its certificate, if `bootstrap` is of the replication listener.
     pub certificates: Option<CertificateFiles>,
+    /// Whether its program can have callers checked against all listeners, as it can from 0.3.0.
+    pub accepts_all_listeners: bool,
     /// The address of [`KafkaClusterSpec::registry_login_listener`], if there is one.
     pub login_bootstrap: String,
     /// The file with the CAs that verify that listener; `None` for public roots.
@@ -56,6 +58,9 @@ pub fn registry_properties(spec: &KafkaClusterSpec, facts: &RegistryFacts) -> St
         set("kafkastore.ssl.truststore.type", "PEM");
         set("kafkastore.ssl.truststore.location", &files.truststore);
         set("kafkastore.ssl.endpoint.identification.algorithm", "");
+    }
+    if facts.accepts_all_listeners && spec.requires_logins() {
+        set("authentication.all.listeners", "true");
     }
     if let Some(listener) = spec.registry_login_listener() {
         set("authentication.bootstrap.servers", &facts.login_bootstrap);

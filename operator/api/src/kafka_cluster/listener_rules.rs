@@ -311,15 +311,15 @@ pub(super) fn check_listeners(cluster: &KafkaCluster, violations: &mut Vec<Viola
     }
 }
 
-fn is_address(text: &str) -> bool {
+pub(super) fn is_address(text: &str) -> bool {
     text.parse::<IpAddr>().is_ok()
 }
 
-fn is_dns_name(text: &str) -> bool {
+pub(super) fn is_dns_name(text: &str) -> bool {
     text.split('.').all(is_label)
 }
 
-fn is_cidr(text: &str) -> bool {
+pub(super) fn is_cidr(text: &str) -> bool {
     let Some((address, prefix)) = text.split_once('/') else { return false };
     let (Ok(address), Ok(bits)) = (address.parse::<IpAddr>(), prefix.parse::<u8>()) else { return false };
     bits.to_string() == prefix && bits <= if address.is_ipv4() { 32 } else { 128 }

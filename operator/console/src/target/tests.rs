@@ -39,7 +39,7 @@ fn a_refused_password_is_not_sent_unencrypted() {
 fn with_a_login_no_credential_of_the_file_is_left() {
     let file = "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=secret\nssl.keystore.location=secret\n\
         ottla.ssl.key.location=secret\nbasic.auth.user.info=secret\nschema.registry.basic.auth.user.info=secret\n\
-        schema.registry.ssl.keystore.key=secret\nschema.registry.url=https://registry\nssl.truststore.location=ca";
+        bearer.auth.token=secret\nschema.registry.ssl.keystore.key=secret\nschema.registry.url=https://registry\nssl.truststore.location=ca";
     let given = |text: &str| Target::given(&model::properties::parse(text.as_bytes()).unwrap(), true);
     let target = given(file).unwrap();
     assert!(

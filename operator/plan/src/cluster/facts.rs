@@ -28,6 +28,8 @@ pub struct Facts {
     pub upgrades_clusters: bool,
     /// Image pull Secrets in the cluster's namespace, in addition to those of its ServiceAccount.
     pub image_pull_secrets: Vec<String>,
+    /// The namespace of the operator's pods.
+    pub operator_namespace: String,
     /// The live objects of [`super::object_ids`], the Services, PVCs and StatefulSets with the cluster's label, and all
     /// PDBs of the namespace.
     pub objects: Objects,
@@ -71,6 +73,8 @@ pub struct Inputs {
     pub operator_image: String,
     pub upgrades_clusters: bool,
     pub image_pull_secrets: Vec<String>,
+    /// The namespace of the operator's pods.
+    pub operator_namespace: String,
     pub new_cluster_id: String,
     pub replication_factors: BTreeMap<String, usize>,
     pub now: String,
@@ -88,6 +92,7 @@ impl Facts {
             operator_image: inputs.operator_image,
             upgrades_clusters: inputs.upgrades_clusters,
             image_pull_secrets: inputs.image_pull_secrets,
+            operator_namespace: inputs.operator_namespace,
             new_cluster_id: inputs.new_cluster_id,
             replication_factors: inputs.replication_factors,
             now: inputs.now,

@@ -12,6 +12,7 @@ mod json;
 mod listeners;
 mod pod_templates;
 mod registry;
+mod registry_access;
 mod restores;
 mod retention;
 mod rolls;
@@ -80,6 +81,7 @@ impl World {
             features: None,
             consumer_groups: Ok(Vec::new()),
             image_pull_secrets: Vec::new(),
+            operator_namespace: "ottla".to_owned(),
             node_labels: BTreeMap::new(),
             exposure: Exposure::default(),
             namespace_policy: NamespacePolicy::default(),
@@ -88,6 +90,7 @@ impl World {
             certificates: Some(Certificates::first(
                 Issued {
                     keystore: "-----BEGIN KEY-----".to_owned(),
+                    registry_keystore: "-----BEGIN REGISTRY KEY-----".to_owned(),
                     authority: "-----BEGIN CERTIFICATE-----".to_owned(),
                     valid_until: "2026-12-31T00:00:00Z".to_owned(),
                 },

@@ -26,20 +26,37 @@ pub struct ClusterFacts {
 }
 
 /// A schema registry, as its clients see it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserRegistry {
     /// Its `schema.registry.url`.
     pub url: String,
+    /// The same outside Kubernetes, if it is exposed.
+    pub external_url: Option<String>,
+    /// Whether an Ingress terminates TLS at that URL.
+    pub is_tls_terminated: bool,
     /// The CA certificates that verify it, in PEM format; empty without TLS.
     pub certificates: String,
+    /// Whether it accepts the logins of all listeners, and not only those of `authentication`.
+    pub accepts_all_listeners: bool,
     /// How it checks its callers; `None` if it requires no login.
     pub authentication: Option<ListenerAuthenticationType>,
 }
 
 impl UserRegistry {
-    /// Whether the user can log in with its name and password. HTTP Basic ends the name at the first colon.
-    pub(super) fn accepts_password_of(&self, user: &KafkaUser) -> bool {
-        accepts(self.authentication, user) && !user.principal_name().contains(':')
+    /// The URL for the clients of `listener`, and the registry's CA certificates if their TLS ends at the registry.
+    pub(super) fn endpoint(&self, listener: Option<&UserListener>) -> (&str, &str) {
+        use api::ListenerType::{ClusterIp, Internal};
+        let is_outside = listener.is_some_and(|listener| !matches!(listener.spec.kind, Internal | ClusterIp));
+        match self.external_url.as_ref().filter(|_| is_outside) {
+            Some(url) if self.is_tls_terminated => (url, ""),
+            url => (url.unwrap_or(&self.url), &self.certificates),
+        }
+    }
+
+    /// Whether the user, who has `listener`, can log in with its credentials.
+    pub(super) fn accepts(&self, user: &KafkaUser, listener: Option<&UserListener>) -> bool {
+        accepts(self.authentication, user)
+            || self.accepts_all_listeners && self.authentication.is_some() && listener.is_some()
     }
 }
 

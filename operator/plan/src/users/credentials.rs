@@ -83,7 +83,9 @@ impl KafkaUser {
         let (jaas_config, key);
         let mut bundle = listener_cas.to_owned();
         let registry = facts.cluster.registry.as_ref();
-        let registry_cas = registry.map_or("", |registry| &registry.certificates);
+        let (registry_url, registry_cas) = registry.map(|registry| registry.endpoint(listener)).unzip();
+        let registry_cas = registry_cas.unwrap_or_default();
+        let has_registry_login = registry.is_some_and(|registry| registry.accepts(self, listener));
         if !bundle.contains(registry_cas) {
             bundle += registry_cas;
         }
@@ -119,6 +121,13 @@ impl KafkaUser {
                 ("ssl.keystore.certificate.chain", &key.certificate),
                 ("ssl.keystore.key", &key.key),
             ]);
+            if has_registry_login && !registry_cas.is_empty() {
+                stores.extend([
+                    ("schema.registry.ssl.keystore.type", "PEM"),
+                    ("schema.registry.ssl.keystore.certificate.chain", &key.certificate),
+                    ("schema.registry.ssl.keystore.key", &key.key),
+                ]);
+            }
             // Strimzi's `ca.crt` is the clients CA.
             bundle += &ca.certificate;
             event
@@ -129,8 +138,9 @@ impl KafkaUser {
             set_store(&mut wanted, live, keys, |password| pki::pkcs12_truststore(&bundle, password))
                 .map_err(failed)?;
         }
-        shared.extend(registry.map(|registry| (secret::REGISTRY_URL, registry.url.as_str())));
-        let password = wanted.password().filter(|_| registry.is_some_and(|it| it.accepts_password_of(self)));
+        shared.extend(registry_url.map(|url| (secret::REGISTRY_URL, url)));
+        // HTTP Basic ends the name at the first colon.
+        let password = wanted.password().filter(|_| has_registry_login && !name.contains(':'));
         let user_info = password.map(|password| format!("{name}:{password}"));
         if let Some(user_info) = &user_info {
             stores.extend([

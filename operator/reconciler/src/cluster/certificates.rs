@@ -88,7 +88,7 @@ pub(super) async fn wanted<E: Env>(
         tracing::warn!(cluster = key.name, namespace = key.namespace, %error, "the stored node certificates are unusable; replacing them");
         kept = None;
     }
-    let step = kept.as_ref().map_or(Step::Replace, |kept| kept.step(&facts.now, requested.as_ref()));
+    let step = kept.as_ref().map_or(Step::Replace, |kept| kept.step_of(facts));
     let mut waits_for = String::new();
     let certificates = match (kept, step) {
         (Some(kept), Step::None) => kept,
@@ -133,7 +133,7 @@ async fn first_pending_node<E: Env>(worker: &Worker<E>, facts: &Facts, tls: Tls)
     join_all(probes).await.into_iter().flatten().next()
 }
 
-/// Creates a CA and issues a node certificate from it.
+/// Creates a CA and issues the certificates of the nodes and of the schema registry from it.
 fn issue(key: &Key, now: &str) -> anyhow::Result<Issued> {
     let now: Timestamp = now.parse().context("invalid current time")?;
     let after = |days: i64| {
@@ -159,12 +159,21 @@ fn issue(key: &Key, now: &str) -> anyhow::Result<Issued> {
     let authority_key = KeyPair::generate()?;
     let certificate = authority.self_signed(&authority_key)?.pem();
     let issuer = Issuer::new(authority, authority_key);
-    let mut node = params("nodes")?;
-    node.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-    node.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-    let node_key = KeyPair::generate()?;
+    let keystore = |what: &str, purposes: Vec<ExtendedKeyUsagePurpose>| -> anyhow::Result<String> {
+        let (mut leaf, key) = (params(what)?, KeyPair::generate()?);
+        (leaf.key_usages, leaf.extended_key_usages) = (vec![KeyUsagePurpose::DigitalSignature], purposes);
+        Ok(key.serialize_pem() + &leaf.signed_by(&key, &issuer)?.pem())
+    };
     Ok(Issued {
-        keystore: node_key.serialize_pem() + &node.signed_by(&node_key, &issuer)?.pem(),
+        keystore: keystore(
+            "nodes",
+            vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth],
+        )?,
+        // Nodes check no host names, so it must not be valid for a server.
+        registry_keystore: keystore(
+            plan::pki::REGISTRY_COMMON_NAME,
+            vec![ExtendedKeyUsagePurpose::ClientAuth],
+        )?,
         authority: certificate,
         valid_until: until.to_string(),
     })

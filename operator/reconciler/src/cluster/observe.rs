@@ -176,6 +176,7 @@ async fn kubernetes_facts<E: Env>(
         operator_image: context.options.image.clone(),
         upgrades_clusters: context.options.upgrade_clusters,
         image_pull_secrets: context.options.image_pull_secrets.clone(),
+        operator_namespace: context.options.lease_namespace.clone(),
         new_cluster_id: Uuid::from_random(|| context.env.random_u64()).to_string(),
         replication_factors: context.clusters.replication_factors(key),
         now: context.now(),

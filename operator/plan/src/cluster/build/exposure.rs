@@ -3,6 +3,7 @@
 pub(in crate::cluster) mod addresses;
 pub(in crate::cluster) mod placement;
 pub(in crate::cluster) mod policy;
+pub(in crate::cluster) mod registry;
 mod routes;
 pub(in crate::cluster) mod services;
 pub(in crate::cluster) mod slices;
@@ -11,13 +12,12 @@ use api::Listener;
 use k8s_openapi::api::core::v1::Service;
 
 use super::listeners;
-use crate::cluster::live::ownership;
+use crate::cluster::live::{self, ownership};
 use crate::cluster::{Concern, Facts, Problem, build};
 use crate::object::{Object, ObjectExt};
 use crate::{Kind, ObjectId};
 
 pub use placement::nodes_with_addresses;
-pub use routes::route_ids;
 pub use slices::SLICE_MANAGER;
 
 /// On the Services of a listener that is neither `internal` nor `nodeport`: the listener's name.
@@ -26,36 +26,48 @@ const LISTENER: &str = "ottla.dev/listener";
 /// that an interrupted operator still finds and deletes them.
 const HAS_ROUTES: &str = "ottla.dev/has-routes";
 
+/// The routes and Ingresses that the spec needs.
+pub fn route_ids(facts: &Facts) -> Vec<ObjectId> {
+    let of_registry = has_registry_ingress(facts).then(|| live::registry::id(&facts.cluster, Kind::Ingress));
+    routes::all(facts).map(|route| route.id()).chain(of_registry).collect()
+}
+
+fn has_registry_ingress(facts: &Facts) -> bool {
+    facts.cluster.spec.enabled_registry().is_some_and(|registry| registry.ingress.is_some())
+}
+
 /// Whether the cluster needs or may have routes, Ingresses or EndpointSlices, so that they must be listed.
 pub fn may_have_routes(facts: &Facts) -> bool {
     let is_routed = |listener: &Listener| listener.is_routed_by_name() || listener.is_routed_by_port();
     let is_marked = |service: &Service| service.label(LISTENER).or(service.annotation(HAS_ROUTES)).is_some();
     facts.cluster.spec.listeners.iter().any(is_routed)
+        || has_registry_ingress(facts)
         || facts.objects_of::<Service>().any(|(_, service)| is_marked(service))
 }
 
 /// Whether a listener depends on objects that are not watched: routes, Ingresses, EndpointSlices and nodes.
 pub(in crate::cluster) fn needs_polling(facts: &Facts) -> bool {
-    facts.cluster.spec.listeners.iter().any(|listener| {
-        listener.is_routed_by_name()
-            || listener.is_routed_by_port()
-            || addresses::node_address_type(listener).is_some()
-    })
+    has_registry_ingress(facts)
+        || facts.cluster.spec.listeners.iter().any(|listener| {
+            listener.is_routed_by_name()
+                || listener.is_routed_by_port()
+                || addresses::node_address_type(listener).is_some()
+        })
 }
 
 /// The Services of all listeners, and the routes and Ingresses in front of them.
 pub(in crate::cluster) fn objects(facts: &Facts) -> Vec<Object> {
     let mut headless = build::services::pods(&facts.cluster);
-    if facts
-        .objects
-        .keys()
-        .any(|id| (ownership::is_route(id.kind) || id.kind == Kind::EndpointSlice) && facts.own(id).is_some())
+    if has_registry_ingress(facts)
+        || facts.objects.keys().any(|id| {
+            (ownership::is_route(id.kind) || id.kind == Kind::EndpointSlice) && facts.own(id).is_some()
+        })
     {
         headless.metadata.annotations.get_or_insert_default().insert(HAS_ROUTES.into(), "true".into());
     }
     let services =
         [headless, build::services::bootstrap(&facts.cluster)].into_iter().chain(services::all(facts));
-    services.map(Object::from).chain(routes::all(facts)).collect()
+    services.map(Object::from).chain(routes::all(facts)).chain(registry::ingress(facts)).collect()
 }
 
 /// What keeps clients from reaching a listener. None of it blocks anything else.

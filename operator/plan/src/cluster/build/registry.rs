@@ -1,72 +1,21 @@
-//! The registry's Service, NetworkPolicy, PodDisruptionBudget and Deployment.
+//! The registry's PodDisruptionBudget and Deployment, and the list of its objects.
 
 pub(in crate::cluster) mod pod;
 
 use api::{ClusterState, KafkaCluster, SchemaRegistry};
 use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment};
-use k8s_openapi::api::core::v1::{Service, ServiceSpec};
-use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicySpec};
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
-use super::exposure::policy;
-use super::{extra_metadata, services};
+use super::exposure::registry::{meta, network_policy, service};
 use crate::cluster::Facts;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::live::listeners::Files;
 use crate::cluster::live::registry::{Security, active_pods, awaited, id, selector};
-use crate::cluster::names::{Names, RESTART, labels};
-use crate::cluster::own_pods::registry::{self, HTTP_PORT};
-use crate::object::{Object, ObjectExt, Patch, match_labels, metadata, strings};
-use crate::pod_spec::policy_port;
+use crate::cluster::names::{Names, RESTART};
+use crate::object::{Object, ObjectExt, Patch, match_labels};
 use crate::{Kind, ObjectId};
-
-/// The metadata of all four. With the cluster's label they are watched, and taken over after a restore.
-fn meta(cluster: &KafkaCluster) -> ObjectMeta {
-    let mut labels = labels(cluster);
-    labels.insert("app.kubernetes.io/name".into(), registry::PROGRAM.into());
-    metadata(Names(cluster).registry(), labels)
-}
-
-pub(super) fn service(cluster: &KafkaCluster) -> Object {
-    let spec = ServiceSpec {
-        type_: Some("ClusterIP".into()),
-        selector: Some(selector(cluster)),
-        // A service mesh would take a name that starts with `http` for plaintext.
-        ports: Some(vec![services::named_port(registry::API_PORT_NAME, SchemaRegistry::PORT)]),
-        ..Default::default()
-    };
-    let mut service = Object::from(Service { metadata: meta(cluster), spec: Some(spec), status: None });
-    extra_metadata::apply(cluster, std::slice::from_mut(&mut service));
-    service
-}
-
-/// Opens the API to the clients that some listener admits, and the metrics port as the nodes' are opened. `None` if the
-/// cluster's policy is switched off.
-pub(super) fn network_policy(cluster: &KafkaCluster) -> Option<NetworkPolicy> {
-    let settings = cluster.spec.network_policy.as_ref();
-    if settings.is_some_and(|settings| settings.enabled == Some(false)) {
-        return None;
-    }
-    let of_listeners: Option<Vec<_>> =
-        cluster.spec.listeners.iter().map(|listener| listener.network_policy_peers.clone()).collect();
-    let metrics_peers = settings.and_then(|settings| settings.metrics_peers.clone());
-    let rules = [(SchemaRegistry::PORT, of_listeners.map(|all| all.concat())), (HTTP_PORT, metrics_peers)];
-    // A rule with an empty list of peers would admit all.
-    let rules = rules.into_iter().filter(|(_, peers)| peers.as_ref().is_none_or(|peers| !peers.is_empty()));
-    let rules = rules.map(|(port, peers)| NetworkPolicyIngressRule {
-        from: peers.map(|peers| peers.iter().map(policy::peer).collect()),
-        ports: Some(vec![policy_port(port)]),
-    });
-    let spec = NetworkPolicySpec {
-        pod_selector: Some(match_labels(selector(cluster))),
-        policy_types: Some(strings(["Ingress"])),
-        ingress: Some(rules.collect()),
-        egress: None,
-    };
-    Some(NetworkPolicy { metadata: meta(cluster), spec: Some(spec) })
-}
 
 /// Lets one pod be evicted at a time. The pods have no state, so an unready one never blocks a drain.
 pub(super) fn budget(cluster: &KafkaCluster) -> PodDisruptionBudget {
@@ -117,8 +66,8 @@ pub(super) fn deployment(facts: &Facts, registry: &SchemaRegistry) -> Deployment
 pub(super) fn desired(facts: &Facts) -> Vec<Object> {
     let cluster = &facts.cluster;
     let Some(registry) = cluster.spec.enabled_registry() else { return Vec::new() };
-    let mut all = vec![service(cluster)];
-    all.extend(network_policy(cluster).map(Object::from));
+    let mut all = vec![service(facts, registry)];
+    all.extend(network_policy(facts, registry).map(Object::from));
     all.extend(cluster.spec.has_budgets().then(|| budget(cluster).into()));
     // Another owner's Service would get the passwords of the registry's users.
     if facts.own(&id(cluster, Kind::Service)).is_some() && awaited(facts).is_none() {

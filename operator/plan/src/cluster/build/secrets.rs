@@ -7,7 +7,9 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 
 use crate::cluster::Facts;
-use crate::cluster::live::certificates::{KEYSTORE, NEXT_KEYSTORE, TRUSTSTORE};
+use crate::cluster::live::certificates::{
+    KEYSTORE, NEXT_KEYSTORE, NEXT_REGISTRY_KEYSTORE, REGISTRY_KEYSTORE, TRUSTSTORE,
+};
 use crate::cluster::live::identity::{IMAGE_KEY, Identity, stored_image};
 use crate::cluster::live::image;
 use crate::cluster::names::{NEXT_VALID_UNTIL, Names, RENEW_CERTIFICATES, VALID_UNTIL, labels};
@@ -38,6 +40,9 @@ pub(in crate::cluster) fn of_certificates(facts: &Facts) -> Option<Secret> {
     let (cluster, certificates) = (&facts.cluster, facts.certificates.as_ref()?);
     let truststore = certificates.truststore();
     let mut data = vec![(KEYSTORE, &certificates.keystore), (TRUSTSTORE, &truststore)];
+    // The nodes' key store stands in until a rotation brings the registry's own, which its pods load without a restart.
+    data.push((REGISTRY_KEYSTORE, certificates.registry_keystore.as_ref().unwrap_or(&certificates.keystore)));
+    data.extend(certificates.next_registry_keystore.as_ref().map(|next| (NEXT_REGISTRY_KEYSTORE, next)));
     let mut annotations = vec![(VALID_UNTIL, certificates.valid_until.as_str())];
     if let Some((next, valid_until)) = &certificates.next {
         data.push((NEXT_KEYSTORE, next));

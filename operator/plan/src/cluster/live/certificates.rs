@@ -1,8 +1,10 @@
 //! The node certificates, with which a cluster's nodes and the operator authenticate each other.
 //!
-//! All of them present the same certificate. Its CA signs nothing else, because the CA's key is discarded after signing,
-//! so the certificate proves membership of the cluster and host names need no verification. A renewal therefore always
-//! brings a new CA. It takes three steps, during which every node trusts every certificate in use. First, the new CA is
+//! All of them present the same certificate. Its CA signs only that and the schema registry's client certificate, because
+//! the CA's key is discarded after signing. So the certificate proves membership of the cluster, host names need no
+//! verification, and a renewal always brings a new CA.
+//!
+//! It takes three steps, during which every node trusts every certificate in use. First, the new CA is
 //! trusted alongside the old one. Once all nodes trust it, they present the new certificate. Once all present it, the old
 //! CA is dropped.
 //!
@@ -25,9 +27,11 @@ use crate::{Kind, ObjectId};
 pub struct Issued {
     /// A private key and its certificate.
     pub keystore: String,
-    /// The certificate of the CA that signed it.
+    /// The same for the schema registry.
+    pub registry_keystore: String,
+    /// The certificate of the CA that signed them.
     pub authority: String,
-    /// When both expire, in RFC 3339.
+    /// When all expire, in RFC 3339.
     pub valid_until: String,
 }
 
@@ -45,6 +49,10 @@ pub struct Certificates {
     pub valid_until: String,
     /// The key store to present once all nodes trust the newest CA, and its expiry.
     pub next: Option<(String, String)>,
+    /// The key store of the schema registry; `None` if an operator before 0.3.0 issued the nodes'.
+    pub registry_keystore: Option<String>,
+    /// The one that belongs to `next`.
+    pub next_registry_keystore: Option<String>,
     /// The last value of [`RENEW_CERTIFICATES`] that was acted on.
     pub renewal_request: Option<String>,
 }
@@ -70,8 +78,16 @@ pub enum Step {
 impl Certificates {
     /// The first certificates of a cluster.
     pub fn first(issued: Issued, asked: Option<String>) -> Self {
-        let Issued { keystore, authority, valid_until } = issued;
-        Self { keystore, authorities: vec![authority], valid_until, next: None, renewal_request: asked }
+        let Issued { keystore, registry_keystore, authority, valid_until } = issued;
+        Self {
+            keystore,
+            authorities: vec![authority],
+            valid_until,
+            next: None,
+            registry_keystore: Some(registry_keystore),
+            next_registry_keystore: None,
+            renewal_request: asked,
+        }
     }
 
     /// The certificates in the cluster's Secret.
@@ -93,6 +109,8 @@ impl Certificates {
             return None;
         }
         Some(Self {
+            registry_keystore: data(REGISTRY_KEYSTORE).filter(|own| *own != keystore),
+            next_registry_keystore: data(NEXT_REGISTRY_KEYSTORE),
             keystore,
             authorities: authorities.collect(),
             // Without a recorded expiry, a renewal is due.
@@ -131,16 +149,33 @@ impl Certificates {
         if is_due || is_requested { Step::Renew } else { Step::None }
     }
 
+    /// [`Certificates::step`] for a cluster, whose schema registry may need a certificate from a new CA.
+    pub fn step_of(&self, facts: &Facts) -> Step {
+        let spec = &facts.cluster.spec;
+        let needs_registry = spec.enabled_registry().is_some() && spec.state == api::ClusterState::Running;
+        match self.step(&facts.now, facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES)) {
+            Step::None if needs_registry && self.registry_keystore.is_none() => Step::Renew,
+            step => step,
+        }
+    }
+
     /// Starts a rotation: the new CA is trusted now, and its certificate is presented later.
     pub fn renewed(mut self, issued: Issued, asked: Option<String>) -> Self {
         self.authorities.push(issued.authority);
-        Self { next: Some((issued.keystore, issued.valid_until)), renewal_request: asked, ..self }
+        Self {
+            next: Some((issued.keystore, issued.valid_until)),
+            next_registry_keystore: Some(issued.registry_keystore),
+            renewal_request: asked,
+            ..self
+        }
     }
 
     /// Advances the rotation after all nodes have accepted the probe.
     pub fn advanced(mut self) -> Self {
         match self.next.take() {
-            Some((keystore, valid_until)) => Self { keystore, valid_until, ..self },
+            Some((keystore, valid_until)) => {
+                Self { keystore, valid_until, registry_keystore: self.next_registry_keystore.take(), ..self }
+            }
             None => Self { authorities: self.authorities.split_off(self.authorities.len() - 1), ..self },
         }
     }
@@ -158,10 +193,12 @@ fn is_of_other_cluster(facts: &Facts, keystore: &str) -> bool {
     })
 }
 
-/// The Secret's keys. Pods mount the first two, but not the next key store.
+/// The Secret's keys. No pod mounts the next key stores.
 pub(in crate::cluster) const KEYSTORE: &str = CertificateFiles::KEYSTORE;
 pub(in crate::cluster) const TRUSTSTORE: &str = CertificateFiles::TRUSTSTORE;
 pub(in crate::cluster) const NEXT_KEYSTORE: &str = "next-node.pem";
+pub(in crate::cluster) const REGISTRY_KEYSTORE: &str = CertificateFiles::REGISTRY_KEYSTORE;
+pub(in crate::cluster) const NEXT_REGISTRY_KEYSTORE: &str = "next-schema-registry.pem";
 
 /// Whether certificates are stored. Pods need them to start; any will do, as consecutive steps trust each other.
 pub(in crate::cluster) fn are_stored(facts: &Facts) -> bool {
@@ -174,7 +211,12 @@ mod tests {
 
     fn issued(name: &str, valid_until: &str) -> Issued {
         let pem = |what: &str| format!("-----BEGIN {what}-----\n{name}\n-----END {what}-----\n");
-        Issued { keystore: pem("KEY"), authority: pem("CERTIFICATE"), valid_until: valid_until.to_owned() }
+        Issued {
+            keystore: pem("KEY"),
+            registry_keystore: pem("REGISTRY KEY"),
+            authority: pem("CERTIFICATE"),
+            valid_until: valid_until.to_owned(),
+        }
     }
 
     /// At each step every node trusts every certificate in use, even if it is one step behind.

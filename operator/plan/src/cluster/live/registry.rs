@@ -5,8 +5,8 @@
 
 use api::{KafkaCluster, ListenerAuthenticationType};
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::Pod;
-use render::{ListenerFile, NodeSpec, REGISTRY_LISTENER};
+use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
+use render::{CertificateFiles, ListenerFile, NodeSpec, REGISTRY_LISTENER};
 use serde::{Deserialize, Serialize};
 
 use super::certificates;
@@ -32,7 +32,8 @@ pub(in crate::cluster) struct Security {
 
 impl Security {
     pub(in crate::cluster) fn desired(cluster: &KafkaCluster) -> Self {
-        let login = cluster.spec.registry_login_listener();
+        let any = || cluster.spec.listeners.iter().find(|listener| listener.authentication.is_some());
+        let login = cluster.spec.registry_login_listener().or_else(any);
         Self {
             tls: cluster.spec.registry_has_tls(),
             authentication: login.and_then(|it| it.authentication_type()),
@@ -41,6 +42,31 @@ impl Security {
 
     pub(in crate::cluster) fn of(pod: &impl ObjectExt) -> Self {
         pod.annotation(SECURITY).and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
+    }
+}
+
+/// As whom the registry's pods connect to the brokers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::cluster) enum Identity {
+    /// With the registry's certificate.
+    Own,
+    /// With the nodes', as the pods of release 0.2.0 do. Those also check callers at only one listener.
+    Node,
+}
+
+impl Identity {
+    pub(in crate::cluster) fn of(pod: &PodTemplateSpec) -> Self {
+        let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
+        let own = volumes.filter(|volume| volume.name == "certificates");
+        let mut files = own.filter_map(|volume| volume.secret.as_ref()?.items.as_ref()).flatten();
+        if files.any(|file| file.key == Self::Node.keystore()) { Self::Node } else { Self::Own }
+    }
+
+    pub(in crate::cluster) fn keystore(self) -> &'static str {
+        match self {
+            Self::Own => CertificateFiles::REGISTRY_KEYSTORE,
+            Self::Node => CertificateFiles::KEYSTORE,
+        }
     }
 }
 

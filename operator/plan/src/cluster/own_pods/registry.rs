@@ -10,7 +10,7 @@ use render::{CertificateFiles, ListenerFile, ListenerPaths, REGISTRY_LISTENER};
 use super::node::field;
 use crate::cluster::Facts;
 use crate::cluster::live::listeners::Files;
-use crate::cluster::live::registry::{CONTAINER, selector};
+use crate::cluster::live::registry::{CONTAINER, Identity, selector};
 use crate::cluster::names::Names;
 use crate::object::{match_labels, strings};
 use crate::pod_spec::{
@@ -32,9 +32,14 @@ pub(in crate::cluster) const PRE_STOP_SECONDS: i64 = 3;
 /// The port of the probes and metrics.
 pub(in crate::cluster) const HTTP_PORT: u16 = 9407;
 
-pub(in crate::cluster) fn pod_spec(facts: &Facts, registry: &SchemaRegistry, image: &str) -> PodSpec {
+pub(in crate::cluster) fn pod_spec(
+    facts: &Facts,
+    registry: &SchemaRegistry,
+    image: &str,
+    identity: Identity,
+) -> PodSpec {
     let cluster = &facts.cluster;
-    let (volumes, mounts) = volumes(facts)
+    let (volumes, mounts) = volumes(facts, identity)
         .into_iter()
         .map(|(path, volume)| {
             let mount = VolumeMount { read_only: Some(true), ..mount(&volume.name, path) };
@@ -79,7 +84,7 @@ pub(in crate::cluster) fn pod_spec(facts: &Facts, registry: &SchemaRegistry, ima
 }
 
 /// Each volume with its mount path. The pods see no listener's key.
-fn volumes(facts: &Facts) -> Vec<(&'static str, Volume)> {
+fn volumes(facts: &Facts, identity: Identity) -> Vec<(&'static str, Volume)> {
     let cluster = &facts.cluster;
     let of_secret = |name: &str, secret: String, files: Vec<String>| {
         let items = files.into_iter().map(|file| KeyToPath { key: file.clone(), path: file, mode: None });
@@ -94,10 +99,10 @@ fn volumes(facts: &Facts) -> Vec<(&'static str, Volume)> {
         ..Default::default()
     };
     let config = DownwardAPIVolumeSource { items: Some(vec![config]), default_mode: None };
-    let of_nodes = strings([CertificateFiles::KEYSTORE, CertificateFiles::TRUSTSTORE]);
+    let certificates = strings([identity.keystore(), CertificateFiles::TRUSTSTORE]);
     let mut volumes = vec![
         (CONFIG_DIR, Volume { downward_api: Some(config), ..volume("config") }),
-        (CERTIFICATES_DIR, of_secret("certificates", Names(cluster).certificates(), of_nodes)),
+        (CERTIFICATES_DIR, of_secret("certificates", Names(cluster).certificates(), certificates)),
     ];
     if cluster.spec.registry_has_tls() {
         let files = [ListenerFile::Keystore.name(REGISTRY_LISTENER)].into_iter().chain(login_cas(facts));

@@ -3,9 +3,12 @@
 use api::{ClusterState, Condition, SchemaRegistry, SchemaRegistryStatus};
 use render::{ListenerFile, REGISTRY_LISTENER};
 
+use crate::cluster::build::exposure::registry::{awaited_address, external_url, is_tls_terminated};
 use crate::cluster::live::listeners::Files;
 use crate::cluster::live::pods;
-use crate::cluster::live::registry::{Security, active_pods, awaited, current_pods, deployment, failure, id};
+use crate::cluster::live::registry::{
+    Identity, Security, active_pods, awaited, current_pods, deployment, failure, id,
+};
 use crate::cluster::names::Names;
 use crate::cluster::{Facts, Problem};
 use crate::object::ObjectExt;
@@ -30,6 +33,7 @@ pub(in crate::cluster) fn status(facts: &Facts) -> Option<SchemaRegistryStatus> 
     let scheme = if tls { "https" } else { "http" };
     Some(SchemaRegistryStatus {
         url: format!("{scheme}://{}.{}.svc:{}", names.registry(), names.namespace(), SchemaRegistry::PORT),
+        external_url: external_url(facts, scheme),
         replicas: spec.replicas.unwrap_or(1).unsigned_abs(),
         ready_replicas: active_pods(facts).filter(|(_, pod)| pods::is_ready(pod)).count() as u32,
         certificates: stored.or_else(published).filter(|_| tls).unwrap_or_default(),
@@ -38,11 +42,15 @@ pub(in crate::cluster) fn status(facts: &Facts) -> Option<SchemaRegistryStatus> 
 
 /// For the users' Secrets.
 pub(in crate::cluster) fn for_users(facts: &Facts) -> Option<UserRegistry> {
-    let SchemaRegistryStatus { url, certificates, .. } = status(facts)?;
+    let SchemaRegistryStatus { url, external_url, certificates, .. } = status(facts)?;
+    let pod = pod_template(deployment(facts)?)?;
     Some(UserRegistry {
         url,
+        external_url,
+        is_tls_terminated: is_tls_terminated(facts),
+        accepts_all_listeners: Identity::of(pod) == Identity::Own,
         certificates: certificates.iter().flat_map(|certificate| [certificate.trim_end(), "\n"]).collect(),
-        authentication: Security::of(pod_template(deployment(facts)?)?).authentication,
+        authentication: Security::of(pod).authentication,
     })
 }
 
@@ -65,17 +73,22 @@ pub(in crate::cluster) fn problem(facts: &Facts) -> Option<Problem> {
              paused, held or blocked"
         ));
     }
-    failure(facts).or_else(|| {
-        let ready = current_pods(facts).filter(|pod| pods::is_ready(pod)).count();
-        let cause = match current_pods(facts).find(|pod| !pods::is_ready(pod)) {
-            Some(pod) => {
-                format!("pod {} is starting, and is ready once it has read the topic _schemas", pod.name())
-            }
-            None => "waiting for Kubernetes to create a pod".to_owned(),
-        };
-        let message = format!("{ready} of {desired} schema registry pods are ready; {cause}");
-        (ready < usize::from(desired)).then(|| Problem::transient(Reason::RegistryStarting, message))
-    })
+    failure(facts)
+        .or_else(|| {
+            let ready = current_pods(facts).filter(|pod| pods::is_ready(pod)).count();
+            let cause = match current_pods(facts).find(|pod| !pods::is_ready(pod)) {
+                Some(pod) => {
+                    format!(
+                        "pod {} is starting, and is ready once it has read the topic _schemas",
+                        pod.name()
+                    )
+                }
+                None => "waiting for Kubernetes to create a pod".to_owned(),
+            };
+            let message = format!("{ready} of {desired} schema registry pods are ready; {cause}");
+            (ready < usize::from(desired)).then(|| Problem::transient(Reason::RegistryStarting, message))
+        })
+        .or_else(|| waiting(format!("the schema registry is waiting for {}", awaited_address(facts)?)))
 }
 
 /// The condition of an enabled registry.

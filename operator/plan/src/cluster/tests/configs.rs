@@ -230,6 +230,7 @@ fn renews_certificates(reason: &str, hold: fn(&mut api::KafkaClusterSpec)) {
     let before = world.facts.certificates.clone().unwrap();
     let issued = Issued {
         keystore: "-----BEGIN NEW KEY-----".to_owned(),
+        registry_keystore: "-----BEGIN NEW REGISTRY KEY-----".to_owned(),
         authority: "-----BEGIN NEW CERTIFICATE-----".to_owned(),
         valid_until: "2027-12-31T00:00:00Z".to_owned(),
     };

@@ -4,12 +4,12 @@ use super::security::{SCRAM, cluster};
 use super::*;
 use crate::pki::CertificateInfo;
 
-const NAME: &str = "demo-schema-registry";
-const ENABLED: &str = "schemaRegistry: {enabled: true}";
+pub(super) const NAME: &str = "demo-schema-registry";
+pub(super) const ENABLED: &str = "schemaRegistry: {enabled: true}";
 
 impl World {
     /// A ready cluster with this listener `apps`, and a ready registry.
-    fn with_registry(listener: &str) -> Self {
+    pub(super) fn with_registry(listener: &str) -> Self {
         let mut world = Self::serving(cluster(listener, ""));
         world.set_spec(listener, ENABLED);
         world.start_registry(&json!({"conditions": [{"type": "Ready", "status": "True"}]}));
@@ -17,13 +17,13 @@ impl World {
         world
     }
 
-    fn set_spec(&mut self, listener: &str, more: &str) -> Plan {
+    pub(super) fn set_spec(&mut self, listener: &str, more: &str) -> Plan {
         self.facts.cluster.spec = cluster(listener, more).spec;
         self.settle()
     }
 
     /// Simulates the Deployment controller and the kubelet.
-    fn start_registry(&mut self, status: &Value) -> Plan {
+    pub(super) fn start_registry(&mut self, status: &Value) -> Plan {
         let mut metadata = self.registry_pod()["metadata"].take();
         metadata["name"] = json!("registry-pod");
         metadata["labels"]["pod-template-hash"] = json!("1");
@@ -32,11 +32,11 @@ impl World {
         self.settle()
     }
 
-    fn registry_pod(&self) -> Value {
+    pub(super) fn registry_pod(&self) -> Value {
         self.get(Kind::Deployment, NAME)["spec"]["template"].take()
     }
 
-    fn registry_config(&self) -> String {
+    pub(super) fn registry_config(&self) -> String {
         annotation(&self.registry_pod(), "ottla.dev/registry-config").unwrap().to_owned()
     }
 
@@ -44,12 +44,12 @@ impl World {
         text(&self.registry_pod(), "/spec/containers/0/image").to_owned()
     }
 
-    fn registry_condition(&self) -> (&str, &str) {
+    pub(super) fn registry_condition(&self) -> (&str, &str) {
         let condition = self.condition("SchemaRegistryReady").unwrap();
         (&condition.reason, &condition.message)
     }
 
-    fn registry_certificate(&self) -> CertificateInfo {
+    pub(super) fn registry_certificate(&self) -> CertificateInfo {
         CertificateInfo::parse(&self.entry("demo-listeners", "schema-registry.pem")).unwrap()
     }
 }
@@ -115,6 +115,7 @@ fn it_is_as_secure_as_the_cluster() {
         keystore: "a\nlisteners=http://:1".to_owned(),
         bootstrap: String::new(),
         certificates: None,
+        accepts_all_listeners: true,
         login_bootstrap: String::new(),
         login_truststore: None,
     };
@@ -223,7 +224,14 @@ fn network_policies_admit_it_to_the_brokers_and_only_their_clients_to_it() {
     spec.network_policy = serde_json::from_value(json!({"metricsPeers": []})).unwrap();
     world.settle();
     let shop = json!({"podSelector": {"matchLabels": {"app": "shop"}}});
-    assert_eq!(rules(&world), json!([{"from": [shop], "ports": [{"port": 8081, "protocol": "TCP"}]}]));
+    let operator = json!({
+        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "ottla"}},
+        "podSelector": {"matchLabels": {"app.kubernetes.io/name": "ottla-operator"}},
+    });
+    assert_eq!(
+        rules(&world),
+        json!([{"from": [shop, operator], "ports": [{"port": 8081, "protocol": "TCP"}]}])
+    );
 }
 
 #[test]

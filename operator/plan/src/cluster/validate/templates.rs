@@ -3,6 +3,7 @@
 use api::Violation;
 use render::volume_name;
 
+use crate::cluster::live::registry::Identity;
 use crate::cluster::own_pods::node::START_SECONDS_MAX;
 use crate::cluster::own_pods::registry::PRE_STOP_SECONDS;
 use crate::cluster::{Facts, own_pods};
@@ -37,7 +38,7 @@ pub(in crate::cluster) fn of_registry(facts: &Facts) -> Vec<Violation> {
     let target = Target {
         path: "spec.schemaRegistry",
         resources: registry.resources.as_ref(),
-        pod: &own_pods::registry::pod_spec(facts, registry, ""),
+        pod: &own_pods::registry::pod_spec(facts, registry, "", Identity::Own),
         claims: &[],
         grace_seconds_min: PRE_STOP_SECONDS + 1,
         may_read_secrets: true,

@@ -6,7 +6,8 @@ const URL: &str = "schema.registry.url";
 
 fn enable(world: &mut World, certificates: &str, authentication: Listener) {
     let (url, certificates) = ("https://registry:8081".to_owned(), certificates.to_owned());
-    world.cluster.registry = Some(UserRegistry { url, certificates, authentication: Some(authentication) });
+    world.cluster.registry =
+        Some(UserRegistry { url, certificates, authentication: Some(authentication), ..Default::default() });
     world.reconcile();
 }
 
@@ -54,4 +55,26 @@ fn the_url_of_a_registry_that_the_operator_does_not_run_is_kept() {
     world.edit_secret(|secret| secret.set(URL, "https://other"));
     world.reconcile();
     assert_eq!(world.text(URL), "https://other");
+}
+
+#[test]
+fn a_user_of_any_listener_gets_a_login_and_the_url_for_where_it_runs() {
+    for (spec, login) in [(TLS, "schema.registry.ssl.keystore.key"), (SCRAM, "basic.auth.user.info")] {
+        let mut world = World::ready(spec);
+        let ca = world.listener_ca.certificate.clone();
+        enable(&mut world, &ca, Listener::OAuth);
+        let registry = world.cluster.registry.as_mut().unwrap();
+        (registry.accepts_all_listeners, registry.external_url) = (true, Some("https://outside".to_owned()));
+        for (kind, url) in [
+            (api::ListenerType::Internal, "https://registry:8081"),
+            (api::ListenerType::NodePort, "https://outside"),
+        ] {
+            world.cluster.listeners.iter_mut().for_each(|listener| listener.spec.kind = kind);
+            world.reconcile();
+            assert!(world.properties().contains_key(login) && world.text(URL) == url, "{spec}");
+        }
+        world.cluster.registry.as_mut().unwrap().is_tls_terminated = true;
+        world.reconcile();
+        assert!(!world.text("client.properties").contains("schema.registry.ssl"), "{spec}");
+    }
 }

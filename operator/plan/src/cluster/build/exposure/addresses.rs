@@ -179,12 +179,12 @@ fn reported_hosts(service: &Service) -> impl Iterator<Item = &str> {
     hosts.filter(|host| !host.is_empty())
 }
 
-fn balancer_host(facts: &Facts, service: String) -> Option<String> {
+pub(super) fn balancer_host(facts: &Facts, service: String) -> Option<String> {
     reported_hosts(facts.own_as::<Service>(&ObjectId::new(Kind::Service, service))?).find_map(canonical_host)
 }
 
 /// The node port that the API server allocated to a Service.
-fn node_port(facts: &Facts, service: String) -> Option<u16> {
+pub(super) fn node_port(facts: &Facts, service: String) -> Option<u16> {
     let service = facts.own_as::<Service>(&ObjectId::new(Kind::Service, service))?;
     let port = service.spec.as_ref()?.ports.as_ref()?.first()?.node_port?;
     u16::try_from(port).ok().filter(|port| *port != 0)

@@ -107,7 +107,7 @@ fn mirror_workers(cluster: &KafkaCluster) -> NetworkPolicyPeer {
     }
 }
 
-fn named(name: &str) -> LabelSelector {
+pub(super) fn named(name: &str) -> LabelSelector {
     match_labels(string_map([("app.kubernetes.io/name", name)]))
 }
 

@@ -13,20 +13,15 @@ use crate::cluster::names::{Names, brokers, labels};
 use crate::cluster::{Facts, Problem, ROUTE_VERSIONS};
 use crate::object::route::{BackendRef, RouteRule, RouteSpec};
 use crate::object::{Object, ObjectExt, StringMap, metadata, string_map, strings};
-use crate::{Kind, ObjectId, Reason};
+use crate::{Kind, Reason};
 
 /// Ingress has no field for TLS passthrough. These request it from ingress-nginx and the two HAProxy controllers.
-const PASSTHROUGH: [(&str, &str); 4] = [
+pub(super) const PASSTHROUGH: [(&str, &str); 4] = [
     ("nginx.ingress.kubernetes.io/ssl-passthrough", "true"),
     ("nginx.ingress.kubernetes.io/backend-protocol", "HTTPS"),
     ("haproxy.org/ssl-passthrough", "true"),
     ("haproxy-ingress.github.io/ssl-passthrough", "true"),
 ];
-
-/// The routes and Ingresses that the spec needs.
-pub fn route_ids(facts: &Facts) -> Vec<ObjectId> {
-    all(facts).map(|route| route.id()).collect()
-}
 
 pub(super) fn all(facts: &Facts) -> impl Iterator<Item = Object> {
     facts.cluster.spec.listeners.iter().flat_map(|listener| of_listener(facts, listener))
@@ -98,22 +93,32 @@ fn route_spec(listener: &Listener, service: String, at: Address) -> RouteSpec {
 }
 
 fn ingress(listener: &Listener, metadata: ObjectMeta, service: String, host: &str) -> Ingress {
-    let port = ServiceBackendPort { number: Some(listener.port.into()), name: None };
+    let class_name = listener.ingress.as_ref().and_then(|ingress| ingress.class_name.clone());
+    Ingress { metadata, spec: Some(ingress_spec(class_name, host, service, listener.port)), status: None }
+}
+
+/// Sends all TLS connections for `host` to a Service.
+pub(super) fn ingress_spec(
+    class_name: Option<String>,
+    host: &str,
+    service: String,
+    port: u16,
+) -> IngressSpec {
+    let port = ServiceBackendPort { number: Some(port.into()), name: None };
     let backend = IngressBackend {
         service: Some(IngressServiceBackend { name: service, port: Some(port) }),
         resource: None,
     };
     let paths = vec![HTTPIngressPath { path: Some("/".into()), path_type: "Prefix".into(), backend }];
-    let spec = IngressSpec {
-        ingress_class_name: listener.ingress.as_ref().and_then(|ingress| ingress.class_name.clone()),
+    IngressSpec {
+        ingress_class_name: class_name,
         rules: Some(vec![IngressRule {
             host: Some(host.into()),
             http: Some(HTTPIngressRuleValue { paths }),
         }]),
         tls: Some(vec![IngressTLS { hosts: Some(strings([host])), secret_name: None }]),
         default_backend: None,
-    };
-    Ingress { metadata, spec: Some(spec), status: None }
+    }
 }
 
 /// Why the routes of a `gateway` listener carry no connections. An Ingress has no status that would tell.

@@ -14,7 +14,7 @@ use super::{cert_manager, hosts, stored_ca};
 use crate::ca::CaRole;
 use crate::cluster::live::listeners::{Files, SOURCES, entries, secret_id};
 use crate::cluster::live::{approval, pods, registry};
-use crate::cluster::names::{NODE_SPEC, Names, RENEW_CERTIFICATES};
+use crate::cluster::names::{NODE_SPEC, RENEW_CERTIFICATES};
 use crate::cluster::validate::validate;
 use crate::cluster::{Facts, Problem};
 use crate::object::{ObjectExt, StatefulSetExt, TypedObject, string_map};
@@ -114,9 +114,8 @@ impl Files {
     fn of_registry(&self, facts: &Facts, now: Timestamp) -> Result<Written, pki::PkiError> {
         let ca = stored_ca(facts, CaRole::Listener).filter(|_| facts.cluster.spec.registry_has_tls());
         let Some(ca) = ca else { return Ok(Vec::new()) };
-        let names = Names(&facts.cluster);
         let stored = self.get(REGISTRY_LISTENER, ListenerFile::Keystore);
-        let hosts = |_: &[String]| hosts::of_service(names, names.registry());
+        let hosts = |former: &[String]| hosts::of_registry(facts, former);
         let CertifiedKey { certificate, key } =
             self.issued(facts, (REGISTRY_LISTENER, stored), hosts, ca.signer(), now)?;
         Ok(vec![(ListenerFile::Keystore, key + &certificate), (ListenerFile::ServerCas, ca.bundle())])

@@ -7,7 +7,7 @@ use api::{Listener, ListenerType};
 use render::Address;
 
 use crate::cluster::Facts;
-use crate::cluster::build::exposure::{addresses, placement};
+use crate::cluster::build::exposure::{addresses, placement, registry};
 use crate::cluster::live::{listeners, pods};
 use crate::cluster::names::Names;
 use crate::object::PodExt;
@@ -73,8 +73,20 @@ pub(super) fn wanted(facts: &Facts, listener: &Listener, former: &[String]) -> V
     hosts.into_iter().collect()
 }
 
+/// The same for the schema registry.
+pub(super) fn of_registry(facts: &Facts, former: &[String]) -> Vec<String> {
+    let names = Names(&facts.cluster);
+    let mut hosts = BTreeSet::from_iter(of_service(names, names.registry()));
+    hosts.extend(registry::external_hosts(facts));
+    if facts.cluster.spec.enabled_registry().is_some_and(|it| it.service_type() == api::ServiceType::NodePort)
+    {
+        hosts.extend(former.iter().filter(|name| is_address(name)).take(FORMER_ADDRESSES_MAX).cloned());
+    }
+    hosts.into_iter().collect()
+}
+
 /// The names of a Service in the cluster's namespace.
-pub(super) fn of_service(names: Names<'_>, service: String) -> Vec<String> {
+fn of_service(names: Names<'_>, service: String) -> Vec<String> {
     qualified(names, &service).into_iter().chain([service]).collect()
 }
 

@@ -9,7 +9,9 @@ use serde_json::json;
 use crate::NamespacePolicy;
 use crate::cluster::Facts;
 use crate::cluster::build::exposure::addresses;
-use crate::cluster::live::registry::{self, CONTAINER, REVISION, SECURITY, Security, deployment, selector};
+use crate::cluster::live::registry::{
+    self, CONTAINER, Identity, REVISION, SECURITY, Security, deployment, selector,
+};
 use crate::cluster::live::restart_request;
 use crate::cluster::names::{Names, REPLICATION_PORT, RESTART};
 use crate::cluster::own_pods::registry::{CERTIFICATES_DIR, CONFIG, PROGRAM, login_cas, pod_spec};
@@ -18,10 +20,26 @@ use crate::pod_spec::deployment::{FITTED, customized, image, pod_template};
 use crate::users::secret::MANAGED_BY;
 
 /// The pod template. An operator upgrade restarts no pod: they get its image when they restart anyway, as they do with
-/// the nodes' image or restart annotation, or when they are failing. The same goes for the namespace's policy.
+/// the nodes' image or restart annotation, or when they are failing. The same goes for the namespace's policy, and for
+/// their identity.
 pub(in crate::cluster) fn template(facts: &Facts, registry: &SchemaRegistry) -> PodTemplateSpec {
+    let live = deployment(facts).and_then(pod_template).filter(|live| Identity::of(live) == Identity::Node);
+    let kept = live.filter(|_| registry::failure(facts).is_none()).and_then(|live| {
+        let kept = template_as(facts, registry, Identity::Node);
+        let image = |pod: &PodTemplateSpec| pod.spec.as_ref()?.containers.first()?.image.clone();
+        let is_same = [REVISION, SECURITY].iter().all(|key| live.annotation(key) == kept.annotation(key));
+        (is_same && image(live) == image(&kept)).then_some(kept)
+    });
+    kept.unwrap_or_else(|| template_as(facts, registry, Identity::Own))
+}
+
+pub(in crate::cluster) fn template_as(
+    facts: &Facts,
+    registry: &SchemaRegistry,
+    identity: Identity,
+) -> PodTemplateSpec {
     let cluster = &facts.cluster;
-    let config = render::registry_properties(&cluster.spec, &registry_facts(facts));
+    let config = render::registry_properties(&cluster.spec, &registry_facts(facts, identity));
     let restart = restart(facts);
     let revision = json!([config, registry.resources, registry.template, facts.image(), restart]).to_string();
     let revision = format!("{:08x}", crc32c::crc32c(revision.as_bytes()));
@@ -47,7 +65,7 @@ pub(in crate::cluster) fn template(facts: &Facts, registry: &SchemaRegistry) -> 
             annotations: Some(annotations),
             ..Default::default()
         }),
-        spec: Some(pod_spec(facts, registry, image)),
+        spec: Some(pod_spec(facts, registry, image, identity)),
     };
     customized(&own, registry.template.as_ref(), (CONTAINER, registry.resources.as_ref()), policy)
 }
@@ -57,8 +75,8 @@ pub(super) fn restart(facts: &Facts) -> Option<String> {
     restart_request::value(facts).or_else(|| deployment(facts)?.annotation(RESTART).map(str::to_owned))
 }
 
-/// The registry reads its topic as a node. The headless Service has the addresses of all nodes, whatever their number.
-fn registry_facts(facts: &Facts) -> RegistryFacts {
+/// The registry reads its topic at the replication listener. The headless Service has the addresses of all nodes.
+fn registry_facts(facts: &Facts, identity: Identity) -> RegistryFacts {
     let (names, paths) = (Names(&facts.cluster), ListenerPaths::of_pod());
     let login_bootstrap = |listener: &Listener| {
         let own = Address::new(format!("{}.{}.svc", names.bootstrap(), names.namespace()), listener.port);
@@ -70,7 +88,11 @@ fn registry_facts(facts: &Facts) -> RegistryFacts {
         bind: Address::new("", SchemaRegistry::PORT),
         keystore: paths.file(REGISTRY_LISTENER, ListenerFile::Keystore),
         bootstrap: Address::new(names.domain(), REPLICATION_PORT).to_string(),
-        certificates: Some(CertificateFiles::of_dir(CERTIFICATES_DIR)),
+        certificates: Some(match identity {
+            Identity::Own => CertificateFiles::of_registry(CERTIFICATES_DIR),
+            Identity::Node => CertificateFiles::of_dir(CERTIFICATES_DIR),
+        }),
+        accepts_all_listeners: identity == Identity::Own,
         login_bootstrap: facts
             .cluster
             .spec

@@ -1,4 +1,4 @@
-# refused: spec.schemaRegistry: no internal listener checks passwords or tokens
+# refused: spec.schemaRegistry.service.loadBalancerSourceRanges: use CIDR ranges
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}
@@ -7,4 +7,4 @@ spec:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:
   - {name: mutual, port: 9093, type: internal, tls: true, authentication: {type: tls}}
-  schemaRegistry: {enabled: true}
+  schemaRegistry: {enabled: true, service: {type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.1]}}
