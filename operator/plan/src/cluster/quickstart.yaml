@@ -25,6 +25,7 @@ apiVersion: v1
 data:
   authorities.pem: LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0tLS0t
   node.pem: LS0tLS1CRUdJTiBLRVktLS0tLQ==
+  schema-registry.pem: LS0tLS1CRUdJTiBSRUdJU1RSWSBLRVktLS0tLQ==
 kind: Secret
 metadata:
   annotations:
