@@ -161,6 +161,11 @@ impl Schema {
         }
     }
 
+    /// Whether this is a descriptor whose records would name other messages under `stored`, a text that compares as equal.
+    pub fn is_misread_by(&self, stored: &str) -> bool {
+        matches!(&self.0, Language::Protobuf(schema) if schema.is_descriptor_with_groups() && !schema.has_same_indexes(stored))
+    }
+
     /// The text for `?format=`: `resolved` for Avro, `serialized` for Protobuf. `None` if the
     /// format does not apply to this schema.
     pub fn formatted(&self, format: &str) -> Option<String> {

@@ -7,6 +7,7 @@
 mod built_in;
 mod compatibility;
 mod descriptor;
+mod indexes;
 mod link;
 mod options;
 mod print;
@@ -74,11 +75,19 @@ impl Protobuf {
     /// Passing through text gives a descriptor the same checks and the same forms.
     fn from_descriptor(files: Files, root: FileDescriptorProto) -> Result<Self, Invalid> {
         let mut schema = Self::new(files, root)?;
-        let text = schema.print(Form::Descriptor);
+        let mut text = schema.print(Form::Descriptor);
+        if indexes::has_groups(schema.root()) && !schema.has_same_indexes(&text) {
+            text = schema.print_in_index_order();
+        }
         crate::check_sizes(&text, &[])?;
         let file = source::parse(&text).map_err(|error| {
             Invalid::new(format!("the FileDescriptorProto is not a valid .proto file: {error}"))
         })?;
+        if !indexes::are_kept(&schema.root().message_type, &file.message_type) {
+            return Err(Invalid::new(
+                "no .proto file has the order of messages and groups of this FileDescriptorProto; compile it with protoc",
+            ));
+        }
         schema.files.pop();
         Ok(Self { source: text, ..Self::new(schema.files, file)? })
     }

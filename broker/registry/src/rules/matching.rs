@@ -72,7 +72,10 @@ impl Candidate {
 
     fn closest<'a>(&self, state: &State, subject: &str, versions: &[&'a Version]) -> Option<&'a Version> {
         let find = |is_it: &dyn Fn(&Content) -> bool| {
-            versions.iter().copied().find(|version| is_it(&version.content))
+            versions
+                .iter()
+                .copied()
+                .find(|version| is_it(&version.content) && !self.schema.is_misread_by(&version.content.text))
         };
         let (shortened, own_hash) = (LazyCell::new(|| self.shortened()), LazyCell::new(|| hash(&self.text)));
         let take = |Step { rewrite, is_normalized, applies_to }| {
@@ -117,6 +120,11 @@ impl Candidate {
                     steps.push(step(Some(Rewrite::AllOptions), is_normalized, has_options));
                     steps.push(step(None, is_normalized, any));
                     steps.push(step(Some(Rewrite::Confluent), is_normalized, foreign));
+                }
+                // A new version would lack the custom options of the file, which a compiler also reorders.
+                let has_custom_options = || self.shortened() != Some(self.schema.comparable(false));
+                if self.is_descriptor && !self.is_lookup && !self.is_normalized && has_custom_options() {
+                    steps.push(step(Some(Rewrite::AllOptions), true, any));
                 }
                 // Karapace drops so much that, in a schema of another origin, a change would go unregistered.
                 let is_normalized = self.is_normalized || self.is_descriptor;

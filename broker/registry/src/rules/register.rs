@@ -184,7 +184,9 @@ fn choose_id(
     };
     let shortened = candidate.shortened().and_then(|text| find(&with_text(&text)));
     shortened
-        .filter(|(_, known)| known.origin == Origin::Shortened)
+        .filter(|(_, known)| {
+            known.origin == Origin::Shortened && !candidate.schema.is_misread_by(&known.text)
+        })
         .or_else(|| find(&content))
         .or_else(|| Some((state.max_id(context).checked_add(1)?, Arc::new(content))))
         .ok_or_else(|| ApiError::not_permitted("The registry has used up its ids; use another context"))

@@ -210,3 +210,52 @@ fn stored_metadata_loses_unknown_fields_and_keeps_its_guid() {
     assert_eq!(json!(content.metadata), json!({"properties": {"n": "1"}, "sensitive": ["a", "b"]}));
     assert_eq!(content.guid[..], <md5::Md5 as md5::Digest>::digest(b"\"int\"\x01nba")[..]);
 }
+
+/// A proto2 text and its descriptor.
+fn proto2(body: &str) -> (Value, Value) {
+    let text = format!("syntax = \"proto2\"; {body}");
+    let schema = schemas::Schema::parse(schemas::SchemaType::Protobuf, &text, &[]).unwrap();
+    [text, schema.formatted("serialized").unwrap()]
+        .map(|it| json!({"schemaType": "PROTOBUF", "schema": it}))
+        .into()
+}
+
+#[test]
+fn groups_keep_their_indexes() {
+    let entry = "repeated AEntry a = 3; message AEntry { option map_entry = true; optional int32 key = 1; optional int32 value = 2; }";
+    for (body, order) in [
+        (
+            "message E { extensions 5 to 9; } extend E { optional group X = 5 {} } message Y {}",
+            [" X ", " Y "],
+        ),
+        (
+            "message E { extensions 5 to 9; message X {} extend E { optional group Y = 5 {} } }",
+            [" X ", " Y "],
+        ),
+        ("message E { optional group X = 2 {} optional group Y = 1 {} }", [" X ", " Y "]),
+        ("message E { oneof o { group X = 1 {} int32 i = 3; } optional group Y = 2 {} }", [" X ", " Y "]),
+        (&format!("message E {{ {entry} optional group X = 1 {{}} }}"), ["message AEntry", " X "]),
+    ] {
+        for normalize in [false, true] {
+            let (mut registry, (_, descriptor)) = (Registry::default(), proto2(body));
+            if body.contains(entry) {
+                registry.ids(&proto2(&body.replace(entry, "map<int32, int32> a = 3;")).0, normalize);
+            }
+            let (found, id) = registry.ids(&descriptor, normalize);
+            let text = registry.state.versions("s").last().unwrap().content.text.to_string();
+            assert!(found.is_none() && order.map(|name| text.find(name).unwrap()).is_sorted(), "{text}");
+            assert_eq!(registry.ids(&descriptor, normalize), (Some(id), id));
+        }
+    }
+}
+
+#[test]
+fn a_descriptor_finds_its_file_although_the_compiler_rounds_defaults_and_reorders_options() {
+    let mut registry = Registry::default();
+    let float = |digits| proto2(&format!("message M {{ optional float f = 1 [default = {digits}]; }}"));
+    registry.ids(&float("3.14159265358979").0, false);
+    assert_eq!(registry.ids(&float("3.14159274").1, false).0, Some(1));
+    let (mut registry, file) = (Registry::default(), marked(" [(mark) = 1.5, deprecated = true]"));
+    registry.ids(&proto(&file), false);
+    assert_eq!(registry.ids(&descriptor(&file), false), (Some(1), 1));
+}

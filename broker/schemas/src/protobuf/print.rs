@@ -1,5 +1,6 @@
 //! Writes a file as `.proto` text, in the layout of Confluent's registry.
 
+mod index_order;
 mod message;
 mod verbatim;
 
@@ -9,10 +10,10 @@ use std::fmt::Display;
 use prost_types::{EnumDescriptorProto, ServiceDescriptorProto, UninterpretedOption};
 
 pub(super) use self::message::groups;
-use super::Protobuf;
 use super::options::{self, Normalizer, Value, written};
 use super::symbols::SymbolId;
 use super::tokens::quote;
+use super::{Protobuf, indexes};
 
 /// The largest field number.
 const NUMBER_MAX: i32 = (1 << 29) - 1;
@@ -35,6 +36,16 @@ impl Protobuf {
     pub(crate) fn normalized(&self) -> String {
         let mut printer = Printer { keeps_json_names: true, ..Printer::new(self, self.normalized_form) };
         printer.file();
+        let moves_messages = self.normalized_form == Form::Normalized
+            && indexes::has_groups(self.root())
+            && !self.has_same_indexes(&printer.out);
+        if moves_messages { self.canonical() } else { printer.out }
+    }
+
+    /// [`Form::Descriptor`] with each group where its index puts it.
+    pub(super) fn print_in_index_order(&self) -> String {
+        let mut printer = Printer { is_in_index_order: true, ..Printer::new(self, Form::Descriptor) };
+        printer.file();
         printer.out
     }
 
@@ -51,6 +62,7 @@ struct Printer<'a> {
     normalizes: bool,
     /// Whether to write a `json_name` that is the implied one.
     keeps_json_names: bool,
+    is_in_index_order: bool,
     normalizer: Normalizer<'a>,
     package: SymbolId,
     depth: usize,
@@ -62,7 +74,17 @@ impl<'a> Printer<'a> {
         let normalizes = matches!(form, Form::Normalized | Form::NormalizedWithoutEntries);
         let (normalizer, package) = (Normalizer::new(schema), schema.symbols.package(schema.root()));
         let keeps_json_names = form == Form::Descriptor;
-        Self { schema, form, normalizes, keeps_json_names, normalizer, package, depth: 0, out: String::new() }
+        Self {
+            schema,
+            form,
+            normalizes,
+            keeps_json_names,
+            is_in_index_order: false,
+            normalizer,
+            package,
+            depth: 0,
+            out: String::new(),
+        }
     }
 
     fn file(&mut self) {
@@ -84,8 +106,18 @@ impl<'a> Printer<'a> {
         let groups = message::groups(&file.message_type, file.extension.iter());
         let messages: Vec<_> =
             file.message_type.iter().filter(|message| !groups.contains_key(message.name())).collect();
-        self.types(&messages, &file.enum_type, self.package);
-        self.extensions(&file.extension, &groups, self.package);
+        if self.is_in_index_order {
+            self.members_in_index_order(
+                &Default::default(),
+                &file.message_type,
+                &file.extension,
+                self.package,
+            );
+            self.types(&[], &file.enum_type, self.package);
+        } else {
+            self.types(&messages, &file.enum_type, self.package);
+            self.extensions(&file.extension, &groups, self.package);
+        }
         self.section(!file.service.is_empty());
         for service in &file.service {
             self.service(service);

@@ -104,7 +104,7 @@ impl KafkaSchema {
                     used.version.map(|version| format!("version {version} of ")).unwrap_or_default();
                 let message = format!(
                     "spec.references[{index}]: the registry has no {version}subject '{}' yet: declare it with a \
-                     KafkaSchema, or correct the reference",
+                     KafkaSchema whose references do not lead back to this one, or correct the reference",
                     referenced_subject(subject, &used.subject)
                 );
                 (waits, Reason::ReferenceNotFound, message)

@@ -1,6 +1,6 @@
 //! Writes messages and their fields.
 
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 
 use prost_types::field_descriptor_proto::{Label, Type};
 use prost_types::{DescriptorProto, EnumDescriptorProto, FieldDescriptorProto};
@@ -33,7 +33,7 @@ pub(in crate::protobuf) fn groups<'a>(
         .collect()
 }
 
-fn simple_type_name(field: &FieldDescriptorProto) -> &str {
+pub(super) fn simple_type_name(field: &FieldDescriptorProto) -> &str {
     field.type_name().rsplit('.').next().unwrap_or_default()
 }
 
@@ -77,7 +77,18 @@ impl Printer<'_> {
             self.line("option map_entry = true;");
         }
         self.option_lines(written!(message), outer);
-        self.fields(message, &inlined, &mut nested, scope);
+        let mut extensions = &message.extension[..];
+        if self.is_in_index_order {
+            self.members_in_index_order(
+                message,
+                &message.nested_type,
+                std::mem::take(&mut extensions),
+                scope,
+            );
+            nested.clear();
+        } else {
+            self.fields(message, message.field.iter().collect(), &inlined, &mut nested, scope);
+        }
 
         let mut ranges: Vec<_> = message.extension_range.iter().collect();
         if self.normalizes {
@@ -94,7 +105,7 @@ impl Printer<'_> {
                 &options,
             );
         }
-        self.extensions(&message.extension, &inlined, scope);
+        self.extensions(extensions, &inlined, scope);
         let nested: Vec<_> = nested.into_iter().map(|(_, inner)| inner).collect();
         self.types(&nested, &message.enum_type, scope);
         self.close();
@@ -145,23 +156,26 @@ impl Printer<'_> {
         }
     }
 
-    fn fields(
+    pub(super) fn fields(
         &mut self,
         message: &DescriptorProto,
+        mut fields: Vec<&FieldDescriptorProto>,
         inlined: &Inlined<'_>,
         nested: &mut Nested<'_>,
         scope: SymbolId,
     ) {
-        let mut fields: Vec<_> = message.field.iter().collect();
         if self.normalizes {
             fields.sort_by_key(|field| field.number());
         }
         let mut plain = Vec::new();
-        let mut oneofs: Vec<_> = message.oneof_decl.iter().map(|oneof| (oneof, Vec::new())).collect();
+        let mut oneofs: BTreeMap<usize, Vec<_>> = BTreeMap::new();
         for field in fields {
-            oneof_index(message, field).map_or(&mut plain, |index| &mut oneofs[index].1).push(field);
+            oneof_index(message, field)
+                .map_or(&mut plain, |index| oneofs.entry(index).or_default())
+                .push(field);
         }
-        oneofs.retain(|(_, fields)| !fields.is_empty());
+        let mut oneofs: Vec<_> =
+            oneofs.into_iter().map(|(index, fields)| (&message.oneof_decl[index], fields)).collect();
         if self.normalizes {
             oneofs.sort_by_key(|(_, fields)| fields[0].number());
         }
@@ -261,6 +275,13 @@ impl Printer<'_> {
                 Type::String => quote(default.as_bytes()),
                 // A descriptor holds the default of bytes with its escapes.
                 Type::Bytes => format!("\"{default}\""),
+                // For comparisons: a compiler rounds it to the type.
+                Type::Float if self.normalizes && !self.keeps_json_names => {
+                    let rounded = default.parse::<f64>().ok().map(|value| value as f32);
+                    rounded
+                        .filter(|value| value.is_finite())
+                        .map_or(default.clone(), |value| value.to_string())
+                }
                 _ => default.clone(),
             };
             options.push(("default".to_owned(), Value::Scalar(text)));
