@@ -8,6 +8,7 @@ mod chart;
 mod cluster;
 mod connections;
 mod events;
+mod first_start;
 pub mod fleet;
 mod headlines;
 mod isolation;

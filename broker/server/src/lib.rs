@@ -11,6 +11,8 @@ mod memory;
 pub mod metrics;
 pub mod observer;
 pub mod program;
+mod ready_lines;
 pub mod run;
 
 pub use model::properties;
+pub use ready_lines::READY_LINES;

@@ -9,8 +9,9 @@ use super::load::{self, Load};
 use super::replication::{self, Batches};
 use super::report::Metric;
 use super::{
-    Reading, Scale, cluster, connections, events, isolation, logs, mirror, nearest_replica, offsets,
-    partitions, rebalances, registry, security, switches, transactions, validation, warm_broker, workers,
+    Reading, Scale, cluster, connections, events, first_start, isolation, logs, mirror, nearest_replica,
+    offsets, partitions, rebalances, registry, security, switches, transactions, validation, warm_broker,
+    workers,
 };
 use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
@@ -141,6 +142,12 @@ pub const CASES: &[Case] = &[
         name: "start-and-idle",
         about: "One broker: startup time, idle CPU and memory, and memory after 5 GB produced and 5 GB fetched.",
         run: start_and_idle,
+    },
+    Case {
+        number: "19a",
+        name: "first-start",
+        about: "One broker on an empty volume, by the commands of its container image: `ottla start`, and for Apache Kafka `KafkaDockerWrapper setup` and the broker, without the image's class data archives. The record goes to a new topic.",
+        run: first_start::run,
     },
     Case {
         number: "20",

@@ -114,7 +114,7 @@ impl Console {
     async fn bind(&self) -> Result<TcpListener, Failure> {
         let bound = match &self.listen {
             None if self.listen_on_stdout => std::io::stdout().as_fd().try_clone_to_owned(),
-            None => local::bind_console(false).map(Into::into),
+            None => local::bind_console(Ipv4Addr::LOCALHOST.into(), false).map(Into::into),
             Some(HostAndPort { host, port }) => {
                 let bound = match host.as_str() {
                     "" => process::http::bind_all(*port).await,

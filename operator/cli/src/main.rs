@@ -48,6 +48,8 @@ mod reset_offsets;
 mod restart;
 mod scripts;
 mod size;
+#[cfg(any(feature = "broker", feature = "import"))]
+mod start;
 mod status;
 mod storage_command;
 #[cfg(feature = "schemas")]
@@ -126,6 +128,8 @@ enum Command {
     Storage(storage_command::Storage),
     #[cfg(feature = "dump-log")]
     DumpLog(dump_log::DumpLog),
+    #[cfg(any(feature = "broker", feature = "import"))]
+    Start(start::Start),
     Up(up::Up),
     Demo(demo::Demo),
     #[cfg(feature = "console")]
@@ -207,6 +211,8 @@ async fn run(env: Machine, command: Command) -> Outcome {
         #[cfg(feature = "dump-log")]
         Command::DumpLog(command) => dump_log::run(env, command).await,
         Command::Demo(command) => demo::run(env, command).await,
+        #[cfg(any(feature = "broker", feature = "import"))]
+        Command::Start(command) => start::run(env, command).await,
         Command::Up(command) => up::run(env, command).await,
         #[cfg(feature = "console")]
         Command::Console(command) => console::run(env, command).await,

@@ -1,12 +1,13 @@
 //! `ottla up`: runs the clusters of a manifest on this machine until Ctrl-C.
 
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use api::FileError;
 use clap::{Args, ValueEnum};
 use env::machine::Machine;
-use local::{Event, Input, Ready, UpError, UpOptions};
+use local::{Event, Input, Network, Ready, UpError, UpOptions};
 use serde_json::json;
 
 use crate::example::Manifest;
@@ -35,6 +36,18 @@ pub struct Up {
     /// Use any free ports instead of those in the manifest
     #[arg(long)]
     free_ports: bool,
+    /// The address of the client listeners, the schema registry and the console; 0.0.0.0 is all addresses
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1")]
+    bind: IpAddr,
+    /// The host that clients are given; defaults to that address, or to 127.0.0.1 for all addresses
+    #[arg(long, value_name = "HOST")]
+    advertise: Option<String>,
+    /// Let the console show clusters without a login, although --bind is more than loopback
+    #[arg(long)]
+    allow_anonymous: bool,
+    /// Let the console make changes, although --bind is more than loopback
+    #[arg(long)]
+    allow_writes: bool,
     /// How long to wait until everything is ready
     #[arg(long, default_value = "30s", value_parser = parse_duration, value_name = "DURATION")]
     ready_timeout: Duration,
@@ -61,6 +74,9 @@ pub fn quickstart(ready_timeout: Duration) -> UpOptions {
         input: Input::Text { name: "built-in quickstart", text: Manifest::Quickstart.text() },
         data_dir: None,
         free_ports: false,
+        network: Network::default(),
+        console_allows_anonymous: false,
+        console_allows_writes: false,
         ready_timeout,
         verbose: false,
         built_in: crate::programs::built_in(),
@@ -74,6 +90,9 @@ pub async fn run(env: Machine, args: Up) -> Outcome {
         input: args.file.map_or(quickstart.input, Input::File),
         data_dir: args.data_dir,
         free_ports: args.free_ports,
+        network: Network::new(args.bind, args.advertise.as_deref()).map_err(failed)?,
+        console_allows_anonymous: args.allow_anonymous,
+        console_allows_writes: args.allow_writes,
         verbose: args.verbose,
         ..quickstart
     };

@@ -12,8 +12,8 @@ use env::{Env, machine::Machine};
 use model::{Instant, NodeId};
 use plan::users::{ClusterFacts, UserRegistry};
 use render::{
-    Address, CONTROLLER_LISTENER, ListenerFacts, ListenerFile, LocalFacts, NodeRole, NodeSpec,
-    REGISTRY_LISTENER, REPLICATION_LISTENER, RegistryFacts,
+    Address, CONTROLLER_LISTENER, ListenerFile, LocalFacts, NodeRole, NodeSpec, REGISTRY_LISTENER,
+    REPLICATION_LISTENER, RegistryFacts,
 };
 use tokio::process::Command;
 
@@ -25,7 +25,7 @@ use crate::ports::{HOST, Ports};
 use crate::resources::Resources;
 use crate::security::{self, Security};
 use crate::up::{Event, Ready, ReadyListener, ReadyNode, ReadyTopic, UpOptions, millis};
-use crate::{UpError, features, registry, topics, users};
+use crate::{Network, UpError, features, registry, topics, users};
 
 /// The bounds of the interval at which a starting broker is polled.
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(2);
@@ -46,6 +46,7 @@ pub(crate) struct LocalCluster {
     spec: NodeSpec,
     pub(crate) binaries: Binaries,
     security: Security,
+    network: Network,
     /// The port of its schema registry, if that is enabled.
     registry_port: Option<u16>,
     /// Its data directory.
@@ -112,10 +113,18 @@ impl LocalCluster {
                 (address, voter)
             })
             .unzip();
-        let security = Security::prepare(data_dir.path(), cluster, &resources.given, jiff::Timestamp::now())?;
+        let network = options.network.clone();
+        network.warning(cluster).into_iter().for_each(|warning| emit(Event::Note(warning)));
+        let security = Security::prepare(
+            data_dir.path(),
+            cluster,
+            &resources.given,
+            &network.host,
+            jiff::Timestamp::now(),
+        )?;
         let mut nodes = Vec::new();
         for (((id, dir), ports), spec) in ids.iter().zip(dirs).zip(ports).zip(&specs) {
-            let facts = facts(*id, &dir, &ports, &controllers, &security).map_err(render_error)?;
+            let facts = facts(*id, &dir, &ports, &controllers, &security, &network).map_err(render_error)?;
             let text =
                 render::server_properties(spec, &facts).map_err(|error| render_error(error.to_string()))?;
             let properties = dir.write_properties(&text)?;
@@ -130,7 +139,7 @@ impl LocalCluster {
         let [spec, ..] = &specs[..] else { unreachable!("a valid cluster has at least one node") };
         let spec = spec.clone();
         let path = data_dir.path().to_owned();
-        Ok((Self { resources, spec, binaries, security, registry_port, path, nodes }, data_dir))
+        Ok((Self { resources, spec, binaries, security, network, registry_port, path, nodes }, data_dir))
     }
 
     /// The cluster's name.
@@ -179,7 +188,9 @@ impl LocalCluster {
     /// The bootstrap servers of a listener: the addresses of all brokers.
     pub(crate) fn bootstrap(&self, listener: &str) -> String {
         let brokers = self.nodes.iter().filter(|node| node.is_broker);
-        let addresses = brokers.map(|node| node.ports.address(listener).to_string());
+        let addresses = brokers.map(|node| {
+            self.network.listener(listener, node.ports.listeners[listener]).advertised.to_string()
+        });
         addresses.collect::<Vec<_>>().join(",")
     }
 
@@ -227,7 +238,10 @@ impl LocalCluster {
     /// The URL of its schema registry, if that is enabled.
     pub(crate) fn registry_url(&self) -> Option<String> {
         let scheme = if self.resources.cluster.spec.registry_has_tls() { "https" } else { "http" };
-        Some(format!("{scheme}://{HOST}:{}", self.registry_port?))
+        Some(format!(
+            "{scheme}://{}",
+            self.network.listener(REGISTRY_LISTENER, self.registry_port?).advertised
+        ))
     }
 
     /// The facts from which the file of its schema registry is rendered, if that is enabled.
@@ -237,7 +251,7 @@ impl LocalCluster {
             if certificates.is_some() { REPLICATION_LISTENER } else { &self.spec.inter_broker_listener };
         let login = self.resources.cluster.spec.registry_login_listener().map(|listener| &listener.name);
         Some(RegistryFacts {
-            bind: Address::new(HOST, self.registry_port?),
+            bind: self.network.listener(REGISTRY_LISTENER, self.registry_port?).bind,
             keystore: self.security.paths.file(REGISTRY_LISTENER, ListenerFile::Keystore),
             bootstrap: self.bootstrap(own),
             certificates,
@@ -401,20 +415,21 @@ fn facts(
     ports: &Ports,
     controllers: &[Address],
     security: &Security,
+    network: &Network,
 ) -> Result<LocalFacts, String> {
     let volume = dir.volume();
     let log_dir = volume.to_str().ok_or_else(|| format!("{} is not UTF-8", volume.display()))?;
-    let at = |name: &String| {
-        let address = ports.address(name);
-        (name.clone(), ListenerFacts { bind: address.clone(), advertised: address })
-    };
     Ok(LocalFacts {
         peer_domain: None,
         certificates: security.nodes.as_ref().map(|(files, _)| files.clone()),
         listener_paths: security.paths.clone(),
         node_id: id,
         log_dirs: vec![log_dir.to_owned()],
-        listeners: ports.listeners.keys().map(at).collect(),
+        listeners: ports
+            .listeners
+            .iter()
+            .map(|(name, port)| (name.clone(), network.listener(name, *port)))
+            .collect(),
         controllers: controllers.to_vec(),
         reloads_addresses: false,
         // All nodes are on one machine, and fail together.

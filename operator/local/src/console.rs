@@ -3,7 +3,7 @@
 
 use std::convert::Infallible;
 use std::io;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{IpAddr, TcpListener};
 use std::os::fd::OwnedFd;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use crate::child::ChildProcess;
 use crate::cluster::LocalCluster;
 use crate::links::Link;
 use crate::security::write_private;
-use crate::{UpError, data_dir};
+use crate::{UpError, UpOptions, data_dir};
 
 const PORT: u16 = 8092;
 const OBJECTS_FILE: &str = "console.json";
@@ -34,13 +34,13 @@ pub struct ReadyConsole {
     pub log: PathBuf,
 }
 
-/// Listens on the console's usual port of 127.0.0.1 or, if that is in use or `use_free_port` is set, on any. The socket
+/// Listens on the console's usual port of `address` or, if that is in use or `use_free_port` is set, on any. The socket
 /// does not block.
 ///
 /// # Errors
 /// No port is free.
-pub fn bind_console(use_free_port: bool) -> io::Result<TcpListener> {
-    let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
+pub fn bind_console(address: IpAddr, use_free_port: bool) -> io::Result<TcpListener> {
+    let bind = |port| TcpListener::bind((address, port));
     let listener = bind(if use_free_port { 0 } else { PORT }).or_else(|_| bind(0))?;
     listener.set_nonblocking(true).map(|()| listener)
 }
@@ -50,6 +50,7 @@ pub(crate) struct Console {
     listener: TcpListener,
     objects: PathBuf,
     cli: PathBuf,
+    flags: Vec<String>,
 }
 
 impl Console {
@@ -57,14 +58,20 @@ impl Console {
     pub(crate) fn prepare(
         clusters: &[LocalCluster],
         links: &[Link],
-        use_free_port: bool,
+        options: &UpOptions,
     ) -> Result<Self, UpError> {
-        let bound = bind_console(use_free_port).and_then(|listener| Ok((listener.local_addr()?, listener)));
+        let bound = bind_console(options.network.bind, options.free_ports)
+            .and_then(|listener| Ok((listener.local_addr()?, listener)));
         let (address, listener) =
             bound.map_err(|error| UpError::other(format!("no free port: {error}"), ""))?;
         let [objects, log] = [OBJECTS_FILE, LOG_FILE].map(|name| clusters[0].path.join(name));
         write_private(&objects, describe(clusters, links).to_string())?;
+        let address = render::Address::new(&options.network.host, address.port());
+        let mut flags = vec![format!("--allowed-host={}", address.host)];
+        flags.extend(options.console_allows_anonymous.then(|| "--allow-anonymous".to_owned()));
+        flags.extend(options.console_allows_writes.then(|| "--allow-writes".to_owned()));
         Ok(Self {
+            flags,
             ready: ReadyConsole { url: format!("http://{address}"), log },
             listener,
             objects,
@@ -102,7 +109,7 @@ impl Console {
         };
         let socket = wait.await.map_err(|error| UpError::other(error.to_string(), ""))?;
         let mut command = Command::new(&self.cli);
-        command.args(["console", "--listen-on-stdout", "--objects"]).arg(&self.objects);
+        command.args(["console", "--listen-on-stdout", "--objects"]).arg(&self.objects).args(&self.flags);
         ChildProcess::spawn_command(command, &[], Some(socket), data_dir::new_log(self.ready.log.clone())?)
     }
 }

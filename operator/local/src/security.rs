@@ -102,6 +102,7 @@ impl Security {
         data_dir: &Path,
         cluster: &KafkaCluster,
         given: &BTreeMap<String, Given>,
+        advertised_host: &str,
         now: Timestamp,
     ) -> Result<Self, UpError> {
         let dir = data_dir.join("tls");
@@ -140,7 +141,10 @@ impl Security {
                 (None, Some(ca)) if listener.tls => {
                     let alternative =
                         listener.certificate.as_ref().map_or(&[][..], |it| &it.alternative_names);
-                    Some((issue(ca, cluster, &listener.name, alternative, now)?, Some(ca.bundle())))
+                    Some((
+                        issue(ca, cluster, &listener.name, (advertised_host, alternative), now)?,
+                        Some(ca.bundle()),
+                    ))
                 }
                 (certificate, _) => certificate,
             };
@@ -165,7 +169,7 @@ impl Security {
         }
         if let Some((ca, registry)) = listener_ca.zip(cluster.spec.enabled_registry()) {
             let CertifiedKey { certificate, key } =
-                issue(&ca, cluster, REGISTRY_LISTENER, &registry.alternative_names, now)?;
+                issue(&ca, cluster, REGISTRY_LISTENER, (advertised_host, &registry.alternative_names), now)?;
             let path = |file| security.paths.file(REGISTRY_LISTENER, file);
             write_private(path(ListenerFile::Keystore).as_ref(), key + &certificate)?;
             write_private(path(ListenerFile::ServerCas).as_ref(), ca.bundle())?;
@@ -254,10 +258,11 @@ fn issue(
     ca: &Ca,
     cluster: &KafkaCluster,
     listener: &str,
-    alternative_names: &[String],
+    (advertised_host, alternative_names): (&str, &[String]),
     now: Timestamp,
 ) -> Result<CertifiedKey, UpError> {
-    let names = [&[HOST, "localhost"].map(str::to_owned), alternative_names].concat();
+    let mut names = [&[HOST, "localhost"].map(str::to_owned), alternative_names].concat();
+    names.extend(Some(advertised_host.to_owned()).filter(|host| !names.contains(host)));
     let common_name = format!("{}-{listener}", cluster.metadata.name);
     ca.signer().issue(&common_name, Usage::Server(&names), now, VALID_DAYS).map_err(not_issued)
 }

@@ -35,6 +35,8 @@ pub struct UpOptions {
     pub data_dir: Option<PathBuf>,
     /// Use any free ports instead of those derived from the manifest.
     pub free_ports: bool,
+    /// Where clients connect.
+    pub network: crate::Network,
     /// How long it may take until everything is ready.
     pub ready_timeout: Duration,
     /// Also emit the logs of the brokers and workers.
@@ -43,6 +45,10 @@ pub struct UpOptions {
     pub built_in: Vec<&'static str>,
     /// Whether the running program has the command `console`.
     pub has_console: bool,
+    /// Whether the console shows clusters without a login beyond loopback too.
+    pub console_allows_anonymous: bool,
+    /// Whether it allows changes beyond loopback too.
+    pub console_allows_writes: bool,
 }
 
 /// Progress to show to the user.
@@ -212,7 +218,7 @@ pub async fn up(
                 reconciled = &mut reconciling, if !is_ready => match reconciled {
                     Ok((mut ready, started)) => {
                         (is_ready, workers) = (true, started);
-                        match options.has_console.then(|| Console::prepare(&clusters, &links, options.free_ports)) {
+                        match options.has_console.then(|| Console::prepare(&clusters, &links, &options)) {
                             Some(Ok(console)) => {
                                 ready.console = Some(console.ready.clone());
                                 serving.set(console.run(&env, note).fuse());

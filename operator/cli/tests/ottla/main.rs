@@ -3,5 +3,6 @@
 mod command_line;
 mod first_run;
 mod manifests;
+mod start;
 mod storage_format;
 mod timeouts;

@@ -13,7 +13,7 @@ fn manifest(listener: &str) -> String {
 }
 
 fn prepare(dir: &Path, resources: &Resources, now: Timestamp) -> Result<Security, UpError> {
-    Security::prepare(dir, &resources.cluster, &resources.given, now)
+    Security::prepare(dir, &resources.cluster, &resources.given, HOST, now)
 }
 
 fn read(security: &Security, file: ListenerFile) -> String {
