@@ -5,7 +5,7 @@ use env::machine::{ClientAuth, Machine};
 use model::properties::{ConfigError, Properties};
 use security::sasl::Mechanism;
 
-use crate::{KeyError, Lookup, ReloadingTls, TlsSettings, client_login, given};
+use crate::{JaasFile, KeyError, Lookup, ReloadingTls, TlsSettings, client_login, given, jaas_entry};
 
 const PROTOCOL: &str = "security.protocol";
 const MECHANISM: &str = "sasl.mechanism";
@@ -25,7 +25,8 @@ pub struct ClientProperties {
 }
 
 impl ClientProperties {
-    /// Reads the keys, but none of the files that they name.
+    /// Reads the keys, but none of the files that they name. A SASL login without `sasl.jaas.config` comes from the
+    /// section `KafkaClient` of the JAAS file in `KAFKA_OPTS`.
     ///
     /// # Errors
     /// The first key that is wrong, with its line.
@@ -99,7 +100,18 @@ fn login(lookup: Lookup<'_>) -> Result<Sasl, KeyError> {
         KeyError::new(MECHANISM, "is missing; set it to SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER")
     })?;
     let mechanism: Mechanism = name.parse().map_err(|reason: String| KeyError::new(MECHANISM, reason))?;
-    client_login(mechanism, lookup)?.ok_or_else(|| match mechanism {
+    let entry = match JaasFile::from_environment().filter(|_| given(lookup, JAAS).is_none()) {
+        None => jaas_entry(lookup)?,
+        Some(file) => match file.login_entry(&["KafkaClient"], mechanism) {
+            Ok(entry) => entry,
+            // The keys alone may be enough for OAUTHBEARER.
+            Err(reason) => {
+                let login = client_login(mechanism, &Default::default(), lookup).ok().flatten();
+                return login.ok_or_else(|| KeyError::new(JAAS, format!("is not set; {reason}")));
+            }
+        },
+    };
+    client_login(mechanism, &entry, lookup)?.ok_or_else(|| match mechanism {
         Mechanism::OAuthBearer => KeyError::new(
             "sasl.oauthbearer.token.endpoint.url",
             "is missing; OAUTHBEARER needs a source of tokens",

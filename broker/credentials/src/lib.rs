@@ -5,6 +5,7 @@
 mod client_properties;
 mod endpoint;
 mod file;
+mod jaas_file;
 mod jwks;
 mod login;
 mod password;
@@ -17,6 +18,7 @@ mod tokens;
 
 pub use client_properties::ClientProperties;
 pub use endpoint::Endpoint;
+pub use jaas_file::JaasFile;
 pub use jwks::JwksSettings;
 pub use login::{client_login, jaas_entry};
 pub use password::{PASSWORD_BYTES_MAX, password_in};

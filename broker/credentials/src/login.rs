@@ -31,6 +31,11 @@ const UNSECURED_LIFETIME_SECONDS: u64 = 3600;
 pub fn jaas_entry(lookup: Lookup<'_>) -> Result<JaasEntry, KeyError> {
     let Some(text) = given(lookup, JAAS) else { return Ok(JaasEntry::default()) };
     let entry = JaasEntry::parse(&text).map_err(|reason| KeyError::new(JAAS, reason))?;
+    check_supported(&entry).map_err(|reason| KeyError::new(JAAS, reason))?;
+    Ok(entry)
+}
+
+pub(crate) fn check_supported(entry: &JaasEntry) -> Result<(), String> {
     let reason = match entry.module_name() {
         "Krb5LoginModule" => "Kerberos is not supported; use SCRAM, PLAIN or OAUTHBEARER".to_owned(),
         module if !MODULES.contains(&module) => {
@@ -39,24 +44,27 @@ pub fn jaas_entry(lookup: Lookup<'_>) -> Result<JaasEntry, KeyError> {
         _ if entry.option("tokenauth").is_some_and(|value| value.eq_ignore_ascii_case("true")) => {
             "delegation tokens are not supported; log in with a SCRAM password".to_owned()
         }
-        _ => return Ok(entry),
+        _ => return Ok(()),
     };
-    Err(KeyError::new(JAAS, reason))
+    Err(reason)
 }
 
-/// How to log in with `mechanism`; `None` if the keys hold no credentials for it.
+/// How to log in with `mechanism`; `None` if `entry` and the keys hold no credentials for it.
 ///
 /// # Errors
 /// The first key that is wrong.
-pub fn client_login(mechanism: Mechanism, lookup: Lookup<'_>) -> Result<Option<Sasl>, KeyError> {
-    let entry = jaas_entry(lookup)?;
+pub fn client_login(
+    mechanism: Mechanism,
+    entry: &JaasEntry,
+    lookup: Lookup<'_>,
+) -> Result<Option<Sasl>, KeyError> {
     let password = || entry.option("username").map(str::to_owned).zip(entry.options.get("password").cloned());
     Ok(match mechanism {
         Mechanism::Plain => password().map(|(user, password)| Sasl::Plain { user, password }),
         Mechanism::Scram(mechanism) => {
             password().map(|(user, password)| Sasl::Scram { mechanism, user, password })
         }
-        Mechanism::OAuthBearer => token_source(&entry, lookup)?.map(|tokens| {
+        Mechanism::OAuthBearer => token_source(entry, lookup)?.map(|tokens| {
             let extensions =
                 entry.with_prefix("extension_").chain(entry.with_prefix("unsecuredLoginExtension_"));
             Sasl::OAuthBearer {

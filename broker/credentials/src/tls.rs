@@ -27,7 +27,7 @@ pub struct TlsSettings {
 struct Store {
     key: &'static str,
     content: Content,
-    /// For PEM and for PKCS#12, tried in turn.
+    /// The store's, then the key's.
     passwords: Vec<Secret>,
 }
 
@@ -60,7 +60,7 @@ impl TlsSettings {
             if given(lookup, key)
                 .is_some_and(|kind| !["PEM", "PKCS12", "JKS"].contains(&kind.to_uppercase().as_str()))
             {
-                return Err(KeyError::new(key, "must be PEM or PKCS12"));
+                return Err(KeyError::new(key, "must be PEM, PKCS12 or JKS"));
             }
         }
         for (inline, location) in [
@@ -162,16 +162,12 @@ impl TlsSettings {
         apply: impl FnOnce(TlsIdentity<'_>) -> Result<T, env::machine::TlsError>,
     ) -> Result<T, String> {
         let (keys, trusted) = contents.split_at(self.keystore.len());
-        let keys = self
-            .keystore
-            .iter()
-            .zip(keys)
-            .map(|(store, bytes)| store.convert(bytes, keystore::keystore_to_pem));
-        let trusted = self
-            .truststore
-            .iter()
-            .zip(trusted)
-            .map(|(store, bytes)| store.convert(bytes, keystore::truststore_to_pem));
+        let keys = self.keystore.iter().zip(keys).map(|(store, bytes)| {
+            keystore::keystore_to_pem(bytes, &store.passwords).map_err(|reason| store.error(&reason))
+        });
+        let trusted = self.truststore.iter().zip(trusted).map(|(store, bytes)| {
+            keystore::truststore_to_pem(bytes, store.passwords.first()).map_err(|reason| store.error(&reason))
+        });
         let (keys, trusted) = (keys.collect::<Result<String, _>>()?, trusted.collect::<Result<String, _>>()?);
         apply(TlsIdentity { keystore: keys.as_bytes(), truststore: trusted.as_bytes() }).map_err(|error| {
             let names: Vec<_> = self.keystore.iter().chain(&self.truststore).map(Store::name).collect();
@@ -195,18 +191,8 @@ impl Store {
         }
     }
 
-    fn convert(
-        &self,
-        bytes: &[u8],
-        to_pem: fn(&[u8], Option<&Secret>) -> Result<String, String>,
-    ) -> Result<String, String> {
-        let first = to_pem(bytes, self.passwords.first());
-        let converted = self
-            .passwords
-            .iter()
-            .skip(1)
-            .fold(first, |earlier, password| earlier.or_else(|_| to_pem(bytes, Some(password))));
-        converted.map_err(|reason| format!("{}: {reason}", self.name()))
+    fn error(&self, reason: &str) -> String {
+        format!("{}: {reason}", self.name())
     }
 }
 

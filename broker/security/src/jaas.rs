@@ -1,12 +1,15 @@
-//! The value of `sasl.jaas.config`: `<login module> <flag> <name>=<value> …;`.
+//! The value of `sasl.jaas.config`: `<login module> <flag> <name>=<value> …;`. A JAAS file has sections of such entries.
 //!
 //! Errors name options but never show values, which are passwords.
 
+mod sections;
+
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::iter::Peekable;
-use std::str::Chars;
 
 use crate::Secret;
+pub use sections::parse_sections;
 
 const FLAGS: [&str; 4] = ["required", "requisite", "sufficient", "optional"];
 const FORM: &str = "the form is: <login module> required name=\"value\" …;";
@@ -24,6 +27,8 @@ enum Token {
     Text(String),
     Equals,
     End,
+    Open,
+    Close,
 }
 
 impl JaasEntry {
@@ -32,8 +37,12 @@ impl JaasEntry {
     /// # Errors
     /// What is wrong with the syntax.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let tokens = tokens(text)?;
-        let [Token::Text(module), Token::Text(flag), rest @ ..] = &tokens[..] else {
+        let (tokens, _) = tokens(text, false).map_err(|(_, reason)| reason)?;
+        Self::from_tokens(&tokens)
+    }
+
+    fn from_tokens(tokens: &[Token]) -> Result<Self, String> {
+        let [Token::Text(module), Token::Text(flag), rest @ ..] = tokens else {
             return Err(format!("it does not start with a login module and a flag; {FORM}"));
         };
         if !FLAGS.iter().any(|known| known.eq_ignore_ascii_case(flag)) {
@@ -94,16 +103,26 @@ pub fn quote(value: &str) -> String {
     format!("\"{escaped}\"")
 }
 
-fn tokens(text: &str) -> Result<Vec<Token>, String> {
-    let mut characters = text.chars().peekable();
-    let mut tokens = Vec::new();
+/// The tokens and the line of each, or a line and what is wrong there. Braces are tokens only in a file.
+fn tokens(text: &str, is_file: bool) -> Result<(Vec<Token>, Vec<usize>), (usize, String)> {
+    let current_line = Cell::new(1);
+    let count_line =
+        |character: &char| current_line.set(current_line.get() + usize::from(*character == '\n'));
+    let mut characters = text.chars().inspect(count_line).peekable();
+    let delimiters = if is_file { "=;\"'{}" } else { "=;\"'" };
+    let (mut tokens, mut lines) = (Vec::new(), Vec::new());
     while let Some(character) = characters.next() {
+        let line = current_line.get();
         match character {
+            '{' if is_file => tokens.push(Token::Open),
+            '}' if is_file => tokens.push(Token::Close),
             '=' => tokens.push(Token::Equals),
             ';' => tokens.push(Token::End),
-            '"' | '\'' => tokens.push(Token::Text(quoted(&mut characters, character)?)),
+            '"' | '\'' => {
+                tokens.push(Token::Text(quoted(&mut characters, character).map_err(|reason| (line, reason))?))
+            }
             '“' | '”' | '‘' | '’' => {
-                return Err("it has typographic quotes; replace them with \"".to_owned());
+                return Err((line, "it has typographic quotes; replace them with \"".to_owned()));
             }
             '/' if characters.next_if_eq(&'/').is_some() => {
                 while characters.next_if(|next| *next != '\n').is_some() {}
@@ -120,16 +139,17 @@ fn tokens(text: &str) -> Result<Vec<Token>, String> {
             _ if character.is_whitespace() => {}
             _ => {
                 let rest = std::iter::from_fn(|| {
-                    characters.next_if(|next| !next.is_whitespace() && !"=;\"'".contains(*next))
+                    characters.next_if(|next| !next.is_whitespace() && !delimiters.contains(*next))
                 });
                 tokens.push(Token::Text(std::iter::once(character).chain(rest).collect()));
             }
         }
+        lines.resize(tokens.len(), line);
     }
-    Ok(tokens)
+    Ok((tokens, lines))
 }
 
-fn quoted(characters: &mut Peekable<Chars<'_>>, quote: char) -> Result<String, String> {
+fn quoted(characters: &mut Peekable<impl Iterator<Item = char>>, quote: char) -> Result<String, String> {
     let unclosed = || format!("a {quote} is not closed");
     let mut value = String::new();
     loop {

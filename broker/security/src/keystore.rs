@@ -1,6 +1,7 @@
-//! Key stores and trust stores in PEM or PKCS#12, converted to plain PEM. The content decides the format, because Java
-//! also reads PKCS#12 files where the configured type is JKS.
+//! Key stores and trust stores in PEM, PKCS#12 or JKS, converted to plain PEM. The content decides the format, because
+//! Java also reads PKCS#12 files where the configured type is JKS.
 
+mod jks;
 mod pkcs12_parts;
 #[cfg(test)]
 mod tests;
@@ -12,18 +13,28 @@ use pkcs8::der::Decode;
 
 use crate::Secret;
 
-const JKS_MAGIC: [u8; 4] = [0xfe, 0xed, 0xfe, 0xed];
 const JCEKS_MAGIC: [u8; 4] = [0xce; 4];
 const DER_SEQUENCE: u8 = 0x30;
 const CERTIFICATE: &str = "CERTIFICATE";
 const PRIVATE_KEY: &str = "PRIVATE KEY";
 
-/// The private keys and certificates of a key store, in PEM. `password` opens PKCS#12 or an encrypted PKCS#8 key.
+/// The private keys and certificates of a key store, in PEM. `passwords` are the store's, then the key's.
 ///
 /// # Errors
 /// Why it cannot be read, and what to do.
-pub fn keystore_to_pem(bytes: &[u8], password: Option<&Secret>) -> Result<String, String> {
-    let password = password.map_or("", Secret::expose);
+pub fn keystore_to_pem(bytes: &[u8], passwords: &[Secret]) -> Result<String, String> {
+    if bytes.starts_with(&jks::MAGIC) {
+        return jks::key_and_chain(bytes, passwords);
+    }
+    let first = key_and_chain(bytes, passwords.first().map_or("", Secret::expose));
+    passwords
+        .iter()
+        .skip(1)
+        .fold(first, |earlier, password| earlier.or_else(|_| key_and_chain(bytes, password.expose())))
+}
+
+/// `password` opens PKCS#12 or an encrypted PKCS#8 key.
+fn key_and_chain(bytes: &[u8], password: &str) -> Result<String, String> {
     if let Some(text) = pem_text(bytes)? {
         return blocks(&text)?.into_iter().map(|(label, der)| decrypt(label, &der, password)).collect();
     }
@@ -39,7 +50,10 @@ pub fn keystore_to_pem(bytes: &[u8], password: Option<&Secret>) -> Result<String
 /// # Errors
 /// Why it cannot be read, and what to do.
 pub fn truststore_to_pem(bytes: &[u8], password: Option<&Secret>) -> Result<String, String> {
-    let certificates: String = if let Some(text) = pem_text(bytes)? {
+    let password = password.map_or("", Secret::expose);
+    let certificates: String = if bytes.starts_with(&jks::MAGIC) {
+        jks::trusted_certificates(bytes, password)?
+    } else if let Some(text) = pem_text(bytes)? {
         blocks(&text)?
             .into_iter()
             .filter(|(label, _)| *label == CERTIFICATE)
@@ -48,7 +62,7 @@ pub fn truststore_to_pem(bytes: &[u8], password: Option<&Secret>) -> Result<Stri
     } else if x509_parser::parse_x509_certificate(bytes).is_ok() {
         pem(CERTIFICATE, bytes)
     } else {
-        trusted_certificates(bytes, password.map_or("", Secret::expose))?
+        trusted_certificates(bytes, password)?
     };
     if certificates.is_empty() { Err("it has no certificate".to_owned()) } else { Ok(certificates) }
 }
@@ -81,9 +95,9 @@ fn pkcs12_error(error: &dyn std::fmt::Display) -> String {
 
 /// The text of a PEM file in any common encoding; `None` for DER.
 fn pem_text(bytes: &[u8]) -> Result<Option<String>, String> {
-    if bytes.starts_with(&JKS_MAGIC) || bytes.starts_with(&JCEKS_MAGIC) {
+    if bytes.starts_with(&JCEKS_MAGIC) {
         return Err(
-            "it is in Java's JKS format; convert it with: keytool -importkeystore -srckeystore OLD.jks \
+            "it is in Java's JCEKS format; convert it with: keytool -importkeystore -srckeystore OLD.jceks \
                     -destkeystore NEW.p12 -deststoretype PKCS12"
                 .to_owned(),
         );
@@ -95,7 +109,7 @@ fn pem_text(bytes: &[u8]) -> Result<Option<String>, String> {
         (true, _) => Ok(Some(text)),
         (false, Some(&DER_SEQUENCE)) => Ok(None),
         (false, None) => Err("it is empty".to_owned()),
-        (false, _) => Err("it is neither PEM nor PKCS#12".to_owned()),
+        (false, _) => Err("it is not PEM, PKCS#12 or JKS".to_owned()),
     }
 }
 

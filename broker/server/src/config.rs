@@ -96,8 +96,17 @@ impl Settings {
     /// # Errors
     /// If it is invalid or enables an unsupported feature.
     pub fn under_limit(properties: &Properties, cgroup_bytes: Option<u64>) -> Result<Self, ConfigError> {
+        Self::of_process(properties, cgroup_bytes, None)
+    }
+
+    /// Like [`Self::under_limit`], with a JAAS file for the SASL listeners that have no `sasl.jaas.config`.
+    pub(crate) fn of_process(
+        properties: &Properties,
+        cgroup_bytes: Option<u64>,
+        jaas_file: Option<credentials::JaasFile>,
+    ) -> Result<Self, ConfigError> {
         let mut remarks = keys::check(properties)?;
-        let mut entries = Entries::new(properties);
+        let mut entries = Entries { jaas_file, ..Entries::new(properties) };
         let memory = MemoryBudget::read(&entries, cgroup_bytes)?;
         entries.defaults = memory.map(|budget| budget.defaults(&entries)).unwrap_or_default();
         entries.reject_unsupported()?;

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use credentials::{ReloadingTls, SharedTls};
+use credentials::{JaasFile, ReloadingTls, SharedTls};
 use env::Env;
 use env::machine::{self, Machine};
 use node::Node;
@@ -74,7 +74,8 @@ pub(crate) fn read_settings(options: &Options) -> Result<Settings, Failure> {
     for (key, value) in &options.overrides {
         properties::insert(&mut entries, key, value, Place::CommandLine);
     }
-    Settings::under_limit(&entries, process::memory_limit_bytes()).map_err(|error| config_failure(&error))
+    Settings::of_process(&entries, process::memory_limit_bytes(), JaasFile::from_environment())
+        .map_err(|error| config_failure(&error))
 }
 
 /// Raises the soft limit on file descriptors to the hard limit, and returns the resulting limit. Every connection and
@@ -106,7 +107,7 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
         .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot handle signals: {error}")))?;
     let observer = Arc::new(Observer::new(&config));
     let report_memory = crate::memory::report(memory, &config);
-    let connections_max = config.connection_count_max;
+    let (node_id, connections_max) = (config.node_id, config.connection_count_max);
     let mut http_port = None;
     if let Some(listener) = http_listener {
         let listen_failure = |error: std::io::Error| {
@@ -136,6 +137,7 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
         start_ms = options.started.elapsed().as_millis() as u64,
         "ready"
     );
+    crate::ready_lines::print(node_id);
 
     let failure = tokio::select! {
         biased;

@@ -466,6 +466,12 @@ pub fn authentication() {
     for (kind, input) in inputs.into_iter().enumerate() {
         write(&dir, &kind.to_string(), &[&[kind as u8], input.as_bytes()].concat());
     }
+    write(
+        &dir,
+        "jaas-file",
+        b"\x05a.KafkaServer { M required a=\"b\"; // c\n N optional; };\nKafkaClient {};",
+    );
+    write(&dir, "jks", &[&[8][..], include_bytes!("../../../broker/security/testdata/keytool.jks")].concat());
 }
 
 /// Manifest files in YAML and JSON, in UTF-8 and UTF-16.

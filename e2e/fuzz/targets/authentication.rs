@@ -1,5 +1,5 @@
 //! All untrusted input and configuration that authentication parses: SASL tokens, JSON Web Tokens and their keys, JAAS
-//! entries, mapping rules, certificates and key stores.
+//! entries and files, mapping rules, certificates and key stores.
 
 #![no_main]
 
@@ -26,6 +26,7 @@ fuzz_target!(init: seeds::authentication(), |input: &[u8]| {
             let _ = (client.step(first.as_bytes()), client.step(second.as_bytes()));
         }
         5 => {
+            let _ = jaas::parse_sections(&text);
             for value in JaasEntry::parse(&text).unwrap_or_default().options.values() {
                 let written = JaasEntry::parse(&format!("M required a={};", jaas::quote(value.expose())));
                 assert_eq!(written.expect("what was written can be read").option("a"), Some(value.expose()));
@@ -33,7 +34,11 @@ fuzz_target!(init: seeds::authentication(), |input: &[u8]| {
         }
         6 => drop(MappingRules::parse(first).map(|rules| rules.apply(second))),
         7 => drop((CertificateIdentity::parse(input), Serial::parse_list(&text))),
-        _ => drop((security::keystore::keystore_to_pem(input, None), security::keystore::truststore_to_pem(input, None))),
+        _ => {
+            // An empty store password skips the checksum of JKS, so that mutated keys reach the decryption.
+            let _ = security::keystore::keystore_to_pem(input, &["".into(), "clé-secrète".into()]);
+            let _ = security::keystore::truststore_to_pem(input, None);
+        }
     }
 });
 

@@ -25,22 +25,22 @@ fn every_form_of_a_store_gives_the_same_pem() {
         utf16,
         pkcs12.clone(),
     ] {
-        assert_eq!(keystore_to_pem(&bytes, Some(&password)).as_ref(), Ok(&expected));
+        assert_eq!(keystore_to_pem(&bytes, &["secret".into()]).as_ref(), Ok(&expected));
         assert_eq!(truststore_to_pem(&bytes, Some(&password)).as_ref(), Ok(&trusted));
     }
     assert_eq!(truststore_to_pem(&certificate, None), Ok(trusted));
-    assert!(keystore_to_pem(&pkcs12, None).unwrap_err().contains("check its password"));
+    assert!(keystore_to_pem(&pkcs12, &[]).unwrap_err().contains("check its password"));
 }
 
 #[test]
 fn unreadable_stores_are_explained() {
     for (bytes, expected) in [
-        (&b"\xfe\xed\xfe\xed\0\0\0\x02"[..], "keytool -importkeystore"),
+        (&b"\xce\xce\xce\xce\0\0\0\x02"[..], "keytool -importkeystore"),
         (b"", "it is empty"),
-        (b"hello", "neither PEM nor PKCS#12"),
+        (b"hello", "not PEM, PKCS#12 or JKS"),
         (b"-----BEGIN CERTIFICATE-----\nAAAA", "truncated"),
     ] {
-        assert!(keystore_to_pem(bytes, None).unwrap_err().contains(expected), "{expected}");
+        assert!(keystore_to_pem(bytes, &[]).unwrap_err().contains(expected), "{expected}");
     }
 }
 
@@ -58,7 +58,7 @@ fn the_usual_encryptions_of_a_key_are_read() {
         5iC5j1TBJz37hMOikFpyzA==";
     let read = |key: &str, password: &str| {
         let text = pem("ENCRYPTED PRIVATE KEY", &STANDARD.decode(key).unwrap());
-        keystore_to_pem(text.as_bytes(), Some(&password.into()))
+        keystore_to_pem(text.as_bytes(), &[password.into()])
     };
     for key in [V2_AES128_SHA1, V2_DES3, V1_SHA1_3DES] {
         assert_eq!(read(key, "secret"), Ok(pem(PRIVATE_KEY, &STANDARD.decode(KEY).unwrap())));
@@ -88,4 +88,32 @@ fn a_trust_store_needs_its_password_only_if_it_is_encrypted() {
     encrypted.add_entry("ca", KeyStoreEntry::Certificate(certificate));
     let encrypted = encrypted.writer("secret").encryption_iterations(1).mac_iterations(1).write().unwrap();
     assert!(truststore_to_pem(&encrypted, None).unwrap_err().contains("set ssl.truststore.password"));
+}
+
+/// Made for this test with `keytool -storetype JKS`: the key `ca`, the key `localhost` that it signed, and the trusted
+/// certificate `caroot`. Each key has a password of its own.
+const JKS: &[u8] = include_bytes!("../../testdata/keytool.jks");
+
+#[test]
+fn a_jks_store_gives_the_key_that_its_passwords_open() {
+    let read = |store: &str, key: &str| keystore_to_pem(JKS, &[store.into(), key.into()]);
+    for (password, chain_length) in [("clé-secrète", 2), ("ca-password", 1)] {
+        let text = read("störe-pass", password).unwrap();
+        let blocks = blocks(&text).unwrap();
+        assert!(pkcs8::PrivateKeyInfoRef::try_from(blocks[0].1.as_slice()).is_ok());
+        assert_eq!(blocks.len(), 1 + chain_length);
+    }
+    assert!(read("wrong", "clé-secrète").unwrap_err().contains("ssl.keystore.password"));
+    assert!(read("störe-pass", "wrong").unwrap_err().contains("ssl.key.password"));
+}
+
+#[test]
+fn a_jks_trust_store_needs_no_password_but_all_its_bytes() {
+    let trusted = truststore_to_pem(JKS, None).unwrap();
+    assert_eq!(blocks(&trusted).unwrap().len(), 3);
+    assert_eq!(truststore_to_pem(JKS, Some(&"störe-pass".into())), Ok(trusted));
+    assert!(truststore_to_pem(JKS, Some(&"wrong".into())).unwrap_err().contains("ssl.truststore.password"));
+    for length in jks::MAGIC.len()..JKS.len() {
+        assert!(truststore_to_pem(&JKS[..length], None).unwrap_err().contains("truncated"));
+    }
 }

@@ -15,11 +15,13 @@ pub(super) struct Entries<'a> {
     pub(super) properties: &'a Properties,
     /// Defaults that replace Kafka's.
     pub(super) defaults: BTreeMap<&'static str, String>,
+    /// Stands in for a missing `sasl.jaas.config`.
+    pub(super) jaas_file: Option<credentials::JaasFile>,
 }
 
 impl<'a> Entries<'a> {
     pub(super) fn new(properties: &'a Properties) -> Self {
-        Self { properties, defaults: BTreeMap::new() }
+        Self { properties, defaults: BTreeMap::new(), jaas_file: None }
     }
 
     pub(super) fn is_given(&self, key: &str) -> bool {

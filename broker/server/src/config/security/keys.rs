@@ -40,6 +40,10 @@ impl<'a> ListenerKeys<'a> {
         self.prefixes.iter().find_map(find).map_or(key, String::as_str).to_owned()
     }
 
+    pub(super) fn jaas_file(&self) -> Option<&credentials::JaasFile> {
+        self.entries.jaas_file.as_ref()
+    }
+
     pub(super) fn is_own(&self, key: &str) -> bool {
         self.given_name(key) != key
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::Sasl;
-use credentials::{Endpoint, JwksSettings, TlsSettings};
+use credentials::{Endpoint, JaasFile, JwksSettings, TlsSettings};
 use env::machine::{ClientAuth, TlsPolicy};
 use node::ListenerSecurity;
 use security::jaas::JaasEntry;
@@ -42,8 +42,22 @@ pub(super) fn configure(
     for name in split(&names, ',') {
         let mechanism: Mechanism = name.parse().map_err(|reason: String| keys.error(MECHANISMS, reason))?;
         let keys = keys.of_mechanism(mechanism);
-        let entry = credentials::jaas_entry(&|key| keys.given(key))
-            .map_err(|error| keys.error(error.key, error.reason))?;
+        let (entry, file_error) = jaas_entry(&keys, |file, sections| match mechanism {
+            // Its users are in the metadata log.
+            Mechanism::Scram(_) => Ok(JaasEntry::default()),
+            _ => file.listener_entry(sections, mechanism),
+        })?;
+        if let Some(reason) = file_error {
+            let needs_entry = match mechanism {
+                Mechanism::Plain => !keys.is_true(own::PLAIN_USES_SCRAM)?,
+                _ => keys.text(JWKS_URL).or(keys.text(HANDLER)).is_none(),
+            };
+            let message = format!("{mechanism} on listener {} has no JAAS entry: {reason}", keys.listener);
+            if needs_entry {
+                return Err(keys.error(MECHANISMS, message));
+            }
+            remarks.push(Remark::Warning(message));
+        }
         let is_kafkas = |class: &String| {
             class.starts_with("org.apache.kafka.") && HANDLERS.iter().any(|handler| class.ends_with(handler))
         };
@@ -61,7 +75,7 @@ pub(super) fn configure(
                 sasl.plain_uses_scram = keys.is_true(own::PLAIN_USES_SCRAM)?;
                 if sasl.plain_users.is_empty() && !sasl.plain_uses_scram {
                     let reason = format!(
-                        "PLAIN has no users; add user_<name>=\"<password>\" options to {}, or set {}=true",
+                        "PLAIN has no users; add user_<name>=\"<password>\" options to {} or to the JAAS file, or set {}=true",
                         keys.full_name(JAAS),
                         own::PLAIN_USES_SCRAM
                     );
@@ -82,6 +96,23 @@ pub(super) fn configure(
         security.session_lifetimes.extend((!lifetime.is_zero()).then_some((mechanism, lifetime)));
     }
     Ok(jwks)
+}
+
+/// `sasl.jaas.config`, or else what `select` finds in the listener's section of the JAAS file. If that fails, the entry
+/// is empty and comes with the reason, because some configurations work without one.
+fn jaas_entry(
+    keys: &ListenerKeys<'_>,
+    select: impl FnOnce(&JaasFile, &[&str]) -> Result<JaasEntry, String>,
+) -> Result<(JaasEntry, Option<String>), ConfigError> {
+    let Some(file) = keys.jaas_file().filter(|_| keys.text(JAAS).is_none()) else {
+        let entry = credentials::jaas_entry(&|key| keys.given(key));
+        return Ok((entry.map_err(|error| keys.error(error.key, error.reason))?, None));
+    };
+    let own_section = format!("{}.KafkaServer", keys.listener.to_lowercase());
+    Ok(match select(file, &[own_section.as_str(), "KafkaServer"]) {
+        Ok(entry) => (entry, None),
+        Err(reason) => (JaasEntry::default(), Some(reason)),
+    })
 }
 
 fn jwks_settings(keys: &ListenerKeys<'_>, entry: &JaasEntry) -> Result<Option<JwksSettings>, ConfigError> {
@@ -190,12 +221,14 @@ pub(super) fn node_login(
         );
     }
     let keys = keys.of_mechanism(mechanism);
-    let login = credentials::client_login(mechanism, &|key| keys.given(key))
+    let (entry, file_error) = jaas_entry(&keys, |file, sections| file.login_entry(sections, mechanism))?;
+    let login = credentials::client_login(mechanism, &entry, &|key| keys.given(key))
         .map_err(|error| keys.error(error.key, error.reason))?;
     if login.is_none() {
         remarks.push(Remark::Warning(format!(
-            "{} has no credentials, so this node cannot connect to others on listener {listener}",
-            keys.full_name(JAAS)
+            "{} has no credentials, so this node cannot connect to others on listener {listener}{}",
+            keys.full_name(JAAS),
+            file_error.map(|reason| format!("; {reason}")).unwrap_or_default()
         )));
     }
     Ok(login)

@@ -5,12 +5,21 @@ use crate::config::Settings;
 use crate::properties;
 
 fn read(protocol: &str, lines: &str) -> Result<Settings, String> {
+    read_with_jaas(protocol, lines, None)
+}
+
+fn read_with_jaas(
+    protocol: &str,
+    lines: &str,
+    file: Option<credentials::JaasFile>,
+) -> Result<Settings, String> {
     let text = format!(
         "process.roles=broker,controller\nnode.id=1\nlog.dirs=/data\ncontroller.listener.names=CONTROLLER\n\
          listeners=PLAINTEXT://a:1,CONTROLLER://a:2,APPS://a:3\n\
          listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,APPS:{protocol}\n{lines}"
     );
-    Settings::from_properties(&properties::parse(text.as_bytes()).unwrap()).map_err(|error| error.message)
+    Settings::of_process(&properties::parse(text.as_bytes()).unwrap(), None, file)
+        .map_err(|error| error.message)
 }
 
 const STORES: &str =
@@ -209,4 +218,25 @@ fn a_unicode_space_is_part_of_a_super_users_name() {
     let authorizer = read("PLAINTEXT", &lines).unwrap().node.security.authorizer.unwrap();
     assert_eq!(authorizer.super_users, [Principal::user("a\u{a0}"), Principal::user("b")].into());
     assert!(warnings("PLAINTEXT", &lines)[0].contains("space is part of the name"));
+}
+
+#[test]
+fn a_jaas_file_counts_only_where_sasl_has_no_entry() {
+    let path = tempfile::NamedTempFile::new().unwrap().into_temp_path();
+    let users = |jaas: &str, lines: &str| {
+        std::fs::write(&path, jaas).unwrap();
+        let option = format!("-Djava.security.auth.login.config={}", path.display());
+        let file = credentials::JaasFile::from_jvm_options(&option);
+        let settings = read_with_jaas("SASL_PLAINTEXT", &format!("sasl.enabled.mechanisms={lines}"), file)?;
+        let users = settings.node.security.listeners["APPS"].sasl.plain_users.keys().cloned();
+        Ok::<String, String>(users.collect())
+    };
+    let general = "KafkaServer { PlainLoginModule required user_a=x; };";
+    let both = format!("{general} apps.KafkaServer {{ PlainLoginModule required user_b=x; }};");
+    let inline = "PLAIN\nlistener.name.apps.plain.sasl.jaas.config=PlainLoginModule required user_c=x;";
+    assert_eq!(users(general, "PLAIN").unwrap(), "a");
+    assert_eq!(users(&both, "PLAIN").unwrap(), "b");
+    assert_eq!(users("invalid", inline).unwrap(), "c");
+    assert_eq!(users("invalid", "SCRAM-SHA-512").unwrap(), "");
+    assert!(users("invalid", "PLAIN").unwrap_err().contains("line 1"));
 }
