@@ -68,6 +68,8 @@
 - run: console-consumer --topic words --partition 0 --offset 5 --max-messages 1 --value-deserializer org.apache.kafka.common.serialization.LongDeserializer
 - run: console-consumer --topic words --partition 0 --offset 5 --max-messages 1 --property value.deserializer=org.apache.kafka.common.serialization.DoubleDeserializer
 - run: console-consumer --topic words --partition 0 --offset 2 --max-messages 1 --value-deserializer org.apache.kafka.common.serialization.BytesDeserializer
+- run: console-consumer --topic words --partition 0 --offset 5 --max-messages 1 --value-deserializer org.apache.kafka.common.serialization.ByteArrayDeserializer
+  kafka: console-consumer --topic words --partition 0 --offset 5 --max-messages 1
 - {run: console-consumer --topic words --partition 0 --offset earliest --value-deserializer org.apache.kafka.common.serialization.LongDeserializer, stderr: record 0}
 - run: console-consumer --topic words --partition 0 --offset 2 --max-messages 2 --skip-message-on-error --value-deserializer org.apache.kafka.common.serialization.IntegerDeserializer
 - run: console-consumer --whitelist made.* --group pattern --from-beginning --max-messages 1 --formatter kafka.tools.DefaultMessageFormatter
@@ -229,3 +231,25 @@
 - run: storage version-mapping -r 4.0
 - run: storage version-mapping -r 3.8
 - run: storage feature-dependencies -f eligible.leader.replicas.version=1 -f metadata.version=25 -f group.version=1
+
+- {gate: true, run: broker-api-versions}
+- {gate: true, run: cluster cluster-id}
+- run: cluster cluster-id -C {controller}
+- {run: cluster list-endpoints --include-fenced-brokers, only: &without-numbers '\D+'}
+- {run: "cluster list-endpoints -C {controller}", only: *without-numbers}
+- run: cluster list-endpoints -C {controller} --include-fenced-brokers
+- run: cluster unregister --id 77
+- gate: true
+  run: metadata-quorum --bootstrap-server {server} describe --status
+  only: &status '(?m)^(Cluster|LeaderId|Max|CurrentObservers).*|^\w+: +|"\w+": |\["CONTROLLER.*'
+- {run: "metadata-quorum --bootstrap-controller {controller} describe --status", only: *status}
+- run: metadata-quorum --bootstrap-server {server} describe --replication --human-readable
+  only: 'NodeId.*|ms ago|Leader.*'
+- run: metadata-quorum --bootstrap-server {server} describe
+- run: metadata-quorum --bootstrap-server {server} add-controller
+- run: metadata-quorum --bootstrap-server {server} --command-config {input} add-controller --dry-run
+  input: *node
+  only: '.* directory id | and endpoints.*'
+- run: metadata-quorum --bootstrap-server {server} remove-controller -i 7 -d MkU3OEVBNTcwNTJENDM2Qg --dry-run
+- run: metadata-quorum --bootstrap-server {server} remove-controller -i 7 -d MkU3OEVBNTcwNTJENDM2Qg
+- {gate: true, run: run-class kafka.admin.TopicCommand --list, kafka: topics --list}

@@ -10,16 +10,21 @@ use super::context::Context;
 use super::process;
 
 /// The scripts, without `kafka-` and `.sh`.
-pub const SCRIPTS: [&str; 11] = [
+pub const SCRIPTS: [&str; 16] = [
     "acls",
+    "broker-api-versions",
+    "cluster",
     "configs",
     "console-consumer",
     "console-producer",
     "consumer-groups",
     "delete-records",
     "get-offsets",
+    "metadata-quorum",
     "reassign-partitions",
+    "run-class",
     "server-start",
+    "server-stop",
     "storage",
     "topics",
 ];

@@ -82,6 +82,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         starts_a_broker(context, &scripts),
     );
     if context.full() {
+        checks.check("kafka-server-stop stops only the selected node", stops_a_broker(context, &scripts));
         checks.check(
             "kafka-console-consumer outlasts a restart of the only broker",
             outlasts_a_restart(context, &scripts),
@@ -190,6 +191,27 @@ fn outlasts_a_restart(context: &Context, scripts: &Scripts) -> Result<()> {
     let _restarted = volume.start(context, Kind::Ottla)?;
     produce("second record\n")?;
     all_print("second record")
+}
+
+/// The script signals every broker that it sees, so it must run in a PID namespace of its own.
+fn stops_a_broker(context: &Context, scripts: &Scripts) -> Result<()> {
+    const SHELL: &str = r#"
+        ./kafka-server-stop && exit 1
+        ./kafka-storage format --standalone -t "$1" -c "$2"
+        ./kafka-run-class kafka.Kafka "$2" &
+        ./kafka-cluster cluster-id -b "$3"
+        SIGNAL=KILL ./kafka-server-stop --node-id=2
+        SIGNAL=KILL ./kafka-server-stop --process-role=broker
+        ./kafka-server-stop --node-id=1
+        wait $!"#;
+    let volume = Volume::new(context, &[])?;
+    let mut command = Command::new("unshare");
+    command.args(["--map-root-user", "--pid", "--fork", "--mount-proc", "--kill-child"]);
+    command
+        .args(["sh", "-exc", SHELL, "sh", CLUSTER_ID])
+        .arg(volume.properties())
+        .arg(volume.address().to_string());
+    process::run("unshare", command.current_dir(scripts.dir()), LIMIT)?.success("kafka-server-stop").map(drop)
 }
 
 fn starts_a_broker(context: &Context, scripts: &Scripts) -> Result<()> {

@@ -5,7 +5,9 @@
 //! is in Ottla's own words.
 
 mod acls;
+mod api_versions;
 mod arguments;
+mod cluster;
 mod configs;
 mod connection;
 mod consumer;
@@ -16,8 +18,11 @@ mod groups;
 pub mod install;
 mod java;
 mod producer;
+mod quorum;
 mod reassign;
+mod run_class;
 mod server_start;
+mod server_stop;
 mod storage;
 mod topic_filter;
 mod topics;
@@ -38,18 +43,29 @@ const KAFKA_VERSION: &str = "4.3.1";
 type Main = fn(&'static str, Vec<OsString>) -> u8;
 
 /// The scripts, without `.sh`.
-const SCRIPTS: [(&str, Main); 11] = [
+const SCRIPTS: [(&str, Main); 16] = [
     ("kafka-acls", |name, args| main(name, args, Report::Acls, acls::run)),
+    ("kafka-broker-api-versions", |name, args| main(name, args, Report::Stderr, api_versions::run)),
+    ("kafka-cluster", |name, args| main(name, args, Report::Stderr, cluster::run)),
     ("kafka-configs", |name, args| main(name, args, Report::Stderr, configs::run)),
     ("kafka-console-consumer", |name, args| main(name, args, Report::Stderr, consumer::run)),
     ("kafka-console-producer", |name, args| main(name, args, Report::Stderr, producer::run)),
     ("kafka-consumer-groups", |name, args| main(name, args, Report::ConsumerGroups, groups::run)),
     ("kafka-delete-records", |name, args| main(name, args, Report::Stderr, delete_records::run)),
     ("kafka-get-offsets", |name, args| main(name, args, Report::Stderr, get_offsets::run)),
+    ("kafka-metadata-quorum", |name, args| main(name, args, Report::Stderr, quorum::run)),
     ("kafka-reassign-partitions", |name, args| main(name, args, Report::Reassign, reassign::run)),
+    ("kafka-run-class", |name, args| {
+        run_class::run(args).unwrap_or_else(|error| Report::Stderr.print(name, error))
+    }),
     ("kafka-server-start", |name, args| {
         let result = arguments::parse(name, args).and_then(|options| server_start::run(name, options));
         result.map_or_else(|error| Report::Stderr.print(name, error), |()| 0)
+    }),
+    ("kafka-server-stop", |name, args| {
+        let options =
+            if args.is_empty() { Ok(server_stop::Options::default()) } else { arguments::parse(name, args) };
+        options.and_then(server_stop::run).map_or_else(|error| Report::Stderr.print(name, error), |()| 0)
     }),
     ("kafka-storage", |name, args| main(name, args, Report::Stderr, storage::run)),
     ("kafka-topics", |name, args| main(name, args, Report::Topics, topics::run)),

@@ -27,8 +27,9 @@ pub(super) const SUITE: Suite = Suite { name: "kafka-tools", is_replicated: fals
 const CLUSTER: &str = "cluster";
 
 /// The tools by the names that the steps use.
-const TOOLS: [(&str, &str); 17] = [
+const TOOLS: [(&str, &str); 18] = [
     ("acls", "org.apache.kafka.tools.AclCommand"),
+    ("broker-api-versions", "org.apache.kafka.tools.BrokerApiVersionsCommand"),
     ("client-compatibility", "org.apache.kafka.tools.ClientCompatibilityTest"),
     (CLUSTER, "org.apache.kafka.tools.ClusterTool"),
     ("configs", "kafka.admin.ConfigCommand"),

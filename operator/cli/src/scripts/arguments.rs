@@ -16,7 +16,7 @@ const ZOOKEEPER_FLAGS: [&str; 4] = ["zookeeper", "zk-tls-config-file", "authoriz
 pub fn parse<O: Parser>(name: &'static str, args: Vec<OsString>) -> Result<O, Error> {
     let mut command = O::command().name(name).bin_name(name).version(KAFKA_VERSION).max_term_width(110);
     command.build();
-    // `kafka-storage` has subcommands and another parser, which shows help as a success.
+    // Kafka's scripts with subcommands have another parser, which shows help as a success.
     let has_subcommands = command.has_subcommands();
     if args.is_empty() {
         note(command.render_help().to_string().trim_end());

@@ -25,7 +25,7 @@ pub struct Bootstrap {
     pub bootstrap_server: Option<String>,
     /// A properties file with the client's TLS and SASL settings
     #[arg(long, value_name = "FILE")]
-    command_config: Option<PathBuf>,
+    pub command_config: Option<PathBuf>,
 }
 
 impl Bootstrap {
@@ -64,13 +64,13 @@ impl Bootstrap {
                 "{controllers} knows no controller {id}; for a broker, use --bootstrap-server"
             )));
         };
-        let host = &controller.host;
-        pinned(&if host.contains(':') {
-            format!("[{host}]:{}", controller.port)
-        } else {
-            format!("{host}:{}", controller.port)
-        })
+        pinned(&address(&controller.host, controller.port))
     }
+}
+
+/// `host:port`, with brackets around an IPv6 address.
+pub fn address(host: &str, port: u16) -> String {
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 
 /// Properties from a file and from `KEY=VALUE` flags, which take precedence.
@@ -96,6 +96,10 @@ impl Settings {
             settings.unused.push(key.to_owned());
         }
         Ok(settings)
+    }
+
+    pub fn into_properties(self) -> Properties {
+        self.properties
     }
 
     /// All keys and their values.

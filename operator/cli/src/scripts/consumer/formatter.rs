@@ -106,9 +106,14 @@ impl Formatter {
 
 impl Fields {
     fn read(settings: &mut Settings) -> Result<Formatter, Error> {
-        let form = "Kafka's String, Long, Integer, Short, Double, Float, Boolean, UUID or Bytes deserializer";
+        let form = "Kafka's String, Long, Integer, Short, Double, Float, Boolean, UUID, Bytes or ByteArray deserializer";
+        let read = |class: &str| match class {
+            // Java prints the array's identity, such as `[B@1b6d3586`; the bytes are more useful.
+            "org.apache.kafka.common.serialization.ByteArrayDeserializer" => Some(None),
+            _ => deserializer(class).map(Some),
+        };
         let [key, value, headers] = ["key", "value", "headers"]
-            .map(|part| settings.parsed(&format!("{part}.deserializer"), form, deserializer));
+            .map(|part| settings.parsed(&format!("{part}.deserializer"), form, read).map(Option::flatten));
         let printed = FIELDS
             .into_iter()
             .filter(|name| settings.is_true(&format!("print.{name}")).unwrap_or(*name == "value"))
