@@ -68,7 +68,12 @@ pub(super) fn add(configuration: &mut Configuration, root: &Path) -> Result<(), 
     if is_alone {
         single_node(configuration)?;
     }
-    let roles = node_properties::roles(&configuration.properties)?;
+    let of_variable = |name: &'static str| {
+        move |error: ConfigError| ConfigError { message: format!("{name}: {}", error.message), ..error }
+    };
+    let roles =
+        node_properties::roles(&configuration.properties).map_err(of_variable("KAFKA_PROCESS_ROLES"))?;
+    node_properties::node_id(&configuration.properties).map_err(of_variable("KAFKA_NODE_ID"))?;
     // Kafka lets a listener go unadvertised, and the broker does not.
     let (advertised, controllers) = (
         configuration.endpoints(ADVERTISED)?,

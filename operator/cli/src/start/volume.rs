@@ -53,12 +53,11 @@ pub(super) async fn prepare(
             "ottla storage random-uuid",
         )
     })?;
-    let (format, formatted) = format::apply(env, args).await.map_err(|failure| match is_new {
-        true => failure,
-        false => Failure {
-            message: format!("{}; CLUSTER_ID and KAFKA_NODE_ID must be those of the volume", failure.message),
-            ..failure
-        },
+    let (format, formatted) = format::apply(env, args).await.map_err(|mut failure| {
+        if failure.next.starts_with("ottla storage info") {
+            failure.message += "; CLUSTER_ID and KAFKA_NODE_ID must be those of the volume";
+        }
+        failure
     })?;
     for dir in formatted {
         note(&format!(
