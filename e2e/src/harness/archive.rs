@@ -1,4 +1,4 @@
-//! Reproducible tar archives: regular files and symbolic links in the ustar format, owned by root, with a modification time of zero.
+//! Reproducible tar archives: the ustar format, with a modification time of zero. Root owns all files and links.
 
 use anyhow::{Context as _, Result};
 use tar::{Builder, EntryType, Header};
@@ -14,14 +14,19 @@ impl Default for Archive {
 impl Archive {
     /// Adds a file. Its parent directories get no entries; readers create them.
     pub fn add(&mut self, name: &str, mode: u32, content: &[u8]) -> Result<()> {
-        self.append(EntryType::Regular, Header::new_ustar(), name, mode, content)
+        self.append(EntryType::Regular, Header::new_ustar(), name, mode, 0, content)
     }
 
     /// Adds a symbolic link to `target`.
     pub fn link(&mut self, name: &str, target: &str) -> Result<()> {
         let mut header = Header::new_ustar();
         header.set_link_name(target)?;
-        self.append(EntryType::Symlink, header, name, 0o777, &[])
+        self.append(EntryType::Symlink, header, name, 0o777, 0, &[])
+    }
+
+    /// Adds a directory of the user `owner` and group 0.
+    pub fn directory(&mut self, name: &str, mode: u32, owner: u64) -> Result<()> {
+        self.append(EntryType::Directory, Header::new_ustar(), name, mode, owner, &[])
     }
 
     fn append(
@@ -30,11 +35,12 @@ impl Archive {
         mut header: Header,
         name: &str,
         mode: u32,
+        owner: u64,
         content: &[u8],
     ) -> Result<()> {
         header.set_entry_type(kind);
         header.set_mode(mode);
-        header.set_uid(0);
+        header.set_uid(owner);
         header.set_gid(0);
         header.set_mtime(0);
         header.set_size(content.len() as u64);

@@ -13,7 +13,9 @@ use serde_json::{Value, json};
 use super::archive::Archive;
 
 /// The user and group of the programs: ids that no account on the host has.
-const USER: &str = "10001:10001";
+const USER: u64 = 10001;
+/// Where `ottla start` keeps its data. It is not declared as a volume, which every pod would then get.
+const DATA: &str = "var/lib/kafka/data";
 /// Without this file the C library queries DNS first, even for `localhost`.
 const NSSWITCH: &[u8] = b"hosts: files dns\n";
 
@@ -23,6 +25,8 @@ pub struct Image<'a> {
     /// Includes the registry, so that the runtime does not add one. Never `latest`, which would be pulled.
     pub reference: &'a str,
     pub entrypoint: &'a [&'a str],
+    /// The default arguments. A container that sets its own entrypoint does not get them.
+    pub command: &'a [&'a str],
     /// The labels `org.opencontainers.image.*`, without that prefix.
     pub labels: &'a [(&'a str, &'a str)],
     /// The files to copy into `/usr/bin`.
@@ -66,7 +70,13 @@ impl Image<'_> {
         let config = json!({
             "architecture": architecture,
             "os": "linux",
-            "config": {"User": USER, "Entrypoint": self.entrypoint, "Env": ["PATH=/usr/bin"], "Labels": labels},
+            "config": {
+                "User": format!("{USER}:{USER}"),
+                "Entrypoint": self.entrypoint,
+                "Cmd": self.command,
+                "Env": ["PATH=/usr/bin"],
+                "Labels": labels,
+            },
             "rootfs": {"type": "layers", "diff_ids": [format!("sha256:{}", sha256(&layer))]},
         });
         let config = config.to_string().into_bytes();
@@ -115,6 +125,14 @@ impl Image<'_> {
             if name == "ottla" {
                 super::scripts::link_names()
                     .try_for_each(|link| layer.link(&format!("usr/bin/{link}"), "ottla"))?;
+                layer.directory("tmp", 0o1777, 0)?;
+                for parent in ["var", "var/lib", "var/lib/kafka"] {
+                    layer.directory(parent, 0o755, 0)?;
+                }
+                // Group 0 is that of an arbitrary `--user`.
+                layer.directory(DATA, 0o775, USER)?;
+                // `ottla up` writes below the working directory.
+                layer.link(".ottla", DATA)?;
             }
         }
         for library in self.libraries {
@@ -151,6 +169,7 @@ mod tests {
             let image = Image {
                 reference: "docker.io/library/x:1",
                 entrypoint: &["program"],
+                command: &[],
                 labels: &[("title", "X")],
                 programs: &[program],
                 libraries: &[],

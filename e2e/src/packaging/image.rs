@@ -43,6 +43,7 @@ pub fn write_with(context: &Context, built: &[PathBuf], reference: &str, to: &Pa
     let image = Image {
         reference,
         entrypoint: &["ottla"],
+        command: &["start"],
         labels: &[
             (
                 "description",

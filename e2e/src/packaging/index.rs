@@ -235,6 +235,7 @@ mod tests {
         let image = Image {
             reference: "example.com/ottla:1",
             entrypoint: &["ottla"],
+            command: &[],
             labels: &[("title", "Ottla"), ("version", version)],
             programs: &[program],
             libraries: &[],

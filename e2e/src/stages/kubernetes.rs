@@ -92,8 +92,15 @@ pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let tar = context.scratch("kubernetes")?.join("pod.tar");
     let programs = [image::pod_program(context)?];
-    Image { reference: POD_IMAGE, entrypoint: &["pod"], labels: &[], programs: &programs, libraries: &[] }
-        .write(&tar)?;
+    Image {
+        reference: POD_IMAGE,
+        entrypoint: &["pod"],
+        command: &[],
+        labels: &[],
+        programs: &programs,
+        libraries: &[],
+    }
+    .write(&tar)?;
 
     let started = Instant::now();
     let kubernetes = Kubernetes::up(context, Options { nodes: 2, ..Options::default() })?;

@@ -22,6 +22,7 @@ pub fn pause(context: &Context) -> Result<PathBuf> {
         let image = Image {
             reference: PAUSE,
             entrypoint: &["pod", "pause"],
+            command: &[],
             labels: &[],
             programs: &[pod_program(context)?],
             libraries: &[],

@@ -1,0 +1,40 @@
+# The image that replaces apache/kafka: the minimal image's programs, with a shell and Kafka's paths and user.
+#
+#   docker build -t ottla-kafka:0.3.0 examples/containers/images
+ARG OTTLA_IMAGE=ottla:0.3.0
+ARG BASE_IMAGE=docker.io/library/debian:12-slim
+
+FROM ${OTTLA_IMAGE} AS ottla
+
+FROM ${BASE_IMAGE}
+LABEL org.opencontainers.image.title="Ottla" \
+      org.opencontainers.image.description="A Kafka-compatible broker with the layout of the image apache/kafka" \
+      org.opencontainers.image.licenses="Apache-2.0"
+
+# Health checks use the BusyBox tools of Kafka's image. The nc of Debian's BusyBox has no -z.
+RUN set -eu; \
+    if ! dpkg -s busybox netcat-openbsd >/dev/null 2>&1; then \
+        apt-get update; \
+        apt-get install -y --no-install-recommends busybox netcat-openbsd; \
+        rm -rf /var/lib/apt/lists/*; \
+    fi; \
+    for tool in netstat nslookup ps wget; do ln -s /bin/busybox "/usr/local/bin/$tool"; done
+
+COPY --from=ottla /usr/bin/ /usr/bin/
+COPY run /etc/kafka/docker/run
+
+# A new named volume takes the owner of its mount point. Group 0 is that of an arbitrary --user.
+# The working directory stays /, as in Kafka's image; the link .ottla leads `ottla up` to the data directory.
+RUN set -eu; \
+    echo 'appuser:x:1000:1000::/home/appuser:/bin/bash' >>/etc/passwd; \
+    echo 'appuser:x:1000:' >>/etc/group; \
+    install -d -o 1000 -g 0 -m 775 /home/appuser /opt/kafka /opt/kafka/bin /opt/kafka/config \
+        /etc/kafka /etc/kafka/secrets /mnt/shared/config /var/lib/kafka /var/lib/kafka/data; \
+    chmod 755 /etc/kafka/docker/run; \
+    ln -s var/lib/kafka/data /.ottla; \
+    ottla install-scripts /opt/kafka/bin
+
+USER 1000:1000
+VOLUME ["/var/lib/kafka/data"]
+EXPOSE 9092
+CMD ["/etc/kafka/docker/run"]
