@@ -6,6 +6,7 @@ pub mod broker;
 pub mod cache;
 pub mod cargo;
 pub mod certificates;
+pub mod checkstyle;
 pub mod cluster;
 pub mod compat;
 pub mod conda;

@@ -22,6 +22,8 @@ mod compat_librdkafka;
 mod connect;
 mod console;
 mod console_kubernetes;
+mod containers;
+mod containers_lint;
 mod crds;
 mod demo;
 mod dist;

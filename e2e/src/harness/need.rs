@@ -28,10 +28,12 @@ pub enum Need {
     Prometheus,
     /// Node.js, npm and Chromium, to check and test the console's pages.
     Browser,
-    /// To install Traefik, or another Kubernetes than the oldest, from conda-forge.
+    /// To install programs such as Traefik, or another Kubernetes than the oldest, from conda-forge.
     Micromamba,
     /// To give nodes network namespaces and disks of their own.
     Root,
+    /// To build and run containers, as root.
+    Podman,
     /// To boot a Kubernetes cluster on this machine.
     Kubernetes,
 }
@@ -56,6 +58,7 @@ impl Need {
             Need::Browser => "Node.js, Chromium",
             Need::Micromamba => "micromamba",
             Need::Root => "root",
+            Need::Podman => "root, Podman",
             Need::Kubernetes => "root, Go, containerd",
         }
     }
@@ -79,6 +82,7 @@ impl Need {
             Need::Browser => vec![require::node(), require::on_path("chromium", "chromium")],
             Need::Micromamba => vec![require::find("micromamba").map(drop).context("install micromamba")],
             Need::Root => vec![require::root().and_then(|()| require::namespace_tools())],
+            Need::Podman => vec![require::root().and_then(|()| require::podman())],
             Need::Kubernetes => {
                 let mut results = vec![require::root(), require::go(), require::static_libc()];
                 // Install nothing for a cluster that cannot boot anyway.

@@ -120,6 +120,19 @@ pub fn container_runtime() -> Result<()> {
     namespace_tools()
 }
 
+/// Podman with bridge networks and their DNS, and the tool that makes a base image from Debian's packages.
+pub fn podman() -> Result<()> {
+    debian_packages(&[
+        ("podman", "/usr/bin/podman"),
+        ("runc", "/usr/sbin/runc"),
+        ("netavark", "/usr/lib/podman/netavark"),
+        ("aardvark-dns", "/usr/lib/podman/aardvark-dns"),
+        ("iptables", "/usr/sbin/iptables"),
+        ("iproute2", "/usr/sbin/ip"),
+        ("mmdebstrap", "/usr/bin/mmdebstrap"),
+    ])
+}
+
 /// Prometheus and promtool. If they are installed here, the package's service is disabled.
 pub fn prometheus() -> Result<()> {
     if find("prometheus").is_some() && find("promtool").is_some() {

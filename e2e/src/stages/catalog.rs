@@ -2,8 +2,8 @@
 
 use super::Stage;
 use crate::harness::need::Need::{
-    Browser, Clippy, Cmake, Curl, Cxx, Git, Go, Java, Kubernetes, Lua, Micromamba, Openssl, Prometheus,
-    Python, Root, Rustfmt, ShellCheck,
+    Browser, Clippy, Cmake, Curl, Cxx, Git, Go, Java, Kubernetes, Lua, Micromamba, Openssl, Podman,
+    Prometheus, Python, Root, Rustfmt, ShellCheck,
 };
 
 // Name, seconds on two cores, description, needs, function. The gate's seconds are from one run, with the tests compiled
@@ -28,6 +28,8 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("released-data", 6, "data stored by released versions is read back", &[], super::released_data::run),
     Stage::gate("dist", 80, "the release's checksums; installation from its tarball", &[], super::dist::run),
     Stage::extra("install", 1150, "installation from the tarball, and by the README's cargo install in a new clone", &[Git], super::install::run),
+    Stage::gate("containers-lint", 10, "the release workflow and the container examples under actionlint, ShellCheck and Checkstyle", &[Java, ShellCheck, Micromamba], super::containers_lint::run),
+    Stage::extra("containers", 120, "the images in Podman: Kafka's variables, compose files, restarts, Testcontainers", &[Podman, Java, Curl, Micromamba], super::containers::run),
     Stage::extra("hostile", 60, "malformed requests and greedy clients", &[], super::hostile::run),
     Stage::gate("codec-oracle", 70, "every message version against Apache Kafka's classes", &[Java], super::codec_oracle::run),
     Stage::gate("storage-oracle", 186, "Apache Kafka reads our files, and we read its files", &[Java], super::storage_oracle::run),

@@ -8,8 +8,8 @@ use anyhow::Result;
 use crate::harness::context::Context;
 use crate::harness::kafka::Kafka;
 use crate::harness::pipeline::{self, LIMIT};
-use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::{checkstyle, process};
 
 pub fn run(context: &Context) -> Result<Tally> {
     let example = pipeline::example(context);
@@ -37,10 +37,8 @@ pub fn run(context: &Context) -> Result<Tally> {
             .arg(context.scratch("classes")?);
         checks.check(format_args!("javac {}", dir.display()), finish("javac", javac.args(sources(dir)?)));
     }
-    let mut checkstyle =
-        Kafka::fetch("checkstyle-jars", &context.root().join("e2e/checkstyle/pom.xml"))?.java(256);
-    checkstyle.args(["-Dorg.checkstyle.google.severity=error", "com.puppycrawl.tools.checkstyle.Main"]);
-    checkstyle.args(["-c", "/google_checks.xml"]).args(sources(&example)?);
+    let mut checkstyle = checkstyle::command(context)?;
+    checkstyle.args(sources(&example)?);
     checkstyle.arg(context.root().join("e2e/benchmarks/EventLoad.java"));
     checks.check("Checkstyle", finish("checkstyle", &mut checkstyle));
     let scripts =

@@ -1,0 +1,4 @@
+services:
+  kafka:
+    extends: {file: common.yaml, service: single}
+    volumes: ["./server.properties:/mnt/shared/config/server.properties:ro"]
