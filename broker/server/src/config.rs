@@ -100,7 +100,10 @@ impl Settings {
     }
 
     /// Like [`Self::under_limit`], with a JAAS file for the SASL listeners that have no `sasl.jaas.config`.
-    pub(crate) fn of_process(
+    ///
+    /// # Errors
+    /// If it is invalid or enables an unsupported feature.
+    pub fn of_process(
         properties: &Properties,
         cgroup_bytes: Option<u64>,
         jaas_file: Option<credentials::JaasFile>,

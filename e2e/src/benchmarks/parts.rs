@@ -39,6 +39,7 @@ const PARTS: [(&str, &[&str]); 6] = [
         "part-rest",
         &[
             "start-and-idle",
+            "first-start",
             "recovery",
             "compaction",
             "offsets-load",

@@ -12,16 +12,19 @@ LABEL org.opencontainers.image.title="Ottla" \
       org.opencontainers.image.licenses="Apache-2.0"
 
 # Health checks use the BusyBox tools of Kafka's image. The nc of Debian's BusyBox has no -z.
+# They also use syntax of its sh that dash misreads, such as &>.
 RUN set -eu; \
     if ! dpkg -s busybox netcat-openbsd >/dev/null 2>&1; then \
         apt-get update; \
         apt-get install -y --no-install-recommends busybox netcat-openbsd; \
         rm -rf /var/lib/apt/lists/*; \
     fi; \
-    for tool in netstat nslookup ps wget; do ln -s /bin/busybox "/usr/local/bin/$tool"; done
+    for tool in netstat nslookup ps wget; do ln -s /bin/busybox "/usr/local/bin/$tool"; done; \
+    ln -sf bash /bin/sh
 
 COPY --from=ottla /usr/bin/ /usr/bin/
 COPY run /etc/kafka/docker/run
+COPY --chown=1000:0 server.properties /opt/kafka/config/server.properties
 
 # A new named volume takes the owner of its mount point. Group 0 is that of an arbitrary --user.
 # The working directory stays /, as in Kafka's image; the link .ottla leads `ottla up` to the data directory.
@@ -29,7 +32,10 @@ RUN set -eu; \
     echo 'appuser:x:1000:1000::/home/appuser:/bin/bash' >>/etc/passwd; \
     echo 'appuser:x:1000:' >>/etc/group; \
     install -d -o 1000 -g 0 -m 775 /home/appuser /opt/kafka /opt/kafka/bin /opt/kafka/config \
-        /etc/kafka /etc/kafka/secrets /mnt/shared/config /var/lib/kafka /var/lib/kafka/data; \
+        /etc/kafka /etc/kafka/secrets /mnt/shared/config /var/lib/kafka /var/lib/kafka/data \
+        /tmp/kraft-combined-logs /tmp/kafka-logs /bitnami /bitnami/kafka /bitnami/kafka/data; \
+    mkdir /opt/bitnami; \
+    ln -s ../kafka /opt/bitnami/kafka; \
     chmod 755 /etc/kafka/docker/run; \
     ln -s var/lib/kafka/data /.ottla; \
     ottla install-scripts /opt/kafka/bin

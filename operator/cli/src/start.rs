@@ -10,11 +10,14 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use clap::Args;
+use credentials::JaasFile;
 use env::machine::Machine;
 use local::{BROKER, Program};
-use model::properties::{Properties, escape_value};
+use model::properties::{Place, Properties, escape_value};
+use server::config::Settings;
 
 use crate::failure::{Failure, Outcome, note};
 use crate::programs;
@@ -22,7 +25,7 @@ use variables::Configuration;
 
 /// Where scripts for Kafka's image expect the configuration.
 const MERGED_FILE: &str = "/opt/kafka/config/server.properties";
-const HEADER: &str = "# Written by ottla start from its variables, at every start.\n";
+const HEADER: &str = "# ottla start replaces this file at every start.";
 
 /// Run a broker or controller that KAFKA_* variables configure, as in Apache Kafka's image. An empty volume is formatted.
 #[derive(Debug, Args)]
@@ -46,17 +49,26 @@ fn name_and_value(text: &str) -> Result<(String, String), &'static str> {
 
 pub async fn run(env: Machine, args: Start) -> Outcome {
     let invalid = |message: String| Failure::new(message, "");
-    let mut variables = environment().map_err(invalid)?;
-    variables.extend(args.variables.iter().cloned());
+    if !args.variables.is_empty() {
+        let again = |own| Command::new(own).arg0("ottla").arg("start").envs(args.variables).exec();
+        let error = std::env::current_exe().map_or_else(|error| error, again);
+        return Err(invalid(format!(
+            "cannot run ottla with the variables: {error}; set them in the environment"
+        )));
+    }
+    let variables = environment().map_err(invalid)?;
     let configuration = configure(&variables, Path::new("/")).map_err(invalid)?;
     configuration.warnings.iter().for_each(|warning| note(&format!("warning: {warning}")));
     let broker = Program::find(BROKER, &programs::built_in(), &|text| note(&text));
     let mut command = broker.map_err(|error| invalid(error.to_string()))?.command();
+    // The volume must not be formatted for a configuration that the user will have to correct.
+    let settings = Settings::of_process(&configuration.properties, None, JaasFile::from_environment());
+    settings.map_err(|error| invalid(error.message.replace(&format!("{}: ", Place::CommandLine), "")))?;
     let file = write(&configuration.properties).map_err(invalid)?;
     volume::prepare(&env, &configuration, &file).await?;
     let logging = [("OTTLA_LOG_FORMAT", Some("text")), ("OTTLA_LOG", configuration.log_level)];
     let logging = logging.into_iter().filter(|(name, _)| !variables.contains_key(*name));
-    command.envs(logging.filter_map(|(name, value)| Some((name, value?)))).envs(args.variables);
+    command.envs(logging.filter_map(|(name, value)| Some((name, value?))));
     let error = command.env(server::READY_LINES, "true").arg(file).exec();
     Err(invalid(format!("cannot run {}: {error}", command.get_program().display())))
 }
@@ -85,7 +97,7 @@ fn environment() -> Result<BTreeMap<String, String>, String> {
 
 /// Writes the file for the broker. Only its owner can read it, and it replaces none that a user has written.
 fn write(properties: &Properties) -> Result<PathBuf, String> {
-    let mut text = HEADER.to_owned();
+    let mut text = format!("{HEADER}\n");
     for (key, entry) in properties {
         text += &format!("{}={}\n", escape_value(key).replace(' ', "\\ "), escape_value(&entry.untrimmed));
     }
@@ -96,6 +108,12 @@ fn write(properties: &Properties) -> Result<PathBuf, String> {
     };
     let usual = Path::new(MERGED_FILE);
     let is_own = !usual.exists() || std::fs::read(usual).is_ok_and(|old| old.starts_with(HEADER.as_bytes()));
+    if !is_own {
+        note(&format!(
+            "warning: {MERGED_FILE} is not read; to use it, mount it at /{}",
+            variables::MOUNTED_FILE
+        ));
+    }
     if is_own && usual.parent().and_then(write_in).is_some_and(|file| file.persist(usual).is_ok()) {
         return Ok(usual.to_owned());
     }

@@ -96,6 +96,9 @@ pub async fn run(env: Machine, args: Up) -> Outcome {
         verbose: args.verbose,
         ..quickstart
     };
+    if options.has_console && !args.bind.is_loopback() && !args.allow_anonymous {
+        note("beyond loopback, the console shows a cluster without logins only with --allow-anonymous");
+    }
     let format = args.output;
     let on_event = move |event| match event {
         Event::Note(line) => note(&line),

@@ -83,6 +83,8 @@ pub fn scripts(engine: &Engine) -> Result<()> {
         ("sh", "id", "uid=1000(appuser) gid=1000(appuser)"),
         ("sh", "nc -z localhost 9092 && ! nc -z localhost 9 && echo open", "open"),
         ("bash", "</dev/tcp/localhost/9092 && echo open", "open"),
+        ("sh", "false &>/dev/null || echo failed", "failed"),
+        ("sh", "test -w /bitnami && ls /opt/bitnami/kafka/bin", "kafka-topics.sh"),
         ("sh", "netstat -ltn", ":9092"),
         ("sh", "ps", "ottla-broker"),
         ("sh", "cat /opt/kafka/config/server.properties", "process.roles"),

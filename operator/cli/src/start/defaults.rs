@@ -17,7 +17,7 @@ const INTERNAL_TOPICS: [&str; 3] = [
     "transaction.state.log.replication.factor",
     "transaction.state.log.min.isr",
 ];
-/// The default log directories of Kafka's, Bitnami's and this image, each with where its volume is mounted.
+/// The default log directories of Kafka's, Bitnami's and this image, each with the highest mount point of its volume.
 const LOG_DIRS: [(&str, &str); 4] = [
     ("tmp/kraft-combined-logs", "tmp/kraft-combined-logs"),
     ("tmp/kafka-logs", "tmp/kafka-logs"),
@@ -49,7 +49,14 @@ pub(super) fn add(configuration: &mut Configuration, root: &Path) -> Result<(), 
     });
     if configuration.get("log.dir").is_none() {
         let formatted = LOG_DIRS.iter().find(|(dir, _)| root.join(dir).join("meta.properties").exists());
-        let mounted = LOG_DIRS.iter().find(|(_, volume)| root.join(volume).is_dir());
+        let mounts = std::fs::read_to_string(root.join("proc/self/mounts")).unwrap_or_default();
+        let mounts = || mounts.lines().filter_map(|line| line.split(' ').nth(1));
+        let is_mounted = |dir: &str, volume: &str| {
+            mounts().map(Path::new).any(|mount| {
+                mount.starts_with(format!("/{volume}")) && Path::new("/").join(dir).starts_with(mount)
+            })
+        };
+        let mounted = LOG_DIRS.iter().find(|(dir, volume)| volume.is_empty() || is_mounted(dir, volume));
         if let Some((dir, _)) = formatted.or(mounted) {
             configuration.set_default("log.dirs", &root.join(dir).to_string_lossy());
         }

@@ -57,8 +57,8 @@ fn only_what_is_safe_to_ignore_is_ignored() {
     let links = "KAFKA_PORT=tcp://10.0.0.1:9092|KAFKA_SERVICE_PORT_TLS=9093|KAFKA_SSL_PORT_9093_TCP_ADDR=10.0.0.1|\
                  KAFKA_JMX_SERVICE_HOST=10.0.0.1|KAFKA_OPTS=-Djava.security.auth.login.config=/a";
     assert_eq!(valid(links).warnings, [""; 0]);
-    let ignored =
-        "KAFKA_HEAP_OPTS=-Xmx1g|KAFKA_JMX_PORT=1|KAFKA_CREATE_TOPICS=a:1:1|KAFKA_ZOOKEEPER_CONNECT=unused";
+    let ignored = "KAFKA_HEAP_OPTS=-Xmx1g|KAFKA_JMX_PORT=1|KAFKA_CREATE_TOPICS=a:1:1|\
+                   KAFKA_SECURITY_PROTOCOL=SSL|KAFKA_ZOOKEEPER_CONNECT=unused";
     let [java, unknown] = &valid(&format!("{NODE}|{ignored}")).warnings[..] else {
         panic!("not two warnings")
     };
@@ -81,7 +81,21 @@ fn a_controller_founds_a_quorum_only_if_it_names_no_other() {
         volume::quorum(&valid(&format!("{NODE}|KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS={more}"))).ok()
     };
     assert_eq!(quorum("127.0.0.1:9093").as_deref(), Some("--standalone"));
-    assert_eq!(["127.0.0.1:9094", "127.0.0.1:9093,127.0.0.1:9094"].map(quorum), [None, None]);
+    assert_eq!(["", "127.0.0.1:9094", "127.0.0.1:9093,127.0.0.1:9094"].map(quorum), [None, None, None]);
     let joining = quorum("127.0.0.1:9094|KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE=true");
     assert_eq!(joining.as_deref(), Some("--no-initial-controllers"));
+}
+
+#[test]
+fn the_default_log_directory_is_on_the_mounted_volume() {
+    for (mount, dir) in [
+        ("/bitnami", "/bitnami/kafka/data"),
+        ("/tmp/kafka-logs", "/tmp/kafka-logs"),
+        ("/bitnami/kafka/config", "/var/lib/kafka/data"),
+        ("/tmp", "/var/lib/kafka/data"),
+    ] {
+        let configuration =
+            with_files("", &[("proc/self/mounts", &format!("a / b\na {mount} b\n"))]).unwrap();
+        assert!(configuration.get("log.dirs").unwrap().ends_with(dir), "{mount}");
+    }
 }

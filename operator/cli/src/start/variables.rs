@@ -7,7 +7,7 @@ use std::path::Path;
 
 use model::properties::{self, Place, Properties, PropertiesError};
 
-const MOUNTED_FILE: &str = "mnt/shared/config/server.properties";
+pub(super) const MOUNTED_FILE: &str = "mnt/shared/config/server.properties";
 const SECRETS_DIR: &str = "etc/kafka/secrets";
 const PASSWORD_BYTES_MAX: u64 = 64 << 10;
 const BITNAMI_PREFIX: &str = "KAFKA_CFG_";
@@ -30,11 +30,16 @@ const SECRET_FILES: [(&str, &str); 5] = [
 const SECURITY_WORDS: &str = "acl auth cert credential encrypt jaas kerberos keystore ldap oauth password principal \
                               rbac sasl scram secret security ssl super tls token truststore user";
 
+/// Keys of clients, which Kafka's own examples give to brokers. Only a listener's protocol secures it.
+const CLIENT_KEYS: [&str; 2] = ["security.protocol", "sasl.mechanism"];
+
 /// What the variables say.
 #[derive(Debug, Default)]
 pub(super) struct Configuration {
     pub(super) properties: Properties,
     pub(super) cluster_id: Option<String>,
+    /// Whether a used volume must have that id. Kafka's image formats without regard to the other spellings.
+    pub(super) requires_cluster_id: bool,
     pub(super) initial_controllers: Option<String>,
     pub(super) log_level: Option<&'static str>,
     /// Whether they are spelled for Bitnami's image.
@@ -64,6 +69,7 @@ pub(super) fn read(variables: &BTreeMap<String, String>, root: &Path) -> Result<
                 .map_err(|error| format!("{}: {error}", mounted.display()))?,
         },
         cluster_id: CLUSTER_ID.into_iter().find_map(given).map(str::to_owned),
+        requires_cluster_id: given("CLUSTER_ID").is_some(),
         initial_controllers: given(INITIAL_CONTROLLERS).map(str::to_owned),
         log_level: given(LOG_LEVEL).and_then(log_level),
         ..Default::default()
@@ -179,7 +185,9 @@ fn remove_unknown(
     let (mut ignored, mut refused) = (Vec::new(), Vec::new());
     for (key, source) in sources.iter().filter(|(key, _)| !is_known(key)) {
         let is_security_word = |word: &str| SECURITY_WORDS.split(' ').any(|start| word.starts_with(start));
-        let is_security = !key.starts_with("zookeeper.") && key.split(['.', '_', '-']).any(is_security_word);
+        let is_security = !key.starts_with("zookeeper.")
+            && !CLIENT_KEYS.contains(&key.as_str())
+            && key.split(['.', '_', '-']).any(is_security_word);
         if is_security && configuration.get(key).is_some() { &mut refused } else { &mut ignored }
             .push(source.as_str());
         configuration.properties.remove(key);
@@ -193,9 +201,10 @@ fn remove_unknown(
         ));
     }
     if !ignored.is_empty() {
-        configuration
-            .warnings
-            .push(format!("ignoring settings that Apache Kafka 4.3 does not have: {}", ignored.join(", ")));
+        configuration.warnings.push(format!(
+            "ignoring settings that a broker of Apache Kafka 4.3 does not have: {}",
+            ignored.join(", ")
+        ));
     }
     Ok(())
 }

@@ -45,7 +45,11 @@ pub(super) async fn prepare(
         format!("--config={}", file.display()),
         quorum,
     ];
-    let cluster_id = configuration.cluster_id.as_deref().or(is_new.then_some(CLUSTER_ID_DEFAULT));
+    let cluster_id = configuration
+        .cluster_id
+        .as_deref()
+        .filter(|_| is_new || configuration.requires_cluster_id)
+        .or(is_new.then_some(CLUSTER_ID_DEFAULT));
     arguments.extend(cluster_id.map(|id| format!("--cluster-id={id}")));
     let Format { args } = Format::try_parse_from(arguments).map_err(|_| {
         Failure::new(
@@ -102,10 +106,7 @@ fn check_empty(dir: &Path, has_lost_metadata: bool) -> Result<(), String> {
                     directories last in KAFKA_LOG_DIRS, or format it with ottla storage format".to_owned());
     }
     std::fs::create_dir_all(dir).and_then(|()| tempfile::tempfile_in(dir)).map(drop).map_err(|error| {
-        format!(
-            "{}; make it writable for this user, or set KAFKA_LOG_DIRS to another directory",
-            error.kind()
-        )
+        format!("{}; make it writable for this user, or set KAFKA_LOG_DIRS to a volume that is", error.kind())
     })
 }
 
@@ -129,7 +130,7 @@ pub(super) fn quorum(configuration: &Configuration) -> Result<String, String> {
         .get("controller.quorum.auto.join.enable")
         .is_some_and(|it| it.eq_ignore_ascii_case("true"));
     match node_properties::list(properties, "controller.quorum.bootstrap.servers")[..] {
-        [] => Ok("--standalone".to_owned()),
+        [] => Err("KAFKA_CONTROLLER_QUORUM_VOTERS is missing; list each controller in it, as ID@HOST:PORT".to_owned()),
         [only] if HostAndPort::parse(only).is_some_and(is_own) => Ok("--standalone".to_owned()),
         _ if joins => Ok(JOINS.to_owned()),
         _ => Err("a new controller needs its voters: replace KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS with \

@@ -28,10 +28,11 @@ fn a_volume_is_formatted_once_and_never_again() {
         let (has_run, log) = start(variables);
         assert!(has_run == runs && log.contains(text), "{variables:?}: {log}");
     };
+    expect(&["KAFKA_NODE_ID=2", "KAFKA_NUM_PARTITIONS=x"], false, "for num.partitions");
     expect(&["CLUSTER_ID=first"], true, "for node 1 of cluster first");
     let meta = dir.path().join("data/meta.properties");
     let before = std::fs::read(&meta).unwrap();
-    expect(&[], true, "stopped");
+    expect(&["KAFKA_KRAFT_CLUSTER_ID=ignored"], true, "stopped");
     expect(&["CLUSTER_ID=second"], false, "must be those of the volume");
     expect(&[&format!("KAFKA_LOG_DIRS={}", dir.path().display())], false, "inside it is a log directory");
     assert_eq!(std::fs::read(&meta).unwrap(), before);
