@@ -43,6 +43,10 @@ pub fn run(args: Vec<OsString>) -> Result<u8, Error> {
         let arg = args.next().unwrap_or_default().to_string_lossy().into_owned();
         match arg.as_str() {
             "" | "-h" | "--help" => return Err(refuse("usage: kafka-run-class [-daemon] CLASS [ARGUMENTS]")),
+            "--version" => {
+                super::print_line(super::KAFKA_VERSION);
+                return Ok(0);
+            }
             "-daemon" => daemon = Some(OsString::from("--daemon")),
             flag if flag.starts_with('-') => {
                 if flag == "-name" {
