@@ -29,7 +29,7 @@ mod workers;
 
 pub use self::security::SecuritySources;
 pub use controller::config::{applies_at_run_time, has_effect, topic_key_has_effect};
-pub use keys::{OWN_KEYS, OwnKey, UNSUPPORTED};
+pub use keys::{OWN_KEYS, OwnKey, UNSUPPORTED, is_known};
 pub use memory::MemoryBudget;
 pub use model::properties::ConfigError;
 

@@ -49,6 +49,7 @@ fn name_and_value(text: &str) -> Result<(String, String), &'static str> {
 
 pub async fn run(env: Machine, args: Start) -> Outcome {
     let invalid = |message: String| Failure::new(message, "");
+    // The JAAS reader and the broker take some variables from the environment themselves.
     if !args.variables.is_empty() {
         let again = |own| Command::new(own).arg0("ottla").arg("start").envs(args.variables).exec();
         let error = std::env::current_exe().map_or_else(|error| error, again);

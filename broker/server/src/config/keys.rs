@@ -269,7 +269,8 @@ fn syntax_hint(value: &str) -> &'static str {
     }
 }
 
-fn is_known(name: &str) -> bool {
+/// Whether `server.properties` may have this key.
+pub fn is_known(name: &str) -> bool {
     broker_key_of_name(name).is_some()
         || own_key(name).is_some()
         || PLUGIN_PREFIXES.iter().any(|prefix| name.starts_with(prefix))

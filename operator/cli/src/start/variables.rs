@@ -6,6 +6,7 @@ use std::io::{ErrorKind, Read};
 use std::path::Path;
 
 use model::properties::{self, Place, Properties, PropertiesError};
+use server::config::is_known;
 
 pub(super) const MOUNTED_FILE: &str = "mnt/shared/config/server.properties";
 const SECRETS_DIR: &str = "etc/kafka/secrets";
@@ -136,13 +137,6 @@ fn unescaped(variable: &str, value: &str) -> Result<String, String> {
     }
     let mut parsed = properties::parse(text.as_bytes()).map_err(|error| format!("{variable}: {error}"))?;
     Ok(parsed.remove("value").map(|entry| entry.value).unwrap_or_default())
-}
-
-fn is_known(key: &str) -> bool {
-    let is_own = |own: &server::config::OwnKey| {
-        own.name == key || own.is_per_listener && key.starts_with("listener.name.") && key.ends_with(own.name)
-    };
-    controller::config::broker_key_of_name(key).is_some() || server::config::OWN_KEYS.iter().any(is_own)
 }
 
 /// Kubernetes sets these for every Service of the namespace, such as one named `kafka` or `kafka-tls`.
