@@ -1,11 +1,12 @@
-//! Every message as JSON and as random instances, for `ottla dump-log`, tests, fuzzing, and the comparison with Apache
-//! Kafka. It is apart from `wire` because it is as large, and no build needs to optimise it.
+//! Every message as JSON and as random instances, for `ottla dump-log`, the console, tests, fuzzing, and the comparison
+//! with Apache Kafka. It is apart from `wire` because it is as large, and no build needs to optimise it.
 //!
 //! The JSON is what Kafka's `…JsonConverter` classes print, except that records are shown as base64.
 
 mod generated;
 mod json;
 mod sample;
+pub mod state_records;
 
 use std::fmt::Debug;
 use std::ops::RangeInclusive;

@@ -7,6 +7,7 @@ use clap::ValueEnum;
 use records::{ControlRecordType, EndTxnMarker, Record};
 use serde_json::{Map, Value, json};
 use wire::{DecodeError, Limits, Message};
+use wire_views::state_records::StateTopic;
 use wire_views::{BoxedMessage, Kind, MESSAGES};
 
 use crate::consume::put_bytes;
@@ -51,53 +52,22 @@ impl Decoder {
         }
         match (self, &record.key, &record.value) {
             (Decoder::Metadata, _, Some(value)) => metadata(value.clone()),
-            (Decoder::Offsets | Decoder::Transactions | Decoder::ShareState, Some(key), value) => {
-                match self.keyed(key.clone(), value.clone())? {
-                    Some(json) => Ok(json),
-                    None => Ok(plain(record)),
-                }
-            }
+            (Decoder::Offsets, Some(key), _) => keyed(StateTopic::Offsets, key, record),
+            (Decoder::Transactions, Some(key), _) => keyed(StateTopic::Transactions, key, record),
+            (Decoder::ShareState, Some(key), _) => keyed(StateTopic::ShareState, key, record),
             _ => Ok(plain(record)),
         }
     }
+}
 
-    /// Whether a message belongs to this decoder's topic. Each topic numbers its key types independently.
-    fn has(self, message: &str) -> bool {
-        let of_transactions = message.starts_with("TransactionLog");
-        let of_share_state = message.starts_with("ShareSnapshot") || message.starts_with("ShareUpdate");
-        match self {
-            Decoder::Transactions => of_transactions,
-            Decoder::ShareState => of_share_state,
-            Decoder::Offsets => !of_transactions && !of_share_state,
-            Decoder::Plain | Decoder::Metadata => false,
-        }
+fn keyed(topic: StateTopic, key: &Bytes, record: &Record) -> Result<Value, DecodeError> {
+    let Some(decoded) = topic.read(key.clone(), record.value.clone())? else { return Ok(plain(record)) };
+    let mut json = json!({"type": decoded.name, "key": decoded.key, "value": Value::Null});
+    if let Some((version, value)) = decoded.value {
+        json["version"] = json!(version);
+        json["value"] = value;
     }
-
-    fn keyed(self, key: Bytes, value: Option<Bytes>) -> Result<Option<Value>, DecodeError> {
-        let mut decoder = wire::Decoder::new(key.clone(), Limits::RECORD);
-        let key_type = decoder.i16()?;
-        let find =
-            |kind: Kind| MESSAGES.iter().find(|message| message.kind == kind && self.has(message.name));
-        let (Some(key_message), Some(value_message)) =
-            (find(Kind::Key(key_type)), find(Kind::Value(key_type)))
-        else {
-            return Ok(None);
-        };
-        let version = *key_message.versions.end();
-        let decoded = (key_message.decode)(&mut decoder, version)?;
-        let mut json = json!({
-            "type": key_message.name.trim_end_matches("Key"),
-            "key": decoded.json(version),
-            "value": Value::Null,
-        });
-        if let Some(value) = value {
-            let mut decoder = wire::Decoder::new(value, Limits::RECORD);
-            let version = decoder.i16()?;
-            json["version"] = json!(version);
-            json["value"] = (value_message.decode)(&mut decoder, version)?.json(version);
-        }
-        Ok(Some(json))
-    }
+    Ok(json)
 }
 
 /// Text or base64.
