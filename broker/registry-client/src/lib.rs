@@ -4,6 +4,8 @@
 //! error or debug output shows a password.
 
 mod api;
+#[cfg(feature = "parse")]
+mod belonging;
 mod config;
 mod http;
 #[cfg(feature = "parse")]
@@ -45,6 +47,8 @@ pub struct Registry {
     transport: http::Transport,
     #[cfg(feature = "parse")]
     decoders: resolve::Decoders,
+    #[cfg(feature = "parse")]
+    verdicts: belonging::Verdicts,
 }
 
 impl Registry {
@@ -54,6 +58,8 @@ impl Registry {
             transport: http::Transport::new(config)?,
             #[cfg(feature = "parse")]
             decoders: Default::default(),
+            #[cfg(feature = "parse")]
+            verdicts: Default::default(),
         })
     }
 }

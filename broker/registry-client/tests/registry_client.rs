@@ -150,3 +150,15 @@ async fn the_next_address_is_tried_and_a_silent_one_times_out() {
         Registry::new(Config::read(Some(&closed), &|_| None, Duration::from_millis(50)).unwrap()).unwrap();
     assert!(matches!(registry.subjects(None, false).await, Err(Error::Timeout { .. })));
 }
+
+#[tokio::test]
+async fn subjects_that_cannot_be_listed_are_a_doubt_and_are_requested_once() {
+    let (address, requests) =
+        serve(|_| (403, json!({"error_code": 40301, "message": "denied"}).to_string())).await;
+    let (registry, data) = (registry(&address), [0, 0, 0, 0, 1, 0x81, 0x81, 3]);
+    let framed = Framed::new(&data, None).unwrap();
+    assert!(registry.doubt(&framed, "t", false).await.unwrap().contains("cannot be listed: denied"));
+    assert!(!registry.is_likely_number(&framed, "t", false).await);
+    assert_eq!(registry.doubt(&Framed::new(b"", Some(&data[..5])).unwrap(), "t", false).await, None);
+    assert_eq!(requests.lock().len(), 1);
+}

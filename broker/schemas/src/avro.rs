@@ -6,6 +6,8 @@ mod decode;
 mod encode;
 mod parse;
 mod print;
+mod template;
+mod temporal;
 mod validate;
 
 use std::collections::HashMap;
@@ -100,6 +102,13 @@ struct Enum {
     symbols: Vec<String>,
     positions: HashMap<String, usize>,
     default: Option<String>,
+}
+
+impl Avro {
+    /// The full name of the schema's type.
+    pub(crate) fn name(&self) -> String {
+        self.types[self.root].label()
+    }
 }
 
 impl Primitive {

@@ -16,6 +16,9 @@ pub const KEY_SCHEMA_HEADER: &str = "__key_schema_id";
 /// The header that identifies the schema of a record's value, if the value itself does not.
 pub const VALUE_SCHEMA_HEADER: &str = "__value_schema_id";
 
+/// The magic byte and the id.
+const ID_BYTES: usize = 5;
+
 /// How a record names its schema.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum SchemaId {
@@ -48,13 +51,29 @@ pub struct Framed<'a> {
 
 impl<'a> Framed<'a> {
     /// Reads the schema's id from the value of the schema header if there is one, and otherwise
-    /// from the first five bytes of `data`. `None` if neither names a schema.
+    /// from the first five bytes of `data`. `None` if neither names a schema. Id 0 in the data names none:
+    /// every small Long starts like that.
     pub fn new(data: &'a [u8], header: Option<&'a [u8]>) -> Option<Self> {
         if let Some((id, rest)) = header.and_then(split_id) {
             return Some(Self { id, header_rest: Some(rest), body: data });
         }
-        let (id, body) = split_id(data).filter(|(id, _)| matches!(id, SchemaId::Id(0..)))?;
+        let (id, body) = split_id(data).filter(|(id, _)| matches!(id, SchemaId::Id(1..)))?;
         Some(Self { id, header_rest: None, body })
+    }
+
+    /// Data that starts with id 0, for a caller that checks that the topic has such a schema.
+    pub fn with_id_zero(data: &'a [u8]) -> Option<Self> {
+        Some(Self { id: SchemaId::Id(0), header_rest: None, body: data.strip_prefix(&[0; ID_BYTES])? })
+    }
+
+    /// Whether the id is from a header, where it is no coincidence.
+    pub fn is_named_by_header(&self) -> bool {
+        self.header_rest.is_some()
+    }
+
+    /// The size of the key or value as it is stored.
+    pub fn size(&self) -> usize {
+        self.body.len() + if self.is_named_by_header() { 0 } else { ID_BYTES }
     }
 }
 
@@ -73,7 +92,7 @@ pub struct Decoder(Decoding);
 #[derive(Debug)]
 enum Decoding {
     Avro(avro::Avro),
-    Json,
+    Json { title: Option<String> },
     Protobuf(protobuf::Messages),
 }
 
@@ -82,18 +101,36 @@ impl Decoder {
     pub fn new(schema: Schema) -> Result<Self, Invalid> {
         Ok(Self(match schema.0 {
             Language::Avro(schema) => Decoding::Avro(schema),
-            Language::Json(_) => Decoding::Json,
+            Language::Json(schema) => Decoding::Json { title: schema.title().map(str::to_owned) },
             Language::Protobuf(schema) => Decoding::Protobuf(protobuf::Messages::new(&schema)?),
         }))
     }
 
     /// The data as JSON on one line. JSON data is not validated against its schema.
     pub fn decode(&self, framed: &Framed<'_>) -> Result<String, Invalid> {
+        self.text(framed, false)
+    }
+
+    /// Like [`decode`](Self::decode), but Avro's dates and times are strings in ISO 8601.
+    pub fn decode_readable(&self, framed: &Framed<'_>) -> Result<String, Invalid> {
+        self.text(framed, true)
+    }
+
+    /// Whether `RecordNameStrategy` registers this schema under `name`.
+    pub fn has_record(&self, name: &str) -> bool {
+        match &self.0 {
+            Decoding::Avro(schema) => schema.name() == name,
+            Decoding::Json { title } => title.as_deref() == Some(name),
+            Decoding::Protobuf(messages) => messages.has(name),
+        }
+    }
+
+    fn text(&self, framed: &Framed<'_>, writes_times: bool) -> Result<String, Invalid> {
         let mut body = framed.body;
         check_size(body.len())?;
         match &self.0 {
-            Decoding::Avro(schema) => schema.decode(body),
-            Decoding::Json => {
+            Decoding::Avro(schema) => schema.decode(body, writes_times),
+            Decoding::Json { .. } => {
                 let text = std::str::from_utf8(body)
                     .map_err(|_| Invalid::new("the JSON text is not valid UTF-8"))?;
                 Ok(json::parse(text)?
@@ -121,7 +158,7 @@ pub struct Encoder {
 #[derive(Debug)]
 enum Encoding {
     Avro(avro::Avro),
-    Json(Box<jsonschema::Validator>),
+    Json(Box<jsonschema::Validator>, json_schema::JsonSchema),
     Protobuf(prost_reflect::MessageDescriptor),
 }
 
@@ -138,12 +175,26 @@ impl Encoder {
         let mut prefix = [&[0][..], &id.to_be_bytes()].concat();
         let encoding = match schema.0 {
             Language::Avro(schema) => Encoding::Avro(schema),
-            Language::Json(schema) => Encoding::Json(Box::new(schema.validator()?)),
+            Language::Json(schema) => Encoding::Json(Box::new(schema.validator()?), schema),
             Language::Protobuf(schema) => {
                 Encoding::Protobuf(protobuf::Messages::new(&schema)?.by_name(message, &mut prefix)?)
             }
         };
         Ok(Self { prefix, encoding })
+    }
+
+    /// Example JSON on one line, with optional fields unless they recur or make it too large.
+    ///
+    /// [`encode`](Self::encode) accepts it, unless the schema has no value within 48 levels and 1 MiB, or is a
+    /// JSON schema whose conditions the example misses. It is then only something to start from.
+    pub fn template(&self) -> String {
+        let candidates: Vec<String> = match &self.encoding {
+            Encoding::Avro(schema) => schema.templates().collect(),
+            Encoding::Json(_, schema) => schema.templates(),
+            Encoding::Protobuf(message) => protobuf::templates(message).collect(),
+        };
+        let accepted = candidates.iter().find(|text| self.encode(text).is_ok());
+        accepted.or(candidates.first()).map_or("{}", String::as_str).to_owned()
     }
 
     /// The key or value for this JSON text, with the schema's id in front.
@@ -153,7 +204,7 @@ impl Encoder {
         let mut out = self.prefix.clone();
         match &self.encoding {
             Encoding::Avro(schema) => schema.encode(&value, &mut out)?,
-            Encoding::Json(validator) => {
+            Encoding::Json(validator, _) => {
                 json_schema::check_value(validator, text)?;
                 out.extend(text.trim().as_bytes());
             }

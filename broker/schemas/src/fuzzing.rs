@@ -8,16 +8,17 @@ pub const SEEDS: [&str; 4] = [
         r#"{"type":"record","name":"A","namespace":"n","aliases":["m.Z"],"fields":[
             {"name":"e","type":{"type":"enum","name":"E","symbols":["X","Y"],"default":"X"},"default":"Y"},
             {"name":"d","type":{"type":"fixed","name":"F","size":2,"logicalType":"decimal","precision":4,"scale":1}},
+            {"name":"t","type":{"type":"long","logicalType":"timestamp-millis"},"default":0},
             {"name":"u","type":["null","A",{"type":"map","values":"double"}],"default":null}]}"#,
         "\0",
         r#"{"type":"record","name":"A","fields":[{"name":"u","type":["null","n.A"]},
             {"name":"l","aliases":["e"],"type":{"type":"array","items":"long"},"default":[1]}]}"#,
         "\0",
-        r#"{"d":1.5,"u":{"k":2e3}}"#,
+        r#"{"d":1.5,"t":"2024-02-29T12:00:00.5+01:00","u":{"k":2e3}}"#,
     ),
     concat!(
         r##"{"$id":"a","type":["object","null"],"required":["p"],"patternProperties":{"^q":{"enum":[1.0]}},
-            "properties":{"p":{"$ref":"#/definitions/d"},"r":{"not":{"const":2}}},"additionalProperties":false,
+            "properties":{"p":{"$ref":"#/definitions/d"},"r":{"not":{"const":2},"pattern":"^(a|[b-c]){2}d?"}},"additionalProperties":false,
             "definitions":{"d":{"oneOf":[{"items":[{"$ref":"#"}]},{"type":"integer","multipleOf":2}]}}}"##,
         "\0",
         r##"{"$schema":"https://json-schema.org/draft/2020-12/schema","type":["object","null"],
@@ -49,7 +50,7 @@ pub const SEEDS: [&str; 4] = [
 pub fn exercise(input: &[u8]) {
     let mut parts = input.splitn(4, |&byte| byte == 0);
     let [first, second, value] = [(); 3].map(|()| String::from_utf8_lossy(parts.next().unwrap_or_default()));
-    let record = [&[0; 5], parts.next().unwrap_or_default()].concat();
+    let record = [&[0, 0, 0, 0, 1], parts.next().unwrap_or_default()].concat();
     for kind in [SchemaType::Avro, SchemaType::Json, SchemaType::Protobuf] {
         let parse = || Schema::parse(kind, &first, &[]).ok();
         let Some(schema) = parse() else { continue };
@@ -61,9 +62,11 @@ pub fn exercise(input: &[u8]) {
             assert!(other.incompatibilities(&schema, false).len() <= 100);
         }
         let Ok(decoder) = Decoder::new(schema) else { continue };
-        let encoded = parse().and_then(|schema| Encoder::new(schema, 1, None).ok()?.encode(&value).ok());
-        for data in encoded.iter().chain([&record]) {
-            if let Ok(text) = decoder.decode(&Framed::new(data, None).expect("the data has an id")) {
+        let encoder = parse().and_then(|schema| Encoder::new(schema, 1, None).ok());
+        let encoded = encoder.iter().flat_map(|it| [it.encode(&value), it.encode(&it.template())]).flatten();
+        for data in encoded.chain([record.clone()]) {
+            let framed = Framed::new(&data, None).expect("the data has an id");
+            for text in [decoder.decode(&framed), decoder.decode_readable(&framed)].into_iter().flatten() {
                 assert!(serde_json::from_str::<serde::de::IgnoredAny>(&text).is_ok(), "decoded to {text}");
             }
         }

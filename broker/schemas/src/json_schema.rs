@@ -9,6 +9,7 @@ mod keywords;
 mod load;
 mod pattern;
 mod references;
+mod template;
 mod validator;
 
 use std::collections::{BTreeMap, BTreeSet};

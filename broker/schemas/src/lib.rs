@@ -12,6 +12,7 @@ mod json;
 mod json_schema;
 mod nesting;
 mod protobuf;
+mod template;
 
 pub use codec::{
     Decoder, Encoder, Framed, KEY_SCHEMA_HEADER, RECORD_BYTES_MAX, SchemaId, VALUE_SCHEMA_HEADER,

@@ -16,6 +16,7 @@ mod rewrite;
 mod source;
 mod statement;
 mod symbols;
+mod template;
 mod tokens;
 
 use std::borrow::Cow;
@@ -26,6 +27,7 @@ use prost_types::{DescriptorProto, FieldDescriptorProto, FileDescriptorProto};
 pub(crate) use self::print::Form;
 pub(crate) use self::records::{Messages, decode, encode};
 use self::symbols::{Definition, SymbolId, Symbols};
+pub(crate) use self::template::templates;
 use crate::{Dependency, Invalid};
 
 /// The maximum nesting of messages, as in `protoc`, and of the values of options.

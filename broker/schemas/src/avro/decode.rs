@@ -6,14 +6,15 @@
 use std::fmt::Write;
 
 use super::decimal::Decimal;
+use super::temporal::Temporal;
 use super::{Avro, Primitive, Shape, Type, TypeId};
 use crate::codec::{DECODED_BYTES_MAX, read_varint};
 use crate::json::write_string;
 use crate::{Invalid, NESTING_MAX};
 
 impl Avro {
-    pub(crate) fn decode(&self, input: &[u8]) -> Result<String, Invalid> {
-        let mut reader = Reader { schema: self, input, out: String::new() };
+    pub(crate) fn decode(&self, input: &[u8], writes_times: bool) -> Result<String, Invalid> {
+        let mut reader = Reader { schema: self, input, out: String::new(), writes_times };
         match self.is_raw() {
             true => reader.bytes(&self.types[self.root], input.len())?,
             false => reader.value(self.root, 1)?,
@@ -40,6 +41,8 @@ struct Reader<'a> {
     schema: &'a Avro,
     input: &'a [u8],
     out: String,
+    /// Whether dates and times are strings.
+    writes_times: bool,
 }
 
 impl<'a> Reader<'a> {
@@ -129,7 +132,13 @@ impl<'a> Reader<'a> {
                 let [byte] = self.array()?;
                 self.out.push_str(if byte == 0 { "false" } else { "true" });
             }
-            Primitive::Int | Primitive::Long => _ = write!(self.out, "{}", read_varint(&mut self.input)?),
+            Primitive::Int | Primitive::Long => {
+                let number = read_varint(&mut self.input)?;
+                match self.writes_times.then(|| Temporal::of(current)?.text(number)).flatten() {
+                    Some(text) => write_string(&text, &mut self.out),
+                    None => _ = write!(self.out, "{number}"),
+                }
+            }
             Primitive::Float => {
                 let value = f32::from_le_bytes(self.array()?);
                 self.float(&format!("{value:?}"));

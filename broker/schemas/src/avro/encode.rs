@@ -1,9 +1,10 @@
 //! JSON to Avro's binary encoding.
 //!
 //! The value of a union may be plain, or wrapped as `{"type": value}` as in Avro's JSON encoding. A
-//! missing field takes its default.
+//! missing field takes its default. A date or time is a number, or a string in ISO 8601.
 
 use super::decimal::Decimal;
+use super::temporal::Temporal;
 use super::{Avro, Primitive, Record, Shape, Type, TypeId};
 use crate::codec::{check_size, write_varint};
 use crate::json::{Json, Object};
@@ -14,8 +15,15 @@ const STEPS_MAX: usize = RECORD_BYTES_MAX;
 
 impl Avro {
     pub(crate) fn encode(&self, value: &Json, out: &mut Vec<u8>) -> Result<(), Invalid> {
-        let mut writer = Writer { schema: self, out, steps: 0 };
-        let result = writer.value(self.root, value, 1);
+        let mut writer = Writer { schema: self, out, steps: 0, reads_times: false };
+        let start = writer.out.len();
+        let mut result = writer.value(self.root, value, 1);
+        // Only in a second pass, so that a union of a time and a string takes a string as a string.
+        if result.is_err() && self.types.iter().any(|current| Temporal::of(current).is_some()) {
+            writer.out.truncate(start);
+            (writer.steps, writer.reads_times) = (0, true);
+            result = writer.value(self.root, value, 1);
+        }
         check_size(writer.out.len())?;
         result.map_err(|mismatch| {
             if writer.steps > STEPS_MAX {
@@ -54,6 +62,8 @@ struct Writer<'a> {
     schema: &'a Avro,
     out: &'a mut Vec<u8>,
     steps: usize,
+    /// Whether dates and times may be strings.
+    reads_times: bool,
 }
 
 impl Writer<'_> {
@@ -152,6 +162,9 @@ impl Writer<'_> {
         match (&current.shape, value) {
             (Shape::Primitive(Primitive::Null), Json::Null) => {}
             (Shape::Primitive(Primitive::Boolean), Json::Bool(flag)) => self.out.push(u8::from(*flag)),
+            (Shape::Primitive(Primitive::Int | Primitive::Long), Json::String(text)) if self.reads_times => {
+                write_varint(Temporal::of(current)?.number(text)?, self.out)
+            }
             (Shape::Primitive(Primitive::Int), _) => write_varint(value.number::<i32>()?.into(), self.out),
             (Shape::Primitive(Primitive::Long), _) => write_varint(value.number()?, self.out),
             (Shape::Primitive(Primitive::Float), _) => {
@@ -193,6 +206,9 @@ fn bytes(current: &Type, value: &Json, size: Option<usize>) -> Option<Vec<u8>> {
 }
 
 fn describe(current: &Type) -> String {
+    if let Some(temporal) = Temporal::of(current) {
+        return format!("a whole number or a string like {:?}", temporal.example());
+    }
     match (&current.shape, Decimal::of(current)) {
         (Shape::Primitive(Primitive::Bytes) | Shape::Fixed(_), Some(Decimal { precision, scale })) => {
             format!("a decimal with at most {precision} digits, {scale} of them after the point")

@@ -26,6 +26,11 @@ impl Messages {
         file.map(Self).ok_or_else(|| Invalid::new("the Protobuf schema defines no message"))
     }
 
+    /// Whether the file defines a message with this full name.
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.0.parent_pool().get_message_by_name(name).is_some_and(|message| message.parent_file() == self.0)
+    }
+
     /// Reads message indexes: their number, then the position of the message at each level. A
     /// single zero stands for the first message.
     pub(crate) fn by_indexes(&self, input: &mut &[u8]) -> Result<MessageDescriptor, Invalid> {

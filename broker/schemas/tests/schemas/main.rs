@@ -7,6 +7,7 @@ mod protobuf;
 mod protobuf_forms;
 mod random;
 mod records;
+mod templates;
 
 use ottla_schemas::{Dependency, Invalid, Schema, SchemaType};
 

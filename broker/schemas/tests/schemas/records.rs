@@ -194,3 +194,46 @@ fn invalid_protobuf_is_refused() {
     prost::encoding::bytes::encode(1, &any, &mut body);
     assert!(decode(Protobuf, MESSAGES, &body).unwrap_err().contains("nested more than"));
 }
+
+#[test]
+fn a_small_long_names_no_schema_and_trailing_bytes_are_refused() {
+    assert!(Framed::new(&7_i64.to_be_bytes(), None).is_none());
+    for (kind, schema, body) in
+        [(Avro, "\"long\"", &b"\x02"[..]), (Json, "{}", b"{}"), (Protobuf, MESSAGES, b"\0\x08\x01")]
+    {
+        assert!(decode(kind, schema, body).is_ok() && decode(kind, schema, &[body, b"\0"].concat()).is_err());
+    }
+}
+
+#[test]
+fn avro_dates_and_times_are_readable_and_encoded_from_both_forms() {
+    for (primitive, logical, number, text, lossy) in [
+        ("int", "date", "-1", "'1969-12-31'", "'1969-12-31T01:00'"),
+        ("int", "date", "2147483647", "2147483647", "'20240101'"),
+        ("int", "time-millis", "3723004", "'01:02:03.004'", "'01:02:03.0045'"),
+        ("long", "time-micros", "-1", "-1", "'01:02:03+02:00'"),
+        (
+            "long",
+            "timestamp-millis",
+            "253402300799000",
+            "'9999-12-31T23:59:59.000Z'",
+            "'2024-01-01T00:00:00'",
+        ),
+        ("long", "timestamp-micros", "-1", "'1969-12-31T23:59:59.999999Z'", "'1'"),
+        ("long", "timestamp-nanos", "1", "'1970-01-01T00:00:00.000000001Z'", "'3000-01-01T00:00:00Z'"),
+        ("long", "local-timestamp-millis", "0", "'1970-01-01T00:00:00.000'", "'1970-01-01T00:00:00+01:00'"),
+        ("long", "date", "0", "0", "'1970-01-01'"),
+    ] {
+        let schema = json(&format!("['null',{{'type':'{primitive}','logicalType':'{logical}'}}]"));
+        let body = encode(Avro, &schema, &[], number).unwrap();
+        assert_eq!(encode(Avro, &schema, &[], text).unwrap(), body);
+        assert!(encode(Avro, &schema, &[], lossy).is_err(), "{lossy}");
+        assert_eq!(decode(Avro, &schema, &body).unwrap(), number);
+        let (decoder, data) =
+            (Decoder::new(valid(Avro, &schema, &[])).unwrap(), [&PREFIX, &body[..]].concat());
+        assert_eq!(decoder.decode_readable(&Framed::new(&data, None).unwrap()).unwrap(), json(text));
+    }
+    let union = json("[{'type':'long','logicalType':'timestamp-millis'},'string']");
+    assert_eq!(encode(Avro, &union, &[], "'1970-01-01T00:00:00Z'").unwrap()[0], 2);
+    assert_eq!(encode(Avro, &union, &[], "{'long':'1970-01-01T01:00:00+01:00'}").unwrap(), [0, 0]);
+}

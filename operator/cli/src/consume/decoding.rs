@@ -24,6 +24,8 @@ pub struct Decoding {
     has_keys: bool,
     /// Ids without a usable schema. Other data, such as a number, can also start with a zero byte.
     unusable: HashSet<SchemaId>,
+    /// The doubtful schemas that were reported, and whether the data was taken for a number.
+    guesses: HashSet<(SchemaId, bool)>,
     warnings: usize,
 }
 
@@ -33,7 +35,7 @@ pub struct Decoded([Option<SchemaId>; 2]);
 
 impl Decoding {
     pub fn new(registry: Registry, has_keys: bool) -> Self {
-        Self { registry, has_keys, unusable: HashSet::new(), warnings: 0 }
+        Self { registry, has_keys, unusable: HashSet::new(), guesses: HashSet::new(), warnings: 0 }
     }
 
     /// Replaces the key and value with JSON. What cannot be decoded stays as it is, with a warning; only a registry
@@ -54,11 +56,16 @@ impl Decoding {
                 .iter()
                 .rfind(|other| other.key == header)
                 .and_then(|header| header.value.as_deref());
-            let framed = data.as_deref().and_then(|data| Framed::new(data, header));
+            let (Some(bytes), is_key) = (data.as_deref(), part == "key") else { continue };
+            let framed = self.registry.framed(bytes, header, &partition.topic, is_key).await;
             let Some(framed) = framed.filter(|framed| !self.unusable.contains(&framed.id)) else { continue };
             let place = || format!("the {part} at {partition}:{} with schema {}", record.offset, framed.id);
             match self.json(&framed, &format!("{}-{part}", partition.topic)).await {
-                Ok(Ok(text)) => (*schema, *data) = (Some(framed.id), Some(Bytes::from(text))),
+                Ok(Ok(text)) => {
+                    if self.accepts(&framed, &partition.topic, is_key, place).await {
+                        (*schema, *data) = (Some(framed.id), Some(Bytes::from(text)));
+                    }
+                }
                 Ok(Err(reason)) => {
                     self.warn(&format!("cannot decode {}, so it is printed as it is: {reason}", place()))
                 }
@@ -72,6 +79,33 @@ impl Decoding {
             }
         }
         Ok(decoded)
+    }
+
+    /// Whether data that matches its schema is printed as JSON. Warns if that is a guess.
+    async fn accepts(
+        &mut self,
+        framed: &Framed<'_>,
+        topic: &str,
+        is_key: bool,
+        place: impl Fn() -> String,
+    ) -> bool {
+        let Some(doubt) = self.registry.doubt(framed, topic, is_key).await else { return true };
+        let is_number = self.registry.is_likely_number(framed, topic, is_key).await;
+        if self.guesses.insert((framed.id, is_number)) {
+            note(&match is_number {
+                true => format!(
+                    "warning: did not decode {}: the schema is not registered for this part of this topic, and 8 bytes \
+                     are more likely a number. Such data is printed as it is. To decode it, register the schema \
+                     under {topic}-{}",
+                    place(),
+                    if is_key { "key" } else { "value" }
+                ),
+                false => {
+                    format!("warning: decoded {}. {doubt} This is reported once for each schema", place())
+                }
+            });
+        }
+        !is_number
     }
 
     /// The inner error is about this record or its schema.
