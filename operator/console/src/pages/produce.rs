@@ -1,4 +1,6 @@
-//! Writes one record.
+//! Writes one record, which may be a copy of another.
+
+mod source;
 
 use std::time::Duration;
 
@@ -13,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::ownership::require_not_internal;
 use crate::call::{Call, parse_body};
-use crate::error::{Error, Kind, Result, needing};
+use crate::error::{Kind, Result, needing};
 
 const RECORD_BYTES_MAX: usize = 16 << 20;
 const DELIVERY_TIME_MAX: Duration = Duration::from_secs(20);
@@ -25,12 +27,16 @@ struct Form {
     value: Part,
     #[serde(default)]
     headers: Vec<(String, String)>,
+    /// The record to copy. Its headers come before `headers`.
+    source: Option<source::Source>,
 }
 
 #[derive(Deserialize)]
 #[serde(tag = "format", rename_all = "camelCase")]
 enum Part {
     Null,
+    /// As in the source.
+    Copy,
     Text {
         text: String,
     },
@@ -52,20 +58,29 @@ pub async fn send(call: &Call<'_>) -> Result<Value> {
             Kind::Invalid.error(format!("Topic {name} has no partition {partition}. Choose another."))
         );
     }
-    // Such a header would override the id in the data.
-    let is_overriding = |key: &str| {
-        let parts = [(&form.key, KEY_SCHEMA_HEADER), (&form.value, VALUE_SCHEMA_HEADER)];
-        parts.iter().any(|(part, header)| matches!(part, Part::Schema { .. }) && key == *header)
+    let original = match &form.source {
+        Some(source) => Some(source.fetch(call).await?),
+        None => None,
     };
+    let parts = [(&form.key, KEY_SCHEMA_HEADER), (&form.value, VALUE_SCHEMA_HEADER)];
+    // The original's schema does not describe a replaced key or value.
+    let copied = original
+        .iter()
+        .flat_map(|record| record.headers.iter())
+        .filter(|header| parts.iter().all(|(part, name)| matches!(part, Part::Copy) || header.key != *name));
+    // Such a header would override the id in the data.
+    let is_overriding =
+        |key: &str| parts.iter().any(|(part, header)| matches!(part, Part::Schema { .. }) && key == *header);
     let headers = form.headers.iter().filter(|(key, _)| !is_overriding(key));
     let headers =
         headers.map(|(key, value)| Header { key: key.clone().into(), value: Some(value.clone().into()) });
+    let headers = copied.cloned().chain(headers).collect();
     let record = ProducerRecord {
         topic: name.clone(),
         partition,
-        headers: headers.collect(),
-        key: encode(call, "key", form.key).await?,
-        value: encode(call, "value", form.value).await?,
+        headers,
+        key: encode(call, "key", form.key, original.as_ref().map(|it| &it.key)).await?,
+        value: encode(call, "value", form.value, original.as_ref().map(|it| &it.value)).await?,
         timestamp: None,
     };
     let config = ProducerConfig {
@@ -83,23 +98,46 @@ pub async fn send(call: &Call<'_>) -> Result<Value> {
     )
 }
 
-async fn encode(call: &Call<'_>, name: &str, part: Part) -> Result<Option<Bytes>> {
-    let (text, subject, message) = match part {
-        Part::Null => return Ok(None),
-        Part::Text { text } => return Ok(Some(text.into())),
-        Part::Schema { text, subject, message } => (text, subject, message),
-    };
-    let about = |error: registry_client::Error| {
-        let error = Error::from(error);
-        error.kind.error(format!("Cannot encode the {name} with subject {subject}: {}", error.message))
-    };
+/// Example JSON for the latest version of a subject.
+pub async fn template(call: &Call<'_>) -> Result<Value> {
+    let (subject, message) = (call.text("subject"), Some(call.text("message")).filter(|it| !it.is_empty()));
+    let encoder = encoder(call, subject, message).await.map_err(|error| {
+        error.kind.error(format!("Cannot make a template from subject {subject}: {}", error.message))
+    })?;
+    let text = encoder.template();
+    Ok(json!({"problem": encoder.encode(&text).err().map(|error| error.to_string()), "text": text}))
+}
+
+async fn encoder(call: &Call<'_>, subject: &str, message: Option<&str>) -> Result<Encoder> {
     let registry = super::subjects::registry(call)?;
-    let stored = registry.version(&subject, Version::Latest, false).await.map_err(about)?;
+    let stored = registry.version(subject, Version::Latest, false).await?;
     let id = stored
         .id
         .ok_or_else(|| Kind::Unavailable.error("The schema registry's response has no schema id."))?;
-    let encoder = Encoder::new(registry.resolve(&stored).await.map_err(about)?, id, message.as_deref());
-    let encoded = encoder.and_then(|encoder| encoder.encode(&text)).map_err(|error| {
+    Encoder::new(registry.resolve(&stored).await?, id, message)
+        .map_err(|error| Kind::Invalid.error(error.to_string()))
+}
+
+async fn encode(
+    call: &Call<'_>,
+    name: &str,
+    part: Part,
+    original: Option<&Option<Bytes>>,
+) -> Result<Option<Bytes>> {
+    let (text, subject, message) = match part {
+        Part::Null => return Ok(None),
+        Part::Copy => {
+            let missing =
+                || Kind::Invalid.error(format!("Name the source record whose {name} is to be copied."));
+            return original.cloned().ok_or_else(missing);
+        }
+        Part::Text { text } => return Ok(Some(text.into())),
+        Part::Schema { text, subject, message } => (text, subject, message),
+    };
+    let encoder = encoder(call, &subject, message.as_deref()).await.map_err(|error| {
+        error.kind.error(format!("Cannot encode the {name} with subject {subject}: {}", error.message))
+    })?;
+    let encoded = encoder.encode(&text).map_err(|error| {
         Kind::Invalid.error(format!("The {name} does not match the latest version of {subject}: {error}"))
     });
     Ok(Some(encoded?.into()))

@@ -2,13 +2,19 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
+use futures::StreamExt;
 use registry_client::{Registry, Setting, Version};
 use serde_json::{Value, json};
 
 use crate::call::Call;
 use crate::error::{Kind, Result};
 use crate::resources::Owner;
+
+/// The list waits this long for the types and versions of its page. Those that are late stay unknown.
+const DETAILS_TIME_MAX: Duration = Duration::from_secs(2);
+const DETAILS_AT_ONCE: usize = 16;
 
 pub fn registry(call: &Call<'_>) -> Result<Arc<Registry>> {
     call.session.registry(call.target)?.ok_or_else(|| {
@@ -39,11 +45,31 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     subjects.sort();
     let topics = call.snapshot().await.ok().map(|snapshot| Arc::clone(&snapshot.metadata));
     let owners = owners(call).await;
-    Ok(call.page(&subjects, |subject| {
+    let mut page = call.page(&subjects, |subject| {
         let topic = subject.strip_suffix("-value").or(subject.strip_suffix("-key"));
         let topic = topic.filter(|name| topics.as_ref().is_some_and(|it| it.topics.contains_key(*name)));
-        json!({"subject": subject, "topic": topic, "owner": owners.get(subject)})
-    }))
+        json!({"subject": subject, "topic": topic, "owner": owners.get(subject), "type": null, "latest": null, "versions": null})
+    });
+    let mut lookups = Vec::new();
+    for row in page["rows"].as_array_mut().into_iter().flatten() {
+        lookups.push(add_details(&registry, row));
+    }
+    let lookups = futures::stream::iter(lookups).buffer_unordered(DETAILS_AT_ONCE);
+    _ = tokio::time::timeout(DETAILS_TIME_MAX, lookups.count()).await;
+    Ok(page)
+}
+
+/// Fills in what the registry reports about a row's subject.
+async fn add_details(registry: &Registry, row: &mut Value) {
+    let subject = row["subject"].as_str().unwrap_or_default().to_owned();
+    let Ok(latest) = registry.version(&subject, Version::Latest, false).await else { return };
+    row["type"] = json!(latest.schema_type);
+    row["latest"] = json!(latest.version);
+    let count = match latest.version {
+        Some(1) => Some(1),
+        _ => registry.versions(&subject, false).await.ok().map(|versions| versions.len()),
+    };
+    row["versions"] = json!(count);
 }
 
 pub async fn get(call: &Call<'_>) -> Result<Value> {
