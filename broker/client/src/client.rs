@@ -7,6 +7,7 @@
 mod address;
 mod calls;
 mod pool;
+mod probe;
 mod race;
 
 use std::collections::{BTreeMap, BTreeSet};

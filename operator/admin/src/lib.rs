@@ -1,10 +1,12 @@
 //! What the command line and the console both compute, so that they agree. It changes nothing in a cluster, and prints
 //! nothing.
 
+pub mod lag;
 pub mod link;
 pub mod log_range;
 pub mod objects;
 pub mod reset;
+pub mod risks;
 pub mod state_topics;
 pub mod summary;
 

@@ -38,7 +38,7 @@ pub enum Promotion {
     NotNeeded,
     /// It would finish soon.
     Safe,
-    /// It would not finish, or not soon, for these reasons.
+    /// It would not finish soon, or would leave the target incomplete, for these reasons.
     Unsafe(Vec<String>),
 }
 
@@ -134,6 +134,20 @@ impl Link {
         lag.filter(|_| !is_promoted || lag != earlier)
     }
 
+    /// A topic's lag, if it says something about the present: it is recent, or the topic is no longer copied.
+    pub fn current_lag(&self, name: &str) -> Option<KnownLag> {
+        let state = self.stored.get(name).or(self.report.topics.get(name).map(|topic| &topic.state));
+        let is_recent = |lag: &KnownLag| {
+            self.has_workers() && self.seconds_since(lag.measured_at_ms) <= MEASUREMENT_AGE_SECONDS_MAX
+        };
+        self.known_lag(name).filter(|lag| state.copied().is_some_and(is_switched) || is_recent(lag))
+    }
+
+    /// Whether `state` claims that a topic is being copied, although no worker confirms that.
+    pub fn is_unconfirmed(&self, state: TopicState) -> bool {
+        state == TopicState::Mirroring && !self.has_workers()
+    }
+
     /// The topics that the report or the marks know.
     pub fn topic_names(&self) -> BTreeSet<&String> {
         self.report.topics.keys().chain(self.report.earlier_lags.keys()).chain(self.stored.keys()).collect()
@@ -183,6 +197,10 @@ impl Link {
         }
         if report.warnings.iter().any(|warning| warning.reason == Reason::TopicsSwitched) {
             reasons.push("it would leave out topics that are already writable (TopicsSwitched)".to_owned());
+        }
+        if report.warnings.iter().any(|warning| warning.reason == Reason::SchemasNotCopied) {
+            reasons
+                .push("consumers on the target could not decode the records (SchemasNotCopied)".to_owned());
         }
         if report.problem_count > 0 {
             let kinds: BTreeSet<_> = report.problems.iter().map(|problem| problem.reason).collect();
@@ -248,6 +266,9 @@ pub fn json(link: &Link) -> Value {
     value["lagRecords"] = json!(records);
     value["lagSeconds"] = json!(seconds);
     value["knownLags"] = json!(known);
+    let names = link.topic_names();
+    value["isLagCurrent"] =
+        json!(!names.is_empty() && names.iter().all(|name| link.current_lag(name).is_some()));
     value["hasEnded"] = json!(link.has_ended());
     value["storedStates"] = json!(link.stored);
     value["promotion"] = json!({"state": state, "reasons": reasons});

@@ -111,7 +111,8 @@ fn health<'a>(cluster: &'a Value, nodes: Option<&[Value]>) -> (&'static str, &'a
 
 const NOT_OBSERVED: &str = "the operator has not processed the current spec yet; if that lasts, check that it is running and watches this namespace";
 
-fn is_observed(resource: &Value) -> bool {
+/// Whether the operator has processed a resource's current spec.
+pub fn is_observed(resource: &Value) -> bool {
     resource["status"]["observedGeneration"].as_i64()
         >= Some(resource["metadata"]["generation"].as_i64().unwrap_or(0))
 }

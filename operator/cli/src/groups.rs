@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use admin::lag::{Backlog, overheads};
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
 use client::{Client, ClientError, DescribedGroup, IsolationLevel, OffsetCommit, OffsetSpec};
@@ -149,12 +150,9 @@ async fn list(client: Client<Machine>, args: List) -> Outcome {
 struct Position {
     committed: Option<OffsetCommit>,
     end: Option<Offset>,
-}
-
-impl Position {
-    fn lag(&self) -> Option<i64> {
-        Some((self.end?.0 - self.committed.as_ref()?.offset.0).max(0))
-    }
+    /// Without transaction markers and aborted records.
+    lag: Option<i64>,
+    offset_lag: Option<i64>,
 }
 
 async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
@@ -215,9 +213,29 @@ async fn positions(
             }
         }
     }
+    let end = |partition: &TopicPartition| ends.get(partition).copied().flatten();
+    let backlog = |partition: &TopicPartition| {
+        Some(Backlog {
+            partition: partition.clone(),
+            from: committed.get(partition)?.offset,
+            end: end(partition)?,
+        })
+    };
+    let overheads = overheads(client, partitions.iter().filter_map(backlog).collect()).await;
     let position = |partition: TopicPartition| {
-        let end = ends.get(&partition).copied().flatten();
-        (partition.clone(), Position { committed: committed.get(&partition).cloned(), end })
+        let backlog = backlog(&partition);
+        if let Some(Backlog { from, end, .. }) = backlog.as_ref().filter(|it| it.from > it.end) {
+            note(&format!(
+                "warning: offset {from} in {partition} is beyond the end {end}, so the group may skip records; reset its offsets"
+            ));
+        }
+        let position = Position {
+            committed: committed.get(&partition).cloned(),
+            end: end(&partition),
+            lag: backlog.as_ref().map(|it| it.lag(&overheads)),
+            offset_lag: backlog.as_ref().map(Backlog::offsets),
+        };
+        (partition, position)
     };
     Ok(partitions.into_iter().map(position).collect())
 }
@@ -245,7 +263,7 @@ fn offset_rows(group: &DescribedGroup, positions: &BTreeMap<TopicPartition, Posi
                 partition.partition.to_string(),
                 text(committed.map(|commit| commit.offset)),
                 text(position.end),
-                text(position.lag()),
+                text(position.lag),
                 text(member.map(|member| &member.id)),
                 text(member.map(|member| &member.client_host)),
                 text(member.map(|member| &member.client_id)),
@@ -260,7 +278,8 @@ fn offset_rows(group: &DescribedGroup, positions: &BTreeMap<TopicPartition, Posi
                 "committedLeaderEpoch": committed.map(|commit| commit.leader_epoch.0).filter(|epoch| *epoch >= 0),
                 "metadata": committed.map(|commit| commit.metadata.clone()),
                 "endOffset": position.end.map(|end| end.0),
-                "lag": position.lag(),
+                "lag": position.lag,
+                "offsetLag": position.offset_lag,
                 "member": member.map(|member| member.id.clone()),
                 "host": member.map(|member| member.client_host.clone()),
                 "clientId": member.map(|member| member.client_id.clone()),
@@ -279,7 +298,7 @@ fn member_rows(group: &DescribedGroup) -> Vec<Row> {
                 group.id.clone(),
                 member.id.clone(),
                 member.client_host.clone(),
-                assigned.len().to_string(),
+                text(member.assignment.as_ref().map(Vec::len)),
                 join(assigned),
                 member.client_id.clone(),
                 text(member.instance_id.as_ref()),

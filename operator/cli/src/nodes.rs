@@ -1,6 +1,7 @@
 //! `ottla nodes`: list, describe, unregister.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use client::{Broker, Client, LogDir, Metadata};
@@ -82,6 +83,7 @@ pub async fn run(env: Machine, command: Nodes) -> Outcome {
 struct Node {
     /// Its address and whether it is fenced, if it is a broker.
     broker: Option<(Broker, bool)>,
+    is_unresponsive: bool,
     is_voter: bool,
     is_active_controller: bool,
 }
@@ -96,6 +98,7 @@ impl Node {
     fn state(&self) -> &'static str {
         match &self.broker {
             Some((_, true)) => "fenced",
+            Some(_) if self.is_unresponsive => "unresponsive",
             Some((_, false)) => "active",
             None => "-",
         }
@@ -110,6 +113,12 @@ impl Node {
     }
 }
 
+/// The brokers that are not fenced, but do not respond. Without a quorum, such a broker is never fenced.
+pub async fn unresponsive(client: &Client<Machine>) -> BTreeSet<NodeId> {
+    const PROBE_TIME_MAX: Duration = Duration::from_secs(5);
+    client.unresponsive_brokers(client.config().request_timeout.min(PROBE_TIME_MAX)).await
+}
+
 async fn nodes(client: &Client<Machine>) -> Result<BTreeMap<NodeId, Node>, Failure> {
     let mut nodes: BTreeMap<NodeId, Node> = BTreeMap::new();
     for (broker, is_fenced) in client.describe_cluster().await?.brokers {
@@ -121,6 +130,16 @@ async fn nodes(client: &Client<Machine>) -> Result<BTreeMap<NodeId, Node>, Failu
         nodes.entry(voter.id).or_default().is_voter = true;
     }
     nodes.entry(quorum.leader).or_default().is_active_controller = true;
+    Ok(nodes)
+}
+
+/// [`nodes`], with whether each broker responds.
+async fn probed_nodes(client: &Client<Machine>) -> Result<BTreeMap<NodeId, Node>, Failure> {
+    let mut nodes = nodes(client).await?;
+    client.refresh().await?;
+    for id in unresponsive(client).await {
+        nodes.entry(id).and_modify(|node| node.is_unresponsive = true);
+    }
     Ok(nodes)
 }
 
@@ -160,7 +179,8 @@ fn sum<'a>(replica_counts: impl IntoIterator<Item = &'a ReplicaCounts>) -> Repli
 
 /// The log directories of the brokers that respond.
 async fn log_dirs(client: &Client<Machine>, nodes: &BTreeMap<NodeId, Node>) -> BTreeMap<NodeId, Vec<LogDir>> {
-    let active = nodes.iter().filter(|(_, node)| matches!(node.broker, Some((_, false))));
+    let active =
+        nodes.iter().filter(|(_, node)| matches!(node.broker, Some((_, false))) && !node.is_unresponsive);
     let active: Vec<NodeId> = active.map(|(id, _)| *id).collect();
     let described = client.describe_log_dirs(&active).await;
     let mut log_dirs = BTreeMap::new();
@@ -178,12 +198,15 @@ fn bytes(dir: &LogDir) -> i64 {
 }
 
 async fn list(client: &Client<Machine>, args: &List) -> Outcome {
-    let nodes = nodes(client).await?;
+    let nodes = probed_nodes(client).await?;
     let metadata = client.all_topics().await?;
     let log_dirs = log_dirs(client, &nodes).await;
     let row = |(id, node): (&NodeId, &Node)| {
         let counts = sum(replica_counts(&metadata, *id).values());
-        let bytes = log_dirs.get(id).map(|dirs| dirs.iter().map(bytes).sum());
+        let bytes = log_dirs
+            .get(id)
+            .filter(|dirs| dirs.iter().all(|dir| dir.error.is_none()))
+            .map(|dirs| dirs.iter().map(bytes).sum());
         let mut json = node_json(*id, node);
         json["leaders"] = json!(counts.leaders);
         json["replicas"] = json!(counts.replicas);
@@ -221,6 +244,7 @@ fn node_json(id: NodeId, node: &Node) -> Value {
         "node": id.0,
         "roles": node.roles(),
         "fenced": node.broker.as_ref().map(|(_, is_fenced)| *is_fenced),
+        "unresponsive": node.is_unresponsive,
         "activeController": node.is_active_controller,
         "rack": node.rack(),
         "endpoint": node.endpoint(),
@@ -229,7 +253,7 @@ fn node_json(id: NodeId, node: &Node) -> Value {
 
 async fn describe(client: &Client<Machine>, args: &Describe) -> Outcome {
     let id = NodeId(args.id);
-    let mut nodes = nodes(client).await?;
+    let mut nodes = probed_nodes(client).await?;
     let Some(node) = nodes.remove(&id) else { return Err(unknown(args.id, &nodes)) };
     let metadata = client.all_topics().await?;
     let replica_counts = replica_counts(&metadata, id);

@@ -301,6 +301,17 @@ async fn list(client: Client<Machine>, args: List) -> Outcome {
     Ok(0)
 }
 
+/// The metadata lists a broker as in sync until it is fenced.
+async fn warn_of_unresponsive(client: &Client<Machine>) {
+    if client.refresh().await.is_ok() {
+        for id in crate::nodes::unresponsive(client).await {
+            note(&format!(
+                "warning: broker {id} does not respond, so leaders and in-sync replicas may be out of date"
+            ));
+        }
+    }
+}
+
 async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
     let names = match args.names.is_empty() {
         true => client.all_topics().await?.topics.keys().cloned().collect(),
@@ -352,6 +363,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
                 output::write(&format!("{}{}", if index > 0 { "\n" } else { "" }, heading(topic)))?;
                 output::print(&partitions_view(topic), args.output)?;
             }
+            warn_of_unresponsive(&client).await;
         }
         Format::Json | Format::Yaml | Format::Jsonl | Format::Name => {
             let row = |topic: &DescribedTopic| Row {

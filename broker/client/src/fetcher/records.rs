@@ -30,6 +30,31 @@ pub struct FetchedPartition {
 }
 
 impl FetchedPartition {
+    /// How many of the fetched offsets before `end` are transaction markers or aborted records; `None` if no batch
+    /// belongs to a transaction. Only the batches' headers are read.
+    pub fn transaction_overhead(&self, end: Offset) -> Option<i64> {
+        let (mut aborted, mut count) = (self.aborted.clone(), None);
+        let headers = records::Batches::new(&self.bytes).map_while(Result::ok).map(|batch| batch.header);
+        for header in headers.filter(|header| header.attributes.is_transactional()) {
+            let is_own = |(producer, first): &(ProducerId, Offset)| {
+                *producer == header.producer_id && *first <= header.last_offset()
+            };
+            let count = count.get_or_insert(0);
+            if header.attributes.is_control() {
+                aborted.retain(|transaction| !is_own(transaction));
+            } else if !aborted.iter().any(is_own) {
+                continue;
+            }
+            *count += header
+                .next_offset()
+                .min(end)
+                .0
+                .saturating_sub(header.base_offset.max(self.first_offset).0)
+                .max(0);
+        }
+        count
+    }
+
     /// The records from the position on, decompressed batch by batch; control records and those of aborted
     /// transactions are left out.
     pub fn records(&self) -> FetchedRecords {
@@ -211,6 +236,9 @@ mod tests {
             batch(7, Some(7), &["again"]),
         ];
         assert_eq!(values(&fetched(0, &batches, &[(7, 2)])), ["committed", "other", "plain", "again"]);
+        let overhead = |end| fetched(0, &batches, &[(7, 2)]).transaction_overhead(Offset(end));
+        assert_eq!([1, 2, 5, 8].map(overhead), [0, 1, 2, 4].map(Some));
+        assert_eq!(fetched(4, &batches[4..5], &[]).transaction_overhead(Offset(5)), None);
     }
 
     #[test]

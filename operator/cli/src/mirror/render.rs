@@ -114,7 +114,8 @@ fn row(link: &Link, name: &str, is_wide: bool) -> Row {
     let measured = topic.filter(|_| lag.is_some() && lag != link.report.earlier_lags.get(name).copied());
     let mut cells = vec![
         Some(name.to_owned()),
-        (is_switched(state) || !link.superseded.contains(name)).then(|| format!("{state:?}")),
+        (is_switched(state) || !link.superseded.contains(name))
+            .then(|| if link.is_unconfirmed(state) { "Unknown".to_owned() } else { format!("{state:?}") }),
         measured.map(|topic| topic.partitions.to_string()),
         lag.map(|lag| lag.records.to_string()),
         lag.map(|lag| format!("{:.1}", lag.seconds)),

@@ -195,3 +195,19 @@ fn a_link_back_has_ended_once_its_diverged_topic_is_released() {
         );
     }
 }
+
+#[test]
+fn a_link_without_a_worker_is_not_shown_as_copying() {
+    let stopped = link(TopicState::Mirroring, |report| report.has_stopped = true);
+    assert!(text(&stopped).contains("orders   Unknown"), "{}", text(&stopped));
+    assert_eq!(admin::link::json(&stopped)["isLagCurrent"], false);
+    assert_eq!(admin::link::json(&link(TopicState::Mirroring, |_| {}))["isLagCurrent"], true);
+}
+
+#[test]
+fn a_promotion_without_the_schemas_is_not_safe() {
+    let warning =
+        Problem { reason: Reason::SchemasNotCopied, topic: None, partition: None, message: String::new() };
+    let text = text(&link(TopicState::Mirroring, |report| report.warnings.push(warning)));
+    assert!(text.contains("not safe: consumers on the target could not decode"), "{text}");
+}

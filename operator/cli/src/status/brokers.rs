@@ -12,8 +12,11 @@ use crate::output::counted;
 pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
     let cluster = client.describe_cluster().await?;
     let metadata = client.all_topics().await?;
-    let (quorum, reassignments) =
-        tokio::join!(client.describe_quorum(), client.list_partition_reassignments());
+    let (quorum, reassignments, unresponsive) = tokio::join!(
+        client.describe_quorum(),
+        client.list_partition_reassignments(),
+        crate::nodes::unresponsive(client)
+    );
     let (mut count, mut offline, mut under_replicated) = (0, Vec::new(), Vec::new());
     for topic in metadata.topics.values() {
         for partition in &topic.partitions {
@@ -40,6 +43,14 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
         }
         (_, _, 1.., _) => ("Degraded", "BrokersFenced", counted(fenced, "fenced broker")),
         (.., count @ 1..) => ("Degraded", "UnderReplicated", counted(count, "under-replicated partition")),
+        _ if !unresponsive.is_empty() => (
+            "Unknown",
+            "BrokersUnresponsive",
+            format!(
+                "no response from {}; check its process and its advertised address",
+                counted(unresponsive.len(), "broker")
+            ),
+        ),
         _ => (
             "Ready",
             "Ready",
@@ -47,7 +58,12 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
         ),
     };
     let brokers = cluster.brokers.iter().map(|(broker, is_fenced)| {
-        json!({"node": broker.id.0, "fenced": is_fenced, "endpoint": format!("{}:{}", broker.host, broker.port)})
+        json!({
+            "node": broker.id.0,
+            "fenced": is_fenced,
+            "unresponsive": unresponsive.contains(&broker.id),
+            "endpoint": format!("{}:{}", broker.host, broker.port),
+        })
     });
     let quorum = quorum.ok().map(|quorum| {
         json!({"leader": quorum.leader.0, "voters": quorum.voters.iter().map(|voter| voter.id.0).collect::<Vec<_>>()})

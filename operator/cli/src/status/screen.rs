@@ -197,9 +197,12 @@ fn nodes_and_listeners(screen: &mut Screen, cluster: &Value) {
 
 fn brokers(screen: &mut Screen, cluster: &Value) {
     let mut brokers: Vec<&Value> = items(&cluster["brokers"]).iter().collect();
-    brokers.sort_by_key(|broker| (broker["fenced"] != true, broker["node"].as_i64()));
+    brokers.sort_by_key(|broker| {
+        (broker["fenced"] != true, broker["unresponsive"] != true, broker["node"].as_i64())
+    });
     let broker = |broker: &Value| {
-        let state = if broker["fenced"] == true { "fenced" } else { "active" };
+        let state =
+            ["fenced", "unresponsive"].into_iter().find(|state| broker[state] == true).unwrap_or("active");
         format!("{}  {state}  {}", broker["node"], text(&broker["endpoint"]))
     };
     screen.list("Brokers", brokers.into_iter().map(broker), 1);
