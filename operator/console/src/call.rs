@@ -71,7 +71,7 @@ impl Call<'_> {
     }
 
     pub async fn snapshot(&self) -> Result<Arc<Snapshot>> {
-        self.session.snapshots.get(&self.client).await
+        self.session.snapshots.get(&self.session).await
     }
 
     /// The topic that the parameter `topic` names.
@@ -109,6 +109,18 @@ impl Call<'_> {
         known.ok_or_else(|| {
             Kind::Unavailable.error("No broker confirms your rights. Check them with `ottla status`.")
         })
+    }
+
+    /// Refuses a request unless the `confirmation` in its body, which the user has typed, is `name`.
+    pub fn require_confirmation(&self, name: &str, consequence: &str) -> Result<()> {
+        #[derive(serde::Deserialize)]
+        struct Confirmed {
+            confirmation: String,
+        }
+        match parse_body::<Confirmed>(&self.body)?.confirmation == name {
+            true => Ok(()),
+            false => Err(Kind::Invalid.error(format!("Type {name} to confirm that {consequence}."))),
+        }
     }
 
     /// Logs a change with who made it, and has the next page show it.

@@ -49,7 +49,7 @@ pub struct Settings {
     pub tunnels: Option<Arc<dyn Tunnels>>,
     /// Whether a cluster is shown without a login if its listeners have none.
     pub allows_anonymous: bool,
-    /// Whether users may produce, reset offsets and change topics, as far as their rights go.
+    /// Whether users may produce, and change groups and topics, as far as their rights go.
     pub allows_writes: bool,
     /// The names under which it is reached, besides `localhost`.
     pub hosts: Vec<String>,

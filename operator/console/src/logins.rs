@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::Engine;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD};
-use client::ClientError;
+use client::{Client, ClientError};
 use env::machine::Machine;
 use parking_lot::Mutex;
 use security::certificate::CertificateIdentity;
@@ -20,6 +20,9 @@ use crate::target::{Listener, Target};
 
 /// A further login ends the session that has been idle for longest.
 const SESSIONS_MAX: usize = 64;
+/// How long a login lasts without a request.
+const IDLE_MAX: Duration = Duration::from_secs(30 * 60);
+const AGE_MAX: Duration = Duration::from_secs(12 * 3600);
 const LOGINS_IN_PROGRESS_MAX: usize = 8;
 /// The most failed logins of one user name within [`FAILURE_WINDOW`].
 const FAILURES_MAX: u32 = 10;
@@ -39,9 +42,22 @@ pub enum Form {
 /// The cluster's key and the digest of the cookie, which is empty for a cluster without logins.
 type SessionKey = (String, Vec<u8>);
 
+/// One cookie. It expires by itself, however much other logins use its session.
+struct Login {
+    session: Arc<Session>,
+    started: Instant,
+    used: Instant,
+}
+
+impl Login {
+    fn has_ended(&self) -> bool {
+        self.session.has_ended() || self.used.elapsed() > IDLE_MAX || self.started.elapsed() > AGE_MAX
+    }
+}
+
 pub struct Logins {
     env: Machine,
-    sessions: Mutex<HashMap<SessionKey, Arc<Session>>>,
+    sessions: Mutex<HashMap<SessionKey, Login>>,
     /// By the cluster's key and the user name: the time of the first failure, and their number.
     failures: Mutex<HashMap<(String, String), (Instant, u32)>>,
     in_progress: Semaphore,
@@ -69,9 +85,7 @@ impl Logins {
             return Ok(session);
         }
         let client = Credential::None.client(&self.env, listener)?;
-        let session = Session::start(&self.env, None, Credential::None, listener.clone(), client);
-        self.insert(key, Arc::clone(&session));
-        Ok(session)
+        Ok(self.insert(key, None, Credential::None, listener, client))
     }
 
     /// Logs in at each listener that takes such credentials until one accepts them. Returns the session's cookie.
@@ -91,8 +105,7 @@ impl Logins {
                     tracing::info!(cluster = target.key, user, "logged in");
                     self.failures.lock().remove(&name);
                     let cookie = new_cookie()?;
-                    let session = Session::start(&self.env, Some(user), credential, listener.clone(), client);
-                    self.insert(key(target, &cookie), session);
+                    self.insert(key(target, &cookie), Some(user), credential, listener, client);
                     return Ok(cookie);
                 }
                 Err(error @ ClientError::Authentication { .. }) => {
@@ -112,23 +125,42 @@ impl Logins {
 
     /// Closes the connections of the sessions that have ended, and forgets their credentials.
     pub fn expire(&self) {
-        self.sessions.lock().retain(|_, session| !session.has_ended());
+        self.sessions.lock().retain(|_, login| !login.has_ended());
         self.failures.lock().retain(|_, (since, _)| since.elapsed() < FAILURE_WINDOW);
     }
 
     fn live(&self, key: &SessionKey) -> Option<Arc<Session>> {
-        self.sessions.lock().get(key).filter(|session| !session.has_ended()).cloned()
+        let mut sessions = self.sessions.lock();
+        let login = sessions.get_mut(key).filter(|login| !login.has_ended())?;
+        login.used = Instant::now();
+        Some(Arc::clone(&login.session))
     }
 
-    fn insert(&self, key: SessionKey, session: Arc<Session>) {
+    /// Adds a login that the cluster has accepted. It joins the session of the same credentials, if there is one.
+    fn insert(
+        &self,
+        key: SessionKey,
+        user: Option<String>,
+        credential: Credential,
+        listener: &Listener,
+        client: Client<Machine>,
+    ) -> Arc<Session> {
         let mut sessions = self.sessions.lock();
+        let same = sessions.iter().find(|((cluster, _), login)| {
+            *cluster == key.0 && !login.has_ended() && login.session.is_of(&credential, listener)
+        });
+        let session = match same {
+            Some((_, login)) => Arc::clone(&login.session),
+            None => Session::start(&self.env, user, credential, listener.clone(), client),
+        };
         if sessions.len() >= SESSIONS_MAX
-            && let Some(idlest) =
-                sessions.iter().max_by_key(|(_, it)| it.idle_time()).map(|(key, _)| key.clone())
+            && let Some(idlest) = sessions.iter().min_by_key(|(_, it)| it.used).map(|(key, _)| key.clone())
         {
             sessions.remove(&idlest);
         }
-        sessions.insert(key, session);
+        let now = Instant::now();
+        sessions.insert(key, Login { session: Arc::clone(&session), started: now, used: now });
+        session
     }
 
     /// Counts an attempt as a failure until it succeeds.

@@ -3,12 +3,14 @@
 mod access;
 mod brokers;
 mod changes;
+mod configs;
 pub mod copies;
 mod groups;
 mod links;
 mod overview;
 mod ownership;
 mod produce;
+mod record_deletion;
 mod reset;
 mod subjects;
 mod topic_changes;
@@ -25,7 +27,8 @@ pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Respons
         (false, "overview") => overview::get(call).await,
         (false, "topics") => topics::list(call).await,
         (false, "topic") => topics::get(call).await,
-        (false, "topic-configs") => topics::configs(call).await,
+        (false, "topic-configs") => configs::of_topic(call).await,
+(false, "broker-configs") => configs::of_broker(call).await,
         (false, "record") => return records::one(call).await,
         (true, "records") => records::step(call).await,
         (false, "groups") => groups::list(call).await,
@@ -37,13 +40,18 @@ pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Respons
         (false, "acls") => access::acls(call).await,
         (false, "subjects") => subjects::list(call).await,
         (false, "subject") => subjects::get(call).await,
-        (false, "links") => links::list(call).await,
+        (false, "template") => produce::template(call).await,
+(false, "links") => links::list(call).await,
         (true, _) if !call.console.allows_writes => Err(Kind::Refused.error(
             "This console is read-only. To allow changes, set the chart's console.allowWrites (--allow-writes).",
         )),
         (true, "produce") => produce::send(call).await,
         (true, "reset") => reset::commit(call).await,
-        (true, "create-topic") => topic_changes::create(call).await,
+        (true, "delete-group-preview") => groups::preview_deletion(call).await,
+(true, "delete-group") => groups::delete(call).await,
+(true, "delete-records-preview") => record_deletion::preview(call).await,
+(true, "delete-records") => record_deletion::commit(call).await,
+(true, "create-topic") => topic_changes::create(call).await,
         (true, "set-topic-config") => topic_changes::set_config(call).await,
         (true, "delete-topic") => topic_changes::delete(call).await,
         _ => Err(Kind::NotFound.error("The console has no such request. Reload the page.")),

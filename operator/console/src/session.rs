@@ -1,4 +1,6 @@
 //! A user's connection to a cluster. The console has no rights of its own: every request uses its session's client.
+//!
+//! Logins with the same credentials at the same listener share a session, and so its connections and its snapshot.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,12 +18,9 @@ use security::sasl::Mechanism;
 
 use crate::error::{Kind, Result};
 use crate::pages::copies::Copies;
-use crate::snapshot::Snapshots;
+use crate::snapshot::{Backlogs, Snapshots};
 use crate::target::{Authentication, Keys, Listener, Method, Target};
 
-/// How long a session lasts without a request.
-const IDLE_MAX: Duration = Duration::from_secs(30 * 60);
-const AGE_MAX: Duration = Duration::from_secs(12 * 3600);
 /// How long after its last request a session still measures throughput and lag.
 const SAMPLING_MAX: Duration = Duration::from_secs(15 * 60);
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(5);
@@ -49,6 +48,7 @@ pub struct Session {
     /// The name in the page's header and in the log.
     pub user: Option<String>,
     pub snapshots: Snapshots,
+    pub backlogs: Backlogs,
     /// The copies of mirror links, and when they were looked for.
     pub copies: Mutex<Option<(Instant, Copies)>>,
     /// What the brokers last said about the user's right to describe the cluster.
@@ -56,7 +56,6 @@ pub struct Session {
     env: Machine,
     credential: Credential,
     clients: Mutex<Clients>,
-    started: Instant,
     used: Mutex<Instant>,
     has_ended: AtomicBool,
 }
@@ -77,6 +76,16 @@ impl Credential {
             Self::Password { .. } => Some(Method::Password),
             Self::Token(_) => Some(Method::Token),
             Self::Certificate { .. } => Some(Method::Certificate),
+        }
+    }
+
+    /// Its public and its secret part.
+    fn parts(&self) -> (&str, &str) {
+        match self {
+            Self::None => ("", ""),
+            Self::Password { user, password } => (user, password.expose()),
+            Self::Token(token) => ("", token.expose()),
+            Self::Certificate { certificate, key } => (certificate, key.expose()),
         }
     }
 
@@ -162,12 +171,13 @@ impl Session {
         let session = Arc::new(Self {
             user,
             snapshots: Snapshots::default(),
+            backlogs: Backlogs::default(),
             copies: Mutex::default(),
             may_describe_cluster: Mutex::default(),
             env: env.clone(),
             credential,
             clients: Mutex::new(Clients { listener, kafka, reading: None, registry: None }),
-            started: Instant::now(),
+
             used: Mutex::new(Instant::now()),
             has_ended: AtomicBool::new(false),
         });
@@ -213,14 +223,21 @@ impl Session {
         }
     }
 
-    pub fn idle_time(&self) -> Duration {
+    /// Whether the brokers cannot tell this session from one with `credential` at `listener`. A name is not enough: two
+    /// listeners, certificates or tokens can give the same name different rights.
+    pub fn is_of(&self, credential: &Credential, listener: &Listener) -> bool {
+        let own = &self.clients.lock().listener;
+        own.keys == listener.keys
+            && own.authentication == listener.authentication
+            && self.credential.parts() == credential.parts()
+    }
+
+    fn idle_time(&self) -> Duration {
         self.used.lock().elapsed()
     }
 
     pub fn has_ended(&self) -> bool {
         self.has_ended.load(Ordering::Relaxed)
-            || self.idle_time() > IDLE_MAX
-            || self.started.elapsed() > AGE_MAX
     }
 
     /// Replaces the client with one that has just logged in. Refused credentials end the session.
@@ -252,7 +269,7 @@ async fn maintain(session: Weak<Session>) {
             logged_in = Instant::now();
         }
         match session.idle_time() < SAMPLING_MAX {
-            true => session.snapshots.sample(&session.client()).await,
+            true => session.snapshots.sample(&session).await,
             false => session.snapshots.forget(),
         }
         drop(session);

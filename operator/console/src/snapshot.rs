@@ -1,25 +1,28 @@
 //! What one user sees of a whole cluster at one time. The lists of topics, groups and brokers are views of it, so a
 //! page costs the brokers the same whether it shows ten topics or sorts ten thousand.
 
+mod backlogs;
 mod history;
 mod take;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use admin::lag::Overheads;
 use admin::log_range::LogRange;
-use client::{Broker, Client, ListedGroup, LogDir, Metadata, Partition, Reassignment};
-use env::machine::Machine;
+use client::{Broker, ListedGroup, LogDir, Metadata, Partition, Reassignment};
 use model::{NodeId, Offset, TopicPartition};
 use parking_lot::Mutex;
 use serde::Serialize;
 
-use crate::error::Result;
+use crate::error::{Kind, Result};
+use crate::session::Session;
+pub use backlogs::{Backlogs, backlog, lag, overheads};
 pub use history::History;
 pub use take::{offsets, ranges};
 
-/// A snapshot is used for this long, or for [`COST_FACTOR`] times as long as it took.
+/// A snapshot is used for this long, or for [`COST_FACTOR`] times as long as it took, unless it waited for a broker.
 const AGE_MIN: Duration = Duration::from_secs(2);
 const COST_FACTOR: u32 = 4;
 const AGE_MAX: Duration = Duration::from_secs(15);
@@ -31,6 +34,8 @@ pub struct Snapshot {
     pub cluster_id: String,
     /// Each with whether it is fenced.
     pub brokers: Vec<(Broker, bool)>,
+    /// The brokers that did not respond, although the metadata lists them.
+    pub unresponsive: BTreeSet<NodeId>,
     pub metadata: Arc<Metadata>,
     pub ranges: BTreeMap<TopicPartition, LogRange>,
     /// Without their replicas, which are in `sizes`.
@@ -40,6 +45,7 @@ pub struct Snapshot {
     /// `min.insync.replicas` of the topics that have a replica out of sync.
     pub min_isr: BTreeMap<String, usize>,
     pub groups: Result<Vec<Group>>,
+    pub overheads: Overheads,
     /// The link of each read-only copy.
     pub copies: BTreeMap<String, String>,
 }
@@ -47,6 +53,15 @@ pub struct Snapshot {
 pub struct Group {
     pub listed: ListedGroup,
     pub committed: Option<BTreeMap<TopicPartition, Offset>>,
+    /// The partitions of its members, which may never commit.
+    pub assigned: Option<BTreeSet<TopicPartition>>,
+}
+
+impl Group {
+    /// Whether it is known which topics it reads.
+    pub fn is_known(&self) -> bool {
+        self.committed.is_some() && self.assigned.is_some()
+    }
 }
 
 /// From best to worst.
@@ -54,14 +69,11 @@ pub struct Group {
 #[serde(rename_all = "camelCase")]
 pub enum Health {
     InSync,
+    /// In sync by the metadata, but one of its brokers did not respond.
+    Unknown,
     UnderReplicated,
     BelowMinIsr,
     Offline,
-}
-
-/// The offsets between a committed one and the end. Records that retention has deleted are not waiting to be read.
-pub fn lag(committed: Offset, range: LogRange) -> i64 {
-    range.end.0.saturating_sub(committed.max(range.start).0).max(0)
 }
 
 impl Snapshot {
@@ -82,12 +94,20 @@ impl Snapshot {
     pub fn health(&self, at: &TopicPartition, partition: &Partition) -> Health {
         let adding = self.reassignment(at).map_or(0, |reassignment| reassignment.adding.len());
         let wanted = partition.replicas.len().saturating_sub(adding);
+        let is_confirmed =
+            self.ranges.contains_key(at) && !partition.isr.iter().any(|id| self.unresponsive.contains(id));
         match partition.isr.len() {
             _ if partition.leader == NodeId::NONE => Health::Offline,
-            count if count >= wanted => Health::InSync,
+            count if count >= wanted && is_confirmed => Health::InSync,
+            count if count >= wanted => Health::Unknown,
             count if self.min_isr.get(&at.topic).is_some_and(|min| count < *min) => Health::BelowMinIsr,
             _ => Health::UnderReplicated,
         }
+    }
+
+    /// Whether the request that only the active controller can answer got no response.
+    pub fn lacks_controller(&self) -> bool {
+        self.reassignments.as_ref().is_err_and(|error| error.kind == Kind::Unavailable)
     }
 
     /// The size of a replica.
@@ -95,18 +115,41 @@ impl Snapshot {
         self.sizes.get(at)?.get(&broker).copied()
     }
 
-    /// A group's lag in each topic; `None` where the end of a partition is unknown.
+    /// A group's lag in each topic that it reads; `None` where its position or the end of a partition is unknown.
     pub fn lags<'a>(&self, group: &'a Group) -> BTreeMap<&'a str, Option<i64>> {
+        let mut positions: BTreeMap<_, _> = group.assigned.iter().flatten().map(|at| (at, None)).collect();
+        positions.extend(group.committed.iter().flatten().map(|(at, offset)| (at, Some(*offset))));
         let mut lags = BTreeMap::new();
-        for (at, committed) in group.committed.iter().flatten() {
+        for (at, committed) in positions {
             if self.metadata.topics.contains_key(&at.topic) {
                 let sum = lags.entry(at.topic.as_str()).or_insert(Some(0_i64));
-                *sum = sum
-                    .zip(self.ranges.get(at))
-                    .map(|(sum, range)| sum.saturating_add(lag(*committed, *range)));
+                *sum = total([*sum, self.lag(at, committed)]);
             }
         }
         lags
+    }
+
+    fn lag(&self, at: &TopicPartition, committed: Option<Offset>) -> Option<i64> {
+        lag(at, committed, *self.ranges.get(at)?, &self.overheads)
+    }
+
+    /// A group's lag in the partitions in which it has committed an offset.
+    pub fn committed_lag(&self, group: &Group) -> Option<i64> {
+        let committed =
+            group.committed.as_ref()?.iter().filter(|(at, _)| self.metadata.topics.contains_key(&at.topic));
+        total(committed.map(|(at, offset)| self.lag(at, Some(*offset))))
+    }
+
+    /// Why a topic may have more groups than are known.
+    pub fn groups_failure(&self) -> Option<String> {
+        match self.groups.as_ref().map(|groups| groups.iter().filter(|it| !it.is_known()).count()) {
+            Err(error) => Some(error.message.clone()),
+            Ok(0) => None,
+            Ok(count) => Some(format!(
+                "The offsets or members of {} could not be read. That needs Describe on each group, and a coordinator that responds.",
+                admin::counted(count, "group")
+            )),
+        }
     }
 
     /// A group's lag in all topics.
@@ -133,7 +176,7 @@ pub struct Snapshots {
 
 impl Snapshots {
     /// A recent snapshot. While the next one is being taken, that is the last one.
-    pub async fn get(&self, client: &Client<Machine>) -> Result<Arc<Snapshot>> {
+    pub async fn get(&self, session: &Session) -> Result<Arc<Snapshot>> {
         let valid = |grace: Duration| {
             let last = self.last.lock().clone();
             last.filter(|(until, _)| Instant::now() < *until + grace).map(|(_, snapshot)| snapshot)
@@ -148,20 +191,23 @@ impl Snapshots {
         }
         let started = Instant::now();
         let snapshot =
-            take::snapshot(client).await.map(Arc::new).inspect_err(|_| *self.last.lock() = None)?;
+            take::snapshot(session).await.map(Arc::new).inspect_err(|_| *self.last.lock() = None)?;
         self.history.lock().add(&snapshot);
         if self.changed.lock().is_none_or(|changed| changed < started) {
-            let until = Instant::now() + (started.elapsed() * COST_FACTOR).clamp(AGE_MIN, AGE_MAX);
+            // A wait is no load on the brokers, and during an outage the next state matters most.
+            let has_waited = !snapshot.unresponsive.is_empty() || snapshot.lacks_controller();
+            let cost = if has_waited { Duration::ZERO } else { started.elapsed() };
+            let until = Instant::now() + (cost * COST_FACTOR).clamp(AGE_MIN, AGE_MAX);
             *self.last.lock() = Some((until, Arc::clone(&snapshot)));
         }
         Ok(snapshot)
     }
 
     /// Extends the history. A failure leaves a gap in it.
-    pub async fn sample(&self, client: &Client<Machine>) {
-        let Ok(snapshot) = self.get(client).await else { return };
+    pub async fn sample(&self, session: &Session) {
+        let Ok(snapshot) = self.get(session).await else { return };
         if self.history.lock().take_need_for_estimate() {
-            let earlier = history::estimate(client, &snapshot).await;
+            let earlier = history::estimate(&session.client(), &snapshot).await;
             self.history.lock().prepend(earlier);
         }
     }

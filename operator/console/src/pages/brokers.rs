@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::topics;
 use crate::call::Call;
 use crate::error::Result;
-use crate::snapshot::{Health, Snapshot};
+use crate::snapshot::{Health, Snapshot, total};
 
 /// A topic with more partitions takes several rows of the grid.
 const ROW_PARTITIONS: usize = 24;
@@ -30,13 +30,11 @@ pub fn loads(snapshot: &Snapshot) -> BTreeMap<NodeId, Load> {
     for (at, partition) in snapshot.partitions() {
         for id in &partition.replicas {
             let is_adding = snapshot.reassignment(&at).is_some_and(|it| it.adding.contains(id));
-            let load = loads.entry(*id).or_default();
+            let load = loads.entry(*id).or_insert(Load { bytes: Some(0), ..Load::default() });
             load.replicas += 1;
             load.leaders += usize::from(partition.leader == *id);
             load.out_of_sync += usize::from(!partition.isr.contains(id) && !is_adding);
-            if let Some(size) = snapshot.size(&at, *id) {
-                *load.bytes.get_or_insert(0) += size;
-            }
+            load.bytes = total([load.bytes, snapshot.size(&at, *id).or(is_adding.then_some(0))]);
         }
     }
     loads
@@ -55,6 +53,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             "address": format!("{}:{}", broker.host, broker.port),
             "rack": broker.rack,
             "isFenced": is_fenced,
+            "isUnresponsive": snapshot.unresponsive.contains(&broker.id),
             "load": loads.get(&broker.id).copied().unwrap_or_default(),
             "dirs": dirs.collect::<Vec<_>>(),
         })

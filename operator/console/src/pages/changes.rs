@@ -12,7 +12,7 @@ use super::topics::ids;
 use crate::call::Call;
 use crate::error::{Result, denied};
 use crate::resources::ObjectKind;
-use crate::snapshot::Snapshot;
+use crate::snapshot::{Snapshot, total};
 
 /// The operator's view, as in `ottla status`; `None` without an operator.
 pub async fn summary(call: &Call<'_>) -> Result<Option<Value>> {
@@ -55,7 +55,11 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         page
     });
     let cluster = operator.as_ref().ok().and_then(Option::as_ref);
-    let brokers = snapshot.brokers.iter().map(|(broker, is_fenced)| (broker.id, *is_fenced)).collect();
+    let brokers = snapshot
+        .brokers
+        .iter()
+        .map(|(broker, is_fenced)| (broker.id, *is_fenced || snapshot.unresponsive.contains(&broker.id)))
+        .collect();
     Ok(json!({
         "nodes": nodes(&brokers, &loads(&snapshot), cluster.unwrap_or(&Value::Null)),
         "operator": cluster,
@@ -68,11 +72,15 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
 /// The bytes that the new replicas have, and those that they need.
 fn progress(snapshot: &Snapshot, at: &TopicPartition, reassignment: &Reassignment) -> Option<[i64; 2]> {
     let size = snapshot.size(at, snapshot.metadata.leader(&at.topic, at.partition)?.0)?;
-    let copied = reassignment.adding.iter().map(|id| snapshot.size(at, *id).unwrap_or(0).min(size)).sum();
+    // A broker that reports its disks without the replica has not created it yet.
+    let copied = |id: &NodeId| {
+        snapshot.log_dirs.get(id)?.is_ok().then(|| snapshot.size(at, *id).unwrap_or(0).min(size))
+    };
+    let copied = total(reassignment.adding.iter().map(copied))?;
     Some([copied, size * reassignment.adding.len() as i64])
 }
 
-/// Each node's state, from whether its broker is fenced, its replicas, its pod and the plan.
+/// Each node's state, from whether its broker is fenced or unresponsive, its replicas, its pod and the plan.
 fn nodes(fenced: &BTreeMap<NodeId, bool>, loads: &BTreeMap<NodeId, Load>, cluster: &Value) -> Vec<Value> {
     // A pod's name ends with its node id.
     let by_node = |list: &'_ Value| -> BTreeMap<NodeId, Value> {

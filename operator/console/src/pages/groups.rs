@@ -1,4 +1,4 @@
-//! The list of groups, and one group's members and offsets.
+//! The list of groups, and one group's members, offsets and deletion.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::call::{Call, PAGE_ROWS};
 use crate::error::{Kind, Result, needing, only};
-use crate::snapshot::{self, lag, total};
+use crate::snapshot::{self, backlog, lag, total};
 
 const TOPICS_NAMED_MAX: usize = 3;
 
@@ -32,6 +32,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
             "protocol": group.listed.protocol_type,
             "topics": topics.keys().take(TOPICS_NAMED_MAX).collect::<Vec<_>>(),
             "topicCount": topics.len(),
+            "isKnown": group.is_known(),
             "lag": lag,
         })
     }))
@@ -65,7 +66,12 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         call.client.all_topics().await?;
     }
     let ranges = snapshot::ranges(&call.client, &partitions, IsolationLevel::ReadUncommitted).await;
-    let lag_of = |at: &TopicPartition| Some(lag(committed.get(at)?.offset, *ranges.get(at)?));
+    let metadata = call.client.metadata();
+    let backlogs =
+        committed.iter().filter_map(|(at, it)| Some(backlog(at, it.offset, *ranges.get(at)?))).collect();
+    let overheads = snapshot::overheads(&call.session, &metadata, backlogs).await;
+    let lag_of =
+        |at: &TopicPartition| lag(at, committed.get(at).map(|it| it.offset), *ranges.get(at)?, &overheads);
     let rows = call.page(&partitions, |at| {
         json!({
             "topic": at.topic,
@@ -85,7 +91,6 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             "partitions": member.assignment.as_ref().map(Vec::len),
         })
     });
-    let metadata = call.client.metadata();
     let history = call.session.snapshots.history.lock();
     let points =
         history.points.iter().map(|it| json!({"timeMs": it.time_ms, "lag": it.group_lags.get(&group.id)}));
@@ -94,11 +99,39 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         "kind": group.kind,
         "assignor": group.assignor,
         "coordinator": group.coordinator.0,
-        "lag": total(committed.keys().filter(|at| metadata.topics.contains_key(&at.topic)).map(lag_of)),
+        "lag": total(partitions.iter().filter(|at| metadata.topics.contains_key(&at.topic)).map(lag_of)),
         "topics": partitions.iter().map(|at| &at.topic).collect::<BTreeSet<_>>(),
         "partitions": rows,
         "members": members.collect::<Vec<_>>(),
         "memberCount": group.members.len(),
         "history": points.collect::<Vec<_>>(),
     }))
+}
+
+/// What a deletion would meet: members, and the mirror links that may write the group's offsets again.
+pub async fn preview_deletion(call: &Call<'_>) -> Result<Value> {
+    let group = describe_empty(call).await?;
+    let (committed, snapshot) = (call.client.fetch_offsets(&group.id, None).await?, call.snapshot().await?);
+    let copies = super::copies::read(call, &snapshot, true).await.links;
+    let links: BTreeSet<&String> = committed.keys().filter_map(|at| copies.get(&at.topic)).collect();
+    Ok(json!({"offsets": committed.len(), "links": links}))
+}
+
+pub async fn delete(call: &Call<'_>) -> Result<Value> {
+    let id = describe_empty(call).await?.id;
+    call.require_confirmation(&id, "the group and its offsets are deleted")?;
+    only(call.client.delete_groups(std::slice::from_ref(&id)).await)
+        .map_err(needing(format!("Delete on group {id}")))?;
+    call.record_change("deleted a group", &id);
+    Ok(json!({}))
+}
+
+async fn describe_empty(call: &Call<'_>) -> Result<DescribedGroup> {
+    let group = describe(call).await?;
+    if group.members.is_empty() {
+        return Ok(group);
+    }
+    let members = admin::counted(group.members.len(), "member");
+    Err(Kind::Conflict
+        .error(format!("Group {} has {members}. Stop its consumers before you delete it.", group.id)))
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::link::Link;
+use admin::link::{Link, is_switched};
 use admin::objects::{items, names_cluster, text};
 use api::mirror_worker::STATE_PREFIX;
 use serde_json::{Value, json};
@@ -36,6 +36,10 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     links.extend(declared.into_iter().map(|(id, resource)| (id, json!({"resource": resource}))));
     let links = links.into_iter().map(|(id, mut link)| {
         link["owner"] = json!(Owner::link(&id));
+        // A spec says what is desired. Only the workers' report or the operator says what happens.
+        if link["report"].is_null() && link["resource"]["isObserved"] == false {
+            link["resource"]["state"] = json!("Unknown");
+        }
         link
     });
     Ok(json!({"links": links.collect::<Vec<_>>(), "resourcesFailure": failure, "mayBeHidden": !may_describe}))
@@ -50,7 +54,13 @@ fn report(call: &Call<'_>, link: &Link) -> Value {
     report["topics"] = call.page(&topics, |(name, lag)| {
         let topic = link.report.topics.get(*name);
         let state = topic.map(|topic| topic.state).or(link.stored.get(*name).copied());
-        json!({"name": name, "target": topic.map_or(*name, |topic| &topic.target), "state": state, "lag": lag})
+        json!({
+            "name": name,
+            "target": topic.map_or(*name, |topic| &topic.target),
+            "state": state.filter(|state| !link.is_unconfirmed(*state) && (topic.is_some() || is_switched(*state))),
+            "lag": link.current_lag(name),
+            "lastLag": lag.map(|lag| json!({"records": lag.records, "ageSeconds": link.seconds_since(lag.measured_at_ms)})),
+        })
     });
     for by_topic in ["knownLags", "storedStates", "earlierLags"] {
         report[by_topic].take();
@@ -79,6 +89,8 @@ async fn declared(call: &Call<'_>) -> (BTreeMap<String, Value>, Option<String>) 
             "target": side(&spec["target"]),
             "isTarget": is_side("target"),
             "mode": spec["mode"],
+            "desiredState": spec["state"],
+            "isObserved": admin::summary::is_observed(link),
             "state": status.get("state").unwrap_or(&spec["state"]),
             "ready": items(&status["conditions"]).iter().find(|condition| condition["type"] == "Ready"),
             "lagRecords": status["lagRecords"],

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::changes;
 use crate::call::Call;
-use crate::error::Result;
-use crate::snapshot::{Health, Snapshot};
+use crate::error::{Kind, Result};
+use crate::snapshot::{Health, Snapshot, total};
 
 /// The length of each list of the busiest topics and the slowest groups.
 const TOP: usize = 5;
@@ -17,18 +17,16 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     let (snapshot, operator) = tokio::join!(call.snapshot(), changes::summary(call));
     let snapshot = snapshot?;
     let mut counts = BTreeMap::<Health, usize>::new();
-    let mut bytes = None;
+    let mut bytes = snapshot.log_dirs.values().any(Result::is_ok).then_some(0);
     for (at, partition) in snapshot.partitions() {
         *counts.entry(snapshot.health(&at, partition)).or_default() += 1;
-        if let Some(size) = snapshot.size(&at, partition.leader) {
-            *bytes.get_or_insert(0) += size;
-        }
+        bytes = total([bytes, snapshot.size(&at, partition.leader)]);
     }
     let is_own = |name: &&String| admin::state_topics::contents(name).is_none();
-    let groups =
-        snapshot.groups.iter().flatten().filter(|it| it.committed.as_ref().is_some_and(|it| !it.is_empty()));
-    let mut lags: Vec<_> = groups.filter_map(|it| Some((&it.listed.id, snapshot.group_lag(it)?))).collect();
-    lags.sort_by_key(|(id, lag)| (-lag, *id));
+    let groups = snapshot.groups.iter().flatten().filter(|it| !snapshot.lags(it).is_empty());
+    let mut lags: Vec<_> = groups.map(|it| (&it.listed.id, snapshot.group_lag(it))).collect();
+    // An unknown lag ranks above none.
+    lags.sort_by_key(|(id, lag)| (*lag == Some(0), std::cmp::Reverse(*lag), *id));
     let history = call.session.snapshots.history.lock();
     let mut rates: Vec<_> =
         history.rates.iter().filter(|(name, rate)| is_own(name) && **rate > 0.0).collect();
@@ -38,7 +36,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         "health": {"level": level, "message": message},
         "clusterId": snapshot.cluster_id,
         "brokers": snapshot.brokers.len(),
-        "activeBrokers": snapshot.brokers.iter().filter(|(_, is_fenced)| !is_fenced).count(),
+        "activeBrokers": snapshot.brokers.iter().filter(|(it, is_fenced)| !is_fenced && !snapshot.unresponsive.contains(&it.id)).count(),
         "topics": snapshot.metadata.topics.keys().filter(is_own).count(),
         "partitions": snapshot.metadata.topics.values().filter(|it| is_own(&&it.name)).map(|it| it.partitions.len()).sum::<usize>(),
         "groups": snapshot.groups.as_ref().ok().map(Vec::len),
@@ -48,7 +46,9 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         "history": history.points,
         "busiest": rates[..rates.len().min(TOP)],
         "slowest": lags[..lags.len().min(TOP)],
-        "operator": operator.ok().flatten(),
+        "groupsFailure": snapshot.groups_failure(),
+        "operatorFailure": operator.as_ref().err().filter(|error| error.kind != Kind::Denied),
+        "operator": operator.as_ref().ok(),
     }))
 }
 
@@ -56,15 +56,21 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
 fn health(snapshot: &Snapshot, counts: &BTreeMap<Health, usize>) -> (&'static str, String) {
     let fenced = snapshot.brokers.iter().filter(|(_, is_fenced)| *is_fenced);
     let fenced: Vec<String> = fenced.map(|(broker, _)| broker.id.to_string()).collect();
+    let unresponsive: Vec<String> = snapshot.unresponsive.iter().map(ToString::to_string).collect();
     let down = match fenced.as_slice() {
-        [] => None,
+        [] => match unresponsive.as_slice() {
+            [] => None,
+            [one] => Some(format!("broker {one} does not respond")),
+            several => Some(format!("brokers {} do not respond", several.join(", "))),
+        },
         [one] => Some(format!("broker {one} is down or restarting")),
         several => Some(format!("brokers {} are down or restarting", several.join(", "))),
     };
     let cause = down.as_ref().map(|down| format!(", because {down}")).unwrap_or_default();
     let partitions =
         |count: usize| format!("{} {}", counted(count, "partition"), if count == 1 { "is" } else { "are" });
-    let unanswered = snapshot.partitions().filter(|(at, _)| !snapshot.ranges.contains_key(at)).count();
+    let offline_dirs =
+        snapshot.log_dirs.values().flatten().flatten().filter(|dir| dir.error.is_some()).count();
     match (counts.last_key_value(), down) {
         (Some((Health::Offline, count)), _) => {
             ("bad", format!("{} without a leader{cause}.", partitions(*count)))
@@ -79,10 +85,18 @@ fn health(snapshot: &Snapshot, counts: &BTreeMap<Health, usize>) -> (&'static st
         (Some((Health::UnderReplicated, count)), _) => {
             ("warning", format!("{} under-replicated{cause}.", partitions(*count)))
         }
+        (Some((Health::Unknown, count)), down) => {
+            let cause = down.unwrap_or_else(|| "a leader did not respond to the console".to_owned());
+            ("warning", format!("The state of {} is unknown, because {cause}.", counted(*count, "partition")))
+        }
         (_, Some(down)) => ("warning", format!("All partitions are in sync, but {down}.")),
-        _ if unanswered > 0 => (
+        _ if snapshot.lacks_controller() => (
             "warning",
-            format!("The leaders of {} did not respond to the console.", counted(unanswered, "partition")),
+            "The controller does not respond, so the partitions' state may be out of date.".to_owned(),
+        ),
+        _ if offline_dirs > 0 => (
+            "warning",
+            format!("All partitions are in sync, with {} offline.", counted(offline_dirs, "disk")),
         ),
         _ => {
             ("good", format!("All partitions are in sync on {}.", counted(snapshot.brokers.len(), "broker")))

@@ -1,8 +1,11 @@
 //! Creates, configures and deletes the topics that no resource owns.
+//!
+//! With the parameter `validate`, a creation or a setting only returns its warnings.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use admin::risks;
 use client::{AlterConfig, AlterConfigOp, ConfigResource, CreateTopic, Metadata};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -20,6 +23,8 @@ struct Creation {
     name: String,
     partitions: Option<i32>,
     replicas: Option<i16>,
+    #[serde(default)]
+    configs: BTreeMap<String, String>,
 }
 
 /// Without a value, the config is reset to its default.
@@ -29,47 +34,46 @@ struct Setting {
     value: Option<String>,
 }
 
-#[derive(Deserialize)]
-struct Deletion {
-    /// The topic's name, as the user typed it.
-    confirmation: String,
-}
-
 pub async fn create(call: &Call<'_>) -> Result<Value> {
-    let Creation { name, partitions, replicas } = parse_body(&call.body)?;
+    let Creation { name, partitions, replicas, configs } = parse_body(&call.body)?;
     model::validate_topic_name(&name).map_err(|error| Kind::Invalid.error(error.to_string()))?;
     require_unowned(call, &name).await?;
     let topic = CreateTopic {
         name: name.clone(),
         partition_count: partitions,
         replication_factor: replicas,
+        configs,
         ..Default::default()
     };
-    only(call.client.create_topics(&[topic], false).await)
+    let is_dry_run = call.query.contains_key("validate");
+    let created = only(call.client.create_topics(std::slice::from_ref(&topic), is_dry_run).await)
         .map_err(needing(format!("Create on topic {name}")))?;
-    wait_until(call, |metadata| metadata.topics.contains_key(&name)).await;
-    call.record_change("created a topic", &name);
-    Ok(json!({}))
+    if !is_dry_run {
+        wait_until(call, |metadata| metadata.topics.contains_key(&name)).await;
+        call.record_change("created a topic", &name);
+    }
+    Ok(json!({"warnings": risks::of_new(&call.client, &topic, &created)}))
 }
 
 pub async fn set_config(call: &Call<'_>) -> Result<Value> {
     let (Setting { key, value }, name) = (parse_body(&call.body)?, &call.topic().await?.name);
     require_unowned(call, name).await?;
     let op = if value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
-    let changes =
-        BTreeMap::from([(ConfigResource::topic(name), vec![AlterConfig { name: key.clone(), op, value }])]);
-    let outcomes = call.client.incremental_alter_configs(&changes, false).await;
+    let (change, is_dry_run) =
+        ([AlterConfig { name: key.clone(), op, value }], call.query.contains_key("validate"));
+    let changes = BTreeMap::from([(ConfigResource::topic(name), change.to_vec())]);
+    let outcomes = call.client.incremental_alter_configs(&changes, is_dry_run).await;
     only(outcomes).map_err(needing(format!("AlterConfigs on topic {name}")))?;
-    call.record_change("changed a topic's config", &format!("{name} {key}"));
-    Ok(json!({}))
+    if !is_dry_run {
+        call.record_change("changed a topic's config", &format!("{name} {key}"));
+    }
+    let warnings = risks::of_altered(&call.client, name, &change).await;
+    Ok(json!({"warnings": warnings}))
 }
 
 pub async fn delete(call: &Call<'_>) -> Result<Value> {
-    let (Deletion { confirmation }, name) = (parse_body(&call.body)?, &call.topic().await?.name);
-    if confirmation != *name {
-        return Err(Kind::Invalid
-            .error(format!("Type {name} to confirm that the topic and its records are deleted.")));
-    }
+    let name = &call.topic().await?.name;
+    call.require_confirmation(name, "the topic and its records are deleted")?;
     require_unowned(call, name).await?;
     let outcomes = call.client.delete_topics(std::slice::from_ref(name)).await;
     only(outcomes).map_err(needing(format!("Delete on topic {name}")))?;

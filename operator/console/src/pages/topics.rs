@@ -1,19 +1,21 @@
-//! The list of topics, and one topic's partitions, groups and configs.
+//! The list of topics, and one topic's partitions and groups.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use client::{ConfigResource, Partition, Topic};
+use client::{Partition, Topic};
 use model::{NodeId, TopicPartition};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::ownership::TopicOwners;
 use crate::call::{Call, no_topic};
-use crate::error::{Result, needing, only};
+use crate::error::Result;
 use crate::snapshot::{Health, Snapshot, total};
 
 /// The most groups that a row of the list names.
 const GROUPS_NAMED_MAX: usize = 2;
+const RISKS_TIME_MAX: Duration = Duration::from_secs(2);
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -26,13 +28,13 @@ struct Summary<'a> {
     records: Option<i64>,
     bytes: Option<i64>,
     rate: Option<f64>,
-    /// The largest lag of a group.
+    /// The largest lag of a group, unless that of one is unknown.
     lag: Option<i64>,
     /// What it holds, if it is internal.
     internal: Option<&'static str>,
 }
 
-/// The groups that have offsets in each topic, the slowest first.
+/// The groups that have offsets or assigned partitions in each topic, the slowest first.
 type Readers<'a> = BTreeMap<&'a str, Vec<(&'a str, Option<i64>)>>;
 
 fn readers(snapshot: &Snapshot) -> Readers<'_> {
@@ -64,7 +66,7 @@ fn summary<'a>(
         ),
         bytes: total(partitions.iter().map(|(at, it)| snapshot.size(at, it.leader))),
         rate: rates.get(&topic.name).copied(),
-        lag: readers.get(topic.name.as_str()).and_then(|groups| groups.first()?.1),
+        lag: readers.get(topic.name.as_str()).and_then(|groups| groups.last()?.1.and(groups.first()?.1)),
         internal: admin::state_topics::contents(&topic.name),
     }
 }
@@ -97,6 +99,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
         row["groupCount"] = json!(groups.len());
         row
     });
+    page["groupsFailure"] = json!(snapshot.groups_failure());
     page["hidden"] = json!(hidden.len());
     page["ownersFailure"] = json!(owners.failure);
     Ok(page)
@@ -114,6 +117,10 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     let mut value = json!(summary(&snapshot, topic, &readers, &call.session.snapshots.history.lock().rates));
     value["owner"] = json!(owners.of(name));
     value["groups"] = json!(readers.get(name).map_or(&[][..], Vec::as_slice));
+    value["groupsFailure"] = json!(snapshot.groups_failure());
+    value["ownersFailure"] = json!(owners.failure);
+    let risks = tokio::time::timeout(RISKS_TIME_MAX, admin::risks::of_altered(&call.client, name, &[]));
+    value["warnings"] = json!(risks.await.ok());
     value["hasRegistry"] = json!(call.target.registry.is_some());
     value["isKubernetes"] = json!(call.resources().is_some_and(|(resources, _)| resources.is_kubernetes()));
     value["partitions"] =
@@ -140,23 +147,4 @@ pub fn partition(snapshot: &Snapshot, at: &TopicPartition, partition: &Partition
         "end": range.map(|range| range.end.0),
         "bytes": snapshot.size(at, partition.leader),
     })
-}
-
-pub async fn configs(call: &Call<'_>) -> Result<Value> {
-    let name = &call.topic().await?.name;
-    let described = call.client.describe_configs(&[ConfigResource::topic(name)], None, true).await;
-    let mut entries = only(described).map_err(needing(format!("DescribeConfigs on topic {name}")))?;
-    entries.sort_by_key(|entry| (!entry.source.is_own(), entry.name.clone()));
-    let entry = |entry: client::ConfigEntry| {
-        json!({
-            "name": entry.name,
-            "value": entry.value,
-            "source": entry.source.name(),
-            "isOwn": entry.source.is_own(),
-            "isSensitive": entry.is_sensitive,
-            "isReadOnly": entry.is_read_only,
-            "documentation": entry.documentation,
-        })
-    };
-    Ok(entries.into_iter().map(entry).collect())
 }

@@ -54,7 +54,9 @@ fn counts(at: &TopicPartition) -> bool {
 impl History {
     pub fn add(&mut self, now: &Arc<Snapshot>) {
         let elapsed_ms = self.last.as_ref().map(|last| now.time_ms - last.time_ms);
-        if elapsed_ms.is_some_and(|elapsed| (0..INTERVAL_MS_MIN).contains(&elapsed)) {
+        // The last rates do not stand in for those of partitions that have stopped responding.
+        let has_lost_partitions = self.last.as_ref().is_some_and(|last| now.ranges.len() < last.ranges.len());
+        if elapsed_ms.is_some_and(|elapsed| (0..INTERVAL_MS_MIN).contains(&elapsed)) && !has_lost_partitions {
             return;
         }
         self.points.retain(|point| (now.time_ms - SPAN_MS..now.time_ms).contains(&point.time_ms));
@@ -62,7 +64,7 @@ impl History {
         let mut point = Point { time_ms: now.time_ms, ..Default::default() };
         if let Ok(groups) = &now.groups {
             let lags: Vec<_> = groups.iter().map(|group| (&group.listed.id, now.group_lag(group))).collect();
-            point.lag = total(lags.iter().map(|(_, lag)| *lag));
+            point.lag = total(groups.iter().map(|group| now.committed_lag(group)));
             if lags.len() <= GROUPS_MAX {
                 point.group_lags =
                     lags.into_iter().filter_map(|(id, lag)| Some((id.clone(), lag?))).collect();
@@ -78,25 +80,28 @@ impl History {
     }
 
     fn measure(&mut self, last: &Snapshot, now: &Snapshot, seconds: f64, point: &mut Point) {
-        let (mut records, mut bytes) = (0.0, 0.0);
+        let (mut records, mut bytes, mut topics) = (Some(0), Some(0), BTreeMap::new());
+        let growth = |from: Option<i64>, to: Option<i64>| Some(to?.saturating_sub(from?).max(0));
         for (at, partition) in now.partitions() {
             // A topic that was created again has unrelated offsets.
             let id = |snapshot: &Snapshot| snapshot.metadata.topics.get(&at.topic).map(|topic| topic.id);
-            let Some((from, to)) =
-                last.ranges.get(&at).zip(now.ranges.get(&at)).filter(|_| id(last) == id(now))
-            else {
+            if id(last) != id(now) {
                 continue;
-            };
-            let rate = to.end.0.saturating_sub(from.end.0).max(0) as f64 / seconds;
-            *self.rates.entry(at.topic.clone()).or_default() += rate;
-            if counts(&at) {
-                records += rate;
-                let sizes = last.size(&at, partition.leader).zip(now.size(&at, partition.leader));
-                bytes += sizes.map_or(0, |(from, to)| (to - from).max(0)) as f64 / seconds;
             }
+            let end = |snapshot: &Snapshot| snapshot.ranges.get(&at).map(|range| range.end.0);
+            let added = growth(end(last), end(now));
+            if counts(&at) {
+                records = total([records, added]);
+                bytes =
+                    total([bytes, growth(last.size(&at, partition.leader), now.size(&at, partition.leader))]);
+            }
+            let sum = topics.entry(at.topic).or_insert(Some(0));
+            *sum = total([*sum, added]);
         }
-        point.records = Some(records);
-        point.bytes = now.log_dirs.values().any(Result::is_ok).then_some(bytes);
+        let rate = |count: i64| count as f64 / seconds;
+        self.rates = topics.into_iter().filter_map(|(topic, count)| Some((topic, rate(count?)))).collect();
+        point.records = records.map(rate);
+        point.bytes = bytes.filter(|_| now.log_dirs.values().any(Result::is_ok)).map(rate);
     }
 
     /// Whether the history has just begun.
@@ -120,6 +125,9 @@ impl History {
 
 /// The records per second in the five minutes before a snapshot, newest first, by lookups of timestamps.
 pub async fn estimate(client: &Client<Machine>, snapshot: &Snapshot) -> Vec<Point> {
+    if snapshot.partitions().any(|(at, _)| counts(&at) && !snapshot.ranges.contains_key(&at)) {
+        return Vec::new();
+    }
     let mut ends: BTreeMap<TopicPartition, i64> = (snapshot.ranges.iter())
         .filter(|(at, range)| counts(at) && range.end > range.start)
         .map(|(at, range)| (at.clone(), range.end.0))

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use admin::lag::Backlog;
 use admin::log_range::LogRange;
 use client::{Client, ClientError, ConfigResource, IsolationLevel, LogDir, Metadata, OffsetSpec};
 use env::Env;
@@ -11,29 +12,47 @@ use futures::future::join_all;
 use futures::{StreamExt, stream};
 use model::{NodeId, Offset, TopicPartition};
 
-use super::{Group, Snapshot};
+use super::{Group, Snapshot, backlog, overheads};
 use crate::error::{Error, Kind, Result, needing};
+use crate::session::Session;
 
 /// How long each part may take.
 const PART_TIME_MAX: Duration = Duration::from_secs(4);
+const PROBE_TIME_MAX: Duration = Duration::from_millis(1500);
 const GROUPS_IN_FLIGHT_MAX: usize = 16;
 
-pub async fn snapshot(client: &Client<Machine>) -> Result<Snapshot> {
+pub async fn snapshot(session: &Session) -> Result<Snapshot> {
+    let client = &session.client();
+    // After this, no request for any broker goes to a frozen one.
+    client.unresponsive_brokers(PROBE_TIME_MAX).await;
     let time_ms = client.env().wall_clock().0;
     let essentials = async { tokio::try_join!(client.describe_cluster(), client.all_topics()) };
-    let (cluster, metadata) = within(client, "the list of topics", essentials, Error::from).await?;
+    let (mut cluster, metadata) = within(client, "the list of topics", essentials, Error::from).await?;
     let partitions: Vec<TopicPartition> = (metadata.topics.values())
         .flat_map(|topic| topic.partitions.iter().map(|it| TopicPartition::new(&topic.name, it.index)))
         .collect();
-    let describe = needing("Describe on the cluster");
-    let (ranges, mut log_dirs, reassignments, min_isr, groups, copies) = tokio::join!(
+    let describe = |error| match error {
+        ClientError::Unsupported { .. } => Kind::Invalid.error(error.to_string()),
+        error => needing("Describe on the cluster")(error),
+    };
+    let (ranges, mut log_dirs, reassignments, min_isr, groups, copies, mut unresponsive) = tokio::join!(
         ranges(client, &partitions, IsolationLevel::ReadUncommitted),
         log_dirs(client, &metadata),
         within(client, "the reassignments", client.list_partition_reassignments(), describe),
         min_isr(client, &metadata),
         groups(client),
         within(client, "the mirror marks", client.describe_mirror_topics(), Error::from),
+        client.unresponsive_brokers(PART_TIME_MAX),
     );
+    unresponsive.retain(|id| !log_dirs.get(id).is_some_and(Result::is_ok));
+    // They may have been fenced while the parts waited for them.
+    if !unresponsive.is_empty()
+        && let Ok(Ok(now)) = tokio::time::timeout(PROBE_TIME_MAX, client.describe_cluster()).await
+    {
+        cluster = now;
+    }
+    let backlogs = backlogs(groups.as_deref().unwrap_or_default(), &ranges);
+    let overheads = overheads(session, &metadata, backlogs).await;
     let mut sizes = BTreeMap::<_, BTreeMap<_, _>>::new();
     for (broker, dirs) in &mut log_dirs {
         let replicas = dirs.iter_mut().flatten().flat_map(|dir| std::mem::take(&mut dir.replicas));
@@ -46,6 +65,8 @@ pub async fn snapshot(client: &Client<Machine>) -> Result<Snapshot> {
         time_ms,
         cluster_id: cluster.cluster_id,
         brokers: cluster.brokers,
+        unresponsive,
+        overheads,
         metadata,
         ranges,
         log_dirs,
@@ -55,6 +76,14 @@ pub async fn snapshot(client: &Client<Machine>) -> Result<Snapshot> {
         groups,
         copies: copies.map(|topic| (topic.name, topic.mark.link)).collect(),
     })
+}
+
+fn backlogs(groups: &[Group], ranges: &BTreeMap<TopicPartition, LogRange>) -> BTreeSet<Backlog> {
+    let committed = groups.iter().flat_map(|group| group.committed.iter().flatten());
+    committed
+        .filter_map(|(at, offset)| Some(backlog(at, *offset, *ranges.get(at)?)))
+        .filter(|it| it.offsets() > 0)
+        .collect()
 }
 
 async fn within<T>(
@@ -145,7 +174,17 @@ async fn groups(client: &Client<Machine>) -> Result<Vec<Group>> {
         {
             committed = Some(offsets.into_iter().map(|(at, commit)| (at, commit.offset)).collect());
         }
-        Group { listed, committed }
+        let mut assigned =
+            (listed.state == "Empty" || listed.protocol_type != "consumer").then(BTreeSet::new);
+        if assigned.is_none() && tokio::time::Instant::now() < deadline {
+            assigned = tokio::time::timeout_at(deadline, assignment(client, &listed.id)).await.ok().flatten();
+        }
+        Group { listed, committed, assigned }
     };
     Ok(stream::iter(listed).map(with_offsets).buffer_unordered(GROUPS_IN_FLIGHT_MAX).collect().await)
+}
+
+async fn assignment(client: &Client<Machine>, group: &str) -> Option<BTreeSet<TopicPartition>> {
+    let group = crate::error::only(client.describe_groups(&[group.to_owned()]).await).ok()?;
+    Some(group.members.into_iter().filter_map(|member| member.assignment).flatten().collect())
 }

@@ -111,10 +111,10 @@ export function form(style, action, ...content) {
 }
 
 /**
- * Opens a modal form, which closes when its action succeeds.
+ * Opens a modal form, which closes when its action succeeds, unless that returns `false`.
  * @param {string} title
  * @param {HTMLElement} button
- * @param {() => Promise<void>} action
+ * @param {() => Promise<boolean | void>} action
  * @param {Content[]} content
  * @returns {void}
  */
@@ -123,7 +123,10 @@ export function openDialog(title, button, action, ...content) {
   dialog.addEventListener("close", () => dialog.remove());
   const cancel = h("button", { type: "button", click: () => dialog.close() }, "Cancel");
   const buttons = h("div", { class: "row" }, button, cancel);
-  dialog.append(form("stack", () => action().then(() => dialog.close()), h("h2", {}, title), ...content, buttons));
+  const run = async () => {
+    if ((await action()) !== false) dialog.close();
+  };
+  dialog.append(form("stack", run, h("h2", {}, title), ...content, buttons));
   document.querySelector("main")?.append(dialog);
   dialog.showModal();
 }
@@ -131,3 +134,6 @@ export function openDialog(title, button, action, ...content) {
 /** @type {() => HTMLElement} */
 export const readOnlyNotice = () =>
   notice("plain", "This console is read-only. Whoever runs it can allow changes with the chart's console.allowWrites.");
+
+/** @type {() => HTMLInputElement} The box in which a deletion is confirmed with a name. */
+export const confirmationBox = () => h("input", { autocomplete: "off", autocapitalize: "off", spellcheck: "false" });

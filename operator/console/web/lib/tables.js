@@ -14,7 +14,7 @@ import { counted } from "./format.js";
  * @typedef {object} Column
  * @property {string} title
  * @property {(row: Row) => Content} cell
- * @property {string} [style] `number`, `name` or `wide`.
+ * @property {string} [style] `number`, `name` or `wide`; with `minor`, a narrow window leaves it out.
  * @property {string} [sort] The value of the parameter `sort` that orders by it.
  */
 

@@ -82,6 +82,7 @@ export const ownerBadge = (owner) => owner && badge("info", owner.kind, `Owned b
 /** @type {Record<string, [Tone, string]>} */
 const HEALTH = {
   inSync: ["good", "In sync"],
+  unknown: ["warning", "Unknown"],
   underReplicated: ["warning", "Under-replicated"],
   belowMinIsr: ["bad", "Below min ISR"],
   offline: ["bad", "Offline"],
@@ -93,3 +94,9 @@ export const healthBadge = (health) => badge(...(HEALTH[health] ?? ["plain", hea
 /** @type {(state: string) => HTMLElement} */
 export const groupBadge = (state) =>
   badge(state === "Stable" ? "good" : state === "Empty" || !state ? "plain" : "warning", state || "Unknown");
+
+/** @type {(warnings: string[]) => Content} */
+export const riskNotices = (warnings) => warnings.map((warning) => notice("warning", h("strong", {}, "Risky setting: "), `${warning}.`));
+
+/** @type {(cause: string | null) => Content} */
+export const missingGroups = (cause) => cause && notice("warning", h("strong", {}, "Groups and their lag may be missing. "), cause);

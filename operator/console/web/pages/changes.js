@@ -54,7 +54,7 @@ function plan({ health, reason, message, plan, conditions, notShown }) {
   const eta = moves?.seconds ? `, for at least ${duration(moves.seconds)}` : "";
   const steps = [
     ...(plan?.withoutRestart ?? []),
-    ...(moves ? [`Reassign ${counted(moves.partitions, "partition")}: ${bytes(moves.bytes ?? 0)} to copy${eta}.`] : []),
+    ...(moves ? [`Reassign ${counted(moves.partitions, "partition")}: ${bytes(moves.bytes)} to copy${eta}.`] : []),
     ...(plan?.unavailable ?? []).map((partitions) => `Unavailable during a restart: ${partitions}`),
     ...(plan?.clients ?? []).map((effect) => `Clients: ${effect}`),
     ...conditions.filter((condition) => condition.message !== message).map((condition) => `${condition.type}: ${condition.message}`),
@@ -78,8 +78,8 @@ function restart({ nodes, operator }) {
   /** @type {(node: Node) => Content} */
   const state = ({ state, podState }) => [badge(...(STATES[state] ?? ["plain", state])), state === "down" && podState !== "Ready" && muted(podState)];
   /** @type {(node: Node) => Content} */
-  const inSync = ({ replicas, outOfSync }) =>
-    replicas > 0 ? [progress("Replicas in sync", replicas - outOfSync, replicas), ` ${replicas - outOfSync} of ${replicas}`] : UNKNOWN;
+  const inSync = ({ state, replicas, outOfSync }) =>
+    replicas > 0 && (state !== "down" || outOfSync > 0) ? [progress("Replicas in sync", replicas - outOfSync, replicas), ` ${replicas - outOfSync} of ${replicas}`] : UNKNOWN;
   const text = `${ready} of ${counted(nodes.length, "node")} ${ready === 1 ? "is" : "are"} ready${operator ? " and up to date" : ""}.`;
   return card(
     "Rolling restart",

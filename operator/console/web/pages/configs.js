@@ -1,10 +1,11 @@
-// A topic's configs, and its deletion. A topic that a resource owns is changed only through that resource.
+// The table of configs, and a topic's. A topic that a resource owns is changed only through that resource.
 
 import { h } from "../lib/dom.js";
 import { bytes, duration } from "../lib/format.js";
-import { checkField, field, openDialog, submit } from "../lib/forms.js";
+import { searchBox } from "../lib/forms.js";
 import { table } from "../lib/tables.js";
-import { badge, code, muted, notice, ownerName } from "../lib/widgets.js";
+import { badge, code, empty, muted, notice, ownerName } from "../lib/widgets.js";
+import { deletionButtons, mayChange, openEditor } from "./topic-actions.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Column } from "../lib/tables.js" */
@@ -26,44 +27,23 @@ import { badge, code, muted, notice, ownerName } from "../lib/widgets.js";
  * @returns {Content}
  */
 function shownValue({ name, value, isSensitive }) {
-  if (isSensitive || !value) return muted(isSensitive ? "hidden" : "empty");
+  if (isSensitive || !value) return muted(isSensitive ? "hidden" : value === null ? "not set" : "empty");
   const amount = Number(value);
   const isLarge = amount >= 10000 && Number.isSafeInteger(amount);
   const readable = name.endsWith(".ms") ? duration(amount / 1000) : name.endsWith(".bytes") && bytes(amount);
-  return [code(value), isLarge && readable && muted(` ${readable}`)];
+  return [h("code", { class: Number.isFinite(amount) && "whole" }, value), " ", isLarge && readable && h("span", { class: "muted whole" }, readable)];
 }
 
 /**
- * @param {View} view
- * @param {string} topic
- * @param {Config} config
- * @returns {void}
+ * @param {Config[]} configs
+ * @param {Column<Config>[]} more The columns after the name and the value.
+ * @returns {Content}
  */
-function openEditor(view, topic, config) {
-  const value = h("input", { value: config.value });
-  const reset = h("input", { type: "checkbox" });
-  reset.addEventListener("change", () => (value.disabled = reset.checked));
-  const save = async () => {
-    await view.call("set-topic-config", { topic }, { key: config.name, value: reset.checked ? null : value.value.trim() });
-    view.refresh();
-  };
-  const help = h("p", { class: "muted" }, config.documentation);
-  openDialog(`${config.name} of ${topic}`, submit("Save"), save, help, field("Value", value), config.isOwn && checkField("Reset to the default", reset));
-}
-
-/**
- * @param {View} view
- * @param {string} topic
- * @returns {void}
- */
-function openDeletion(view, topic) {
-  const confirmation = h("input", { required: true, autocomplete: "off", autocapitalize: "off" });
-  const remove = async () => {
-    await view.call("delete-topic", { topic }, { confirmation: confirmation.value });
-    view.go(["topics"]);
-  };
-  const warning = h("p", {}, "This deletes ", code(topic), " and all its records from ", code(view.cluster), ". It cannot be undone.");
-  openDialog("Delete the topic", submit("Delete", "danger"), remove, warning, field("Type the topic's name", confirmation));
+export function configTable(configs, more) {
+  if (configs.length === 0) return empty("No config matches", "Change the filter.");
+  /** @type {(config: Config) => Content} */
+  const name = (config) => h("span", { title: config.documentation }, config.name.split(/(?<=\.)/).map((part) => [part, h("wbr")]));
+  return table([{ title: "Config", style: "name", cell: name }, { title: "Value", style: "name", cell: shownValue }, ...more], configs);
 }
 
 /**
@@ -84,7 +64,6 @@ function ownership({ owner, isKubernetes }) {
  * @returns {Content}
  */
 export function configsTab(view, topic) {
-  const mayChange = view.writes && !topic.owner && !topic.internal;
   /** @type {(config: Config) => Content} */
   const edit = (config) => {
     const click = () => openEditor(view, topic.name, config);
@@ -93,15 +72,13 @@ export function configsTab(view, topic) {
   /** @type {(config: Config) => Content} */
   const source = ({ isOwn, source }) => (isOwn ? badge("info", "Set on the topic") : muted(source.includes("BROKER") ? "Broker" : "Default"));
   /** @type {Column<Config>[]} */
-  const columns = [
-    { title: "Config", style: "name", cell: (config) => h("span", { title: config.documentation }, config.name) },
-    { title: "Value", style: "name", cell: shownValue },
-    { title: "Source", cell: source },
-  ];
-  if (mayChange) columns.push({ title: "Change", cell: edit });
+  const columns = [{ title: "Source", cell: source }];
+  if (mayChange(view, topic)) columns.push({ title: "Change", cell: edit });
+  /** @type {() => Promise<Config[]>} */
+  const load = () => view.call("topic-configs", { topic: topic.name, q: view.query.q });
   return [
     ownership(topic),
-    view.live(() => view.call("topic-configs", { topic: topic.name }), (/** @type {Config[]} */ configs) => table(columns, configs)),
-    mayChange && h("div", {}, h("button", { class: "danger", click: () => openDeletion(view, topic.name) }, "Delete the topic…")),
+    h("div", { class: "row actions" }, searchBox(view, "Filter configs"), deletionButtons(view, topic)),
+    view.live(load, (configs) => configTable(configs, columns)),
   ];
 }

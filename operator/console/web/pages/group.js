@@ -1,10 +1,12 @@
-// One group: its lag, offsets and members.
+// One group: its lag, offsets, members and deletion.
 
 import { chart } from "../lib/chart.js";
-import { h } from "../lib/dom.js";
-import { number, short, UNKNOWN } from "../lib/format.js";
+import { fill, h } from "../lib/dom.js";
+import { counted, number, short, UNKNOWN } from "../lib/format.js";
+import { confirmationBox, field, openDialog, submit } from "../lib/forms.js";
 import { pagedTable, table } from "../lib/tables.js";
-import { badge, empty, facts, groupBadge, heading, muted, tabs } from "../lib/widgets.js";
+import { asFailure } from "../lib/view.js";
+import { badge, code, empty, facts, groupBadge, heading, muted, notice, tabs } from "../lib/widgets.js";
 import { resetTab } from "./reset.js";
 
 /** @import { Content } from "../lib/dom.js" */
@@ -34,12 +36,16 @@ import { resetTab } from "./reset.js";
 function offsets(view, group) {
   if (group.partitions.count === 0) return empty("No offsets", "The group has committed none in the topics that your user may see.");
   /** @type {(position: Position) => Content} */
-  const committed = ({ topic, partition, committed, start }) => {
+  const committed = ({ topic, partition, committed, start, end }) => {
     if (typeof committed !== "number") return UNKNOWN;
     const link = view.link(number(committed), ["topics", topic, "records"], { from: "offset", at: committed, partition });
+    if (committed > (end ?? committed)) return [badge("warning", "Beyond the end", "The group may skip records; reset its offsets"), link];
     return [committed < (start ?? 0) && badge("warning", "Deleted", "The records at this offset were deleted before the group read them"), link];
   };
-  const history = group.history.map(({ timeMs, lag }) => ({ timeMs, value: lag }));
+  /** @type {(position: Position) => boolean} */
+  const hasOverhead = ({ committed, start, end, lag }) => typeof lag === "number" && lag < (end ?? 0) - Math.max(committed ?? 0, start ?? 0);
+  const first = Math.max(0, group.history.findIndex(({ lag }) => typeof lag === "number"));
+  const history = group.history.slice(first).map(({ timeMs, lag }) => ({ timeMs, value: lag }));
   return [
     history.some(({ value }) => typeof value === "number") && chart("Lag", history, short),
     pagedTable(
@@ -47,14 +53,15 @@ function offsets(view, group) {
       [
         { title: "Topic", style: "name", cell: ({ topic }) => view.link(topic, ["topics", topic]) },
         { title: "Partition", style: "number", cell: (it) => it.partition },
+        { title: "Lag", style: "number", cell: (it) => number(it.lag) },
         { title: "Committed offset", style: "number", cell: committed },
         { title: "End offset", style: "number", cell: (it) => number(it.end) },
-        { title: "Lag", style: "number", cell: (it) => number(it.lag) },
         { title: "Client", style: "name", cell: (it) => it.client ?? muted("none") },
       ],
       group.partitions,
       "partition",
     ),
+    group.partitions.rows.some(hasOverhead) && h("p", { class: "muted remark" }, "The lag leaves out transaction markers and aborted records."),
   ];
 }
 
@@ -78,15 +85,39 @@ function members({ members, memberCount }) {
 
 /**
  * @param {View} view
+ * @param {string} group
+ * @returns {Promise<void>}
+ */
+async function openDeletion(view, group) {
+  const [confirmation, effects] = [confirmationBox(), h("div", { class: "stack", role: "status" })];
+  const remove = async () => {
+    await view.call("delete-group", { group }, { confirmation: confirmation.value });
+    view.go(["groups"]);
+  };
+  const warning = h("p", {}, "This deletes ", code(group), " from ", code(view.cluster), ". It cannot be undone.");
+  openDialog("Delete the group", submit("Delete", "danger"), remove, warning, effects, field("Type the group's name", confirmation));
+  try {
+    const { offsets, links } = /** @type {{offsets: number, links: string[]}} */ (await view.call("delete-group-preview", { group }, {}));
+    const loss = h("p", {}, `It loses ${counted(offsets, "committed offset")}, so its consumers would start where `, code("auto.offset.reset"), " says.");
+    fill(effects, loss, links.map((link) => notice("warning", `Mirror link ${link} may copy the group from its source again.`)));
+  } catch (error) {
+    fill(effects, notice("warning", asFailure(error).message));
+  }
+}
+
+/**
+ * @param {View} view
  * @param {string} id
  * @returns {Content}
  */
 export function groupPage(view, id) {
   const tab = view.path[2] || "offsets";
   const body = h("div", { class: "stack" });
+  const deletion = h("button", { class: "danger", hidden: true, click: () => openDeletion(view, id) }, "Delete the group…");
   const titles = Object.entries({ offsets: "Offsets", members: "Members", reset: "Reset offsets" });
   /** @type {(group: Group) => Content} */
   const render = (group) => {
+    deletion.hidden = !view.writes;
     if (tab === "reset" && !body.hasChildNodes()) body.append(resetTab(view, id, group.topics));
     const summary = facts([
       ["State", groupBadge(group.state)],
@@ -104,7 +135,7 @@ export function groupPage(view, id) {
     ];
   };
   return [
-    heading([view.link("Groups", ["groups"]), " / ", id]),
+    heading([view.link("Groups", ["groups"]), " / ", id], deletion),
     view.live(() => view.call("group", { group: id, page: view.query.page }), render),
     body,
   ];

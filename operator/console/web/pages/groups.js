@@ -4,14 +4,14 @@ import { h, listed } from "../lib/dom.js";
 import { number } from "../lib/format.js";
 import { searchBox } from "../lib/forms.js";
 import { pagedTable } from "../lib/tables.js";
-import { code, empty, groupBadge, heading, muted } from "../lib/widgets.js";
+import { badge, code, empty, groupBadge, heading, muted } from "../lib/widgets.js";
 import { groupPage } from "./group.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Figure } from "../lib/format.js" */
 /** @import { Page } from "../lib/tables.js" */
 /** @import { View } from "../lib/view.js" */
-/** @typedef {{id: string, state: string, kind: string, protocol: string, topics: string[], topicCount: number, lag: Figure}} Row */
+/** @typedef {{id: string, state: string, kind: string, protocol: string, topics: string[], topicCount: number, isKnown: boolean, lag: Figure}} Row */
 
 /**
  * @param {View} view
@@ -24,16 +24,17 @@ function render(view, groups) {
     return empty("No groups yet, or none that your user may see", "Start a consumer, such as ", code("ottla consume TOPIC --group NAME"), ".");
   }
   /** @type {(group: Row) => Content} */
-  const topics = ({ topics, topicCount }) => [
+  const topics = ({ topics, topicCount, isKnown }) => [
     listed(topics.map((name) => view.link(name, ["topics", name]))),
     topicCount > topics.length && muted(` +${topicCount - topics.length}`),
+    !isKnown && badge("warning", "Unknown", "Its offsets or members could not be read"),
   ];
   return pagedTable(
     view,
     [
       { title: "Group", style: "name", sort: "", cell: ({ id }) => view.link(id || muted("empty id"), ["groups", id]) },
       { title: "State", sort: "state", cell: (group) => groupBadge(group.state) },
-      { title: "Type", cell: ({ kind, protocol }) => [kind, protocol && protocol !== "consumer" && muted(` ${protocol}`)] },
+      { title: "Type", style: "minor", cell: ({ kind, protocol }) => [kind, protocol && protocol !== "consumer" && muted(` ${protocol}`)] },
       { title: "Topics", style: "name", cell: topics },
       { title: "Lag", style: "number", sort: "lag", cell: (group) => number(group.topicCount > 0 ? group.lag : null) },
     ],

@@ -13,12 +13,15 @@ import { badge, card, code, empty, facts, heading, muted, notice, ownerName } fr
 /** @import { Owner, Refusal, Tone } from "../lib/widgets.js" */
 /** @typedef {{reason: string, topic?: string, message: string}} Problem */
 /** @typedef {{lagRecords: Figure, lagSeconds: Figure, problems: Problem[], warnings: Problem[]}} Figures */
-/** @typedef {{name: string, target: string, state: string | null, lag: {records: number, seconds: number} | null}} Copy */
+/** @typedef {{records: number, ageSeconds: number}} LastLag */
+/** @typedef {{name: string, target: string, state: string | null, lag: {records: number, seconds: number} | null, lastLag: LastLag | null}} Copy */
 /**
  * @typedef {object} Report
  * @property {Page<Copy>} topics
  * @property {boolean} isHealthy
  * @property {boolean} hasWorkers
+ * @property {boolean} hasEnded
+ * @property {boolean} isLagCurrent
  * @property {number} workers
  * @property {number} problemCount
  * @property {Figure} reportAgeSeconds
@@ -26,12 +29,12 @@ import { badge, card, code, empty, facts, heading, muted, notice, ownerName } fr
  * @property {{state: string, reasons: string[]}} promotion
  */
 /** @typedef {{name: string, key?: string}} Side */
-/** @typedef {{source: Side, target: Side, isTarget: boolean, mode: string, state: string, ready: {status: string, message: string} | null}} Resource */
+/** @typedef {{source: Side, target: Side, isTarget: boolean, mode: string, state: string, desiredState: string | null, ready: {status: string, message: string} | null}} Resource */
 /** @typedef {{owner: Owner, report?: (Report & Figures) | null, resource?: (Resource & Figures) | null, failure?: Refusal | null}} Link */
 /** @typedef {{links: Link[], resourcesFailure: string | null, mayBeHidden: boolean}} Links */
 
 /** @type {Record<string, Tone>} */
-const TONES = { Mirroring: "good", Failed: "bad", Pending: "warning", Promoting: "info" };
+const TONES = { Mirroring: "good", Failed: "bad", Pending: "warning", Unknown: "warning", Promoting: "info" };
 
 /** @type {(state: string | null) => Content} */
 const stateBadge = (state) => state && badge(TONES[state] ?? "plain", state);
@@ -44,12 +47,15 @@ const problemNotice = (tone) => ({ reason, topic, message }) => notice(tone, h("
 
 /**
  * @param {View} view
- * @param {Report} report
+ * @param {Report & Figures} report
  * @returns {Content}
  */
-function details(view, { promotion, topics }) {
+function details(view, { promotion, topics, warnings }) {
+  /** @type {(copy: Copy) => Content} */
+  const lag = ({ lag, lastLag }) => (!lag && lastLag ? muted(`was ${number(lastLag.records)}, ${duration(lastLag.ageSeconds)} ago`) : number(lag?.records));
+  const withWarnings = notice("warning", h("strong", {}, "Read the warnings before you promote. "), "A promotion would finish soon, but not resolve them.");
   const verdicts = {
-    Safe: notice("good", h("strong", {}, "Safe to promote. "), "A promotion would finish soon, and lose nothing."),
+    Safe: warnings.length > 0 ? withWarnings : notice("good", h("strong", {}, "Safe to promote. "), "A promotion would finish soon, and lose nothing."),
     Unsafe: notice("warning", h("strong", {}, "Not ready for a promotion: "), `${promotion.reasons.join("; ")}.`),
   };
   return [
@@ -59,8 +65,8 @@ function details(view, { promotion, topics }) {
         view,
         [
           { title: "Copy", style: "name", cell: ({ name, target }) => [view.link(target, ["topics", target]), name !== target && muted(` of ${name}`)] },
-          { title: "State", cell: (copy) => stateBadge(copy.state) },
-          { title: "Lag in offsets", style: "number", cell: (copy) => number(copy.lag?.records) },
+          { title: "State", cell: (copy) => stateBadge(copy.state ?? "Unknown") },
+          { title: "Lag in offsets", style: "number", cell: lag },
           { title: "Lag in time", style: "number", cell: (copy) => duration(copy.lag?.seconds) },
         ],
         topics,
@@ -70,13 +76,25 @@ function details(view, { promotion, topics }) {
 }
 
 /**
+ * @param {Link["report"]} report
+ * @param {Link["resource"]} resource
+ * @returns {Content} Green only if the workers or the operator confirm that the link copies.
+ */
+function linkBadge(report, resource) {
+  if (report && !report.isHealthy) return badge("bad", report.hasWorkers ? "Has problems" : "No worker");
+  if (resource?.state !== "Mirroring") return stateBadge(resource?.state ?? (report ? null : "Unknown"));
+  if (report) return stateBadge(report.hasEnded ? "Ended" : resource.state);
+  return resource.ready?.status === "True" && resource.problems.length === 0 ? stateBadge(resource.state) : badge("bad", "Not ready");
+}
+
+/**
  * @param {View} view
  * @param {Link} link
  * @returns {Content}
  */
 function linkCard(view, { owner, report, resource, failure }) {
   const figures = report ?? resource;
-  const isMeasured = report ? report.topics.rows.some((copy) => copy.lag) : typeof resource?.lagRecords === "number";
+  const isMeasured = report ? report.isLagCurrent : resource?.state !== "Unknown" && resource?.ready?.status === "True";
   const isStale = report && !report.hasWorkers && !report.isHealthy;
   const summary = facts([
     ["Lag in offsets", isMeasured ? number(figures?.lagRecords) : UNKNOWN],
@@ -85,19 +103,19 @@ function linkCard(view, { owner, report, resource, failure }) {
     ["Group offsets copied at", report?.groupsSyncedAtMs ? time(report.groupsSyncedAtMs).slice(0, 19) : UNKNOWN],
   ]);
   summary.classList.add("small");
-  const state = report && !report.isHealthy ? badge("bad", report.hasWorkers ? "Has problems" : "No worker") : stateBadge(resource?.state ?? null);
   const unlisted = (report?.problemCount ?? 0) - (report?.problems.length ?? 0);
   return card(
-    [ownerName(owner), state],
+    [ownerName(owner), linkBadge(report, resource)],
     resource && h("p", {}, sideLink(resource.source), " → ", sideLink(resource.target), " ", badge("plain", resource.mode)),
     resource?.ready && resource.ready.status !== "True" && notice("warning", resource.ready.message),
     failure && notice("warning", failure.message),
+    resource?.state === "Unknown" && notice("plain", `Its spec asks for ${resource.desiredState ?? "Mirroring"}. Whether its workers do that is not known here.`),
     isStale && notice("bad", `No worker is running. Its last report is ${duration(report.reportAgeSeconds)} old; check the workers' pods or logs.`),
     (report || isMeasured) && summary,
     figures?.problems.map(problemNotice("bad")),
     unlisted > 0 && muted(`${unlisted} more problems are not listed.`),
-    report && details(view, report),
     figures?.warnings.map(problemNotice("warning")),
+    report && details(view, report),
     resource && !resource.isTarget && h("p", {}, muted("Each topic's lag, and the workers' problems, are on the target: "), sideLink(resource.target)),
   );
 }

@@ -4,12 +4,12 @@ import { chart } from "../lib/chart.js";
 import { h } from "../lib/dom.js";
 import { bytes, counted, number, short, UNKNOWN } from "../lib/format.js";
 import { table } from "../lib/tables.js";
-import { card, code, empty, facts, heading, muted, notice } from "../lib/widgets.js";
+import { card, code, empty, facts, heading, missingGroups, muted, notice } from "../lib/widgets.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Figure } from "../lib/format.js" */
 /** @import { View } from "../lib/view.js" */
-/** @import { Tone } from "../lib/widgets.js" */
+/** @import { Refusal, Tone } from "../lib/widgets.js" */
 /** @import { Operator } from "./changes.js" */
 /** @typedef {{timeMs: number, records: Figure, bytes: Figure, lag: Figure, isEstimate: boolean}} Point */
 /**
@@ -25,7 +25,9 @@ import { card, code, empty, facts, heading, muted, notice } from "../lib/widgets
  * @property {Figure} reassigning
  * @property {Point[]} history
  * @property {[string, number][]} busiest
- * @property {[string, number][]} slowest
+ * @property {[string, Figure][]} slowest
+ * @property {string | null} groupsFailure
+ * @property {Refusal | null} operatorFailure
  * @property {Operator | null} operator
  */
 
@@ -69,7 +71,7 @@ function charts(points) {
  * @param {View} view
  * @param {string} page
  * @param {[string, string]} titles
- * @param {[string, number][]} rows
+ * @param {[string, Figure][]} rows
  * @param {string} whenEmpty
  * @returns {Content}
  */
@@ -90,19 +92,23 @@ function ranking(view, page, [name, figure], rows, whenEmpty) {
  * @returns {Content[]}
  */
 function render(view, overview) {
+  const last = overview.history.at(-1);
+  const idle = typeof last?.records === "number" && !last.isEstimate ? "No records are arriving." : "The rates are not known yet.";
+  const noGroups = overview.groupsFailure ? "The lag is not known." : "No group reads a topic.";
   const details = [
     h("div", { class: "stack" }, charts(overview.history)),
     h(
       "div",
       { class: "columns" },
-      card("Busiest topics", ranking(view, "topics", ["Topic", "Records/s"], overview.busiest, "No records are arriving.")),
-      card("Groups with the most lag", ranking(view, "groups", ["Group", "Lag"], overview.slowest, "No group has committed offsets.")),
+      card("Busiest topics", ranking(view, "topics", ["Topic", "Records/s"], overview.busiest, idle)),
+      card("Groups with the most lag", ranking(view, "groups", ["Group", "Lag"], overview.slowest, noGroups), missingGroups(overview.groupsFailure)),
     ),
   ];
   const start = ["Create one on the page ", view.link("Topics", ["topics"]), ", with a KafkaTopic, or with ", code("ottla topics create NAME")];
   return [
     notice(overview.health.level, h("strong", {}, overview.health.message)),
     inProgress(view, overview),
+    overview.operatorFailure && notice("warning", `The operator's state is unknown. ${overview.operatorFailure.message}`),
     facts([
       ["Brokers", view.link(`${overview.activeBrokers} of ${overview.brokers}`, ["brokers"])],
       ["Topics", view.link(number(overview.topics), ["topics"])],

@@ -3,7 +3,7 @@
 import { h, listed } from "../lib/dom.js";
 import { bytes, number, short, UNKNOWN } from "../lib/format.js";
 import { pagedTable, table } from "../lib/tables.js";
-import { badge, empty, facts, heading, healthBadge, ownerName, tabs } from "../lib/widgets.js";
+import { badge, empty, facts, heading, healthBadge, missingGroups, muted, ownerName, riskNotices, tabs } from "../lib/widgets.js";
 import { aclList } from "./access.js";
 import { configsTab } from "./configs.js";
 import { produceTab } from "./produce.js";
@@ -43,7 +43,8 @@ import { recordsTab } from "./records.js";
  * @property {Figure} bytes
  */
 /** @typedef {{partitions: Page<Partition>, groups: [string, Figure][], hasRegistry: boolean, isKubernetes: boolean}} Details */
-/** @typedef {Summary & Details} Topic */
+/** @typedef {{groupsFailure: string | null, ownersFailure: string | null, warnings: string[] | null}} Caveats */
+/** @typedef {Summary & Details & Caveats} Topic */
 
 /**
  * @param {View} view
@@ -74,14 +75,18 @@ function partitions(view, topic) {
  * @returns {Content}
  */
 function groups(view, topic) {
-  if (topic.groups.length === 0) return empty("No group reads this topic", "A group appears here once it has committed an offset.");
-  return table(
+  const missing = missingGroups(topic.groupsFailure);
+  const none = "A group that your user may see appears here once it is assigned a partition or commits an offset.";
+  if (topic.groups.length === 0) return missing || empty("No group reads this topic", none);
+  const list = table(
     [
       { title: "Group", style: "name", cell: ([id]) => view.link(id, ["groups", id]) },
       { title: "Lag in this topic", style: "number", cell: ([, lag]) => number(lag) },
     ],
     topic.groups,
   );
+  const isUnknown = topic.groups.some(([, lag]) => lag === null);
+  return [missing, list, isUnknown && muted("A lag is unknown until the group commits an offset in each partition, and while a leader does not respond.")];
 }
 
 /** @type {Record<string, [string, (view: View, topic: Topic) => Content]>} */
@@ -109,7 +114,7 @@ function summary(view, { owner, ...topic }) {
     ["Offsets", number(topic.records)],
     ["Size", bytes(topic.bytes)],
     ["Records/s", short(topic.rate)],
-    ["Owner", ownerLink ?? (topic.internal ? "Internal" : UNKNOWN)],
+    ["Owner", ownerLink ?? (topic.internal ? "Internal" : topic.ownersFailure ? badge("warning", "Unknown", `The console ${topic.ownersFailure}`) : UNKNOWN)],
   ]);
   element.classList.add("small");
   return element;
@@ -134,7 +139,7 @@ export function topicPage(view, name) {
     // A tab with a form is built once.
     if (!isLive && !body.hasChildNodes()) body.append(h("div", { class: "stack" }, content(topic)));
     const links = tabs("Topic", Object.entries(TABS).map(([id, [title]]) => [view.link(title, ["topics", name, id]), id === own]));
-    return [summary(view, topic), links, isLive && content(topic)];
+    return [summary(view, topic), riskNotices(topic.warnings ?? []), links, isLive && content(topic)];
   };
   return [
     heading([view.link("Topics", ["topics"]), " / ", name]),

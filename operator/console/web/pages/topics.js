@@ -2,9 +2,10 @@
 
 import { h, listed } from "../lib/dom.js";
 import { bytes, counted, number, short } from "../lib/format.js";
-import { field, openDialog, searchBox, submit, toggle } from "../lib/forms.js";
+import { searchBox, toggle } from "../lib/forms.js";
 import { pagedTable } from "../lib/tables.js";
-import { badge, code, empty, heading, healthBadge, muted, notice, ownerBadge } from "../lib/widgets.js";
+import { badge, code, empty, heading, healthBadge, missingGroups, muted, notice, ownerBadge } from "../lib/widgets.js";
+import { openCreation } from "./topic-actions.js";
 import { topicPage } from "./topic.js";
 
 /** @import { Content } from "../lib/dom.js" */
@@ -12,7 +13,7 @@ import { topicPage } from "./topic.js";
 /** @import { View } from "../lib/view.js" */
 /** @import { Summary } from "./topic.js" */
 /** @typedef {Summary & {groups: string[], groupCount: number}} Row */
-/** @typedef {Page<Row> & {hidden: number, ownersFailure: string | null}} Topics */
+/** @typedef {Page<Row> & {hidden: number, ownersFailure: string | null, groupsFailure: string | null}} Topics */
 
 /**
  * @param {View} view
@@ -34,12 +35,12 @@ function columns(view) {
     { title: "Topic", style: "name", sort: "", cell: name },
     { title: "Health", sort: "health", cell: (topic) => healthBadge(topic.health) },
     { title: "Partitions", style: "number", sort: "partitions", cell: (topic) => number(topic.partitionCount) },
-    { title: "Replicas", style: "number", cell: (topic) => topic.replicas },
+    { title: "Replicas", style: "number minor", cell: (topic) => topic.replicas },
     { title: "Offsets", style: "number", sort: "records", cell: (topic) => number(topic.records) },
     { title: "Size", style: "number", sort: "bytes", cell: (topic) => bytes(topic.bytes) },
     { title: "Records/s", style: "number", sort: "rate", cell: (topic) => short(topic.rate) },
     { title: "Lag", style: "number", sort: "lag", cell: (topic) => number(topic.lag) },
-    { title: "Groups", style: "name", cell: groups },
+    { title: "Groups", style: "name minor", cell: groups },
   ];
 }
 
@@ -56,24 +57,7 @@ function render(view, topics) {
     return empty("No topics yet, or none that your user may see", how, hidden);
   }
   const unlabelled = topics.ownersFailure && notice("warning", `Owners are not labelled: the console ${topics.ownersFailure}`);
-  return [unlabelled, pagedTable(view, columns(view), topics, "topic")];
-}
-
-/**
- * @param {View} view
- * @returns {void}
- */
-function openCreation(view) {
-  const name = h("input", { required: true, autocapitalize: "off" });
-  const partitions = h("input", { type: "number", min: 1, max: 100000, placeholder: "default" });
-  const replicas = h("input", { type: "number", min: 1, max: 1000, placeholder: "default" });
-  const create = async () => {
-    const topic = { name: name.value.trim(), partitions: partitions.valueAsNumber, replicas: replicas.valueAsNumber };
-    await view.call("create-topic", {}, topic);
-    view.go(["topics", topic.name]);
-  };
-  const counts = h("div", { class: "row" }, field("Partitions", partitions), field("Replicas", replicas));
-  openDialog("Create a topic", submit("Create"), create, field("Name", name), counts);
+  return [unlabelled, missingGroups(topics.groupsFailure), pagedTable(view, columns(view), topics, "topic")];
 }
 
 /**

@@ -1,0 +1,176 @@
+// Everyday actions, shared sessions, and states that must not pass for zero or healthy.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { test } from "node:test";
+
+import { call, column, eventually, file, inspect, ottla, serve, shows, start, stop, up, visit } from "./support.js";
+
+const ready = await up("shop.yaml");
+const { url } = ready.console;
+const cli = (args, input) => ottla([...args, "-b", ready.bootstrap], input);
+const api = async (name, query, body) => (await call(url, name, { cluster: "shop", ...query }, body)).body;
+const click = (page, name) => page.getByRole("button", { name, exact: true }).click();
+
+test("a topic is created with configs, and a risky one needs a second confirmation", async (t) => {
+  const page = await visit(t, `${url}/#/shop/topics`);
+  await click(page, "Create a topic");
+  await page.getByLabel("Name").fill("risky");
+  await page.getByLabel("Configs").fill("retention.ms");
+  await click(page, "Create");
+  await shows(page, "Line 1 of the configs must be key=value.");
+  await page.getByLabel("Configs").fill("retention.ms = 86400000\n\nmin.insync.replicas=3");
+  await click(page, "Create");
+  await shows(page, "writes with acks=all fail");
+  await inspect(page, "create-topic");
+  assert.doesNotMatch(cli(["topics", "list"]), /risky/);
+  await click(page, "Create anyway");
+  await page.getByRole("link", { name: "Configs" }).click();
+  await shows(page, "writes with acks=all fail");
+  await click(page, "Edit unclean.leader.election.enable");
+  await page.getByLabel("Value").fill("true");
+  await click(page, "Save");
+  await shows(page, "those records are lost");
+  const configs = () => cli(["configs", "describe", "topic", "risky"]);
+  assert.doesNotMatch(configs(), /unclean/);
+  await click(page, "Save anyway");
+  await eventually(() => assert.match(configs(), /86400000.*unclean/s));
+});
+
+test("only the records of the preview are deleted, and none of an owned or recreated topic", async (t) => {
+  cli(["topics", "create", "purged", "--partitions", "1"]);
+  cli(["produce", "purged"], "a\nb\nc\n");
+  cli(["groups", "reset-offsets", "unread", "--topic", "purged", "--to-earliest", "--execute"]);
+  const preview = (query) => api("delete-records-preview", { topic: "purged", before: "end", ...query }, {});
+  assert.match((await preview({ before: "offset", at: 4 })).message, /ends at offset 3/);
+  assert.match((await preview({ before: "time", at: Date.now() + 1e6 })).message, /in the past/);
+  assert.deepEqual((await preview({ before: "time", at: 1 })).changes, []);
+  const plan = await preview({ before: "offset", at: 2 });
+  assert.deepEqual(plan.changes, [{ partition: 0, from: "0", to: "2" }]);
+  for (const [topic, change, message] of [
+    ["purged", { confirmation: "" }, /Type purged/],
+    ["purged", { topicId: "another" }, /created again/],
+    ["orders", {}, /KafkaTopic orders owns/],
+    ["__consumer_offsets", {}, /holds all groups/],
+  ]) {
+    assert.match((await api("delete-records", { topic }, { ...plan, confirmation: topic, ...change })).message, message);
+  }
+  const page = await visit(t, `${url}/#/shop/topics/purged/configs`);
+  await click(page, "Delete records…");
+  await click(page, "Preview");
+  await shows(page, "This deletes 3 offsets in 1 partition");
+  await inspect(page, "delete-records");
+  cli(["produce", "purged"], "later\n");
+  await page.keyboard.type("purged\n");
+  await shows(page, "End offset");
+  assert.equal(cli(["consume", "purged", "--from-beginning", "--exit-at-end"]), "later\n");
+});
+
+test("a group is listed before it commits, and deleted only without members", async (t) => {
+  cli(["topics", "create", "watched", "--partitions", "1"]);
+  const consumer = start(["consume", "watched", "--group", "watcher", "-b", ready.bootstrap]);
+  const page = await visit(t, `${url}/#/shop/topics/watched/groups`);
+  await page.getByRole("link", { name: "watcher" }).click();
+  assert.match((await api("delete-group", { group: "watcher" }, { confirmation: "watcher" })).message, /has 1 member/);
+  await stop(consumer);
+  await eventually(() => cli(["groups", "reset-offsets", "watcher", "--topic", "watched", "--to-earliest", "--execute"]));
+  await click(page, "Delete the group…");
+  await shows(page, "It loses 1 committed offset");
+  await inspect(page, "delete-group");
+  await page.keyboard.type("watch\n");
+  await shows(page, "Type watcher to confirm");
+  await page.keyboard.type("er\n");
+  await page.getByLabel("Filter groups").waitFor();
+  assert.doesNotMatch(cli(["groups", "list"]), /watcher/);
+});
+
+test("a read-only console shows a broker's configs, and deletes nothing", async (t) => {
+  const other = await serve("console", "-b", ready.bootstrap, "--read-only", "--listen", "127.0.0.1:0");
+  const page = await visit(t, `${other.url}/#/${encodeURIComponent(ready.bootstrap.split(",")[0])}/brokers/1?q=node.id`);
+  await shows(page, "Config file");
+  assert.equal((await column(page, 2))[0].trim(), "1");
+  await inspect(page, "broker");
+  for (const name of ["delete-group", "delete-records"]) assert.match((await call(other.url, name, {}, {})).body.message, /read-only/);
+  assert.match((await api("broker-configs", { broker: 7 })).message, /no broker 7/);
+  await stop(other.child);
+});
+
+test("the source does not claim that a link copies", async (t) => {
+  const page = await visit(t, `${url}/#/shop/links`);
+  await shows(page, "is not known here");
+  assert.equal(await page.locator("main .good").count(), 0);
+});
+
+test("no page is wider than a phone", async (t) => {
+  const page = await visit(t, url, { viewport: { width: 390, height: 800 } });
+  for (const address of ["overview", "topics", "topics/orders/configs", "groups", "brokers", "brokers/0", "changes"]) {
+    await page.goto(`${url}/#/shop/${address}`);
+    await page.reload();
+    await page.locator("main table, main .empty, main .chart").first().waitFor();
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390, address);
+  }
+});
+
+test("frozen brokers are not counted, although without a quorum they are never fenced", async () => {
+  const signal = (name) => ready.nodes.slice(1, 3).forEach(({ pid }) => process.kill(pid, name));
+  signal("SIGSTOP");
+  try {
+    await eventually(async () => {
+      const { activeBrokers, bytes, health } = await api("overview");
+      assert.deepEqual([activeBrokers, bytes], [1, null]);
+      assert.match(health.message, /unknown, because brokers 1, 2 do not respond/);
+    });
+    const topic = await eventually(async () => (await api("topics", { q: "orders" })).rows[0]);
+    assert.deepEqual([topic.health, topic.records, topic.rate], ["unknown", null, null]);
+  } finally {
+    signal("SIGCONT");
+    await stop(ready.child);
+  }
+});
+
+test("transaction markers are no lag, and a link whose worker has stopped has no current figures", async (t) => {
+  // The second link becomes a transactional producer.
+  const manifest = readFileSync(new URL("shop.yaml", import.meta.url), "utf8").replace("replicas: 3", "replicas: 1");
+  const own = await up(file("exact.yaml", manifest.replace("state: Paused", "mirrorMaker2: {exactlyOnce: true}").replace("[absent]", "[payments]")));
+  const ask = async (name, query) => (await call(own.console.url, name, { cluster: "standby", ...query })).body;
+  const standby = ["-b", (await ask("brokers")).brokers[0].address];
+  ottla(["produce", "payments", "-p", "0", "-b", own.bootstrap], "paid\n");
+  await eventually(async () => assert.equal((await ask("topic", { topic: "shop.payments" })).records, 2));
+  for (const [offset, lag] of [["0", 1], ["1", 0]]) {
+    ottla(["groups", "reset-offsets", "billing", "--topic", "shop.payments:0", "--to-offset", offset, "--execute", ...standby]);
+    const [row] = JSON.parse(ottla(["groups", "describe", "billing", "-o", "json", ...standby])).items;
+    assert.deepEqual([row.lag, row.offsetLag, (await ask("group", { group: "billing" })).lag], [lag, lag + 1, lag]);
+    await eventually(async () => assert.deepEqual((await ask("topic", { topic: "shop.payments" })).groups, [["billing", lag]]));
+  }
+  const signal = (name) => own.links.forEach(({ workers }) => process.kill(workers[0].pid, name));
+  const page = await visit(t, `${own.console.url}/#/standby/links`);
+  await shows(page, "A promotion would finish soon");
+  signal("SIGSTOP");
+  try {
+    await shows(page, /was 0, \d+ s ago/);
+    await eventually(async () => assert.equal(await page.locator("main .good").count(), 0));
+    await inspect(page, "stopped-link");
+  } finally {
+    signal("SIGCONT");
+    await stop(own.child);
+  }
+});
+
+test("logins share a snapshot only with the same credentials, and end separately", async () => {
+  const secure = await up("secured.yaml");
+  const ask = (...args) => call(secure.console.url, ...args);
+  const logIn = async (user) => {
+    const folder = dirname(secure.users.find(({ name }) => name === user).clientProperties);
+    const { headers } = await ask("login", {}, { method: "password", user, password: readFileSync(join(folder, "password"), "utf8") });
+    return { cookie: headers.get("set-cookie").split(";")[0] };
+  };
+  const [first, reader, second] = [await logIn("admin"), await logIn("reader"), await logIn("admin")];
+  const overview = async (cookie) => (await ask("overview", {}, undefined, cookie)).body;
+  await eventually(async () => assert.deepEqual(await overview(first), await overview(second)));
+  assert.deepEqual([(await overview(first)).topics, (await overview(reader)).topics], [2, 1]);
+  assert.equal((await ask("login", {}, { method: "password", user: "admin", password: "wrong" })).status, 401);
+  assert.match((await ask("broker-configs", { broker: 0 }, undefined, reader)).body.message, /DescribeConfigs on the cluster/);
+  await ask("logout", {}, {}, first);
+  assert.deepEqual([(await overview(first)).kind, (await overview(second)).topics], ["login", 2]);
+});
