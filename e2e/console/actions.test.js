@@ -12,6 +12,7 @@ const { url } = ready.console;
 const cli = (args, input) => ottla([...args, "-b", ready.bootstrap], input);
 const api = async (name, query, body) => (await call(url, name, { cluster: "shop", ...query }, body)).body;
 const click = (page, name) => page.getByRole("button", { name, exact: true }).click();
+const SLOW = { skip: !process.env.OTTLA_FULL && "runs with --full" };
 
 test("a topic is created with configs, and a risky one needs a second confirmation", async (t) => {
   const page = await visit(t, `${url}/#/shop/topics`);
@@ -102,7 +103,7 @@ test("the source does not claim that a link copies", async (t) => {
   assert.equal(await page.locator("main .good").count(), 0);
 });
 
-test("no page is wider than a phone", async (t) => {
+test("no page is wider than a phone", SLOW, async (t) => {
   const page = await visit(t, url, { viewport: { width: 390, height: 800 } });
   for (const address of ["overview", "topics", "topics/orders/configs", "groups", "brokers", "brokers/0", "changes"]) {
     await page.goto(`${url}/#/shop/${address}`);
@@ -112,7 +113,7 @@ test("no page is wider than a phone", async (t) => {
   }
 });
 
-test("frozen brokers are not counted, although without a quorum they are never fenced", async () => {
+test("frozen brokers are not counted, although without a quorum they are never fenced", SLOW, async () => {
   const signal = (name) => ready.nodes.slice(1, 3).forEach(({ pid }) => process.kill(pid, name));
   signal("SIGSTOP");
   try {
@@ -129,7 +130,7 @@ test("frozen brokers are not counted, although without a quorum they are never f
   }
 });
 
-test("transaction markers are no lag, and a link whose worker has stopped has no current figures", async (t) => {
+test("transaction markers are no lag, and a link whose worker has stopped has no current figures", SLOW, async (t) => {
   // The second link becomes a transactional producer.
   const manifest = readFileSync(new URL("shop.yaml", import.meta.url), "utf8").replace("replicas: 3", "replicas: 1");
   const own = await up(file("exact.yaml", manifest.replace("state: Paused", "mirrorMaker2: {exactlyOnce: true}").replace("[absent]", "[payments]")));
@@ -157,7 +158,7 @@ test("transaction markers are no lag, and a link whose worker has stopped has no
   }
 });
 
-test("logins share a snapshot only with the same credentials, and end separately", async () => {
+test("logins share a snapshot only with the same credentials, and end separately", SLOW, async () => {
   const secure = await up("secured.yaml");
   const ask = (...args) => call(secure.console.url, ...args);
   const logIn = async (user) => {

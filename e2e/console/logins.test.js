@@ -45,9 +45,6 @@ test("a shared address survives the login, and a user has only their own rights"
   await shows(page, "paid");
   await page.getByRole("link", { name: "Produce" }).click();
   await page.getByRole("button", { name: "Produce" }).click();
-  // The registry takes the passwords of only one listener.
-  await shows(page, "The schema registry needs a user name and password that it accepts.");
-  await page.getByRole("button", { name: "Produce" }).click();
   await shows(page, "This needs Write on topic payments.");
   await page.goto(`${url}/#/secure/topics`);
   await shows(page, "1 topic");

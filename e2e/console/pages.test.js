@@ -34,7 +34,7 @@ test("every page shows its content from its address, with names as text", async 
     ["schema", "shop/schemas/orders-value", MARKUP],
     ["brokers", "shop/brokers", "Broker 2"],
     ["changes", "shop/changes", "3 of 3 nodes are ready."],
-    ["link", "standby/links", "Safe to promote."],
+    ["link", "standby/links", "Read the warnings before you promote."],
     ["copy", "standby/topics/orders/configs", "KafkaMirrorLink default/dr owns this topic."],
     ["users", "shop/access", "No users"],
     ["missing", "shop/topics/nothing", "There is no topic nothing."],

@@ -58,6 +58,12 @@ export function ottla(args, input = "") {
   return execFileSync(OTTLA, args, { input, encoding: "utf8", stdio: "pipe", maxBuffer: 1 << 28 });
 }
 
+/** A client for what `ottla` does not do, such as transactions. */
+export function kafka(bootstrap) {
+  const { Kafka, logLevel } = require("kafkajs");
+  return new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING, retry: { retries: 20, maxRetryTime: 1000 } });
+}
+
 export function file(name, content) {
   writeFileSync(join(scratch, name), content);
   return join(scratch, name);

@@ -54,6 +54,8 @@ pub fn cli_input() {
     let printed = format!(
         "Current partition replica assignment\r\n{plan}\r\n\r\nProposed partition reassignment configuration\r\n{plan}\r\n"
     );
+    write(&dir, "condition", br#"not (a.b[0] > 1e2 or header["x"] contains 'y') and key == null"#);
+    write(&dir, "columns", b"a[*].b, .key\n{\"a\": [{\"b\": \"\\ud83d\\ude00\\n\"}], \"key\": 1}");
     for (name, text) in [("plan", plan), ("printed", &printed), ("topics", r#"{"topics":[{"topic":"t"}]}"#)] {
         write(&dir, name, text.as_bytes());
         let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();

@@ -1,5 +1,5 @@
-//! What the command line reads: the files of `ottla reassign`, the lines of `ottla produce`, and the cursors
-//! of the console.
+//! What the command line reads: the files of `ottla reassign`, the lines of `ottla produce`, and the cursors,
+//! conditions and texts of the console.
 
 #![no_main]
 
@@ -9,8 +9,14 @@ use libfuzzer_sys::fuzz_target;
 use ottla_fuzz::seeds;
 
 // The CLI is a program and cannot be a dependency, so its parsers are compiled in here.
-#[path = "../../../operator/console/src/records/cursor.rs"]
-mod cursor;
+#[allow(dead_code)]
+#[path = "../../../operator/console/src/records"]
+mod console {
+    pub mod condition;
+    pub mod cursor;
+    pub mod json_text;
+    pub mod text;
+}
 #[allow(dead_code)]
 #[path = "../../../operator/cli/src/reassign/format.rs"]
 mod format;
@@ -30,9 +36,25 @@ fn split(input: &[u8], buffer_bytes: usize) -> (Vec<Vec<u8>>, bool) {
     (lines, read.is_ok())
 }
 
+/// The first line is a condition or a list of columns, and the rest a record's value.
+fn browse(input: &[u8]) {
+    use console::{condition, json_text};
+    assert!(console::text::escaped(input, 20).text.len() < 26);
+    let text = String::from_utf8_lossy(input);
+    let (query, value) = text.split_once('\n').unwrap_or((&text, &text));
+    _ = (condition::parse(query), json_text::unescaped(value));
+    let Some(json) = json_text::parse(value) else { return };
+    for field in condition::columns(query).unwrap_or_default() {
+        assert!(field.find(json).iter().all(|found| value.contains(found.get())));
+    }
+    let respelt: String = json_text::tokens(&json_text::readable(json.get())).collect();
+    assert_eq!(respelt.parse::<serde_json::Value>().ok(), json.get().parse().ok());
+}
+
 fuzz_target!(init: seeds::cli_input(), |input: &[u8]| {
+    browse(input);
     assert_eq!(split(input, 3), split(input, 4096));
-    if let Ok(cursor) = String::from_utf8_lossy(input).parse::<cursor::Cursor>() {
+    if let Ok(cursor) = String::from_utf8_lossy(input).parse::<console::cursor::Cursor>() {
         assert_eq!(cursor.to_string().parse(), Ok(cursor));
     }
     let Ok(parsed) = text::decode(input).and_then(|text| format::parse(&text)) else { return };

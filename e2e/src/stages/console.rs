@@ -47,8 +47,11 @@ pub fn run(context: &Context) -> Result<Tally> {
         );
     }
     let chromium = require::find("chromium").context("chromium is not on the PATH")?;
-    let suites: &[&str] =
-        if context.full() { &["pages", "logins", "awkward", "hardships"] } else { &["pages"] };
+    let suites: &[&str] = if context.full() {
+        &["pages", "records", "actions", "schemas", "logins", "awkward", "hardships"]
+    } else {
+        &["pages", "records", "actions", "schemas"]
+    };
     for suite in suites {
         let mut test = node();
         test.arg("--test-reporter=spec").arg(sources.join(format!("{suite}.test.js")));

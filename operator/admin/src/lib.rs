@@ -5,6 +5,7 @@ pub mod lag;
 pub mod link;
 pub mod log_range;
 pub mod objects;
+pub mod record_line;
 pub mod reset;
 pub mod risks;
 pub mod state_topics;

@@ -7,6 +7,7 @@ use base64::engine::general_purpose::{GeneralPurpose, PAD};
 /// Ignores the unused bits of the last digit when decoding, as Java's decoder does.
 const ENGINE: GeneralPurpose = GeneralPurpose::new(&STANDARD, PAD.with_decode_allow_trailing_bits(true));
 
+#[cfg(test)]
 pub fn encode(bytes: &[u8]) -> String {
     ENGINE.encode(bytes)
 }

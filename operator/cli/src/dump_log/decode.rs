@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use admin::record_line::put_bytes;
 use bytes::Bytes;
 use clap::ValueEnum;
 use records::{ControlRecordType, EndTxnMarker, Record};
@@ -9,8 +10,6 @@ use serde_json::{Map, Value, json};
 use wire::{DecodeError, Limits, Message};
 use wire_views::state_records::StateTopic;
 use wire_views::{BoxedMessage, Kind, MESSAGES};
-
-use crate::consume::put_bytes;
 
 /// How records are decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
+use admin::record_line::record_json;
 use api::mirror_worker::Recopy;
 use clap::Args;
 use client::{Client, IsolationLevel, OffsetSpec};
@@ -13,7 +14,6 @@ use model::{Offset, TopicPartition};
 use super::read_links;
 use super::render::records;
 use crate::connect::Connect;
-use crate::consume::record_json;
 use crate::failure::{Failure, Outcome, note};
 use crate::shell::quote;
 

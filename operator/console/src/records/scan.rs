@@ -7,9 +7,9 @@ use client::{Client, ClientError, FetchedPartition, IsolationLevel};
 use env::machine::Machine;
 use serde_json::Value;
 
-use super::PREVIEW_BYTES;
 use super::lane::{Chunk, Direction, Lane, Match, next_in_order};
-use super::text::Reader;
+use super::query::Query;
+use super::transactions;
 use crate::error::{Error, Kind, Result, denied};
 
 /// A step ends when it has used one of these and made any progress.
@@ -35,7 +35,7 @@ pub async fn run(
     client: &Client<Machine>,
     isolation: IsolationLevel,
     lanes: &mut [Lane],
-    reader: &mut Reader,
+    query: &mut Query,
     limit: usize,
 ) -> Result<Found> {
     let (started, mut found, mut empty_rounds) = (Instant::now(), Found::default(), 0);
@@ -71,7 +71,7 @@ pub async fn run(
         }
         for lane in blocking {
             let chunk = match outcomes.remove(&lane.at) {
-                Some(Ok(fetched)) => read(&fetched, lane, reader, share).await,
+                Some(Ok(fetched)) => read(&fetched, isolation, lane, query, share).await,
                 Some(Err(error)) => Err(error),
                 None => continue,
             };
@@ -94,25 +94,27 @@ pub async fn run(
 /// Filters the records of a fetch, and keeps the `matches_max` that come first in the order of the search.
 async fn read(
     fetched: &FetchedPartition,
+    isolation: IsolationLevel,
     lane: &Lane,
-    reader: &mut Reader,
+    query: &mut Query,
     matches_max: usize,
 ) -> std::result::Result<Chunk<Value>, ClientError> {
     let (mut kept, mut has_more, mut times, mut turn) = (VecDeque::new(), false, None, Instant::now());
-    for record in fetched.records() {
+    let mut records = fetched.records();
+    while let Some(record) = records.next() {
         let record = record?;
         if record.offset >= lane.stop() {
             break;
         }
         times = Some((times.map_or(record.timestamp.0, |(first, _)| first), record.timestamp.0));
-        if reader.matches(&record).await {
+        if query.matches(&record).await {
             has_more = kept.len() == matches_max;
             match lane.direction() {
                 Direction::Forward if has_more => break,
                 Direction::Backward if has_more => drop(kept.pop_front()),
                 _ => {}
             }
-            kept.push_back(record);
+            kept.push_back((record, transactions::of_last(&records, isolation)));
         }
         if turn.elapsed() > TURN_TIME {
             tokio::task::yield_now().await;
@@ -120,12 +122,12 @@ async fn read(
         }
     }
     let mut matches = Vec::new();
-    for record in kept {
+    for (record, transaction) in kept {
         let (offset, timestamp) = (record.offset, record.timestamp.0);
         matches.push(Match {
             offset,
             timestamp,
-            item: reader.decode(record).await.json(lane.at.partition.0, PREVIEW_BYTES),
+            item: query.row(lane.at.partition.0, record, transaction).await,
         });
     }
     Ok(Chunk { matches, has_more, times, next: fetched.next_offset, bytes: fetched.bytes.len() })

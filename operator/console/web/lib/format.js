@@ -47,6 +47,19 @@ export function time(ms) {
   return Number.isNaN(local.getTime()) ? `${ms} ms` : local.toISOString().replace("T", " ").slice(0, -1);
 }
 
+/** The time zone of `time`. */
+export const ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+/**
+ * @param {number} ms Since 1970.
+ * @returns {string} The local time with its zone and that zone's offset at the time.
+ */
+export function zonedTime(ms) {
+  if (ms < 0 || Number.isNaN(new Date(ms).getTime())) return time(ms);
+  const offset = new Date(ms).toLocaleString("en", { timeZoneName: "longOffset" }).split("GMT")[1];
+  return `${time(ms)} ${ZONE}${ZONE === "UTC" ? "" : ` (UTC${offset ?? ""})`}`;
+}
+
 /** @type {(ms: number) => string} */
 export const clock = (ms) => time(ms).slice(11, 19);
 
@@ -64,10 +77,18 @@ export function indented(text) {
   } catch {
     return text;
   }
+  return indent(text);
+}
+
+/**
+ * @param {string} text JSON, or its start.
+ * @returns {string}
+ */
+export function indent(text) {
   let depth = 0;
   /** @type {() => string} */
   const newline = () => `\n${"  ".repeat(Math.min(depth, 20))}`;
-  return text.replace(/"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, (token) => {
+  return text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, (token) => {
     if (token === "{" || token === "[") depth += 1;
     if (token === "}" || token === "]") depth -= 1;
     if (token === "{" || token === "[" || token === ",") return token + newline();

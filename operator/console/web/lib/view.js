@@ -75,6 +75,7 @@ export function pause(ms, signal) {
 
 export class View {
   #closing = new AbortController();
+  #hash = location.hash;
   /** @type {(() => void)[]} */
   #refreshers = [];
   /** Whether the console allows changes. */
@@ -122,10 +123,22 @@ export class View {
    * @returns {void}
    */
   change(changes, how = "pushState") {
+    this.remember(changes, how);
+    this.refresh();
+  }
+
+  /**
+   * Changes parameters of the address, unless the browser has already gone to another.
+   * @param {Record<string, string>} changes
+   * @param {"pushState" | "replaceState"} how
+   * @returns {void}
+   */
+  remember(changes, how = "replaceState") {
+    if (this.signal.aborted || location.hash !== this.#hash) return;
     Object.assign(this.query, changes);
     const next = address([this.cluster, ...this.path], this.query);
     if (next !== location.hash) history[how](null, "", next);
-    this.refresh();
+    this.#hash = location.hash;
   }
 
   /** @returns {void} */

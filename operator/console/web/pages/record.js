@@ -1,15 +1,25 @@
-// One record.
+// The page of one record.
 
-import { h } from "../lib/dom.js";
-import { bytes, indented, time } from "../lib/format.js";
-import { table } from "../lib/tables.js";
-import { badge, card, muted, notice } from "../lib/widgets.js";
+import { fill, h } from "../lib/dom.js";
+import { field } from "../lib/forms.js";
+import { Details } from "./records/details.js";
+import { decoderChoice } from "./records/parts.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { View } from "../lib/view.js" */
 /** @import { Topic } from "./topic.js" */
-/** @typedef {{text: string, isBinary: boolean, isCut: boolean}} Text */
-/** @typedef {Text & {size: number, schema: string | null, problem: string | null}} Part */
+/** @typedef {{text: string, isBinary: boolean, isEscaped: boolean, isCut: boolean}} Text */
+/**
+ * @typedef {object} Decoding
+ * @property {number} size
+ * @property {boolean} isJson
+ * @property {boolean} isDecoded
+ * @property {string | null} asText Beside hexadecimal text.
+ * @property {[string, string] | null} reading The type that it may have, and its value then.
+ * @property {string | null} schema
+ * @property {string | null} problem Why it is not decoded, or why that is a guess.
+ */
+/** @typedef {Text & Decoding} Part */
 /**
  * @typedef {object} KafkaRecord
  * @property {number} partition
@@ -17,33 +27,11 @@ import { badge, card, muted, notice } from "../lib/widgets.js";
  * @property {number} timestamp
  * @property {Part | null} key
  * @property {Part | null} value
- * @property {[Text, Text | null][]} headers
+ * @property {[Part, Part | null][]} headers
  * @property {number} headerCount
+ * @property {string | null} transaction
+ * @property {(string | null)[]} [cells] Of the chosen columns.
  */
-
-/** @type {(text: Text | null) => Content} */
-const inline = (text) => (text ? [text.isBinary && badge("plain", "Hex"), text.text, text.isCut && "…"] : muted("null"));
-
-/**
- * @param {View} view
- * @param {string} topic
- * @param {"Key" | "Value"} title
- * @param {Part | null} part
- * @returns {HTMLElement}
- */
-function partCard(view, topic, title, part) {
-  if (!part) return card(title, h("p", {}, muted(title === "Key" ? "null" : "null: this record is a tombstone")));
-  /** @type {(label: string, decoded: string) => HTMLElement} */
-  const download = (label, decoded) =>
-    h("a", { href: view.url("record", { ...view.query, topic, download: title.toLowerCase(), decoded }), download: true }, label);
-  return card(
-    [title, badge("plain", bytes(part.size)), part.isBinary && badge("plain", "Hex"), part.schema && badge("info", `Schema ${part.schema}`)],
-    part.problem && notice("warning", part.problem),
-    part.isCut && notice("info", "Only the start is shown. Download it for the rest."),
-    h("pre", { tabindex: 0 }, part.isBinary || part.isCut ? part.text : indented(part.text)),
-    h("p", { class: "row" }, download("Download the bytes", ""), part.schema && download("Download as JSON", "1")),
-  );
-}
 
 /**
  * @param {View} view
@@ -51,25 +39,13 @@ function partCard(view, topic, title, part) {
  * @returns {Content}
  */
 export function recordTab(view, { name }) {
-  /** @type {(response: {record: KafkaRecord, problem: string | null}) => Content} */
-  const render = ({ record, problem }) => {
-    const { partition, offset, headers, headerCount } = record;
-    const position = { from: "offset", at: offset, partition, uncommitted: view.query.uncommitted };
-    const onward = view.link("Read on from here", ["topics", name, "records"], position);
-    const headerTable = table(
-      [
-        { title: "Name", style: "name", cell: ([key]) => inline(key) },
-        { title: "Value", style: "name", cell: ([, value]) => inline(value) },
-      ],
-      headers,
-    );
-    return [
-      h("div", { class: "row" }, h("strong", {}, `Partition ${partition}, offset ${offset}`), muted(time(record.timestamp)), onward),
-      problem && notice("warning", problem),
-      partCard(view, name, "Key", record.key),
-      partCard(view, name, "Value", record.value),
-      headerCount > 0 && card(headerCount > headers.length ? `The first ${headers.length} of ${headerCount} headers` : "Headers", headerTable),
-    ];
+  const { partition, offset } = view.query;
+  const [keyAs, valueAs] = [decoderChoice(view.query.keyAs), decoderChoice(view.query.valueAs)];
+  const details = () => new Details(view, name, { partition, offset }).element;
+  const body = h("div", { class: "card" }, details());
+  const change = () => {
+    view.remember({ keyAs: keyAs.value, valueAs: valueAs.value });
+    fill(body, details());
   };
-  return view.live(() => view.call("record", { ...view.query, topic: name, download: "" }), render, Infinity);
+  return [h("div", { class: "row", change }, field("Key decoder", keyAs), field("Value decoder", valueAs)), body];
 }
