@@ -46,6 +46,8 @@ test("a shared address survives the login, and a user has only their own rights"
   await page.getByRole("link", { name: "Produce" }).click();
   await page.getByRole("button", { name: "Produce" }).click();
   await shows(page, "This needs Write on topic payments.");
+  await page.goto(`${url}/#/secure/overview`);
+  await shows(page, "The lag is not known.");
   await page.goto(`${url}/#/secure/topics`);
   await shows(page, "1 topic");
   await page.goto(`${url}/#/secure/topics/salaries`);

@@ -141,3 +141,23 @@ test("aborted and pending records are marked, and the coordinators' topics are d
   await shows(page, "CompleteAbort");
   await check(page, "transaction-state");
 });
+
+test("an edited copy keeps its Protobuf message, and a tail drops the rows of a deleted topic", async (t) => {
+  const proto = file("event.proto", 'syntax = "proto3"; message Created { string id = 1; } message Cancelled { string id = 1; }');
+  ottla(["schemas", "register", "events-value", proto, ...registry]);
+  cli(["topics", "create", "events", "--partitions", "1"]);
+  const tail = await visit(t, address("events", { from: "live" }));
+  await shows(tail, "Read 0 new offsets");
+  produce("events", [{ value: { id: "first" } }], "--value-schema", "latest", "--value-message", "Cancelled", ...registry);
+  const page = await visit(t, address("events/produce", { copy: 1, partition: 0, offset: 0 }));
+  await page.getByLabel("Value", { exact: true }).fill('{"id": "second"}');
+  await page.getByRole("button", { name: "Produce" }).click();
+  await shows(tail, "second");
+  assert.deepEqual((await search({ topic: "events" })).records.map((it) => it.value.message), ["Cancelled", "Cancelled"]);
+  await tail.getByRole("button", { name: "Stop" }).click();
+  cli(["topics", "delete", "events"]);
+  cli(["topics", "create", "events"]);
+  produce("events", [{ value: "new" }]);
+  await tail.getByRole("button", { name: "Continue" }).click();
+  await eventually(async () => assert.deepEqual(await column(tail, 5), ["new"]));
+});

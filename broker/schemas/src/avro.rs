@@ -30,6 +30,7 @@ pub(crate) struct Avro {
     root: TypeId,
     /// The types before this one are defined by references.
     first_own: TypeId,
+    pub(crate) reads_quoted_decimals: bool,
 }
 
 #[derive(Debug)]

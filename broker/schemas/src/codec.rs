@@ -125,6 +125,12 @@ impl Decoder {
         }
     }
 
+    /// The full name of the data's message, if the schema is Protobuf.
+    pub fn message(&self, framed: &Framed<'_>) -> Option<String> {
+        let Decoding::Protobuf(messages) = &self.0 else { return None };
+        Some(messages.by_indexes(&mut framed.header_rest.unwrap_or(framed.body)).ok()?.full_name().to_owned())
+    }
+
     fn text(&self, framed: &Framed<'_>, writes_times: bool) -> Result<String, Invalid> {
         let mut body = framed.body;
         check_size(body.len())?;
@@ -195,6 +201,14 @@ impl Encoder {
         };
         let accepted = candidates.iter().find(|text| self.encode(text).is_ok());
         accepted.or(candidates.first()).map_or("{}", String::as_str).to_owned()
+    }
+
+    /// Reads a string for an Avro decimal as its digits. In Avro's JSON encoding it holds the decimal's bytes.
+    pub fn with_quoted_decimals(mut self) -> Self {
+        if let Encoding::Avro(schema) = &mut self.encoding {
+            schema.reads_quoted_decimals = true;
+        }
+        self
     }
 
     /// The key or value for this JSON text, with the schema's id in front.

@@ -45,6 +45,8 @@ pub struct Snapshot {
     /// `min.insync.replicas` of the topics that have a replica out of sync.
     pub min_isr: BTreeMap<String, usize>,
     pub groups: Result<Vec<Group>>,
+    /// Whether the brokers list only the groups that the user may describe.
+    pub hides_groups: bool,
     pub overheads: Overheads,
     /// The link of each read-only copy.
     pub copies: BTreeMap<String, String>,
@@ -144,7 +146,7 @@ impl Snapshot {
     pub fn groups_failure(&self) -> Option<String> {
         match self.groups.as_ref().map(|groups| groups.iter().filter(|it| !it.is_known()).count()) {
             Err(error) => Some(error.message.clone()),
-            Ok(0) => None,
+            Ok(0) => self.hides_groups.then(|| "Your user sees only the groups that it may describe. Listing all needs Describe on the cluster.".to_owned()),
             Ok(count) => Some(format!(
                 "The offsets or members of {} could not be read. That needs Describe on each group, and a coordinator that responds.",
                 admin::counted(count, "group")

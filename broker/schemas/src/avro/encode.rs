@@ -174,9 +174,9 @@ impl Writer<'_> {
                 self.out.extend(float(value)?.parse::<f64>().ok()?.to_le_bytes())
             }
             (Shape::Primitive(Primitive::String), Json::String(text)) => self.sized(text.as_bytes()),
-            (Shape::Primitive(Primitive::Bytes), _) => self.sized(&bytes(current, value, None)?),
+            (Shape::Primitive(Primitive::Bytes), _) => self.sized(&bytes(self.schema, current, value, None)?),
             (Shape::Fixed(size), _) => {
-                let bytes = bytes(current, value, Some(*size))?;
+                let bytes = bytes(self.schema, current, value, Some(*size))?;
                 self.steps += size / 16;
                 self.out.extend(bytes);
             }
@@ -196,9 +196,13 @@ fn float(value: &Json) -> Option<&str> {
     }
 }
 
-fn bytes(current: &Type, value: &Json, size: Option<usize>) -> Option<Vec<u8>> {
+fn bytes(schema: &Avro, current: &Type, value: &Json, size: Option<usize>) -> Option<Vec<u8>> {
     if let Json::Number(digits) = value {
         return Decimal::of(current)?.bytes(digits, size);
+    }
+    if let Some(decimal) = Decimal::of(current).filter(|_| schema.reads_quoted_decimals) {
+        return decimal
+            .bytes(value.as_str().filter(|it| it.ends_with(|last: char| last.is_ascii_digit()))?, size);
     }
     let bytes: Vec<u8> =
         value.as_str()?.chars().map(|character| u8::try_from(character).ok()).collect::<Option<_>>()?;

@@ -18,7 +18,8 @@ impl Avro {
             parser.document(dependency.text).map_err(|error| error.in_reference(dependency.name))?;
         }
         let root = parser.document(text)?;
-        let schema = Self { types: parser.types, root, first_own: parser.first_own };
+        let schema =
+            Self { types: parser.types, root, first_own: parser.first_own, reads_quoted_decimals: false };
         nesting::check(schema.types.len(), root, &|id| schema.types[id].children())?;
         Ok(schema)
     }

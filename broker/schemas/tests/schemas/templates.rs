@@ -63,3 +63,14 @@ fn a_schema_that_doubles_with_each_level_has_a_small_template() {
     let text = template(Protobuf, &format!("syntax = 'proto3'; {} message M40 {{}}", levels.concat()));
     assert!(text.starts_with("{'a':{'a':") && text.len() < 1000, "{text}");
 }
+
+#[test]
+fn a_quoted_decimal_can_be_read_as_its_digits() {
+    let schema =
+        json("{'type':'array','items':{'type':'bytes','logicalType':'decimal','precision':6,'scale':2}}");
+    let encoder = Encoder::new(valid(Avro, &schema, &[]), 1, None).unwrap().with_quoted_decimals();
+    assert_eq!(encoder.encode(r#"["19.99"]"#).unwrap(), encoder.encode("[19.99]").unwrap());
+    for refused in [r#"["19,99"]"#, r#"[""]"#, r#"["123456.7"]"#] {
+        assert!(encoder.encode(refused).is_err(), "{refused}");
+    }
+}

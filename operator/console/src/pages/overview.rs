@@ -39,7 +39,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         "activeBrokers": snapshot.brokers.iter().filter(|(it, is_fenced)| !is_fenced && !snapshot.unresponsive.contains(&it.id)).count(),
         "topics": snapshot.metadata.topics.keys().filter(is_own).count(),
         "partitions": snapshot.metadata.topics.values().filter(|it| is_own(&&it.name)).map(|it| it.partitions.len()).sum::<usize>(),
-        "groups": snapshot.groups.as_ref().ok().map(Vec::len),
+        "groups": snapshot.groups.as_ref().ok().filter(|_| !snapshot.hides_groups).map(Vec::len),
         "bytes": bytes,
         "reassigning": snapshot.reassignments.as_ref().ok().map(BTreeMap::len),
         "timeMs": snapshot.time_ms,

@@ -115,6 +115,7 @@ async fn encoder(call: &Call<'_>, subject: &str, message: Option<&str>) -> Resul
         .id
         .ok_or_else(|| Kind::Unavailable.error("The schema registry's response has no schema id."))?;
     Encoder::new(registry.resolve(&stored).await?, id, message)
+        .map(Encoder::with_quoted_decimals)
         .map_err(|error| Kind::Invalid.error(error.to_string()))
 }
 

@@ -107,6 +107,9 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
     };
     let (error, all) =
         (needing(format!("Delete on topic {name}"))(error), counted(before.len(), "partition"));
+    if done == 0 && error.kind == Kind::Denied {
+        return Err(error.kind.error(format!("Nothing was deleted. {}", error.message)));
+    }
     Err(error.kind.error(format!("The deletion was confirmed in {done} of {all}. {}", error.message)))
 }
 

@@ -62,11 +62,7 @@ fn compare(json: &str, operator: Operator, literal: &Literal, opens_arrays: bool
     let order = || match literal {
         Literal::Number(_) => numeric_order(&text, wanted),
         _ if matches!(operator, Operator::Equal | Operator::Unequal) || json.starts_with('"') => {
-            let times = wanted
-                .parse::<jiff::Timestamp>()
-                .ok()
-                .and_then(|it| Some(text.parse::<jiff::Timestamp>().ok()?.cmp(&it)));
-            Some(times.unwrap_or_else(|| text.as_ref().cmp(wanted)))
+            Some(text_order(&text, wanted))
         }
         _ => numeric_order(&text, wanted),
     };
@@ -79,6 +75,21 @@ fn compare(json: &str, operator: Operator, literal: &Literal, opens_arrays: bool
         Operator::Greater => order()?.is_gt(),
         Operator::AtLeast => order()?.is_ge(),
     })
+}
+
+/// Two times are compared as such. If one has no zone, both are taken as their clocks read.
+fn text_order(left: &str, right: &str) -> Ordering {
+    let clock = |text: &str| {
+        let time = Some(text.trim_end_matches('Z')).filter(|it| it.as_bytes().get(4) == Some(&b'-'))?;
+        time.parse::<jiff::civil::DateTime>().ok()
+    };
+    let Some((right_clock, left_clock)) = clock(right).and_then(|it| Some((it, clock(left)?))) else {
+        return left.cmp(right);
+    };
+    match (left.parse::<jiff::Timestamp>(), right.parse::<jiff::Timestamp>()) {
+        (Ok(left), Ok(right)) => left.cmp(&right),
+        _ => left_clock.cmp(&right_clock),
+    }
 }
 
 /// Exact for whole numbers, which doubles would round. Protobuf's JSON has its long numbers in strings.
@@ -99,7 +110,7 @@ mod tests {
     use super::*;
 
     fn order() -> Decoded {
-        let value = r#"{"amount": 100.5, "id": 9007199254740993, "count": "12", "customer": {"id": "\ubd80"}, "note": null,
+        let value = r#"{"amount": 100.5, "id": 9007199254740993, "count": "12", "customer": {"id": "\ubd80"}, "note": null, "ratio": NaN,
             "items": [{"sku": "a"}, {"sku": "b"}], "tags": ["gift", 7], "a.b": true, "value": 3, "at": "2026-01-01T10:00:00.000Z"}"#;
         let header =
             |key: &'static str, value: &'static [u8]| Header { key: key.into(), value: Some(value.into()) };
@@ -145,6 +156,8 @@ mod tests {
             "headers['try'] == 2",
             "at == '2026-01-01T11:00:00+01:00'",
             "at > '2026-01-01'",
+            "at < '2026-01-01 12:00:00'",
+            "ratio == 'NaN'",
             "amount < 0 AND id < 0 OR NOT (key == 1)",
         ] {
             assert!(check(text).0, "{text}");
@@ -190,7 +203,7 @@ mod tests {
             .collect();
         assert_eq!(
             serde_json::json!(cells),
-            serde_json::json!(["9007199254740993", "a, b", "null", null, r#"{"id": "부"}"#])
+            serde_json::json!(["9007199254740993", "a, b", "null", null, r#"{"id":"부"}"#])
         );
     }
 }

@@ -24,7 +24,10 @@ impl Decoded {
     pub fn values(&self, field: &Field) -> Vec<String> {
         let inside = |part: Option<&Part>| {
             let text = part.map_or("null".into(), |part| String::from_utf8_lossy(part.content()));
-            match (part, json_text::parse(&text)) {
+            let json = json_text::with_finite_numbers(&text);
+            // The text `null` is not a null key or a tombstone.
+            let is_text = part.is_some_and(|part| part.bytes == "null");
+            match (part, json_text::parse(&json).filter(|_| !is_text)) {
                 (Some(part), _) if part.is_binary() && field.is_whole() => {
                     let reading = part.reading().map(|(_, value)| value);
                     vec![

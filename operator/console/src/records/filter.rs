@@ -91,12 +91,18 @@ impl Filter {
         let joined = |json: &str, after: fn(&str) -> &'static str| -> String {
             [""].into_iter().chain(json_text::tokens(json)).flat_map(|token| [token, after(token)]).collect()
         };
+        // Also what is almost JSON: with an odd byte, with `NaN`, or truncated.
+        let almost = || {
+            let is_like = matches!(part.content().first(), Some(b'{' | b'['));
+            is_like.then(|| json_text::readable(&String::from_utf8_lossy(part.content())).into_owned().into())
+        };
         match &self.layout {
             Layout::Irrelevant => false,
-            Layout::Ignored(pattern) => {
-                part.as_json().is_some_and(|json| pattern.is_match(joined(&json, |_| GAP).as_bytes()))
-            }
-            Layout::Tried => part.as_json().is_some_and(|json| {
+            Layout::Ignored(pattern) => part
+                .as_json()
+                .or_else(almost)
+                .is_some_and(|json| pattern.is_match(joined(&json, |_| GAP).as_bytes())),
+            Layout::Tried => part.as_json().or_else(almost).is_some_and(|json| {
                 let spaced = || joined(&json, |token| if matches!(token, ":" | ",") { " " } else { "" });
                 self.pattern.is_match(joined(&json, |_| "").as_bytes())
                     || self.pattern.is_match(spaced().as_bytes())
@@ -162,6 +168,7 @@ mod tests {
             !finds("12: 30", false, json) && !finds("부 산", false, json) && !finds("a, b", false, "a,b")
         );
         assert!(finds(r"K\xf6ln", false, b"K\xf6ln") && finds("one two", false, "one\r\n\ttwo"));
+        assert!(finds(r#""id": 6"#, false, r#"{"id":6,"x":NaN}"#));
         assert!(finds("00 2a", false, 42_i64.to_be_bytes()) && finds("42", false, 42_i64.to_be_bytes()));
     }
 }

@@ -13,6 +13,18 @@ pub fn parse(text: &str) -> Option<&RawValue> {
     serde_json::from_str(text.trim_start_matches('\u{feff}')).ok()
 }
 
+/// Quotes `NaN` and the infinities, which Python writes into objects and arrays although JSON has no such numbers.
+pub fn with_finite_numbers(text: &str) -> Cow<'_, str> {
+    let is_odd = |token: &str| matches!(token, "NaN" | "Infinity" | "-Infinity");
+    if !text.starts_with(['{', '['])
+        || !(text.contains("NaN") || text.contains("Infinity"))
+        || !tokens(text).any(is_odd)
+    {
+        return Cow::Borrowed(text);
+    }
+    tokens(text).flat_map(|token| if is_odd(token) { ["\"", token, "\""] } else { ["", token, ""] }).collect()
+}
+
 /// The same JSON with only the escapes that it needs.
 pub fn readable(json: &str) -> Cow<'_, str> {
     resolve(json, |character| !(matches!(character, '"' | '\\' | ..' ') || is_unprintable(character)))

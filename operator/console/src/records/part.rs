@@ -75,6 +75,8 @@ pub struct Part {
     /// What the decoder has made of the bytes.
     pub decoded: Option<String>,
     pub schema: Option<SchemaId>,
+    /// With a Protobuf schema.
+    pub message: Option<String>,
     /// Why it is not decoded or, if it is, why that is a guess.
     pub problem: Option<String>,
 }
@@ -85,7 +87,7 @@ impl Part {
             Ok(decoded) => (decoded, None),
             Err(problem) => (None, Some(problem)),
         };
-        Self { bytes: bytes.clone(), decoder, decoded, schema: None, problem }
+        Self { bytes: bytes.clone(), decoder, decoded, schema: None, message: None, problem }
     }
 
     pub fn content(&self) -> &[u8] {
@@ -137,6 +139,7 @@ impl Part {
             "reading": self.reading(),
             "size": self.bytes.len(),
             "schema": self.schema.map(|id| id.to_string()),
+            "message": self.message,
             "problem": self.problem,
         })
     }

@@ -115,7 +115,8 @@ impl Reader {
             }
             (Err(_), Some(_)) if may_be_long => {}
             (Ok(json), doubt) => {
-                (part.decoded, part.schema, part.problem) = (Some(json), Some(framed.id), doubt)
+                (part.decoded, part.schema, part.problem) = (Some(json), Some(framed.id), doubt);
+                part.message = decoder.message(&framed);
             }
             (Err(error), _) => {
                 part.problem = Some(format!("It does not match schema {}: {error}", framed.id))

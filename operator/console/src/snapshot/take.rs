@@ -35,12 +35,13 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
         ClientError::Unsupported { .. } => Kind::Invalid.error(error.to_string()),
         error => needing("Describe on the cluster")(error),
     };
-    let (ranges, mut log_dirs, reassignments, min_isr, groups, copies, mut unresponsive) = tokio::join!(
+    let (ranges, mut log_dirs, reassignments, min_isr, groups, may_describe, copies, mut unresponsive) = tokio::join!(
         ranges(client, &partitions, IsolationLevel::ReadUncommitted),
         log_dirs(client, &metadata),
         within(client, "the reassignments", client.list_partition_reassignments(), describe),
         min_isr(client, &metadata),
         groups(client),
+        within(client, "your rights", client.may_on_cluster(security::acl::Operation::Describe), Error::from),
         within(client, "the mirror marks", client.describe_mirror_topics(), Error::from),
         client.unresponsive_brokers(PART_TIME_MAX),
     );
@@ -74,6 +75,7 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
         reassignments,
         min_isr,
         groups,
+        hides_groups: matches!(may_describe, Ok(false)),
         copies: copies.map(|topic| (topic.name, topic.mark.link)).collect(),
     })
 }

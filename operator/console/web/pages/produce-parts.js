@@ -9,7 +9,7 @@ import { code, muted, notice } from "../lib/widgets.js";
 /** @import { View } from "../lib/view.js" */
 /** @import { Topic } from "./topic.js" */
 /** @typedef {{text: string, isBinary: boolean, isEscaped?: boolean, isCut: boolean}} Shown */
-/** @typedef {Shown & {size: number, isDecoded: boolean, schema: string | null, problem: string | null}} Part */
+/** @typedef {Shown & {size: number, isDecoded: boolean, schema: string | null, message: string | null, problem: string | null}} Part */
 /**
  * @typedef {object} Original The record to copy, as the console shows it.
  * @property {number} partition
@@ -90,7 +90,7 @@ export function partFields(view, topic, title, original) {
   if (topic.hasRegistry) format.append(h("option", { value: "schema" }, "JSON, encoded with a schema"));
   if (original !== undefined) format.prepend(h("option", { value: "copy", selected: true }, "As in the original"));
   const subject = h("input", { value: `${topic.name}-${name}` });
-  const message = h("input", { placeholder: "the first" });
+  const message = h("input", { placeholder: "the first", value: original?.message });
   const template = templateControls(view, name, text, () => ({ subject: subject.value, message: message.value.trim() }));
   const ofSchema = [field(`${title} subject`, subject, "grow"), field(`${title} message, for Protobuf`, message), ...template];
   const [textField, remark] = [field(title, text), h("p", { class: "muted remark" }, original !== undefined && copyRemark(original))];

@@ -69,13 +69,13 @@ function newForm(view, topic) {
 /**
  * @param {View} view
  * @param {string} topic
- * @param {Record<string, {format: string}>} parts
- * @returns {Promise<string>} Why the topic's consumers may be unable to read the parts that are text.
+ * @param {string[]} parts Those without a schema.
+ * @returns {Promise<string>} Why the topic's consumers may be unable to read them.
  */
 async function textObjection(view, topic, parts) {
-  for (const [name] of Object.entries(parts).filter(([, part]) => part.format === "text")) {
+  for (const name of parts) {
     const { exists, unknown } = await findSubject(view, `${topic}-${name}`);
-    if (exists || unknown) return unknown || `the ${name} is plain text, but topic ${topic} has a schema for it.`;
+    if (exists || unknown) return unknown || `the ${name} names no schema, but topic ${topic} has one for it.`;
   }
   return "";
 }
@@ -105,7 +105,10 @@ function copyForm(view, topic, original) {
     const record = { ...parts, source, headers: parseHeaders(headers.value), partition: partition.valueAsNumber };
     const { owner } = /** @type {Topic} */ (await view.call("topic", { topic: name }));
     const mirrored = owner?.kind === "KafkaMirrorLink" && `a mirror link writes topic ${name}. Produce to its source instead.`;
-    return write(name, record, mirrored || (topic.hasRegistry ? await textObjection(view, name, parts) : ""));
+    /** @type {(part: "key" | "value") => boolean} */
+    const isPlainCopy = (part) => parts[part].format === "copy" && original[part]?.schema === null && !original[part].problem;
+    const plain = /** @type {const} */ (["key", "value"]).filter((part) => parts[part].format === "text" || isPlainCopy(part));
+    return write(name, record, mirrored || (topic.hasRegistry ? await textObjection(view, name, plain) : ""));
   };
   const link = view.link(`partition ${place.partition}, offset ${place.offset}`, ["topics", topic.name, "record"], { ...place, uncommitted: view.query.uncommitted });
   const suggestion = /^[\w.-]{1,249}$/.test(origin) && h("button", { type: "button", class: "origin", click: useOrigin }, `Use its source, ${origin}`);

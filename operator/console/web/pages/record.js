@@ -17,6 +17,7 @@ import { decoderChoice } from "./records/parts.js";
  * @property {string | null} asText Beside hexadecimal text.
  * @property {[string, string] | null} reading The type that it may have, and its value then.
  * @property {string | null} schema
+ * @property {string | null} message With a Protobuf schema.
  * @property {string | null} problem Why it is not decoded, or why that is a guess.
  */
 /** @typedef {Text & Decoding} Part */

@@ -106,7 +106,7 @@ export class Details {
       part.isDecoded && part.isJson && this.#download("Download as JSON", { download: name, decoded: 1 }),
     ];
     return section(
-      [title, badge("plain", bytes(part.size)), part.schema && badge("info", `Schema ${part.schema}`), labels(part)],
+      [title, badge("plain", bytes(part.size)), part.schema && badge("info", `Schema ${part.schema}`), part.message && muted(part.message), labels(part)],
       part.size > 0 && actions,
       part.problem && notice("warning", part.problem),
       part.isCut && this.#cutNotice(),

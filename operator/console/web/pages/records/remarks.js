@@ -59,6 +59,6 @@ export class Remarks {
 function fieldNotice(name, seen) {
   const why = seen === "absent"
     ? ["No record that was checked has the field ", code(name), ". Check its spelling and case, and the decoder."]
-    : ["No record that was checked has a ", code(name), " that can be compared with that value. Expand one to see its type."];
+    : ["No record that was checked has a field ", code(name), " that can be compared with that value. Expand one to see its type."];
   return notice("warning", why, /^(key|value|headers?)\b/.test(name) && [" For a field of the value, write ", code(`.${name}`), "."]);
 }

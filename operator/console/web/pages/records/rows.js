@@ -59,7 +59,13 @@ export class Rows {
   }
 
   /** @type {(step: Step) => void} */
-  add({ records, columns, topicId, start }) {
+  add({ records, columns, topicId, start, isRecreated }) {
+    // Their offsets now belong to other records.
+    if (isRecreated) {
+      this.all.forEach((row) => row.element.remove());
+      this.#steps = [];
+      this.wereOpen.clear();
+    }
     if (records.length === 0) return;
     /** @type {(style: string, ...title: Content[]) => HTMLElement} */
     const th = (style, ...title) => h("th", { scope: "col", class: style }, title);

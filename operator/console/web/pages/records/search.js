@@ -136,6 +136,7 @@ export class Search {
   /** @type {(step: Step) => void} */
   #add(step) {
     this.#last = step;
+    if (step.isRecreated) Object.assign(this.#totals, { scanned: 0, matches: 0, skipped: 0 });
     this.#totals.skipped += step.skipped;
     this.#totals.scanned += step.scanned;
     this.#totals.matches += step.records.length;
