@@ -20,6 +20,8 @@ mod compat_kafka_python;
 mod compat_kafka_tools;
 mod compat_librdkafka;
 mod connect;
+mod connect_kubernetes;
+mod connectors;
 mod console;
 mod console_kubernetes;
 mod containers;

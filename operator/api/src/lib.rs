@@ -7,6 +7,8 @@ mod config_value;
 mod crd;
 mod file;
 mod kafka_cluster;
+mod kafka_connect;
+mod kafka_connector;
 pub mod kafka_mirror_link;
 mod kafka_schema;
 mod kafka_topic;
@@ -28,6 +30,11 @@ pub use config_value::ConfigValue;
 pub use crd::crds;
 pub use file::{Document, FileError, Manifest, ManifestFile, Place, Skipped, read_documents};
 pub use kafka_cluster::*;
+pub use kafka_connect::{
+    CONNECT_CLIENT_PREFIXES, ConnectPlugin, KafkaConnectSpec, KafkaConnectStatus, derived_connect_key,
+    is_connection_key,
+};
+pub use kafka_connector::{ConnectorState, ConnectorTask, KafkaConnectorSpec, KafkaConnectorStatus};
 pub use kafka_schema::{Compatibility, KafkaSchemaSpec, KafkaSchemaStatus, SchemaReference, SchemaType};
 pub use kafka_topic::{Drift, DriftMode, KafkaTopicSpec};
 pub use kafka_user::{
@@ -38,8 +45,8 @@ pub use kafka_user::{
 };
 pub use quantity::{InvalidQuantity, Quantity, thousandths};
 pub use resource::{
-    API_VERSION, AnyResource, KafkaCluster, KafkaMirrorLink, KafkaSchema, KafkaTopic, KafkaUser, ObjectMeta,
-    Resource,
+    API_VERSION, AnyResource, KafkaCluster, KafkaConnect, KafkaConnector, KafkaMirrorLink, KafkaSchema,
+    KafkaTopic, KafkaUser, ObjectMeta, Resource,
 };
 pub use status::*;
 pub use template::*;

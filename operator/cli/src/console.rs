@@ -1,7 +1,7 @@
 //! `ottla console`: serves the web console until Ctrl-C.
 
 mod clusters;
-mod port_forwards;
+pub mod port_forwards;
 
 use std::io::IsTerminal;
 use std::net::{Ipv4Addr, SocketAddr};

@@ -32,6 +32,10 @@ pub enum Manifest {
     SchemaRegistry,
     /// A schema registry, and two schemas of which one uses the other
     Schemas,
+    /// Kafka Connect with a file connector
+    Connect,
+    /// PostgreSQL's changes through Debezium into a topic
+    Debezium,
     /// Two clusters and a mirror link that keeps offsets
     Mirror,
     /// Two secured clusters and a link for disaster recovery
@@ -54,6 +58,8 @@ impl Manifest {
             Manifest::Secure => include_str!("../../../examples/secure.yaml"),
             Manifest::SchemaRegistry => include_str!("../../../examples/schema-registry.yaml"),
             Manifest::Schemas => include_str!("../../../examples/schemas.yaml"),
+            Manifest::Connect => include_str!("../../../examples/connect.yaml"),
+            Manifest::Debezium => include_str!("../../../examples/debezium.yaml"),
             Manifest::Mirror => include_str!("../../../examples/mirror.yaml"),
             Manifest::Standby => include_str!("../../../examples/standby.yaml"),
             Manifest::DedicatedNodes => include_str!("../../../examples/dedicated-nodes.yaml"),

@@ -10,6 +10,8 @@ mod commands_page;
 mod configs;
 mod confirm;
 mod connect;
+#[cfg(feature = "connectors")]
+mod connectors;
 #[cfg(feature = "console")]
 mod console;
 mod consume;
@@ -125,6 +127,9 @@ enum Command {
     #[command(subcommand)]
     Mirror(mirror::Mirror),
     #[command(subcommand)]
+    #[cfg(feature = "connectors")]
+    Connectors(connectors::Connectors),
+    #[command(subcommand)]
     Storage(storage_command::Storage),
     #[cfg(feature = "dump-log")]
     DumpLog(dump_log::DumpLog),
@@ -207,6 +212,8 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Quorum(command) => quorum::run(env, command).await,
         Command::Features(command) => features::run(env, command).await,
         Command::Mirror(command) => mirror::run(env, command).await,
+        #[cfg(feature = "connectors")]
+        Command::Connectors(command) => connectors::run(command).await,
         Command::Storage(command) => storage_command::run(env, command).await,
         #[cfg(feature = "dump-log")]
         Command::DumpLog(command) => dump_log::run(env, command).await,

@@ -1,5 +1,6 @@
 //! `ottla up`: runs the clusters of a manifest on this machine until Ctrl-C.
 
+use std::ffi::OsString;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -7,7 +8,7 @@ use std::time::Duration;
 use api::FileError;
 use clap::{Args, ValueEnum};
 use env::machine::Machine;
-use local::{Event, Input, Network, Ready, UpError, UpOptions};
+use local::{ConnectRuntime, Event, Input, Network, Ready, UpError, UpOptions};
 use serde_json::json;
 
 use crate::example::Manifest;
@@ -19,14 +20,14 @@ use crate::time::parse_duration;
 /// Thousands of topics can have the same error, so only this many are printed.
 const FILE_ERRORS_MAX: usize = 50;
 
-/// Run clusters with their topics, users and mirror links on this machine until Ctrl-C. The data is kept for the next run.
+/// Run clusters with their topics, users, links and connectors on this machine until Ctrl-C. The data is kept for the next run.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla up
   ottla example three-brokers > cluster.yaml
   ottla up -f cluster.yaml --data-dir data --free-ports -o json")]
 pub struct Up {
-    /// A manifest with KafkaClusters, their KafkaTopics, KafkaUsers, KafkaSchemas and KafkaMirrorLinks, or - for
+    /// A manifest with KafkaClusters and the resources that belong to them, such as KafkaTopics, or - for
     /// standard input; defaults to the built-in quickstart
     #[arg(short, long, value_name = "FILE")]
     file: Option<PathBuf>,
@@ -48,6 +49,12 @@ pub struct Up {
     /// Let the console make changes, although --bind is more than loopback
     #[arg(long)]
     allow_writes: bool,
+    /// An unpacked release of Apache Kafka, whose Connect worker runs each KafkaConnect; needs Java
+    #[arg(long, value_name = "DIR", env = "KAFKA_HOME", hide_env_values = true)]
+    kafka_home: Option<OsString>,
+    /// A Java class path for those workers, instead of --kafka-home or before it, such as 'jars/*'
+    #[arg(long, value_name = "PATH", env = "OTTLA_CONNECT_CLASSPATH", hide_env_values = true)]
+    connect_classpath: Option<OsString>,
     /// How long to wait until everything is ready
     #[arg(long, default_value = "30s", value_parser = parse_duration, value_name = "DURATION")]
     ready_timeout: Duration,
@@ -79,6 +86,7 @@ pub fn quickstart(ready_timeout: Duration) -> UpOptions {
         console_allows_writes: false,
         ready_timeout,
         verbose: false,
+        connect: ConnectRuntime::default(),
         built_in: crate::programs::built_in(),
         has_console: cfg!(feature = "console"),
     }
@@ -94,6 +102,10 @@ pub async fn run(env: Machine, args: Up) -> Outcome {
         console_allows_anonymous: args.allow_anonymous,
         console_allows_writes: args.allow_writes,
         verbose: args.verbose,
+        connect: ConnectRuntime {
+            kafka_home: args.kafka_home.filter(|it| !it.is_empty()).map(PathBuf::from),
+            class_path: args.connect_classpath.filter(|it| !it.is_empty()),
+        },
         ..quickstart
     };
     if options.has_console && !args.bind.is_loopback() && !args.allow_anonymous {
@@ -130,6 +142,13 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
         }
         for (index, worker) in link.workers.iter().enumerate() {
             text += &format!("  worker {index}   status {}   log {}\n", worker.status, worker.log.display());
+        }
+    }
+    for connect in &ready.connects {
+        text += &format!("connect {}   {}   log {}\n", connect.name, connect.url, connect.log.display());
+        for connector in &connect.connectors {
+            text +=
+                &format!("  connector {}   {}: {}\n", connector.name, connector.reason, connector.message);
         }
     }
     if let Some(console) = &ready.console {

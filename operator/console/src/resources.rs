@@ -28,6 +28,10 @@ pub enum ObjectKind {
     Link,
     /// `KafkaSchema`.
     Schema,
+    /// `KafkaConnect`.
+    Connect,
+    /// `KafkaConnector`.
+    Connector,
     /// The pods of nodes, which have the label [`POD_SELECTOR`].
     Pod,
 }
@@ -47,6 +51,8 @@ impl ObjectKind {
             Self::User => "kafkausers",
             Self::Link => "kafkamirrorlinks",
             Self::Schema => "kafkaschemas",
+            Self::Connect => "kafkaconnects",
+            Self::Connector => "kafkaconnectors",
             Self::Pod => "pods",
         }
     }
@@ -59,7 +65,9 @@ impl ObjectKind {
     /// Whether a cluster may have objects of this kind in a namespace.
     fn may_be_in(self, namespace: &str, cluster: &Value) -> bool {
         let fields: &[&str] = match self {
-            Self::Topic | Self::Schema => &["topicNamespaces", "userNamespaces"],
+            Self::Topic | Self::Schema | Self::Connect | Self::Connector => {
+                &["topicNamespaces", "userNamespaces"]
+            }
             Self::User => &["userNamespaces"],
             Self::Link => &["mirrorNamespaces"],
             Self::Cluster | Self::Pod => &[],
@@ -92,6 +100,11 @@ impl ObjectKind {
             Self::Link => {
                 (pick(spec, &["source", "target", "mode", "state", "mirrorMaker2"]), status.clone())
             }
+            // Their configs may have passwords.
+            Self::Connect => {
+                (pick(spec, &["cluster", "clusterNamespace", "user", "replicas"]), status.clone())
+            }
+            Self::Connector => (pick(spec, &["connect", "class", "tasksMax", "state"]), status.clone()),
             Self::Pod => {
                 metadata["labels"] = object["metadata"]["labels"].clone();
                 (pick(spec, &["nodeName"]), status.clone())
@@ -119,7 +132,8 @@ pub trait Source: Send + Sync {
     }
 }
 
-/// The objects that `ottla up` runs, as one list for each [`ObjectKind::plural`].
+/// The objects that `ottla up` runs, as one list for each [`ObjectKind::plural`]. Those of Kafka Connect change, so they
+/// are in the files that `statusFiles` names, in the same form.
 pub struct Manifest(pub Value);
 
 impl Source for Manifest {
@@ -128,8 +142,17 @@ impl Source for Manifest {
         kind: ObjectKind,
         visit: &'a mut (dyn FnMut(&Value) + Send),
     ) -> BoxFuture<'a, Result<Unlisted, String>> {
-        admin::objects::items(&self.0[kind.plural()]).iter().for_each(visit);
-        Box::pin(std::future::ready(Ok(Unlisted::new())))
+        Box::pin(async move {
+            items(&self.0[kind.plural()]).iter().for_each(&mut *visit);
+            if matches!(kind, ObjectKind::Connect | ObjectKind::Connector) {
+                for path in items(&self.0["statusFiles"]).iter().map(text) {
+                    let read = std::fs::read(path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
+                    let objects: Value = read.map_err(|error| format!("{path}: {error}"))?;
+                    items(&objects[kind.plural()]).iter().for_each(&mut *visit);
+                }
+            }
+            Ok(Unlisted::new())
+        })
     }
 
     fn is_kubernetes(&self) -> bool {
@@ -148,7 +171,7 @@ pub(crate) struct List {
 /// A source, and its last list of each kind.
 pub(crate) struct Resources {
     source: Box<dyn Source>,
-    lists: [Mutex<Option<List>>; 6],
+    lists: [Mutex<Option<List>>; 8],
     /// The last list of clusters that could be read.
     clusters: parking_lot::Mutex<Option<List>>,
 }

@@ -25,6 +25,8 @@ pub const TOPIC: Kind = kind(api::API_VERSION, "KafkaTopic", "kafkatopics");
 const USER: Kind = kind(api::API_VERSION, "KafkaUser", "kafkausers");
 const LINK: Kind = kind(api::API_VERSION, "KafkaMirrorLink", "kafkamirrorlinks");
 const SCHEMA: Kind = kind(api::API_VERSION, "KafkaSchema", "kafkaschemas");
+const CONNECT: Kind = kind(api::API_VERSION, "KafkaConnect", "kafkaconnects");
+const CONNECTOR: Kind = kind(api::API_VERSION, "KafkaConnector", "kafkaconnectors");
 pub const POD: Kind = kind("v1", "Pod", "pods");
 pub const PVC: Kind = kind("v1", "PersistentVolumeClaim", "persistentvolumeclaims");
 pub const SECRET: Kind = kind("v1", "Secret", "secrets");
@@ -34,12 +36,14 @@ pub const PDB: Kind = kind("policy/v1", "PodDisruptionBudget", "poddisruptionbud
 pub const LEASE: Kind = kind("coordination.k8s.io/v1", "Lease", "leases");
 pub const SERVICE_ACCOUNT: Kind = kind("v1", "ServiceAccount", "serviceaccounts");
 const POLICY: Kind = kind("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies");
-pub const KINDS: [Kind; 14] = [
+pub const KINDS: [Kind; 16] = [
     CLUSTER,
     TOPIC,
     USER,
     LINK,
     SCHEMA,
+    CONNECT,
+    CONNECTOR,
     POD,
     PVC,
     SECRET,

@@ -58,6 +58,25 @@ impl ChildProcess {
         mut command: Command,
         arguments: &[&OsStr],
         stdout: Option<OwnedFd>,
+        log: (PathBuf, File),
+    ) -> Result<Self, UpError> {
+        command.args(["--stop-on-stdin-eof", "--log-format", "text"]).args(arguments);
+        Self::launch(command, stdout, log)
+    }
+
+    /// Starts a program that ignores its standard input. A shell beside it waits for the end of that, and then kills the
+    /// process group, which has only the two and the program's children.
+    #[cfg(feature = "connect")]
+    pub(crate) fn spawn_foreign(words: &[std::ffi::OsString], log: (PathBuf, File)) -> Result<Self, UpError> {
+        const SCRIPT: &str = r#"exec 3<&0; (read -r _ <&3; kill -s KILL 0) & exec "$@" </dev/null 3<&-"#;
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", SCRIPT, "sh"]).args(words);
+        Self::launch(command, None, log)
+    }
+
+    fn launch(
+        mut command: Command,
+        stdout: Option<OwnedFd>,
         (log, output): (PathBuf, File),
     ) -> Result<Self, UpError> {
         let program = PathBuf::from(command.as_std().get_program());
@@ -69,8 +88,6 @@ impl ChildProcess {
         };
         let stdout = stdout.map_or_else(|| output.try_clone().map(OwnedFd::from), Ok);
         let mut child = command
-            .args(["--stop-on-stdin-eof", "--log-format", "text"])
-            .args(arguments)
             .stdin(Stdio::piped())
             .stdout(stdout.map_err(|error| spawn_error(&error))?)
             .stderr(output)
@@ -166,8 +183,8 @@ pub(crate) async fn follow(
     }
 }
 
-/// The last lines of a log; none when it cannot be read.
-fn last_lines(log: &Path) -> Vec<String> {
+/// The end of a log; empty when it cannot be read.
+pub(crate) fn log_end(log: &Path) -> String {
     let read = || -> io::Result<Vec<u8>> {
         let mut file = File::open(log)?;
         let size = file.metadata()?.len();
@@ -176,8 +193,11 @@ fn last_lines(log: &Path) -> Vec<String> {
         file.take(LOG_END_BYTES).read_to_end(&mut end)?;
         Ok(end)
     };
-    let end = read().unwrap_or_default();
-    let text = String::from_utf8_lossy(&end);
+    String::from_utf8_lossy(&read().unwrap_or_default()).into_owned()
+}
+
+fn last_lines(log: &Path) -> Vec<String> {
+    let text = log_end(log);
     let lines: Vec<&str> = text.lines().collect();
     lines[lines.len().saturating_sub(LAST_LINE_COUNT)..].iter().map(|line| (*line).to_owned()).collect()
 }

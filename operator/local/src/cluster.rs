@@ -333,6 +333,7 @@ impl LocalCluster {
             ready_ms: millis(times.called, env.now()),
             clusters: Vec::new(),
             links: Vec::new(),
+            connects: Vec::new(),
             console: None,
         })
     }

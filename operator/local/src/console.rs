@@ -165,5 +165,6 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
         "kafkausers": users,
         "kafkaschemas": schemas,
         "kafkamirrorlinks": links,
+        "statusFiles": crate::connect::all(clusters).map(|it| it.status_file().display().to_string()).collect::<Vec<_>>(),
     })
 }

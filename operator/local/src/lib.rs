@@ -1,8 +1,9 @@
 //! Runs Ottla's resources on one machine without Kubernetes, with brokers as child processes.
 //!
 //! [`up`] reads a manifest, formats a data directory once, starts the brokers, waits until they are ready, reconciles the
-//! topics and users, starts schema registries, mirror workers and the console, and runs until a signal. Validation, the
-//! rendered configuration and the handling of topics are the same as on Kubernetes; processes take the place of pods.
+//! topics and users, starts schema registries, mirror and Connect workers and the console, and runs until a signal.
+//! Validation, the rendered configuration and the handling of topics are the same as on Kubernetes; processes
+//! take the place of pods.
 //!
 //! Guarantees: data is never formatted twice or opened for another cluster; topics are never deleted; no broker outlives
 //! its `up`, because a broker stops when `up` closes its standard input. It schedules nothing and uses no other machine.
@@ -10,6 +11,7 @@
 mod binaries;
 mod child;
 mod cluster;
+mod connect;
 mod console;
 mod data_dir;
 mod error;
@@ -30,6 +32,7 @@ mod users;
 mod worker;
 
 pub use binaries::{BROKER, MIRROR, Program, REGISTRY};
+pub use connect::{ConnectRuntime, ReadyConnect, ReadyConnector};
 pub use console::{ReadyConsole, bind_console};
 pub use error::UpError;
 pub use links::{ReadyLink, ReadyWorker};

@@ -54,6 +54,8 @@ pub(crate) struct Resources {
     pub(crate) users: BTreeMap<String, User>,
     /// Its schemas, each after those that it refers to.
     pub(crate) schemas: Vec<(plan::schemas::KafkaSchema, Place)>,
+    /// Its `KafkaConnect`s, with their connectors.
+    pub(crate) connects: Vec<crate::connect::Declared>,
     /// What its listeners take from the Secrets of the file, by their names.
     pub(crate) given: BTreeMap<String, Given>,
 }
@@ -92,7 +94,7 @@ impl Declared {
         let manifest = file.parse()?;
         let mut clusters: Vec<(KafkaCluster, Place)> = Vec::new();
         let (mut topics, mut users, mut links) = (Vec::new(), Vec::new(), Vec::new());
-        let mut schemas = Vec::new();
+        let (mut schemas, mut connects, mut connectors) = (Vec::new(), Vec::new(), Vec::new());
         let first = manifest.documents.first().map(|document| document.place.clone());
         for Document { resource, place, .. } in manifest.documents {
             match resource {
@@ -107,6 +109,8 @@ impl Declared {
                 AnyResource::KafkaTopic(topic) => topics.push((topic, place)),
                 AnyResource::KafkaUser(user) => users.push((user, place)),
                 AnyResource::KafkaSchema(schema) => schemas.push((schema, place)),
+                AnyResource::KafkaConnect(connect) => connects.push((*connect, place)),
+                AnyResource::KafkaConnector(connector) => connectors.push((connector, place)),
                 AnyResource::KafkaMirrorLink(link) => links.push((*link, place)),
             }
         }
@@ -148,6 +152,8 @@ impl Declared {
             errors.sort_by_key(|error| error.line);
             return Err(errors);
         }
+        crate::connect::declare(&mut declared, connects, connectors, &manifest.secrets)
+            .map_err(|error| vec![error])?;
         let reads_secrets = declared.iter().any(Resources::reads_secrets)
             || links.iter().any(|link| !link.secrets.is_empty());
         let mut skipped = manifest.skipped;
@@ -164,7 +170,9 @@ impl Resources {
     }
 
     fn reads_secrets(&self) -> bool {
-        !self.given.is_empty() || self.users.values().any(|user| user.password_secret.is_some())
+        !self.given.is_empty()
+            || self.users.values().any(|user| user.password_secret.is_some())
+            || self.connects.iter().any(|connect| !connect.secrets.is_empty())
     }
 
     /// A cluster with the topics and users that name it.
@@ -181,8 +189,15 @@ impl Resources {
         };
         let given = security::given(&cluster, &place, secrets, jiff::Timestamp::now());
         let given = given.map_err(|error| errors.push(error)).unwrap_or_default();
-        let mut resources =
-            Resources { cluster, place, topics: BTreeMap::new(), users, schemas: Vec::new(), given };
+        let mut resources = Resources {
+            cluster,
+            place,
+            topics: BTreeMap::new(),
+            users,
+            schemas: Vec::new(),
+            connects: Vec::new(),
+            given,
+        };
         let mut names = BTreeMap::new();
         for (topic, place) in topics {
             match resources.checked(topic, place, &names) {
@@ -312,6 +327,7 @@ impl Resources {
         if self.schemas.iter().any(|(schema, _)| schema.deletes_subject()) {
             fields.push("spec.deletionPolicy of schemas".to_owned());
         }
+        fields.extend(self.connects.iter().flat_map(crate::connect::Declared::ignored_fields));
         let mut topics_by_field: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (name, topic) in &self.topics {
             for field in &topic.ignored_fields {

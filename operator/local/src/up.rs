@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use env::{Env, machine::Machine};
 use futures::FutureExt;
-use futures::future::{BoxFuture, Fuse, join_all, select_all};
+use futures::channel::oneshot;
+use futures::future::{BoxFuture, Fuse, Shared, join_all, select_all};
 use serde::Serialize;
 
 use crate::binaries::{self, BROKER, Binaries, MIRROR, Program, REGISTRY};
 use crate::child::{self, ChildProcess};
 use crate::cluster::{LocalCluster, Node, Times};
+use crate::connect::{self, ConnectRuntime, ReadyConnect};
 use crate::console::{Console, ReadyConsole};
 use crate::data_dir::DataDir;
 use crate::links::{self, Link, ReadyLink};
@@ -49,6 +51,8 @@ pub struct UpOptions {
     pub console_allows_anonymous: bool,
     /// Whether it allows changes beyond loopback too.
     pub console_allows_writes: bool,
+    /// What the workers of `KafkaConnect`s run with.
+    pub connect: ConnectRuntime,
 }
 
 /// Progress to show to the user.
@@ -103,6 +107,9 @@ pub struct Ready {
     /// The mirror links of the file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub links: Vec<ReadyLink>,
+    /// The Kafka Connect workers of the file.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub connects: Vec<ReadyConnect>,
     /// The web console of all clusters.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub console: Option<ReadyConsole>,
@@ -191,6 +198,11 @@ pub async fn up(
         let mut copying = std::pin::pin!(Fuse::terminated());
         let mut serving = Box::pin(Fuse::terminated());
         let note = |text| emit(Event::Note(text));
+        let mut connect_workers = Vec::new();
+        let (connects_sender, connects) = oneshot::channel();
+        let connects = connects.shared();
+        let mut connecting =
+            Box::pin(connect::run(&env, &clusters, &options, &mut connect_workers, connects_sender, &note));
         let outcome = loop {
             tokio::select! {
                 biased;
@@ -226,22 +238,25 @@ pub async fn up(
                             Some(Err(error)) => note(format!("there is no console: {error}")),
                             None => {}
                         }
-                        copying.set(with_copies(&env, ready, times).fuse());
+                        copying.set(completed(&env, ready, connects.clone(), times).fuse());
                     }
                     Err(error) => break Err(error),
                 },
+                Err(error) = &mut connecting, if is_ready => break Err(error),
                 ready = &mut copying => emit(Event::Ready(Box::new(ready))),
                 never = &mut serving => match never {},
             }
         };
-        drop(serving);
+        drop((serving, connecting));
         if outcome.is_ok() {
             emit(Event::Stopping);
         }
         let force = signals.next_distinct(&env).shared();
         // The workers stop first, because they store their progress in the target.
         let workers = workers.into_iter().map(|worker| worker.process).collect();
-        for (kind, processes) in [("workers", workers), ("brokers", brokers)] {
+        for (kind, processes) in
+            [("Connect workers", connect_workers), ("workers", workers), ("brokers", brokers)]
+        {
             let count = processes.len();
             let stops = processes.into_iter().map(|process| process.stop(&env, force.clone()));
             let killed = join_all(stops).await.into_iter().filter(|stopped_cleanly| !stopped_cleanly).count();
@@ -266,6 +281,7 @@ pub async fn up(
     };
     let logs = nodes.iter().map(|(cluster, node)| (label(cluster, node), node.dir.log()));
     let logs = logs.chain(clusters.iter().filter_map(registry::log));
+    let logs = logs.chain(connect::all(&clusters).map(|connect| (connect.label(), connect.log())));
     let logs: Vec<_> = logs.chain(links.iter().flat_map(|link| link.logs(&clusters))).collect();
     tokio::select! {
         biased;
@@ -281,6 +297,7 @@ async fn prepare(
     emit: &(dyn Fn(Event) + Send + Sync),
 ) -> Result<(Vec<LocalCluster>, Vec<DataDir>, Vec<Link>), UpError> {
     let Declared { clusters: declared, links, skipped } = Declared::read(&options.input)?;
+    options.connect.check(&declared)?;
     skipped.iter().for_each(|skipped| emit(Event::Note(skipped.to_string())));
     let names: Vec<&str> =
         declared.iter().map(|resources| resources.cluster.metadata.name.as_str()).collect();
@@ -357,9 +374,15 @@ async fn reconcile(
     Ok((if all.len() > 1 { Ready { clusters: all, ..ready } } else { ready }, workers))
 }
 
-/// Waits until the links have their copies or report why not. Running out of time is not an error.
-async fn with_copies(env: &Machine, mut ready: Ready, times: Times) -> Ready {
+/// Waits until the links have their copies and the connectors run, or report why not. Running out of time is not an error.
+async fn completed(
+    env: &Machine,
+    mut ready: Ready,
+    connects: Shared<oneshot::Receiver<Vec<ReadyConnect>>>,
+    times: Times,
+) -> Ready {
     links::wait_for_copies(env, &mut ready.links, times.started + times.limit).await;
+    ready.connects = connects.await.unwrap_or_default();
     Ready { ready_ms: millis(times.called, env.now()), ..ready }
 }
 

@@ -7,6 +7,8 @@ pub mod balance;
 pub mod ca;
 pub mod cluster;
 mod conditions;
+pub mod connect;
+pub mod connectors;
 pub mod interruption;
 pub mod links;
 pub mod managed;

@@ -69,25 +69,25 @@ reasons! {
         /// The operator [cannot list a watched namespace](../runbooks/alerts.md#ottlaoperatorcontrollernotrunning)
         /// that has the resource's cluster, or may have another resource for its topic, user or subject.
         NamespaceNotListed,
-        /// No listener, or not the one in `spec.listener`, accepts this user or this link's workers.
+        /// No listener, or not the one in `spec.listener`, accepts this user or these workers.
         NoListener,
         /// The cluster's `topicNamespaces`, `userNamespaces` or `mirrorNamespaces` does not cover this
         /// namespace or name.
         NotGranted,
         /// The spec has fewer partitions than the topic, or names another principal than the user owns.
         NotPossible,
-        /// A cluster's changes are [paused](../operations/hold-changes.md), or a link has `state: Paused`.
+        /// A cluster's changes are [paused](../operations/hold-changes.md), or a link or connector has `state: Paused`.
         Paused,
         /// The resource matches its spec. A link is copying.
         Ready,
         /// A reconciliation [exceeded its deadline](../runbooks/stuck-operator.md).
         ReconcileTimeout,
-        /// A Secret that a listener or a link names does not exist.
+        /// A Secret that a listener, a link or a `KafkaConnect` names does not exist.
         SecretNotFound,
         /// Kafka already has a topic of this name. A `KafkaTopic` can [adopt
         /// it](../operations/adopt-topics.md). For a link, delete it on the target or exclude it.
         TopicExists,
-        /// Kubernetes is still deleting objects of a previous cluster or link with this name.
+        /// Kubernetes is still deleting objects of a previous resource with this name.
         WaitingForDeletion,
     }
 
@@ -149,7 +149,7 @@ reasons! {
         Restarting,
         /// A pod is starting.
         Starting,
-        /// `spec.state` is `Stopped`. The pods are gone, and the PVCs are kept.
+        /// `spec.state` is `Stopped`. The pods are gone, and the PVCs are kept. A connector has no tasks.
         Stopped,
         /// `spec.state` is `Stopped`, and the pods are terminating.
         Stopping,
@@ -367,11 +367,22 @@ reasons! {
         SubjectTaken,
     }
 
-    "Mirror links" {
+    "Workers of mirror links and Kafka Connect" {
         /// A request to the API server failed.
         ApiServerFails,
-        /// The API server rejected an object of the link.
+        /// The API server rejected an object of the workers.
         ApiServerRefuses,
+        /// An object named `NAME-mirror`, `NAME-connect` or `NAME-connect-api` has another owner.
+        NameConflict,
+        /// A named Secret belongs to a cluster, a CA, a service account or a link, and may never be used.
+        SecretForbidden,
+        /// A pod cannot be created, scheduled or started. The message has the cause.
+        WorkersFailing,
+        /// The workers are starting.
+        WorkersStarting,
+    }
+
+    "Mirror links" {
         /// The link was [restored into another
         /// namespace](../runbooks/restore.md#restore-into-another-namespace), and may share a side with the
         /// original.
@@ -380,16 +391,12 @@ reasons! {
         FailedOver,
         /// A failover is in progress.
         FailingOver,
-        /// An object named `<link>-mirror` has another owner.
-        NameConflict,
         /// The filters match no topic of the source yet.
         NoTopics,
         /// All topics are complete and writable on the target.
         Promoted,
         /// A promotion is in progress.
         Promoting,
-        /// A named Secret belongs to a cluster, a CA, a service account or a link, and may never be used.
-        SecretForbidden,
         /// A named Secret lacks the key, or its value is empty or larger than 256 KiB.
         SecretInvalid,
         /// A named Secret lacks the label `ottla.dev/mirror-credentials=true`.
@@ -403,10 +410,6 @@ reasons! {
         /// The spec asks to copy topics that were promoted or have failed over, which is
         /// [final](../concepts/mirroring.md#switching-to-the-target), or that another link has switched.
         TopicsSwitched,
-        /// A pod cannot be created, scheduled or started. The message has the cause.
-        WorkersFailing,
-        /// The workers are starting.
-        WorkersStarting,
     }
 
     "Problems of mirror workers" {
@@ -481,6 +484,40 @@ reasons! {
         WritersNotStopped,
     }
 
+    "KafkaConnect" {
+        /// Another `KafkaConnect` of the cluster has the same group or storage topic.
+        GroupTaken,
+        /// The user of the workers lacks [the rights](../concepts/connect.md#rights) that the message names.
+        MissingRights,
+        /// A plugin cannot be downloaded, verified or copied. The message names it.
+        PluginFailed,
+        /// The `KafkaUser` of `spec.user` does not exist, or is not ready.
+        UserNotReady,
+        /// The workers restart one at a time, because their configuration or a Secret has changed.
+        WorkersRestarting,
+    }
+
+    "KafkaConnector" {
+        /// The `KafkaConnect` of `spec.connect` does not exist, or is being deleted.
+        ConnectNotFound,
+        /// No worker responds, or the workers do not have a listed Secret yet.
+        ConnectNotReady,
+        /// The connector or a task is starting, stopping or moving to another worker. As an event: what was changed.
+        ConnectorChanging,
+        /// The workers have a connector of this name that the resource [does not own](../operations/connectors.md#ownership).
+        ConnectorExists,
+        /// The connector or a task [has failed](../operations/connectors.md#failures-and-restarts).
+        ConnectorFailed,
+        /// The plugin rejects the named fields. An existing connector keeps its previous config.
+        InvalidConnectorConfig,
+        /// A placeholder is malformed, or names an unlisted Secret or a missing key.
+        InvalidPlaceholder,
+        /// The connector runs, but has created no task.
+        NoTasks,
+        /// No plugin has `spec.class`. The message lists the installed connectors.
+        UnknownClass,
+    }
+
     "Events" {
         /// The ACLs of a deleted user are left, because authorization is off.
         AclsKept,
@@ -490,6 +527,8 @@ reasons! {
         CertificateRenewed,
         /// Dynamic configs are being changed.
         ConfigChanges,
+        /// A connector's config has a password instead of a placeholder.
+        LiteralPassword,
         /// The user's Secret has a new password.
         PasswordChanged,
         /// A cluster has a new `status.plan`.

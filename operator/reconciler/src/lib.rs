@@ -10,6 +10,8 @@ pub mod api_client;
 mod apply;
 mod catalog;
 mod cluster;
+mod connectors;
+mod connects;
 mod context;
 mod events;
 pub mod http;
@@ -65,6 +67,8 @@ async fn lead<E: Env>(context: &Arc<Context<E>>, lease: &Lease<E>) -> anyhow::Er
         () = managed::run::<E, topics::Topics>(Arc::clone(context)) => anyhow::anyhow!("the topic controller stopped unexpectedly"),
         () = managed::run::<E, users::Users>(Arc::clone(context)) => anyhow::anyhow!("the user controller stopped unexpectedly"),
         () = managed::run::<E, schemas::Schemas>(Arc::clone(context)) => anyhow::anyhow!("the schema controller stopped unexpectedly"),
+        () = managed::run::<E, connects::Connects>(Arc::clone(context)) => anyhow::anyhow!("the Connect controller stopped unexpectedly"),
+        () = connectors::run(Arc::clone(context)) => anyhow::anyhow!("the connector controller stopped unexpectedly"),
         () = managed::run::<E, links::Links>(Arc::clone(context)) => anyhow::anyhow!("the mirror link controller stopped unexpectedly"),
     }
 }

@@ -1,6 +1,7 @@
 //! The operator's Prometheus metrics.
 
 mod clusters;
+mod connectors;
 
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
@@ -16,6 +17,7 @@ use prometheus_client::registry::Registry;
 
 use crate::catalog::Key;
 use clusters::ClusterSeries;
+use connectors::ConnectorSeries;
 
 /// The registry and its metrics.
 pub(crate) struct Metrics {
@@ -32,10 +34,12 @@ pub(crate) struct Metrics {
     users: Family<State, Gauge>,
     links: Family<State, Gauge>,
     schemas: Family<State, Gauge>,
+    connects: Family<State, Gauge>,
     user_drifts: Counter,
     blocked_since: Family<Labels, Gauge>,
     certificates_expire: Family<Labels, Gauge>,
     cluster_series: ClusterSeries,
+    pub(crate) connectors: ConnectorSeries,
 }
 
 /// The names and values of labels.
@@ -116,12 +120,15 @@ impl Default for Metrics {
         registry.register("mirror_links", "KafkaMirrorLink resources, by state", links.clone());
         let schemas = Family::<State, Gauge>::default();
         registry.register("schemas", "KafkaSchema resources, by state", schemas.clone());
+        let connects = Family::<State, Gauge>::default();
+        registry.register("connects", "KafkaConnect resources, by state", connects.clone());
         let (blocked_since, certificates_expire) = (Family::default(), Family::default());
         let help = "Unix time since which a condition of a cluster has not been True";
         registry.register("blocked_since_timestamp_seconds", help, blocked_since.clone());
         let help = "Unix time at which the node certificates of a cluster expire";
         registry.register("certificate_expiration_timestamp_seconds", help, certificates_expire.clone());
         let cluster_series = ClusterSeries::register(&mut registry);
+        let connectors = ConnectorSeries::register(&mut registry);
         let is_started = AtomicBool::new(false);
         Self {
             registry,
@@ -136,10 +143,12 @@ impl Default for Metrics {
             users,
             links,
             schemas,
+            connects,
             user_drifts,
             blocked_since,
             certificates_expire,
             cluster_series,
+            connectors,
         }
     }
 }
@@ -229,6 +238,11 @@ impl Metrics {
     /// Sets how many schemas are in a state.
     pub(crate) fn schemas(&self, state: &'static str, count: i64) {
         self.schemas.get_or_create(&State { state }).set(count);
+    }
+
+    /// Sets how many `KafkaConnect` resources are in a state.
+    pub(crate) fn connects(&self, state: &'static str, count: i64) {
+        self.connects.get_or_create(&State { state }).set(count);
     }
 
     /// Counts a correction of a user's drift.

@@ -148,10 +148,15 @@ impl ThroughKubectl {
             ObjectKind::Topic => ("kafkatopics.ottla.dev", "topicNamespaces"),
             ObjectKind::User => ("kafkausers.ottla.dev", "userNamespaces"),
             ObjectKind::Schema => ("kafkaschemas.ottla.dev", "topicNamespaces"),
+            ObjectKind::Connect => ("kafkaconnects.ottla.dev", "topicNamespaces"),
+            ObjectKind::Connector => ("kafkaconnectors.ottla.dev", "topicNamespaces"),
             ObjectKind::Link => ("kafkamirrorlinks.ottla.dev", "mirrorNamespaces"),
         };
-        match items(&self.cluster().await?["spec"][grant]) {
-            [] => self.kubectl.get(&[name]).await,
+        let spec = &self.cluster().await?["spec"];
+        let has_tenants = matches!(kind, ObjectKind::Connect | ObjectKind::Connector)
+            && !items(&spec["userNamespaces"]).is_empty();
+        match items(&spec[grant]) {
+            [] if !has_tenants => self.kubectl.get(&[name]).await,
             _ => self.kubectl.get(&[name, "--all-namespaces"]).await,
         }
     }

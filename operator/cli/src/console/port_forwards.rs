@@ -35,7 +35,8 @@ impl PortForwards {
         Self { kubectl, forwards: Mutex::default() }
     }
 
-    async fn local_port(&self, object: String, port: u16) -> Result<u16, String> {
+    /// The port of 127.0.0.1 that leads to a port of `pod/NAME` or `service/NAME`.
+    pub async fn local_port(&self, object: String, port: u16) -> Result<u16, String> {
         let key = (object.clone(), port);
         let forward =
             Arc::clone(self.forwards.lock().unwrap_or_else(PoisonError::into_inner).entry(key).or_default());

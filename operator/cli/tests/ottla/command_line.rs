@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 67] = [
+const COMMANDS: [&str; 73] = [
     "",
     "topics",
     "topics create",
@@ -65,6 +65,12 @@ const COMMANDS: [&str; 67] = [
     "mirror status",
     "mirror fail-over",
     "mirror release",
+    "connectors",
+    "connectors list",
+    "connectors describe",
+    "connectors restart",
+    "connectors offsets",
+    "connectors plugins",
     "storage",
     "storage format",
     "storage info",
