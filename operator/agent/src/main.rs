@@ -4,10 +4,13 @@
 //! until SIGTERM. `pre-stop` notifies it that the pod is terminating, and waits for other replicas that have to catch up
 //! first. The broker needs the agent only to start, and keeps running while the agent is down. The agent never calls the
 //! Kubernetes API; `docs/decisions/0005-what-a-pod-knows.md` defines its inputs.
+//!
+//! `connect` has the commands of a Kafka Connect worker's pod.
 
 mod addresses;
 mod broker;
 mod configuration;
+mod connect;
 mod endpoint;
 mod exit;
 mod listeners;
@@ -36,6 +39,8 @@ struct Arguments {
 enum Command {
     Run(Box<run::Run>),
     PreStop(pre_stop::PreStop),
+    #[command(subcommand)]
+    Connect(connect::Connect),
 }
 
 fn main() -> ExitCode {
@@ -43,5 +48,6 @@ fn main() -> ExitCode {
     match Arguments::parse().command {
         Command::Run(run) => run.main(),
         Command::PreStop(pre_stop) => pre_stop.main(),
+        Command::Connect(connect) => connect.main(),
     }
 }

@@ -1,0 +1,84 @@
+//! The worker's probes. Its only listener needs a client certificate, which the kubelet does not have.
+
+use std::io;
+use std::net::Ipv4Addr;
+use std::path::Path;
+use std::time::Duration;
+
+use credentials::{KEY_LOCATION, ReloadingTls, TlsSettings};
+use env::machine::{ClientAuth, Tls};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+
+const PORT: u16 = 8083;
+/// `/health` takes up to 10 seconds, and the kubelet waits for 15.
+const LIMIT: Duration = Duration::from_secs(13);
+const RESPONSE_BYTES_MAX: u64 = 4096;
+
+/// `dir` has the worker's certificates.
+pub(super) async fn run(dir: &Path, alive: bool) -> Result<(), String> {
+    let files = [
+        ("ssl.keystore.location", "tls.crt"),
+        (KEY_LOCATION, "tls.key"),
+        ("ssl.truststore.location", "ca.crt"),
+    ];
+    let lookup =
+        |key: &str| files.iter().find(|it| it.0 == key).map(|it| dir.join(it.1).display().to_string());
+    let tls = TlsSettings::read(&lookup, ClientAuth::None)
+        .map_err(|error| error.reason)
+        .and_then(ReloadingTls::open);
+    let tls = tls.map_err(|reason| format!("cannot read the worker's certificates: {reason}"))?.tls();
+    let checked = tokio::time::timeout(LIMIT, check(alive, async |path| get(&tls, path).await)).await;
+    checked.unwrap_or_else(|_| Err(format!("the worker did not respond within {LIMIT:?}; see its log")))
+}
+
+async fn check(alive: bool, get: impl AsyncFn(&str) -> io::Result<u16>) -> Result<(), String> {
+    let get = async |path| {
+        get(path).await.map_err(|error| format!("the worker does not respond on port {PORT}: {error}"))
+    };
+    if alive {
+        // Unlike `/health`, this never waits for the brokers.
+        return get("/").await.map(drop);
+    }
+    let status = match get("/health").await? {
+        // Kafka 3.9 added `/health`. A starting worker has neither path.
+        404 => get("/connectors").await?,
+        status => status,
+    };
+    match status {
+        200 => Ok(()),
+        404 | 503 => Err(format!("the worker is still starting (HTTP {status})")),
+        _ => Err(format!("the worker is not healthy (HTTP {status}); check its log and its brokers")),
+    }
+}
+
+/// The response's status.
+async fn get(tls: &Tls, path: &str) -> io::Result<u16> {
+    let mut stream = tls.wrap("localhost", TcpStream::connect((Ipv4Addr::LOCALHOST, PORT)).await?).await?;
+    let request = format!("GET {path} HTTP/1.1\r\nHost: localhost:{PORT}\r\nConnection: close\r\n\r\n");
+    stream.write_all(request.as_bytes()).await?;
+    stream.flush().await?;
+    let mut response = Vec::new();
+    let read = stream.take(RESPONSE_BYTES_MAX).read_to_end(&mut response).await;
+    let status = response
+        .strip_prefix(b"HTTP/1.1 ")
+        .and_then(|rest| str::from_utf8(rest.get(..3)?).ok()?.parse().ok());
+    status.ok_or_else(|| read.err().unwrap_or_else(|| io::Error::other("the response is not HTTP")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn any_response_is_alive_but_only_a_healthy_one_is_ready() {
+        for (health, others, is_ready) in
+            [(200, 200, true), (503, 200, false), (500, 200, false), (404, 200, true), (404, 404, false)]
+        {
+            let get = async |path: &str| Ok(if path == "/health" { health } else { others });
+            assert_eq!(check(false, get).await.is_ok(), is_ready, "{health} {others}");
+            assert_eq!(check(true, get).await, Ok(()));
+        }
+        assert!(check(true, async |_| Err(io::ErrorKind::ConnectionRefused.into())).await.is_err());
+    }
+}
