@@ -88,6 +88,11 @@ impl Kafka {
         process::run(main_class, &mut java, Duration::from_secs(120))
     }
 
+    /// The directory of the fetched files.
+    pub fn directory(&self) -> &Path {
+        &self.jars
+    }
+
     /// All jars, as `java -cp` takes them.
     pub fn class_path(&self) -> String {
         format!("{}/*", self.jars.display())

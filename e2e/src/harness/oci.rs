@@ -4,6 +4,8 @@
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use aws_lc_rs::digest::{SHA256, digest};
@@ -47,18 +49,27 @@ pub struct Written {
 impl Image<'_> {
     /// Writes the image as one file.
     pub fn write(&self, to: &Path) -> Result<Written> {
+        self.write_with(&[], to)
+    }
+
+    /// Like [`Image::write`], with more files: each a path without the leading slash, and its content.
+    pub fn write_with(&self, files: &[(String, Vec<u8>)], to: &Path) -> Result<Written> {
         let architecture = match std::env::consts::ARCH {
             "x86_64" => "amd64",
             "aarch64" => "arm64",
             "powerpc64" if cfg!(target_endian = "little") => "ppc64le",
             other => other,
         };
-        self.write_for(architecture, to)
+        self.write_layer(self.layer(files)?, architecture, to)
     }
 
     /// Like [`Image::write`], for programs of an architecture that is given by its OCI name.
+    #[cfg(test)]
     pub fn write_for(&self, architecture: &str, to: &Path) -> Result<Written> {
-        let layer = self.layer()?;
+        self.write_layer(self.layer(&[])?, architecture, to)
+    }
+
+    fn write_layer(&self, layer: Vec<u8>, architecture: &str, to: &Path) -> Result<Written> {
         // Only test images have libraries. They are large, and used once.
         let level = if self.libraries.is_empty() { Compression::default() } else { Compression::fast() };
         let compressed = gzip(&layer, level)?;
@@ -115,7 +126,7 @@ impl Image<'_> {
     }
 
     /// The file system, not compressed.
-    fn layer(&self) -> Result<Vec<u8>> {
+    fn layer(&self, files: &[(String, Vec<u8>)]) -> Result<Vec<u8>> {
         let mut layer = Archive::default();
         layer.add("etc/nsswitch.conf", 0o644, NSSWITCH)?;
         for program in self.programs {
@@ -139,8 +150,18 @@ impl Image<'_> {
             let bytes = fs::read(library).with_context(|| library.display().to_string())?;
             layer.add(library.to_string_lossy().trim_start_matches('/'), 0o755, &bytes)?;
         }
+        files.iter().try_for_each(|(name, content)| layer.add(name, 0o755, content))?;
         Ok(layer.finish())
     }
+}
+
+/// The shared libraries that a program or library loads, with the dynamic linker. A static program has none.
+pub fn loaded_by(file: &Path) -> Result<Vec<PathBuf>> {
+    // Cargo sets this variable, and a container does not have it.
+    let mut ldd = Command::new("ldd");
+    ldd.arg(file).env_remove("LD_LIBRARY_PATH");
+    let listed = super::process::run("ldd", &mut ldd, Duration::from_secs(60))?.stdout;
+    Ok(listed.split_whitespace().filter(|word| word.starts_with('/')).map(PathBuf::from).collect())
 }
 
 /// Compresses without a name or time in the header.

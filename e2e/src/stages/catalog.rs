@@ -72,7 +72,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
     Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
     Stage::extra("registry-kubernetes", 120, "the schema registry of a secured cluster on Kubernetes: users' Secrets, a killed pod, removal", &[Kubernetes], super::registry_kubernetes::run),
-    Stage::extra("connect-kubernetes", 660, "KafkaConnect with Debezium and PostgreSQL: kills, new passwords, broken plugins", &[Kubernetes, Java, Python, Curl, Lua], super::connect_kubernetes::run),
+    Stage::extra("connect-kubernetes", 720, "KafkaConnect with Debezium and PostgreSQL: kills, new passwords, broken plugins", &[Kubernetes, Java, Python, Curl, Lua], super::connect_kubernetes::run),
     Stage::extra("console-kubernetes", 120, "the chart's console and ottla console CLUSTER: logins, owners, a rolling restart", &[Kubernetes], super::console_kubernetes::run),
     Stage::extra("pipeline-kubernetes", 70, "a dry run of the example pipeline's manifests, and its Connect worker in a pod", &[Kubernetes, Java], super::pipeline_kubernetes::run),
     Stage::extra("pods", 240, "pod templates, quotas, limit ranges and the admission rules of OpenShift", &[Kubernetes], super::pods::run),

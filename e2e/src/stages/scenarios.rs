@@ -101,7 +101,7 @@ fn create_namespace(lab: &Lab) -> Result<()> {
     ))
 }
 
-fn installs(lab: &Lab) -> Result<()> {
+pub fn installs(lab: &Lab) -> Result<()> {
     create_namespace(lab)?;
     let chart = dist::package_chart(lab.context, env!("CARGO_PKG_VERSION"), &lab.context.scratch("chart")?)?;
     lab.install_chart(&chart.display().to_string(), &[])
@@ -284,6 +284,8 @@ fn check_crds(lab: &Lab) -> Result<()> {
         "crd/kafkausers.ottla.dev",
         "crd/kafkaschemas.ottla.dev",
         "crd/kafkamirrorlinks.ottla.dev",
+        "crd/kafkaconnects.ottla.dev",
+        "crd/kafkaconnectors.ottla.dev",
     ])
     .map(drop)
 }

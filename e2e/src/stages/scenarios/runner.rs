@@ -73,6 +73,15 @@ pub fn run(context: &Context, scenarios: &[Scenario]) -> Result<Tally> {
 }
 
 pub fn run_on(context: &Context, version: Version, scenarios: &[Scenario]) -> Result<Tally> {
+    in_lab(context, version, |lab, checks| run_all(lab, checks, scenarios))
+}
+
+/// Boots a cluster with Ottla's image for `work`, and checks its removal.
+pub fn in_lab(
+    context: &Context,
+    version: Version,
+    work: impl FnOnce(&Lab, &mut Checks) -> Result<()>,
+) -> Result<Tally> {
     let tar = context.scratch("operator")?.join("ottla.tar");
     let image = image::write(context, &image::reference(), &tar)?;
     println!("  the image has {:.1} MB compressed", image.compressed_bytes as f64 / 1e6);
@@ -82,6 +91,13 @@ pub fn run_on(context: &Context, version: Version, scenarios: &[Scenario]) -> Re
     let lab = Lab::new(context, &kubernetes)?;
 
     let mut checks = Checks::new();
+    work(&lab, &mut checks)?;
+    let traces = ["process", "link", "route", "cgroup", "namespace"];
+    checks.check("nothing is left of the Kubernetes cluster", down(kubernetes, &traces));
+    Ok(checks.tally())
+}
+
+fn run_all(lab: &Lab, checks: &mut Checks, scenarios: &[Scenario]) -> Result<()> {
     let only = std::env::var("OTTLA_SCENARIO").ok();
     if let Some(only) = &only {
         let is_known = |name: &&str| scenarios.iter().any(|scenario| scenario.namespace == Some(*name));
@@ -91,11 +107,11 @@ pub fn run_on(context: &Context, version: Version, scenarios: &[Scenario]) -> Re
     }
     let mut left = scenarios.iter().filter(|scenario| match (&only, scenario.namespace) {
         (Some(only), Some(namespace)) => only.split(',').any(|name| name == namespace),
-        _ => context.full() || !scenario.is_extra,
+        _ => lab.context.full() || !scenario.is_extra,
     });
     for scenario in left.by_ref() {
         let started = Instant::now();
-        let passed = checks.check(scenario.name, scenario.run(&lab));
+        let passed = checks.check(scenario.name, scenario.run(lab));
         println!("  {:5.1} s  {}", started.elapsed().as_secs_f64(), scenario.name);
         if !passed && scenario.namespace.is_none() {
             break;
@@ -104,7 +120,5 @@ pub fn run_on(context: &Context, version: Version, scenarios: &[Scenario]) -> Re
     for scenario in left {
         checks.that(scenario.name, false, "did not run, because an earlier scenario failed");
     }
-    let traces = ["process", "link", "route", "cgroup", "namespace"];
-    checks.check("nothing is left of the Kubernetes cluster", down(kubernetes, &traces));
-    Ok(checks.tally())
+    Ok(())
 }

@@ -52,13 +52,25 @@ pub fn previous_operator_upgraded(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
-/// Waits until the operator with this image leads and has reconciled the cluster.
-fn wait_for_new_operator(lab: &Lab, image: &str) -> Result<()> {
+/// Gives the operator another image, and waits until it leads.
+pub fn upgrade_operator(lab: &Lab) -> Result<()> {
+    load(lab, &lab.context.programs()?, NEXT)?;
+    lab.install(&["--set", "image.tag=next"])?;
+    wait_for_leader(lab, NEXT)
+}
+
+fn wait_for_leader(lab: &Lab, image: &str) -> Result<()> {
     process::wait_for_slowly("the new operator to lead", ROLL_LIMIT, || {
         let (pod, lease) = (lab.operator()?, lab.find("lease/ottla-operator")?);
         let is_new = text(&pod, "/spec/containers/0/image") == image;
         Ok(lease.filter(|lease| is_new && lease["spec"]["holderIdentity"] == pod["metadata"]["name"]))
-    })?;
+    })
+    .map(drop)
+}
+
+/// Waits until the operator with this image leads and has reconciled the cluster.
+fn wait_for_new_operator(lab: &Lab, image: &str) -> Result<()> {
+    wait_for_leader(lab, image)?;
     // Once it has created a topic in the cluster, it has reconciled the cluster.
     lab.apply(&super::topic("marker", 1).replace(super::CLUSTER, CLUSTER))?;
     lab.wait_ready("kafkatopic/marker")?;
