@@ -1,6 +1,6 @@
 //! The routes of the REST API.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::ConnectorState;
 use hyper::Method;
@@ -100,10 +100,11 @@ impl Connect {
         let result: Value =
             self.call(Method::PUT, &plugin(class, "/config/validate"), Some(json!(config))).await?;
         let rejected = result["configs"].as_array().into_iter().flatten().filter_map(|entry| {
-            let errors: Vec<_> =
+            // Debezium reports some errors twice.
+            let errors: BTreeSet<_> =
                 entry["value"]["errors"].as_array()?.iter().filter_map(Value::as_str).collect();
             let key = entry["value"]["name"].as_str().filter(|_| !errors.is_empty())?;
-            Some((key.to_owned(), errors.join(" ")))
+            Some((key.to_owned(), Vec::from_iter(errors).join("; ")))
         });
         Ok(rejected.collect())
     }
