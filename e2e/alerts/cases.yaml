@@ -404,7 +404,23 @@ CertificateExpiration:
     'ottla_operator_certificate_expiration_timestamp_seconds{$resource}': 20000000x16
     'ottla_operator_listener_certificate_expiration_timestamp_seconds{$resource, listener="apps"}': 2592000x16
 
+KafkaConnectorNotRunning:
+- name: a task fails again after each restart
+  at: 10m
+  fires: 'namespace="shop", connect="cdc", connector="orders"'
+  series:
+    'ottla_operator_connector_ready{$operator, connector_namespace="shop", connect="cdc", connector="orders"}': 0 0 1 0 0 0 0 1 0 0 0
+- name: the workers restart, and later the connector is paused
+  at: 20m
+  series:
+    'ottla_operator_connector_ready{$operator, connector_namespace="shop", connect="cdc", connector="orders"}': 1 1 1 0 0 0 1 1 1 1 0 0 0 stale
+
 KafkaResourcesNotReady:
+- name: Connect workers are stalled
+  at: 16m
+  fires: 'namespace="ottla", kind="KafkaConnect"'
+  series:
+    'ottla_operator_connects{$operator, state="stalled"}': 1x16
 - name: a topic is stalled
   at: 16m
   fires: 'namespace="ottla", kind="KafkaTopic"'

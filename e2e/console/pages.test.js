@@ -36,6 +36,7 @@ test("every page shows its content from its address, with names as text", async 
     ["changes", "shop/changes", "3 of 3 nodes are ready."],
     ["link", "standby/links", "Read the warnings before you promote."],
     ["copy", "standby/topics/orders/configs", "KafkaMirrorLink default/dr owns this topic."],
+    ["connect", "shop/connect", "This cluster has no KafkaConnect"],
     ["users", "shop/access", "No users"],
     ["missing", "shop/topics/nothing", "There is no topic nothing."],
   ]) {

@@ -114,7 +114,7 @@ test("a dead letter goes back to its source byte for byte", async (t) => {
   assert.equal(await page.getByLabel("Value", { exact: true }).inputValue(), "");
   await page.getByLabel("Target topic").fill("orders");
   await press(page, "Produce");
-  await shows(page, "topic orders has a schema for it");
+  await shows(page, "topic orders has one for it");
   await page.goto(`${pages}/topics/jobs-dlq/produce?copy=1&partition=0&offset=1`);
   await shows(page, "The original is null");
   await page.getByLabel("Target topic").fill("jobs");

@@ -6,16 +6,17 @@
 # In each namespace whose resources count: a Role there, or one ClusterRole for all.
 watched:
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters]
+  resources: [kafkaclusters, kafkaconnects]
   verbs: [get, list, watch]
 - apiGroups: [ottla.dev]
-  resources: [kafkatopics, kafkamirrorlinks, kafkaschemas]  # patch: finalizers
+  resources: [kafkatopics, kafkamirrorlinks, kafkaschemas, kafkaconnectors]  # patch: finalizers
   verbs: [get, list, watch, patch]
 - apiGroups: [ottla.dev]
   resources: [kafkausers]                         # create, delete: the users of links
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkamirrorlinks/status, kafkaschemas/status]
+  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkamirrorlinks/status, kafkaschemas/status,
+    kafkaconnects/status, kafkaconnectors/status]
   verbs: [patch]
 - apiGroups: [""]
   resources: [namespaces]                         # whether topics go with their whole namespace

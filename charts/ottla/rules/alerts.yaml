@@ -307,13 +307,27 @@ groups:
         or label_replace(ottla_operator_users{state!~"ready|inactive"}, "kind", "KafkaUser", "", "")
         or label_replace(ottla_operator_schemas{state!~"ready|inactive"}, "kind", "KafkaSchema", "", "")
         or label_replace(ottla_operator_mirror_links{state!~"ready|inactive"}, "kind", "KafkaMirrorLink", "", "")
+        or label_replace(ottla_operator_connects{state!~"ready|inactive"}, "kind", "KafkaConnect", "", "")
       ) > 0
     for: 15m
     labels: {severity: warning}
     annotations:
-      summary: Topics, users, schemas or mirror links are not ready.
+      summary: Topics, users, schemas, mirror links or Connect workers are not ready.
       description: '{{ $value }} {{ $labels.kind }} resources of the operator in {{ $labels.namespace }} are not ready.'
       runbook_url: docs/runbooks/alerts.md#kafkaresourcesnotready
+  - alert: KafkaConnectorNotRunning
+    # A task that keeps failing runs for a moment after each restart, so a share of the time decides.
+    expr: |-
+      max by (namespace, connect, connector) (label_replace(
+        avg_over_time(ottla_operator_connector_ready[4m]) and ottla_operator_connector_ready,
+        "namespace", "$1", "connector_namespace", "(.+)"
+      )) < 0.5
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: A connector or one of its tasks does not run.
+      description: 'KafkaConnector {{ $labels.namespace }}/{{ $labels.connector }} of {{ $labels.connect }} is not ready.'
+      runbook_url: docs/runbooks/alerts.md#kafkaconnectornotrunning
   - alert: OttlaOperatorDown
     # First the operators whose pods are known; if there are none, the absence of any leader.
     expr: |-

@@ -4,6 +4,7 @@
   - ottla.dev
   resources:
   - kafkaclusters
+  - kafkaconnects
   verbs:
   - get
   - list
@@ -14,6 +15,7 @@
   - kafkatopics
   - kafkamirrorlinks
   - kafkaschemas
+  - kafkaconnectors
   verbs:
   - get
   - list
@@ -38,6 +40,8 @@
   - kafkausers/status
   - kafkamirrorlinks/status
   - kafkaschemas/status
+  - kafkaconnects/status
+  - kafkaconnectors/status
   verbs:
   - patch
 - apiGroups:

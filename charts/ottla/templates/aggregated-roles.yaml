@@ -9,10 +9,12 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkaschemas]
+  resources: [kafkaclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkaschemas, kafkaconnects, kafkaconnectors,
+    kafkaconnects/scale, kafkaconnectors/scale]
   verbs: [get, list, watch]
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkamirrorlinks/status, kafkaschemas/status]
+  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkamirrorlinks/status, kafkaschemas/status,
+    kafkaconnects/status, kafkaconnectors/status]
   verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -25,6 +27,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkaschemas]
+  resources: [kafkaclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkaschemas, kafkaconnects, kafkaconnectors,
+    kafkaconnects/scale, kafkaconnectors/scale]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 {{- end }}

@@ -449,6 +449,26 @@ pub fn properties() {
     write(&dir, "utf-16be", &utf16(u16::to_be_bytes));
 }
 
+/// A zip file, and a tar file whose long names can change without a new checksum.
+pub fn plugin_archives() {
+    let Some(dir) = folder() else { return };
+    let (mut archive, long) = (tar::Builder::new(Vec::new()), format!("lib/{}.jar", "a".repeat(100)));
+    let mut header = tar::Header::new_gnu();
+    header.set_size(0);
+    archive.append_data(&mut header, &long, &[][..]).expect("it is in memory");
+    header.set_entry_type(tar::EntryType::Symlink);
+    archive.append_link(&mut header, format!("{long}.1"), format!("../{long}")).expect("it is in memory");
+    write(&dir, "tar", &archive.into_inner().expect("it is in memory"));
+    let zip = || {
+        let mut archive = rawzip::ZipArchiveWriter::new(Vec::new());
+        let (mut entry, config) = archive.new_file("lib/a.jar").start()?;
+        let (_, descriptor) = config.wrap(&mut entry).finish()?;
+        entry.finish(descriptor)?;
+        archive.finish()
+    };
+    write(&dir, "zip", &zip().expect("it is in memory"));
+}
+
 /// A valid input of each kind, after the byte that selects the kind.
 pub fn authentication() {
     const NONCE: &str = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";

@@ -20,6 +20,8 @@ const CLUSTERS: &str = "kafkaclusters.ottla.dev";
 const TOPICS: &str = "kafkatopics.ottla.dev";
 const USERS: &str = "kafkausers.ottla.dev";
 const SCHEMAS: &str = "kafkaschemas.ottla.dev";
+const CONNECTS: &str = "kafkaconnects.ottla.dev";
+const CONNECTORS: &str = "kafkaconnectors.ottla.dev";
 const LINKS: &str = "kafkamirrorlinks.ottla.dev";
 const RECORDS: usize = 100_000;
 const LIMIT: Duration = Duration::from_secs(300);
@@ -51,6 +53,8 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
             USERS,
             LINKS,
             SCHEMAS,
+            CONNECTS,
+            CONNECTORS,
         ])?;
         ensure!(
             installed.stdout.is_empty(),
@@ -170,7 +174,8 @@ impl Cluster {
         self.run("kubectl", &["delete", "kafkatopic,kafkacluster", "--all"])?;
         self.run("helm", &["uninstall", "ottla", "--wait"])?;
         self.run("kubectl", &["delete", "namespace", NAMESPACE])?;
-        self.run("kubectl", &["delete", "crd", CLUSTERS, TOPICS, USERS, LINKS, SCHEMAS]).map(drop)
+        self.run("kubectl", &["delete", "crd", CLUSTERS, TOPICS, USERS, LINKS, SCHEMAS, CONNECTS, CONNECTORS])
+            .map(drop)
     }
 
     fn run(&self, program: &str, arguments: &[&str]) -> Result<Output> {

@@ -11,7 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{process, programs};
 
-const TARGETS: [&str; 15] = [
+const TARGETS: [&str; 17] = [
     "requests",
     "responses",
     "record_batches",
@@ -26,6 +26,7 @@ const TARGETS: [&str; 15] = [
     "manifests",
     "authentication",
     "mirror",
+    "plugin_archives",
     "schemas",
 ];
 /// Sends arbitrary client, broker and controller requests to a node. It takes minutes to build, so only `--full` runs it.

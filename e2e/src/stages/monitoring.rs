@@ -73,6 +73,11 @@ metadata: {name: own-schemas}
 spec: {cluster: standby, topicName: _schemas, partitions: 1, config: {cleanup.policy: compact}, adopt: true}
 ---
 apiVersion: ottla.dev/v1alpha1
+kind: KafkaConnect
+metadata: {name: idle}
+spec: {cluster: standby, replicas: 0}
+---
+apiVersion: ottla.dev/v1alpha1
 kind: KafkaSchema
 metadata: {name: any}
 spec: {cluster: standby, type: JSON, schema: '{}'}
@@ -102,6 +107,7 @@ fn create(lab: &Lab) -> Result<()> {
         "kafkatopic/orders",
         "kafkauser/billing",
         "kafkaschema/any",
+        "kafkaconnect/idle",
         "kafkamirrorlink/dr",
     ]
     .iter()
@@ -168,6 +174,8 @@ fn missing_inputs(lab: &Lab, prometheus: &Prometheus) -> Result<Vec<String>> {
     let mut cases = alerts::cases(lab.context)?;
     // Its series exists only after a failure, which another scenario causes.
     cases.remove(failed_volume::ALERT);
+    // Its series needs a worker, so the stage `connect-kubernetes` checks it.
+    cases.remove("KafkaConnectorNotRunning");
     let firing = cases.values().flatten().filter(|case| case.fires.is_some());
     let selector = |series: &String| {
         let (name, labels) = series.trim_end_matches('}').split_once('{').unwrap_or((series, ""));

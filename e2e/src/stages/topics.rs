@@ -62,7 +62,14 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
     checks.check(
         "nothing unexpected in the operator's log",
-        lab.fixture.check_log(&["/kafkatopics\"", "/kafkausers\"", "/kafkaschemas\"", "/kafkamirrorlinks\""]),
+        lab.fixture.check_log(&[
+            "/kafkatopics\"",
+            "/kafkausers\"",
+            "/kafkaschemas\"",
+            "/kafkaconnects\"",
+            "/kafkaconnectors\"",
+            "/kafkamirrorlinks\"",
+        ]),
     );
     Ok(checks.tally())
 }

@@ -55,3 +55,5 @@ data:
   resource.customizations.health.ottla.dev_KafkaUser: *ottla-health
   resource.customizations.health.ottla.dev_KafkaSchema: *ottla-health
   resource.customizations.health.ottla.dev_KafkaMirrorLink: *ottla-health
+  resource.customizations.health.ottla.dev_KafkaConnect: *ottla-health
+  resource.customizations.health.ottla.dev_KafkaConnector: *ottla-health

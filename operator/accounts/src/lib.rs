@@ -3,6 +3,10 @@
 //! Invariant: carries out the changes of `plan::users` and decides none; knows no Kubernetes. A `name` is a principal
 //! without `User:`.
 
+mod connect;
+
+pub use connect::missing_connect_rights;
+
 use std::collections::BTreeMap;
 
 use api::UserPart;

@@ -19,6 +19,10 @@ pub struct Objects {
     pub links: Listed,
     /// The `KafkaSchema`s.
     pub schemas: Listed,
+    /// The `KafkaConnect`s.
+    pub connects: Listed,
+    /// The `KafkaConnector`s.
+    pub connectors: Listed,
     /// Whether resources in other namespaces are missing, because they cannot be listed.
     pub lacks_other_namespaces: bool,
 }
@@ -31,6 +35,12 @@ pub fn text(value: &Value) -> &str {
 /// A list of a JSON object; empty if it is absent.
 pub fn items(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// Whether a `KafkaConnector` names this `KafkaConnect`.
+pub fn runs_on(connector: &Value, connect: &Value) -> bool {
+    connector["spec"]["connect"] == connect["metadata"]["name"]
+        && connector["metadata"]["namespace"] == connect["metadata"]["namespace"]
 }
 
 /// Whether `reference`, which is a part of `resource` with `cluster` and `clusterNamespace`, names `cluster`.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::objects::{Listed, Objects, items, names_cluster, text};
+use crate::objects::{Listed, Objects, items, names_cluster, runs_on, text};
 
 /// The conditions that make up `health`, and repeat the message of `Ready`.
 const OVERALL: [&str; 3] = ["Ready", "Reconciling", "Stalled"];
@@ -23,14 +23,20 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
     let is_side = |link: &Value| {
         ["source", "target"].iter().any(|side| names_cluster(link, &link["spec"][side], cluster))
     };
-    let [topics, users, links, schemas] = [
+    let has_own_workers = |connector: &Value| {
+        objects.connects.iter().flatten().any(|connect| is_member(connect) && runs_on(connector, connect))
+    };
+    let [topics, users, links, schemas, connects, connectors] = [
         resources(&objects.topics, is_member),
         resources(&objects.users, is_member),
         resources(&objects.links, is_side),
         resources(&objects.schemas, is_member),
+        resources(&objects.connects, is_member),
+        objects.connects.as_ref().map_or(Value::Null, |_| resources(&objects.connectors, has_own_workers)),
     ];
-    let are_resources_ready =
-        [&topics, &users, &links, &schemas].iter().all(|kind| items(&kind["notReady"]).is_empty());
+    let are_resources_ready = [&topics, &users, &links, &schemas, &connects, &connectors]
+        .iter()
+        .all(|kind| items(&kind["notReady"]).is_empty());
 
     let needs_attention = |one: &&Value| one["status"] != "True" && !OVERALL.contains(&text(&one["type"]));
     let conditions: Vec<&Value> = items(&status["conditions"]).iter().filter(needs_attention).collect();
@@ -47,6 +53,8 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
         ("users", &objects.users),
         ("links", &objects.links),
         ("schemas", &objects.schemas),
+        ("connects", &objects.connects),
+        ("connectors", &objects.connectors),
     ];
     let mut not_shown: Vec<String> =
         lists.iter().filter_map(|(kind, list)| Some(format!("{kind}: {}", list.as_ref().err()?))).collect();
@@ -75,6 +83,8 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
         "users": users,
         "links": links,
         "schemas": schemas,
+        "connects": connects,
+        "connectors": connectors,
         "notShown": not_shown,
     })
 }
@@ -118,7 +128,7 @@ pub fn is_observed(resource: &Value) -> bool {
 }
 
 /// A condition of a resource or a pod; null if it is absent.
-fn condition<'a>(object: &'a Value, kind: &str) -> &'a Value {
+pub fn condition<'a>(object: &'a Value, kind: &str) -> &'a Value {
     items(&object["status"]["conditions"]).iter().find(|one| one["type"] == kind).unwrap_or(&Value::Null)
 }
 

@@ -109,15 +109,18 @@ pub(crate) fn without_nulls<'de, D: Deserializer<'de>>(
 }
 
 /// The schema of a [`ConfigValue`] that may also be a boolean, a decimal or a list.
-pub(crate) struct AnyConfigValue;
+pub(crate) struct AnyConfigValue<const LENGTH: usize = LENGTH_MAX>;
 
-impl JsonSchema for AnyConfigValue {
+/// The configs of Kafka Connect hold queries, schemas and lists of tables.
+pub(crate) type LongConfigValue = AnyConfigValue<{ 256 << 10 }>;
+
+impl<const LENGTH: usize> JsonSchema for AnyConfigValue<LENGTH> {
     fn schema_name() -> Cow<'static, str> {
         "AnyConfigValue".into()
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({"x-kubernetes-preserve-unknown-fields": true, "maxLength": LENGTH_MAX, "maxProperties": 0})
+        json_schema!({"x-kubernetes-preserve-unknown-fields": true, "maxLength": LENGTH, "maxProperties": 0})
     }
 }
 

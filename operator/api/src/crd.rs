@@ -8,13 +8,23 @@ use crate::resource::API_VERSION;
 use crate::rule::validations;
 use crate::schema::schema_of;
 use crate::{
-    KafkaClusterSpec, KafkaClusterStatus, KafkaSchemaSpec, KafkaSchemaStatus, KafkaTopicSpec,
-    KafkaTopicStatus, KafkaUserSpec, KafkaUserStatus, kafka_cluster, kafka_schema, kafka_topic, kafka_user,
+    KafkaClusterSpec, KafkaClusterStatus, KafkaConnectSpec, KafkaConnectStatus, KafkaConnectorSpec,
+    KafkaConnectorStatus, KafkaSchemaSpec, KafkaSchemaStatus, KafkaTopicSpec, KafkaTopicStatus,
+    KafkaUserSpec, KafkaUserStatus, kafka_cluster, kafka_connect, kafka_connector, kafka_schema, kafka_topic,
+    kafka_user,
 };
 
 /// The CustomResourceDefinitions of all kinds.
-pub fn crds() -> [Value; 5] {
-    [kafka_cluster(), kafka_topic(), kafka_user(), kafka_mirror_link(), kafka_schema()]
+pub fn crds() -> [Value; 7] {
+    [
+        kafka_cluster(),
+        kafka_topic(),
+        kafka_user(),
+        kafka_mirror_link(),
+        kafka_schema(),
+        kafka_connect(),
+        kafka_connector(),
+    ]
 }
 
 fn kafka_cluster() -> Value {
@@ -102,6 +112,45 @@ fn kafka_schema() -> Value {
     schema["x-kubernetes-validations"] = validations::<()>(&[], kafka_schema::CHANGES).into();
     let mut crd = crd("KafkaSchema", "oks", schema, columns);
     crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
+    crd
+}
+
+fn kafka_connect() -> Value {
+    let columns = json!([
+        column("Cluster", "string", ".spec.cluster", 0),
+        column("Workers", "integer", ".spec.replicas", 0),
+        column("Available", "integer", ".status.readyReplicas", 0),
+        condition("Ready", "status", 0),
+        condition("Reason", "reason", 0),
+        column("Image", "string", ".status.image", 1),
+        column("Age", "date", ".metadata.creationTimestamp", 0),
+    ]);
+    let mut schema =
+        resource::<KafkaConnectSpec, KafkaConnectStatus>("Kafka Connect workers for a Kafka cluster.");
+    schema["x-kubernetes-validations"] = validations(kafka_connect::CONNECT, kafka_connect::CHANGES).into();
+    with_scale(crd("KafkaConnect", "okcon", schema, columns), ".spec.replicas", ".status.replicas")
+}
+
+fn kafka_connector() -> Value {
+    let columns = json!([
+        column("Connect", "string", ".spec.connect", 0),
+        column("State", "string", ".status.state", 0),
+        column("Tasks", "integer", ".status.taskCount", 0),
+        column("Running", "integer", ".status.runningTasks", 0),
+        condition("Ready", "status", 0),
+        condition("Reason", "reason", 0),
+        column("Class", "string", ".spec.class", 1),
+        column("Age", "date", ".metadata.creationTimestamp", 0),
+    ]);
+    let mut schema = resource::<KafkaConnectorSpec, KafkaConnectorStatus>("A connector of a KafkaConnect.");
+    schema["x-kubernetes-validations"] = validations::<()>(&[], kafka_connector::CHANGES).into();
+    let mut crd = crd("KafkaConnector", "okctr", schema, columns);
+    crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.connect"}]);
+    with_scale(crd, ".spec.tasksMax", ".status.taskCount")
+}
+
+fn with_scale(mut crd: Value, desired: &str, actual: &str) -> Value {
+    crd["spec"]["versions"][0]["subresources"]["scale"] = json!({"specReplicasPath": desired, "statusReplicasPath": actual, "labelSelectorPath": ".status.selector"});
     crd
 }
 

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::kafka_mirror_link::{self, KafkaMirrorLinkSpec};
 use crate::{
-    KafkaClusterSpec, KafkaSchemaSpec, KafkaTopicSpec, KafkaUserSpec, Role, Violation, kafka_cluster,
-    kafka_schema, kafka_topic, kafka_user,
+    KafkaClusterSpec, KafkaConnectSpec, KafkaConnectorSpec, KafkaSchemaSpec, KafkaTopicSpec, KafkaUserSpec,
+    Role, Violation, kafka_cluster, kafka_connect, kafka_schema, kafka_topic, kafka_user,
 };
 
 /// The group and version of all resources.
@@ -55,6 +55,10 @@ pub type KafkaUser = Resource<KafkaUserSpec>;
 pub type KafkaMirrorLink = Resource<KafkaMirrorLinkSpec>;
 /// A subject of a cluster's schema registry.
 pub type KafkaSchema = Resource<KafkaSchemaSpec>;
+/// A group of Kafka Connect workers.
+pub type KafkaConnect = Resource<KafkaConnectSpec>;
+/// A connector of such a group.
+pub type KafkaConnector = Resource<KafkaConnectorSpec>;
 
 /// A resource of any kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,6 +74,10 @@ pub enum AnyResource {
     KafkaMirrorLink(Box<KafkaMirrorLink>),
     /// A schema.
     KafkaSchema(KafkaSchema),
+    /// Connect workers.
+    KafkaConnect(Box<KafkaConnect>),
+    /// A connector.
+    KafkaConnector(KafkaConnector),
 }
 
 impl KafkaCluster {
@@ -111,6 +119,8 @@ impl AnyResource {
             AnyResource::KafkaUser(user) => (&user.metadata, kafka_user::violations(user)),
             AnyResource::KafkaMirrorLink(link) => (&link.metadata, kafka_mirror_link::violations(link)),
             AnyResource::KafkaSchema(schema) => (&schema.metadata, kafka_schema::violations(schema)),
+            AnyResource::KafkaConnect(connect) => (&connect.metadata, kafka_connect::violations(connect)),
+            AnyResource::KafkaConnector(connector) => (&connector.metadata, connector.spec.violations()),
         };
         name_violation(&metadata.name).into_iter().chain(violations).collect()
     }

@@ -26,6 +26,7 @@ const FILES: &[(&str, &str)] = files![
     "pages/brokers.js",
     "pages/changes.js",
     "pages/configs.js",
+    "pages/connect.js",
     "pages/group.js",
     "pages/groups.js",
     "pages/links.js",

@@ -4,6 +4,7 @@ mod access;
 mod brokers;
 mod changes;
 mod configs;
+mod connect;
 pub mod copies;
 mod groups;
 mod links;
@@ -28,7 +29,7 @@ pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Respons
         (false, "topics") => topics::list(call).await,
         (false, "topic") => topics::get(call).await,
         (false, "topic-configs") => configs::of_topic(call).await,
-(false, "broker-configs") => configs::of_broker(call).await,
+        (false, "broker-configs") => configs::of_broker(call).await,
         (false, "record") => return records::one(call).await,
         (true, "records") => records::step(call).await,
         (false, "groups") => groups::list(call).await,
@@ -41,17 +42,18 @@ pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Respons
         (false, "subjects") => subjects::list(call).await,
         (false, "subject") => subjects::get(call).await,
         (false, "template") => produce::template(call).await,
-(false, "links") => links::list(call).await,
+        (false, "connect") => connect::get(call).await,
+        (false, "links") => links::list(call).await,
         (true, _) if !call.console.allows_writes => Err(Kind::Refused.error(
             "This console is read-only. To allow changes, set the chart's console.allowWrites (--allow-writes).",
         )),
         (true, "produce") => produce::send(call).await,
         (true, "reset") => reset::commit(call).await,
         (true, "delete-group-preview") => groups::preview_deletion(call).await,
-(true, "delete-group") => groups::delete(call).await,
-(true, "delete-records-preview") => record_deletion::preview(call).await,
-(true, "delete-records") => record_deletion::commit(call).await,
-(true, "create-topic") => topic_changes::create(call).await,
+        (true, "delete-group") => groups::delete(call).await,
+        (true, "delete-records-preview") => record_deletion::preview(call).await,
+        (true, "delete-records") => record_deletion::commit(call).await,
+        (true, "create-topic") => topic_changes::create(call).await,
         (true, "set-topic-config") => topic_changes::set_config(call).await,
         (true, "delete-topic") => topic_changes::delete(call).await,
         _ => Err(Kind::NotFound.error("The console has no such request. Reload the page.")),

@@ -7,6 +7,7 @@ import { badge, code, empty, failure, notice } from "./lib/widgets.js";
 import { accessPage } from "./pages/access.js";
 import { brokersPage } from "./pages/brokers.js";
 import { changesPage } from "./pages/changes.js";
+import { connectPage } from "./pages/connect.js";
 import { groupsPage } from "./pages/groups.js";
 import { linksPage } from "./pages/links.js";
 import { loginPage } from "./pages/login.js";
@@ -24,6 +25,7 @@ const PAGES = [
   ["topics", "Topics", topicsPage],
   ["groups", "Groups", groupsPage],
   ["schemas", "Schemas", schemasPage],
+  ["connect", "Connect", connectPage],
   ["brokers", "Brokers", brokersPage],
   ["changes", "Changes", changesPage],
   ["links", "Mirror links", linksPage],

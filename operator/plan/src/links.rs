@@ -22,6 +22,7 @@ use crate::Reason;
 use crate::managed::{Managed, ManagedSpec, ManagedStatus, Verdict};
 pub use access::Access;
 pub(crate) use access::link_preference;
+pub(crate) use connection::is_protected;
 pub use connection::{CREDENTIALS_LABEL, Connection, Files};
 pub use restore::HOME_NAMESPACE;
 pub use status::{Observed, Outcome, Stored};

@@ -65,6 +65,8 @@ pub enum Usage<'a> {
     Node,
     /// A TLS server with these DNS names and IP addresses.
     Server(&'a [String]),
+    /// Such a server that is also a client of its peers.
+    Peer(&'a [String]),
 }
 
 /// The brokers know the schema registry by a common name that starts with this.
@@ -127,10 +129,11 @@ impl CertifiedKey {
         params.extended_key_usages = match usage {
             Usage::Client => vec![ExtendedKeyUsagePurpose::ClientAuth],
             Usage::Node => vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth],
-            Usage::Server(names) => {
+            Usage::Server(names) | Usage::Peer(names) => {
                 let named = CertificateParams::new(names).map_err(failed("invalid host name"))?;
                 params.subject_alt_names = named.subject_alt_names;
-                vec![ExtendedKeyUsagePurpose::ServerAuth]
+                let client = matches!(usage, Usage::Peer(_)).then_some(ExtendedKeyUsagePurpose::ClientAuth);
+                [ExtendedKeyUsagePurpose::ServerAuth].into_iter().chain(client).collect()
             }
         };
         let key = KeyPair::generate().map_err(failed("failed to generate a key"))?;

@@ -7,7 +7,7 @@
 mod act;
 mod brokers;
 mod certificates;
-mod diagnosis;
+pub(crate) mod diagnosis;
 mod exposure;
 mod features;
 mod interrupted;

@@ -2,7 +2,7 @@
 //!
 //! A link is reconciled whatever the state of its clusters: a failover needs no source, and a revocation no target.
 
-mod objects;
+pub(crate) mod objects;
 mod sides;
 mod update;
 

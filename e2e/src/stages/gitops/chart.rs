@@ -99,7 +99,15 @@ pub fn roles(lab: &Lab) -> Result<()> {
         lab.kubectl(&["create", "rolebinding", role, "--clusterrole", role, "--user", role])?;
         let can =
             |request: &[&str]| lab.kubectl(&[&["auth", "can-i", "--as", role], request].concat()).is_ok();
-        for kind in ["kafkaclusters", "kafkatopics", "kafkausers", "kafkamirrorlinks", "kafkaschemas"] {
+        for kind in [
+            "kafkaclusters",
+            "kafkatopics",
+            "kafkausers",
+            "kafkamirrorlinks",
+            "kafkaschemas",
+            "kafkaconnects",
+            "kafkaconnectors",
+        ] {
             process::wait_for_slowly(&format!("{role} to list {kind}"), LIMIT, || {
                 Ok(can(&["list", kind]).then_some(()))
             })?;

@@ -40,7 +40,13 @@ impl Type<'_> {
         group == own_group
             || matches!(
                 self.kind,
-                "KafkaCluster" | "KafkaTopic" | "KafkaUser" | "KafkaSchema" | "KafkaMirrorLink"
+                "KafkaCluster"
+                    | "KafkaTopic"
+                    | "KafkaUser"
+                    | "KafkaSchema"
+                    | "KafkaMirrorLink"
+                    | "KafkaConnect"
+                    | "KafkaConnector"
             ) && is_similar()
     }
 }

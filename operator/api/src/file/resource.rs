@@ -11,8 +11,8 @@ use super::{FileError, Place};
 use crate::schema::{field_path, schema_violations};
 use crate::yaml::Node;
 use crate::{
-    API_VERSION, AnyResource, Resource, kafka_cluster, kafka_mirror_link, kafka_schema, kafka_topic,
-    kafka_user,
+    API_VERSION, AnyResource, Resource, kafka_cluster, kafka_connect, kafka_connector, kafka_mirror_link,
+    kafka_schema, kafka_topic, kafka_user,
 };
 
 /// The fields of `metadata` that only an API server sets or acts on. They are accepted with any value.
@@ -62,6 +62,10 @@ pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, 
         "KafkaTopic" => AnyResource::KafkaTopic(typed(place, object_type, &kafka_topic::SCHEMA)?),
         "KafkaUser" => AnyResource::KafkaUser(typed(place, object_type, &kafka_user::SCHEMA)?),
         "KafkaSchema" => AnyResource::KafkaSchema(typed(place, object_type, &kafka_schema::SCHEMA)?),
+        "KafkaConnect" => {
+            AnyResource::KafkaConnect(Box::new(typed(place, object_type, &kafka_connect::SCHEMA)?))
+        }
+        "KafkaConnector" => AnyResource::KafkaConnector(typed(place, object_type, &kafka_connector::SCHEMA)?),
         "KafkaMirrorLink" => {
             AnyResource::KafkaMirrorLink(Box::new(typed(place, object_type, &kafka_mirror_link::SCHEMA)?))
         }
@@ -69,7 +73,7 @@ pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, 
             return at(
                 "kind",
                 format!(
-                    "'{other}' is not a kind: use KafkaCluster, KafkaTopic, KafkaUser, KafkaSchema or KafkaMirrorLink"
+                    "'{other}' is not a kind: use KafkaCluster, KafkaTopic, KafkaUser, KafkaSchema, KafkaMirrorLink, KafkaConnect or KafkaConnector"
                 ),
             );
         }

@@ -6,6 +6,7 @@ use api::kafka_mirror_link::Side;
 use api::{AnyResource, KafkaCluster, ListenerStatus, Violation};
 use import::{Checks, Scope, Support};
 use plan::cluster::{Facts, Inputs};
+use plan::connect::KafkaConnect;
 use plan::links::CREDENTIALS_LABEL;
 use plan::managed::{Grants, Managed, Verdict};
 use plan::topics::{Change, KafkaTopic};
@@ -58,8 +59,11 @@ impl Checks for Ottla {
                     of_user(&user, find(user.cluster_namespace(), &user.spec.cluster))
                 }
                 AnyResource::KafkaMirrorLink(link) => of_link(&Managed::declared(link), &clusters),
-                // Strimzi has no such kind.
-                AnyResource::KafkaSchema(_) => Vec::new(),
+                AnyResource::KafkaConnect(connect) => {
+                    of_connect(&Managed::declared(connect), &resources[..index])
+                }
+                // Only the registry and the workers know more than the API server.
+                AnyResource::KafkaSchema(_) | AnyResource::KafkaConnector(_) => Vec::new(),
             };
             refusals.extend(violations.into_iter().map(|violation| (index, violation)));
         }
@@ -191,4 +195,15 @@ fn of_link(link: &plan::links::KafkaMirrorLink, clusters: &[Cluster<'_>]) -> Vec
     }
     let filters = mirror::check_filters(&link.spec.settings).into_iter();
     stalls(verdicts).chain(filters.map(|it| Violation { path: format!("spec.{}", it.path), ..it })).collect()
+}
+
+fn of_connect(connect: &KafkaConnect, earlier: &[AnyResource]) -> Vec<Violation> {
+    let others = earlier.iter().filter_map(|resource| match resource {
+        AnyResource::KafkaConnect(other) if other.spec.cluster == connect.spec.cluster => {
+            Some(KafkaConnect { created_at: -1, ..Managed::declared(other) })
+        }
+        _ => None,
+    });
+    let refusal = connect.check(&others.collect::<Vec<_>>()).err();
+    refusal.map(|verdict| Violation { path: String::new(), message: verdict.message }).into_iter().collect()
 }

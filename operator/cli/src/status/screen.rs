@@ -60,14 +60,25 @@ pub fn list(clusters: &[Value]) -> String {
             ["namespace", "name", "health", "reason"].map(|field| printable(text(&cluster[field]))).to_vec();
         cells.push(format!("{}/{}", sum("ready"), sum("replicas")));
         cells.extend(
-            ["topics", "users", "links", "schemas"]
+            ["topics", "users", "links", "schemas", "connectors"]
                 .map(|kind| ready_of(&cluster[kind]).unwrap_or_else(|| "?".into())),
         );
         Row { name: String::new(), cells, json: Value::Null }
     };
     let rows: Vec<Row> = clusters.into_iter().map(row).collect();
     output::table(
-        &["NAMESPACE", "NAME", "HEALTH", "REASON", "NODES", "TOPICS", "USERS", "LINKS", "SCHEMAS"],
+        &[
+            "NAMESPACE",
+            "NAME",
+            "HEALTH",
+            "REASON",
+            "NODES",
+            "TOPICS",
+            "USERS",
+            "LINKS",
+            "SCHEMAS",
+            "CONNECTORS",
+        ],
         &rows,
         false,
     )
@@ -118,9 +129,10 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
         }
     };
     screen.list("Attention", items(&cluster["conditions"]).iter().map(condition), 3);
-    let schemas = (cluster["schemas"]["count"] != 0).then_some(("Schemas", "schemas"));
+    let optional = [("Schemas", "schemas"), ("Connect", "connects"), ("Connectors", "connectors")];
+    let used = optional.into_iter().filter(|(_, kind)| cluster[kind]["count"] != 0);
     for (label, kind) in
-        [("Topics", "topics"), ("Users", "users"), ("Links", "links")].into_iter().chain(schemas)
+        [("Topics", "topics"), ("Users", "users"), ("Links", "links")].into_iter().chain(used)
     {
         let Some(ready) = ready_of(&cluster[kind]) else { continue };
         screen.entry(

@@ -39,6 +39,8 @@ fn objects(conditions: &[Value]) -> Objects {
         users: Ok(Vec::new()),
         links: Ok(Vec::new()),
         schemas: Ok(Vec::new()),
+        connects: Ok(Vec::new()),
+        connectors: Ok(Vec::new()),
         lacks_other_namespaces: false,
     }
 }
@@ -177,4 +179,19 @@ fn a_schema_that_is_not_ready_is_shown_and_is_unhealthy() {
     let summary = summarise(&Objects { schemas, ..objects(&[ready()]) });
     assert_eq!(summary["healthy"], false);
     assert!(screen::one(&summary).contains("Schemas     0/1 ready\n            s (IncompatibleSchema): why"));
+}
+
+#[test]
+fn connectors_count_for_the_cluster_of_their_workers() {
+    let connects = ["main", "other"].map(|name| resource(name, json!({"cluster": name}), &[ready()]));
+    let failed = [condition("Ready", "False", "TaskFailed", "why")];
+    let connectors = ["main", "other"].map(|name| resource("c", json!({"connect": name}), &failed));
+    let all =
+        Objects { connects: Ok(connects.into()), connectors: Ok(connectors.into()), ..objects(&[ready()]) };
+    assert_eq!(summarise(&all)["healthy"], false);
+    assert!(
+        screen::one(&summarise(&all))
+            .contains("Connect     1/1 ready\nConnectors  0/1 ready\n            c (TaskFailed): why")
+    );
+    assert_eq!(summarise(&Objects { connects: Err("forbidden".into()), ..all })["connectors"], Value::Null);
 }

@@ -30,6 +30,8 @@ pub async fn summary(call: &Call<'_>) -> Result<Option<Value>> {
         users: Ok(Vec::new()),
         links: Ok(Vec::new()),
         schemas: Ok(Vec::new()),
+        connects: Ok(Vec::new()),
+        connectors: Ok(Vec::new()),
         lacks_other_namespaces: false,
     };
     Ok(Some(admin::summary::of(cluster, &objects)))

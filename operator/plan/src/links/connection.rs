@@ -169,7 +169,7 @@ fn read<'a>(
 }
 
 /// Of the Secrets that the operator writes, only that of an ordinary `KafkaUser` is meant for clients.
-fn is_protected(secret: &Secret) -> bool {
+pub(crate) fn is_protected(secret: &Secret) -> bool {
     let is_generated = secret.labels.get(MANAGED_BY.0).is_some_and(|manager| manager == MANAGED_BY.1);
     // The values of a Secret without the label are not read.
     is_generated && !secret.data.is_empty() && !secret.data.contains_key(CLIENT_PROPERTIES)

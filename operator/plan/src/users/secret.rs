@@ -208,7 +208,7 @@ pub(super) fn jaas_config(mechanism: &str, name: &str, password: &str) -> String
 }
 
 /// A properties file. It is ASCII, so that it reads the same as ISO 8859-1 and as UTF-8.
-pub(super) fn properties(entries: &[(&str, &str)]) -> String {
+pub(crate) fn properties(entries: &[(&str, &str)]) -> String {
     let mut text = String::new();
     for (key, value) in entries {
         text.extend([*key, "="]);

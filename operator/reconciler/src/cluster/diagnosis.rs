@@ -13,8 +13,17 @@ use crate::context::Context;
 /// The events about the objects that have a problem, oldest first. Without them the status is only less specific, so a
 /// failed request is not an error.
 pub(super) async fn events<E: Env>(context: &Context<E>, key: &Key, facts: &Facts) -> Vec<ObjectEvent> {
+    events_about(context, key, plan::cluster::event_subjects(facts)).await
+}
+
+/// The same for any objects in the namespace of `key`, each with its UID.
+pub(crate) async fn events_about<E: Env>(
+    context: &Context<E>,
+    key: &Key,
+    subjects: Vec<(plan::ObjectId, String)>,
+) -> Vec<ObjectEvent> {
     let api: &Api<Event> = &Api::namespaced(context.kube_once.clone(), &key.namespace);
-    let lists = plan::cluster::event_subjects(facts).into_iter().map(|(subject, uid)| async move {
+    let lists = subjects.into_iter().map(|(subject, uid)| async move {
         let mut events = match api.list(&ListParams::default().fields(&format!("regarding.uid={uid}"))).await {
             Ok(list) => list.items,
             Err(error) => {

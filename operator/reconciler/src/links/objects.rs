@@ -151,11 +151,11 @@ pub(super) async fn delete_users<E: Env>(
 }
 
 /// The verdict on a request to the API server that failed.
-pub(super) fn failed(error: &kube::Error) -> Verdict {
+pub(crate) fn failed(error: &kube::Error) -> Verdict {
     match error {
         kube::Error::Api(status) if matches!(status.code, 400 | 403 | 413 | 422) => Verdict::stalled(
             Reason::ApiServerRefuses,
-            format!("the API server rejected a request for this link: {}", status.message),
+            format!("the API server rejected a request for this resource: {}", status.message),
         ),
         _ => Verdict::reconciling(
             Reason::ApiServerFails,

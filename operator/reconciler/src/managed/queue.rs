@@ -112,7 +112,7 @@ struct ClusterQueue {
 pub(crate) struct Item<K: Kind> {
     pub(crate) resource: Arc<Resource<K>>,
     /// The other resources with the same claim.
-    pub(super) rivals: Vec<Arc<Resource<K>>>,
+    pub(crate) rivals: Vec<Arc<Resource<K>>>,
 }
 
 impl<K: Kind> Default for WorkQueue<K> {

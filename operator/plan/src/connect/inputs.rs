@@ -1,0 +1,133 @@
+//! What must exist and be allowed before workers are created or changed. Running workers are left alone meanwhile.
+
+use std::collections::BTreeMap;
+
+use super::{KafkaConnect, Settings};
+use crate::Reason;
+use crate::links::is_protected;
+use crate::managed::{Approach, ClusterAvailability, Grants, Verdict};
+use crate::users::{KafkaUser, Secret};
+
+/// What the workers get from other objects.
+#[derive(Clone, Default)]
+pub struct Inputs {
+    /// The settings of a client of the cluster.
+    pub connection: Settings,
+    /// The listed Secrets, by name.
+    pub secrets: BTreeMap<String, Secret>,
+    /// The user's password, which no message may show.
+    pub password: Option<String>,
+    /// The number of brokers in the cluster's spec.
+    pub broker_count: usize,
+    /// The result of [`KafkaConnect::missing_rights`].
+    pub missing_rights: Option<Verdict>,
+}
+
+impl KafkaConnect {
+    /// Checks the spec, and that no other resource of the cluster has its group or topics.
+    ///
+    /// # Errors
+    /// The first of these problems.
+    pub fn check<'a>(&self, others: impl IntoIterator<Item = &'a Self>) -> Result<(), Verdict> {
+        let violations: Vec<_> = self
+            .spec
+            .violations()
+            .iter()
+            .chain(&self.template_violations())
+            .map(ToString::to_string)
+            .collect();
+        if !violations.is_empty() {
+            return Err(Verdict::stalled(Reason::InvalidSpec, violations.join("; ")));
+        }
+        let rank =
+            |it: &Self| (it.status.group_id.is_none(), it.created_at, it.namespace.clone(), it.name.clone());
+        // One without workers in another namespace may never get any, and must not block this one.
+        let counts = |other: &&Self| other.status.group_id.is_some() || other.namespace == self.namespace;
+        let mut earlier = others.into_iter().filter(counts).filter(|other| rank(other) < rank(self));
+        let Some((shared, other)) = earlier.find_map(|other| Some((self.shared_with(other)?, other))) else {
+            return Ok(());
+        };
+        let message = format!(
+            "KafkaConnect '{}' also has {shared}, so their workers would merge: use another spec.groupId and other topics",
+            self.name_of(other)
+        );
+        Err(Verdict::stalled(Reason::GroupTaken, message))
+    }
+
+    /// The verdict while the cluster is not `Reachable`.
+    pub fn without_brokers(&self, cluster: ClusterAvailability) -> Verdict {
+        match self.approach_cluster(cluster) {
+            Approach::Report(verdict) => verdict,
+            _ => {
+                let message =
+                    format!("waiting for the brokers of KafkaCluster '{}' to respond", self.spec.cluster);
+                Verdict::reconciling(Reason::ClusterNotReady, message)
+            }
+        }
+    }
+
+    /// Checks that the cluster accepts resources of this namespace.
+    ///
+    /// # Errors
+    /// It does not.
+    pub fn check_grant(&self, grants: &Grants) -> Result<(), Verdict> {
+        let has_topics = grants.topic_namespaces.iter().any(|it| it == "*" || *it == self.namespace);
+        if !self.is_foreign() || has_topics || grants.prefixes(&self.namespace).is_some() {
+            return Ok(());
+        }
+        let message = format!(
+            "KafkaCluster '{}' in {} accepts no resources from this namespace: add it to the cluster's spec.userNamespaces",
+            self.spec.cluster,
+            self.cluster_location()
+        );
+        Err(Verdict::stalled(Reason::NotGranted, message))
+    }
+
+    /// The principal's name, without `User:`, of the resource that `spec.user` names.
+    ///
+    /// # Errors
+    /// It does not exist, is of another cluster, or is not ready.
+    pub fn principal(&self, user: Option<&KafkaUser>) -> Result<String, Verdict> {
+        let name = self.spec.user.as_deref().unwrap_or_default();
+        let waiting = |message| Verdict::reconciling(Reason::UserNotReady, message);
+        let user = (user.filter(|user| !user.is_deleting)).ok_or_else(|| {
+            waiting(format!("spec.user: there is no KafkaUser '{name}' in this namespace: create it"))
+        })?;
+        if (user.cluster_namespace(), &user.spec.cluster) != (self.cluster_namespace(), &self.spec.cluster) {
+            let message = format!(
+                "spec.user: KafkaUser '{name}' belongs to another cluster: name a user of '{}'",
+                self.spec.cluster
+            );
+            return Err(Verdict::stalled(Reason::InvalidSpec, message));
+        }
+        user.status.username.clone().filter(|_| user.is_ready()).ok_or_else(|| {
+            let ready = user.status.conditions.iter().find(|it| it.kind == "Ready" && it.status != "True");
+            let cause = ready.map(|it| format!(": {}", it.message)).unwrap_or_default();
+            waiting(format!("waiting for KafkaUser '{name}' to become ready{cause}"))
+        })
+    }
+}
+
+/// A Secret of `spec.secrets`. `cluster_secrets` are the names of those of the namespace's clusters.
+///
+/// # Errors
+/// It does not exist, or is not meant for applications.
+pub fn listed_secret(
+    name: &str,
+    secret: Option<Secret>,
+    cluster_secrets: &[String],
+) -> Result<Secret, Verdict> {
+    if cluster_secrets.iter().any(|it| it == name) || secret.as_ref().is_some_and(is_protected) {
+        let message = format!(
+            "spec.secrets: the Secret '{name}' belongs to a cluster, a CA, a service account or the operator, so connectors \
+             may not read it: put their values into a Secret of their own"
+        );
+        return Err(Verdict::stalled(Reason::SecretForbidden, message));
+    }
+    secret.ok_or_else(|| {
+        Verdict::reconciling(
+            Reason::SecretNotFound,
+            format!("spec.secrets: there is no Secret '{name}' in this namespace: create it"),
+        )
+    })
+}

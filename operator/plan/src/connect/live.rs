@@ -1,0 +1,123 @@
+//! The workers' live objects, and which pod restarts next.
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::Pod;
+
+use super::CONNECT;
+use crate::cluster::{ObjectEvent, PodState, pod_state};
+use crate::object::{Object, ObjectExt, PodExt, StatefulSetExt, TypedObject};
+use crate::users::secret::MANAGED_BY;
+use crate::{Kind, NamespacePolicy, ObjectId, Objects};
+
+/// The tasks of a worker that has left are assigned again after 30 seconds. Until then, the next one keeps running.
+const RESTART_INTERVAL: SignedDuration = SignedDuration::from_secs(35);
+
+/// What Kubernetes has of one `KafkaConnect`.
+#[derive(Clone, Default)]
+pub struct Live {
+    /// The resource's UID.
+    pub uid: String,
+    /// Those of [`super::KafkaConnect::object_ids`] that exist, whoever owns them.
+    pub objects: Objects,
+    /// The pods with its label.
+    pub pods: Vec<Pod>,
+    /// About the [`Live::event_subjects`], oldest first.
+    pub events: Vec<ObjectEvent>,
+    /// What the namespace requires of new pods.
+    pub policy: NamespacePolicy,
+    /// When they were read.
+    pub now: Timestamp,
+}
+
+pub(super) fn is_ready(pod: &Pod) -> bool {
+    pod_state(pod) == PodState::Ready
+}
+
+impl Live {
+    /// An object from a backup has no owner.
+    pub(super) fn owns(&self, object: &Object) -> bool {
+        let is_labelled = object.label(MANAGED_BY.0) == Some(MANAGED_BY.1) && object.label(CONNECT).is_some();
+        object.is_owned_by(&self.uid) || object.owners().is_empty() && is_labelled
+    }
+
+    /// The workers' StatefulSet, if the resource owns it.
+    pub fn stateful_set(&self) -> Option<&StatefulSet> {
+        self.objects.values().filter(|object| self.owns(object)).find_map(StatefulSet::of)
+    }
+
+    pub(super) fn workers(&self) -> impl Iterator<Item = &Pod> {
+        let set = self.stateful_set();
+        self.pods.iter().filter(move |pod| set.is_some_and(|set| pod.is_owned_by(set.uid())))
+    }
+
+    fn desired_count(&self) -> usize {
+        self.stateful_set().and_then(StatefulSet::replicas).unwrap_or_default() as usize
+    }
+
+    /// The revision of the pod template; `None` until Kubernetes has seen its last change.
+    fn revision(&self) -> Option<&str> {
+        let set = self.stateful_set()?;
+        set.status
+            .as_ref()
+            .filter(|it| it.observed_generation == set.metadata.generation)?
+            .update_revision
+            .as_deref()
+    }
+
+    /// The pods that have the current template, and the others.
+    pub(super) fn current_and_outdated(&self) -> Option<(Vec<&Pod>, Vec<&Pod>)> {
+        let revision = self.revision()?;
+        Some(self.workers().partition(|pod| pod.label("controller-revision-hash") == Some(revision)))
+    }
+
+    /// The revision to record as the StatefulSet's current one, which Kubernetes does not do under `OnDelete`.
+    pub fn completed_revision(&self) -> Option<&str> {
+        let recorded = self.stateful_set()?.status.as_ref()?.current_revision.as_deref();
+        let (_, outdated) = self.current_and_outdated()?;
+        self.revision().filter(|revision| outdated.is_empty() && Some(*revision) != recorded)
+    }
+
+    /// The objects, with their UIDs, whose events may say why a pod is missing or has no sandbox.
+    pub fn event_subjects(&self) -> Vec<(ObjectId, String)> {
+        let short = self.stateful_set().filter(|_| self.workers().count() < self.desired_count());
+        let mounting = self.workers().find(|pod| pod.node_name().is_some() && pod.pod_ip().is_none());
+        let subjects =
+            [(Kind::StatefulSet, short.map(|it| it.meta())), (Kind::Pod, mounting.map(|it| it.meta()))];
+        subjects
+            .into_iter()
+            .filter_map(|(kind, it)| Some((ObjectId::new(kind, it?.name()), it?.uid().to_owned())))
+            .collect()
+    }
+
+    /// The error with which the API server refused a missing pod at the last attempt.
+    pub(super) fn refusal(&self) -> Option<&str> {
+        let last = self.events.iter().rfind(|event| event.subject.kind == Kind::StatefulSet)?;
+        let is_refused = ["forbidden", "denied", "is invalid"].iter().any(|word| last.note.contains(word));
+        (last.reason == "FailedCreate" && is_refused).then_some(&last.note)
+    }
+
+    /// The outdated pod to evict now. One that runs waits until all restarted ones are ready, so a bad change stops at
+    /// the first.
+    pub fn next_restart(&self) -> Option<&Pod> {
+        let (current, outdated) = self.current_and_outdated()?;
+        let runs_nothing = |pod: &&&Pod| {
+            !pod.is_terminating()
+                && (pod.phase() == Some("Pending") || matches!(pod_state(pod), PodState::Failing { .. }))
+        };
+        if let Some(pod) = outdated.iter().find(runs_nothing) {
+            return Some(pod);
+        }
+        let has_tasks_again = |pod: &&Pod| {
+            let created = pod.metadata.creation_timestamp.as_ref();
+            is_ready(pod) && created.is_none_or(|time| self.now.duration_since(time.0) >= RESTART_INTERVAL)
+        };
+        let is_calm = self.workers().count() == self.desired_count()
+            && current.iter().all(has_tasks_again)
+            && !outdated.iter().any(|pod| pod.is_terminating());
+        outdated
+            .into_iter()
+            .filter(|_| is_calm)
+            .min_by_key(|pod| (is_ready(pod), std::cmp::Reverse(pod.name())))
+    }
+}

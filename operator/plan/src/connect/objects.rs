@@ -1,0 +1,248 @@
+//! The Kubernetes objects of the workers.
+
+use aws_lc_rs::hmac;
+use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec, StatefulSetUpdateStrategy};
+use k8s_openapi::api::core::v1::{PodTemplateSpec, Secret, Service, ServicePort, ServiceSpec};
+use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicySpec};
+use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use serde_json::json;
+
+use super::pod::PLUGINS;
+use super::rest::RestFiles;
+use super::{CONNECT, Inputs, KafkaConnect, Live, REST_PORT, SECRETS_DIRECTORY, properties};
+use crate::cluster::RESTART;
+use crate::links::{Files, Runtime};
+use crate::managed::Verdict;
+use crate::object::{
+    Object, ObjectExt, StatefulSetExt, StringMap, TypedObject, controller_reference, match_labels, metadata,
+    secret_data, string_map, strings,
+};
+use crate::pod_spec::policy_port;
+use crate::users::secret::MANAGED_BY;
+use crate::{Kind, ObjectId, Reason};
+
+/// The image of new workers without `spec.image`.
+pub const DEFAULT_IMAGE: &str = "apache/kafka:4.3.1";
+/// On the pods: the default image at the time when their StatefulSet was created.
+const FIRST_DEFAULT_IMAGE: &str = "ottla.dev/default-image";
+/// On the pods: a digest of the spec and the Secrets that they were made from. It leaves out what the operator derives
+/// from these, so an operator that derives something else restarts no worker.
+const REVISION: &str = "ottla.dev/revision";
+
+impl KafkaConnect {
+    /// All objects of the workers.
+    pub fn object_ids(&self) -> Vec<ObjectId> {
+        let of_workers =
+            [Kind::Secret, Kind::Service, Kind::PodDisruptionBudget, Kind::NetworkPolicy, Kind::StatefulSet];
+        let of_api = [Kind::Secret, Kind::Service].map(|kind| ObjectId::new(kind, self.rest_name()));
+        of_api.into_iter().chain(of_workers.map(|kind| ObjectId::new(kind, self.workers_name()))).collect()
+    }
+
+    /// The objects to write, in order, and what keeps the spec from being applied. Only the number of existing workers
+    /// changes then.
+    pub fn desired(
+        &self,
+        live: &Live,
+        inputs: Result<&Inputs, &Verdict>,
+        runtime: &Runtime<'_>,
+    ) -> (Vec<Object>, Option<Verdict>) {
+        if let Some(conflict) = self.conflict(live) {
+            return (Vec::new(), Some(conflict));
+        }
+        match inputs.map_err(Clone::clone).and_then(|inputs| self.objects(live, inputs, runtime)) {
+            Ok(objects) => (objects, None),
+            Err(verdict) => {
+                let kept = live.stateful_set().and_then(StatefulSet::template);
+                (
+                    kept.map(|pod| self.stateful_set(&live.uid, pod.clone())).into_iter().collect(),
+                    Some(verdict),
+                )
+            }
+        }
+    }
+
+    fn conflict(&self, live: &Live) -> Option<Verdict> {
+        let (id, object) =
+            live.objects.iter().find(|(_, object)| !live.owns(object) || object.is_terminating())?;
+        let is_former =
+            object.owners().iter().any(|it| it.kind == "KafkaConnect" && it.api_version == api::API_VERSION);
+        Some(match is_former {
+            true => Verdict::reconciling(
+                Reason::WaitingForDeletion,
+                format!("waiting for Kubernetes to delete the former {id}"),
+            ),
+            false => Verdict::stalled(
+                Reason::NameConflict,
+                format!(
+                    "{id} has another owner, such as Strimzi's KafkaConnect of this name: delete that, or use another name"
+                ),
+            ),
+        })
+    }
+
+    fn objects(&self, live: &Live, inputs: &Inputs, runtime: &Runtime<'_>) -> Result<Vec<Object>, Verdict> {
+        // A worker that started now would fail.
+        inputs.missing_rights.clone().map_or(Ok(()), Err)?;
+        let stored = live.objects.get(&ObjectId::new(Kind::Secret, self.rest_name())).and_then(Secret::of);
+        let stored =
+            stored.and_then(|it| it.data.clone()).into_iter().flatten().map(|(key, value)| (key, value.0));
+        let rest = RestFiles::new(self, stored.collect(), live.now).map_err(|error| {
+            Verdict::reconciling(
+                Reason::CredentialsFailed,
+                format!("failed to issue the certificates of the REST API; retrying: {error}"),
+            )
+        })?;
+        let mut settings = self.settings(&inputs.connection, inputs.broker_count, SECRETS_DIRECTORY);
+        settings.extend(rest.settings());
+        let mut files = rest.of_workers();
+        files.insert("worker.properties".to_owned(), properties(&settings).into_bytes());
+        let of = |name| self.metadata(name, &live.uid);
+        let secret = |name, files: &Files| Secret {
+            metadata: of(name),
+            data: Some(secret_data(files)),
+            ..Default::default()
+        };
+        let service = |name, spec| Service { metadata: of(name), spec: Some(spec), status: None };
+        // Workers forward requests to their leader before it is ready.
+        let headless = ServiceSpec {
+            cluster_ip: Some("None".into()),
+            publish_not_ready_addresses: Some(true),
+            ..self.service()
+        };
+        Ok(vec![
+            secret(self.rest_name(), &rest.0).into(),
+            secret(self.workers_name(), &files).into(),
+            service(self.workers_name(), headless).into(),
+            service(self.rest_name(), self.service()).into(),
+            PodDisruptionBudget {
+                metadata: of(self.workers_name()),
+                spec: Some(self.budget()),
+                status: None,
+            }
+            .into(),
+            NetworkPolicy { metadata: of(self.workers_name()), spec: Some(self.network_policy()) }.into(),
+            self.stateful_set(&live.uid, self.current_template(live, self.revision(inputs, &rest), runtime)),
+        ])
+    }
+
+    /// The key keeps a revision from revealing a password, and changes with the certificates.
+    pub(super) fn revision(&self, inputs: &Inputs, rest: &RestFiles) -> String {
+        let secrets: Vec<_> = inputs.secrets.values().map(|secret| secret_data(&secret.data)).collect();
+        let spec = api::KafkaConnectSpec { replicas: 0, ..self.spec.clone() };
+        let message = json!([spec, self.derived_settings(&inputs.connection), secrets]).to_string();
+        let tag =
+            hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, rest.password().as_bytes()), message.as_bytes());
+        tag.as_ref()[..8].iter().map(|byte| format!("{byte:02x}")).collect()
+    }
+
+    /// The live pod template, unless there is a reason to restart the workers.
+    fn current_template(&self, live: &Live, revision: String, runtime: &Runtime<'_>) -> PodTemplateSpec {
+        let before = live.stateful_set().and_then(StatefulSet::template);
+        let earlier = |key| before.and_then(|pod| pod.annotation(key));
+        // GitOps tools remove the annotation again.
+        let request = self.request.as_deref().or(earlier(RESTART));
+        let mut installers = before
+            .into_iter()
+            .flat_map(|pod| &pod.spec)
+            .flat_map(|spec| spec.init_containers.iter().flatten());
+        let has_old_agent =
+            installers.any(|it| it.name == PLUGINS && it.image.as_deref() != Some(runtime.image));
+        // The namespace's policy may have changed since the pod was made.
+        let is_due = runtime.upgrades && has_old_agent || live.refusal().is_some();
+        if let Some(kept) =
+            before.filter(|_| earlier(REVISION) == Some(&revision) && earlier(RESTART) == request && !is_due)
+        {
+            return kept.clone();
+        }
+        let default_image = earlier(FIRST_DEFAULT_IMAGE).unwrap_or(DEFAULT_IMAGE);
+        let mut pod =
+            self.pod_template(self.spec.image.as_deref().unwrap_or(default_image), runtime, &live.policy);
+        let own = [(REVISION, revision.as_str()), (FIRST_DEFAULT_IMAGE, default_image)];
+        let own = string_map(own.into_iter().chain(request.map(|value| (RESTART, value))));
+        pod.metadata.get_or_insert_default().annotations.get_or_insert_default().extend(own);
+        pod
+    }
+
+    /// The operator replaces the pods itself: Kubernetes' rolling update ignores the PDB.
+    fn stateful_set(&self, uid: &str, template: PodTemplateSpec) -> Object {
+        let spec = StatefulSetSpec {
+            replicas: Some(self.spec.replicas.into()),
+            selector: self.label_selector(),
+            service_name: Some(self.workers_name()),
+            pod_management_policy: Some("Parallel".into()),
+            update_strategy: Some(StatefulSetUpdateStrategy {
+                type_: Some("OnDelete".into()),
+                rolling_update: None,
+            }),
+            revision_history_limit: Some(1),
+            template,
+            ..Default::default()
+        };
+        StatefulSet { metadata: self.metadata(self.workers_name(), uid), spec: Some(spec), status: None }
+            .into()
+    }
+
+    fn service(&self) -> ServiceSpec {
+        let port = ServicePort {
+            name: Some("https".into()),
+            port: REST_PORT.into(),
+            protocol: Some("TCP".into()),
+            ..Default::default()
+        };
+        ServiceSpec {
+            selector: self.label_selector().match_labels,
+            ports: Some(vec![port]),
+            ..Default::default()
+        }
+    }
+
+    fn budget(&self) -> PodDisruptionBudgetSpec {
+        PodDisruptionBudgetSpec {
+            max_unavailable: Some(IntOrString::Int(1)),
+            min_available: None,
+            unhealthy_pod_eviction_policy: Some("AlwaysAllow".into()),
+            selector: Some(self.label_selector()),
+        }
+    }
+
+    /// Opens the REST port where a namespace denies all traffic. The client certificate guards it.
+    fn network_policy(&self) -> NetworkPolicySpec {
+        NetworkPolicySpec {
+            pod_selector: Some(self.label_selector()),
+            policy_types: Some(strings(["Ingress"])),
+            ingress: Some(vec![NetworkPolicyIngressRule {
+                from: None,
+                ports: Some(vec![policy_port(REST_PORT)]),
+            }]),
+            egress: None,
+        }
+    }
+
+    /// What follows a pod's name in its host name.
+    pub(super) fn domain(&self) -> String {
+        format!("{}.{}.svc", self.workers_name(), self.namespace)
+    }
+
+    pub(super) fn labels(&self) -> StringMap {
+        string_map([
+            ("app.kubernetes.io/name", "ottla-connect"),
+            ("app.kubernetes.io/instance", &self.name),
+            MANAGED_BY,
+            (CONNECT, &self.name),
+        ])
+    }
+
+    pub(super) fn label_selector(&self) -> LabelSelector {
+        match_labels(string_map([(CONNECT, self.name.as_str())]))
+    }
+
+    fn metadata(&self, name: String, uid: &str) -> ObjectMeta {
+        ObjectMeta {
+            namespace: Some(self.namespace.clone()),
+            owner_references: Some(vec![controller_reference("KafkaConnect", &self.name, uid)]),
+            ..metadata(name, self.labels())
+        }
+    }
+}

@@ -1,0 +1,245 @@
+use std::collections::BTreeSet;
+
+use jiff::SignedDuration;
+use k8s_openapi::api::core::v1::Pod;
+use security::acl::{Acl, Operation, PatternType, Permission, ResourceType};
+use serde_json::{Value, json};
+
+use super::*;
+use crate::links::{Files, Runtime};
+use crate::managed::Verdict;
+use crate::users::Secret;
+use crate::{Health, Kind, Object, ObjectExt, ObjectId, Reason};
+
+const RUNTIME: Runtime<'_> = Runtime { image: "ottla:1", upgrades: false, image_pull_secrets: &[] };
+
+fn connect(mut spec: Value) -> KafkaConnect {
+    spec["cluster"] = json!("main");
+    let resource =
+        json!({"apiVersion": "", "kind": "", "metadata": {"namespace": "shop", "name": "cdc"}, "spec": spec});
+    Managed::declared(&serde_json::from_value(resource).unwrap())
+}
+
+fn inputs(password: &str) -> Inputs {
+    let secret = Secret { data: [("password".to_owned(), password.into())].into(), ..Default::default() };
+    let connection =
+        [("bootstrap.servers", "b:1"), ("sasl.jaas.config", "login"), ("schema.registry.url", "http://r")];
+    let connection = connection.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
+    Inputs { connection, secrets: [("db".to_owned(), secret)].into(), broker_count: 5, ..Default::default() }
+}
+
+fn empty() -> Live {
+    Live { uid: "own".to_owned(), now: "2026-06-01T00:00:00Z".parse().unwrap(), ..Default::default() }
+}
+
+/// Writes the desired objects, and returns the pod template.
+fn apply(connect: &KafkaConnect, live: &mut Live, inputs: &Inputs, runtime: &Runtime<'_>) -> Value {
+    let (objects, problem) = connect.desired(live, Ok(inputs), runtime);
+    assert_eq!(problem, None);
+    live.objects.extend(objects.into_iter().map(|object| (object.id(), object)));
+    json!(live.stateful_set().unwrap())["spec"]["template"].take()
+}
+
+/// Workers whose current revision is `new`, with pods of these revisions and statuses.
+fn running(pods: &[(&str, &Value)]) -> (KafkaConnect, Live) {
+    let (connect, mut live) =
+        (connect(json!({"replicas": 2, "plugins": [{"name": "mine", "image": "i", "path": "/"}]})), empty());
+    apply(&connect, &mut live, &inputs("hunter2"), &RUNTIME);
+    let mut set = json!(live.stateful_set().unwrap());
+    (set["metadata"]["uid"], set["status"]) = (json!("set"), json!({"replicas": 2, "updateRevision": "new"}));
+    let set = Object::from_json(Kind::StatefulSet, set).unwrap();
+    live.objects.insert(set.id(), set);
+    for (index, (revision, status)) in pods.iter().enumerate() {
+        let metadata = json!({
+            "name": index.to_string(),
+            "creationTimestamp": "2026-05-31T23:59:00Z",
+            "labels": {"controller-revision-hash": revision},
+            "ownerReferences": [{"apiVersion": "", "kind": "", "name": "", "uid": "set"}],
+        });
+        live.pods
+            .push(serde_json::from_value::<Pod>(json!({"metadata": metadata, "status": status})).unwrap());
+    }
+    (connect, live)
+}
+
+fn ready() -> Value {
+    json!({"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]})
+}
+
+fn crashing(container: &str, output: &str) -> Value {
+    let list = if container == "connect" { "containerStatuses" } else { "initContainerStatuses" };
+    let (state, last) = (
+        json!({"waiting": {"reason": "CrashLoopBackOff"}}),
+        json!({"terminated": {"exitCode": 1, "message": output}}),
+    );
+    json!({list: [{"name": container, "state": state, "lastState": last}]})
+}
+
+#[test]
+fn every_client_gets_the_login_and_only_listed_secrets_can_be_read() {
+    let config =
+        json!({"config.providers": ["env"], "value.converter": "io.confluent.connect.avro.AvroConverter"});
+    let settings = connect(json!({"config": config})).settings(&inputs("").connection, 5, "/secrets");
+    for (key, value) in [
+        ("sasl.jaas.config", "login"),
+        ("admin.sasl.jaas.config", "login"),
+        ("producer.sasl.jaas.config", "login"),
+        ("consumer.sasl.jaas.config", "login"),
+        ("offset.storage.topic", "connect.shop.cdc.offsets"),
+        ("offset.storage.replication.factor", "3"),
+        ("config.providers", "env,secret"),
+        ("config.providers.secret.param.allowed.paths", "/secrets"),
+        ("value.converter.schema.registry.url", "http://r"),
+    ] {
+        assert_eq!(settings[key], value, "{key}");
+    }
+    assert!(!settings.contains_key("key.converter.schema.registry.url"));
+}
+
+#[test]
+fn the_heap_follows_the_memory_wherever_it_is_set() {
+    let in_template =
+        json!({"spec": {"containers": [{"name": "connect", "resources": {"limits": {"memory": "4Gi"}}}]}});
+    for (spec, heap) in [
+        (json!({}), "-Xmx640m"),
+        (json!({"resources": {"limits": {"memory": "512Mi"}}}), "-Xmx256m"),
+        (json!({"template": in_template}), "-Xmx3072m"),
+    ] {
+        assert!(
+            apply(&connect(spec), &mut empty(), &inputs(""), &RUNTIME).to_string().contains(heap),
+            "{heap}"
+        );
+    }
+    assert!(
+        connect(json!({"resources": {"limits": {"memory": "128Mi"}}}))
+            .check([])
+            .unwrap_err()
+            .message
+            .contains("384Mi")
+    );
+}
+
+#[test]
+fn only_the_users_changes_and_a_renewal_change_the_pods() {
+    let (mut connect, mut live, newer) =
+        (connect(json!({"secrets": ["db"]})), empty(), Runtime { image: "ottla:2", ..RUNTIME });
+    let first = apply(&connect, &mut live, &inputs("a"), &RUNTIME);
+    connect.spec.replicas = 7;
+    assert_eq!(apply(&connect, &mut live, &Inputs { broker_count: 1, ..inputs("a") }, &newer), first);
+    let rotated = apply(&connect, &mut live, &inputs("b"), &RUNTIME);
+    assert_ne!(rotated, first);
+    let requested = apply(
+        &KafkaConnect { request: Some("now".into()), ..connect.clone() },
+        &mut live,
+        &inputs("b"),
+        &RUNTIME,
+    );
+    assert_ne!(requested, rotated);
+    assert_eq!(apply(&connect, &mut live, &inputs("b"), &RUNTIME), requested);
+    let data =
+        |live: &Live| live.objects[&ObjectId::new(Kind::Secret, "cdc-connect")].to_json()["data"].take();
+    let before = data(&live);
+    live.now += SignedDuration::from_hours(310 * 24);
+    assert_ne!(apply(&connect, &mut live, &inputs("b"), &RUNTIME), requested);
+    assert!(
+        data(&live)["ca.crt"] == before["ca.crt"]
+            && data(&live)["tls.crt"] != before["tls.crt"]
+            && before["ca.key"].is_null()
+    );
+}
+
+/// Another digest would restart all workers at an operator upgrade. A new field must not be serialized while it is unset.
+#[test]
+fn the_revision_is_that_of_released_operators() {
+    let rest = rest::RestFiles(Files::from([("store.password".to_owned(), b"key".to_vec())]));
+    assert_eq!(connect(json!({"secrets": ["db"]})).revision(&inputs("a"), &rest), "ddc92dcdfdce424a");
+}
+
+#[test]
+fn workers_restart_one_at_a_time_and_a_bad_change_stops_at_the_first() {
+    let (up, starting, broken) = (&ready(), &json!({"phase": "Running"}), &crashing("plugins", ""));
+    for (pods, next) in [
+        (&[("old", up), ("old", up)][..], Some("1")),
+        (&[("old", up)], None),
+        (&[("old", up), ("new", starting)], None),
+        (&[("old", up), ("new", broken)], None),
+        (&[("old", up), ("new", up)], Some("0")),
+        (&[("old", starting), ("old", up)], Some("0")),
+        (&[("new", starting), ("old", broken)], Some("1")),
+        (&[("new", up), ("new", up)], None),
+    ] {
+        assert_eq!(running(pods).1.next_restart().map(ObjectExt::name), next, "{pods:?}");
+    }
+    let (_, mut live) = running(&[("old", up), ("new", up)]);
+    live.now -= SignedDuration::from_secs(50);
+    assert!(live.next_restart().is_none());
+}
+
+#[test]
+fn the_status_names_the_plugin_or_the_exception_but_no_password() {
+    let verdict = |status: Value| {
+        let (connect, live) = running(&[("new", &ready()), ("new", &status)]);
+        connect.verdict(&live, &inputs("hunter2"))
+    };
+    assert_eq!(verdict(ready()).health, Health::Ready);
+    assert_eq!(verdict(json!({})).reason, Reason::WorkersStarting);
+    for (container, output, reason, part) in [
+        ("plugins", "plugin pg: wrong checksum\n", Reason::PluginFailed, "plugin pg: wrong checksum"),
+        ("plugin-0", "exec format error", Reason::PluginFailed, "plugin mine: its image does not start"),
+        (
+            "connect",
+            "A\nCaused by: a.ConfigException: bad hunter2\n\tat b\n",
+            Reason::WorkersFailing,
+            ": a.ConfigException: bad [hidden];",
+        ),
+    ] {
+        let found = verdict(crashing(container, output));
+        assert!(found.reason == reason && found.message.contains(part), "{found:?}");
+    }
+}
+
+#[test]
+fn a_problem_leaves_workers_and_foreign_objects_alone() {
+    let (mut connect, mut live) = running(&[]);
+    let waiting = Verdict::reconciling(Reason::UserNotReady, "");
+    (connect.spec.replicas, connect.spec.image) = (0, Some("other".to_owned()));
+    let written = connect.desired(&live, Err(&waiting), &RUNTIME).0[0].to_json();
+    assert_eq!(written["spec"]["replicas"], 0);
+    assert_eq!(written["spec"]["template"], json!(live.stateful_set())["spec"]["template"]);
+    assert!(connect.desired(&empty(), Err(&waiting), &RUNTIME).0.is_empty());
+    let foreign = Object::from_json(Kind::Service, json!({"metadata": {"name": "cdc-connect-api"}})).unwrap();
+    live.objects.insert(foreign.id(), foreign);
+    let (objects, problem) = connect.desired(&live, Ok(&inputs("")), &RUNTIME);
+    assert!(objects.is_empty() && problem.unwrap().reason == Reason::NameConflict);
+}
+
+#[test]
+fn running_workers_keep_their_group_and_topics() {
+    let new = connect(json!({"groupId": "own", "offsetStorageTopic": "connect.other.cdc.offsets"}));
+    let mut other = KafkaConnect { namespace: "other".to_owned(), created_at: 9, ..connect(json!({})) };
+    assert_eq!(new.check([&other]), Ok(()));
+    other.status.group_id = Some(other.group_id());
+    assert_eq!((new.check([&other]).unwrap_err().reason, other.check([&new])), (Reason::GroupTaken, Ok(())));
+}
+
+#[test]
+fn missing_rights_are_named() {
+    let acl = |resource_type, operation| Acl {
+        resource_type,
+        resource_name: "g".to_owned(),
+        pattern_type: PatternType::Prefixed,
+        principal: "User:u".to_owned(),
+        host: "10.0.0.1".to_owned(),
+        operation,
+        permission: Permission::Allow,
+    };
+    let connect = connect(json!({"groupId": "g", "user": "u"}));
+    let mut acls = BTreeSet::from([Operation::Read, Operation::Write].map(|it| acl(ResourceType::Topic, it)));
+    let message = connect.missing_rights("u", &acls, &["g.status".to_owned()]).unwrap().message;
+    assert!(
+        message.starts_with("User:u lacks Read on group 'g'; Create on topic 'g.status': add"),
+        "{message}"
+    );
+    acls.insert(acl(ResourceType::Group, Operation::All));
+    assert_eq!(connect.missing_rights("u", &acls, &[]), None);
+}

@@ -1,0 +1,110 @@
+//! Reads and writes the workers' objects, and restarts one outdated pod.
+
+use env::Env;
+use futures::future::try_join_all;
+use k8s_openapi::api::core::v1::Pod;
+use kube::Api;
+use kube::api::{DeleteParams, EvictParams, ListParams, Patch, PatchParams, Preconditions};
+use plan::connect::{Inputs, Live};
+use plan::links::Runtime;
+use plan::managed::{ResourceEvent, Verdict};
+use plan::{Kind, ObjectExt, Reason};
+use serde_json::json;
+
+use super::Resource;
+use crate::apply::{FIELD_MANAGER, enforce, objects, to_object};
+use crate::cluster::diagnosis::events_about;
+use crate::context::Context;
+use crate::managed::publish_event;
+use crate::resources::of_kind;
+
+pub(super) async fn update<E: Env>(
+    context: &Context<E>,
+    resource: &Resource,
+    inputs: Result<&Inputs, &Verdict>,
+) -> kube::Result<(Verdict, Live)> {
+    let (mut live, options) = (observe(context, resource).await?, &context.options);
+    let runtime = Runtime {
+        image: &options.image,
+        upgrades: options.upgrade_clusters,
+        image_pull_secrets: &options.image_pull_secrets,
+    };
+    let api = |kind| objects(context, &resource.key.namespace, &of_kind(kind));
+    let (desired, problem) = resource.object.desired(&live, inputs, &runtime);
+    for object in desired {
+        let written = enforce(&api(object.kind()), &object, live.objects.get(&object.id())).await?;
+        live.objects.insert(object.id(), written);
+    }
+    let inputs = match problem.as_ref().map_or(inputs, Err) {
+        Ok(inputs) => inputs,
+        Err(verdict) => return Ok((verdict.clone(), live)),
+    };
+    if let Some((set, revision)) = live.stateful_set().zip(live.completed_revision()) {
+        let patch = json!({"metadata": {"resourceVersion": set.resource_version()}, "status": {"currentRevision": revision}});
+        let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
+        api(Kind::StatefulSet).patch_status(set.name(), &params, &Patch::Merge(patch)).await?;
+    }
+    let deferred = match live.next_restart() {
+        Some(pod) => restart(context, resource, pod).await?,
+        None => None,
+    };
+    Ok((deferred.unwrap_or_else(|| resource.object.verdict(&live, inputs)), live))
+}
+
+async fn observe<E: Env>(context: &Context<E>, resource: &Resource) -> kube::Result<Live> {
+    let (connect, namespace) = (&resource.object, &resource.key.namespace);
+    let gets = connect.object_ids().into_iter().map(|id| async move {
+        let found = objects(context, namespace, &of_kind(id.kind)).get_opt(&id.name).await?;
+        found.map(|object| Ok((id.clone(), to_object(id.kind, &object)?))).transpose()
+    });
+    let (pods, labelled) = (
+        Api::<Pod>::namespaced(context.kube.clone(), namespace),
+        ListParams::default().labels(&connect.selector()),
+    );
+    let (found, pods, policy) = futures::try_join!(
+        try_join_all(gets),
+        pods.list(&labelled),
+        crate::namespace_policy::read(context, namespace)
+    )?;
+    let (uid, objects) = (resource.uid.clone(), found.into_iter().flatten().collect());
+    let live = Live { uid, objects, pods: pods.items, events: Vec::new(), policy, now: context.timestamp() };
+    Ok(Live { events: events_about(context, &resource.key, live.event_subjects()).await, ..live })
+}
+
+/// Returns why the restart waits, if it does.
+async fn restart<E: Env>(
+    context: &Context<E>,
+    resource: &Resource,
+    pod: &Pod,
+) -> kube::Result<Option<Verdict>> {
+    let preconditions = Preconditions { uid: pod.metadata.uid.clone(), resource_version: None };
+    let params = EvictParams {
+        delete_options: Some(DeleteParams::default().preconditions(preconditions)),
+        ..EvictParams::default()
+    };
+    match Api::<Pod>::namespaced(context.kube_once.clone(), &resource.key.namespace)
+        .evict(pod.name(), &params)
+        .await
+    {
+        Ok(_) => {
+            let note = format!(
+                "worker pod {} restarts, on request or because the spec, a Secret or its certificate has changed",
+                pod.name()
+            );
+            tracing::info!(%resource, "{note}");
+            publish_event(
+                context,
+                resource,
+                &ResourceEvent { is_warning: false, reason: Reason::PodRestarts, note },
+            )
+            .await;
+            Ok(None)
+        }
+        Err(kube::Error::Api(status)) if status.code == 429 => {
+            let message = format!("the restart of worker pod {} waits: {}", pod.name(), status.message);
+            Ok(Some(Verdict::reconciling(Reason::WorkersRestarting, message)))
+        }
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(None),
+        Err(error) => Err(error),
+    }
+}
