@@ -15,7 +15,7 @@ use crate::up::file_failure;
 /// Convert the manifests of another operator to Ottla's resources.
 #[derive(Debug, Subcommand)]
 pub enum Import {
-    /// Convert Strimzi's Kafka, KafkaNodePool, KafkaTopic, KafkaUser and KafkaMirrorMaker2 resources.
+    /// Convert Strimzi's Kafka, KafkaNodePool, KafkaTopic, KafkaUser, KafkaMirrorMaker2 and Connect resources.
     ///
     /// Prints the new resources, and notes what behaves differently, on standard error and as comments. It
     /// changes nothing on Kubernetes and copies no records.

@@ -72,7 +72,7 @@ pub(crate) fn convert(config: &Field<'_>, scope: Scope, checks: &dyn Checks) -> 
 }
 
 /// The value as Strimzi gives it to Kafka.
-fn text(value: &Value) -> Option<String> {
+pub(crate) fn text(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.clone()),
         Value::Bool(_) | Value::Number(_) => Some(value.to_string()),

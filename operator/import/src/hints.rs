@@ -178,7 +178,7 @@ pub(crate) fn note_other_kind(source: &Source) {
     let advice = match source.strimzi_kind() {
         Some("KafkaRebalance") => "Ottla has no Cruise Control: see spec.rebalance, and 'ottla reassign'",
         Some("KafkaMirrorMaker") => "write a KafkaMirrorLink: see docs/concepts/mirroring.md",
-        Some("KafkaBridge" | "KafkaConnect" | "KafkaConnector") => {
+        Some("KafkaBridge") => {
             "Ottla has no equivalent; keep it with Strimzi, and give it the new bootstrap address"
         }
         Some(_) => {

@@ -16,6 +16,7 @@ pub(crate) const PART_OF: &str = "app.kubernetes.io/part-of";
 pub(crate) const CLUSTER: &str = "ottla.dev/cluster";
 pub(crate) const POOL: &str = "ottla.dev/pool";
 pub(crate) const SERVES_CLIENTS: &str = "ottla.dev/serves-clients";
+pub(crate) const CONNECT: &str = "ottla.dev/connect";
 pub(crate) const LINK: &str = "ottla.dev/mirror-link";
 
 /// The pools that replace the brokers and the ZooKeeper nodes of a cluster without node pools.
@@ -37,12 +38,16 @@ pub(crate) struct Inventory<'a> {
     pub(crate) pods: Vec<Pods>,
     /// The labels of the pods that have no successor, such as the Entity Operator's.
     pub(crate) removed: Vec<Labels>,
-    /// The labels of the pods that stay with Strimzi, such as Kafka Connect's.
+    /// The labels of the pods that stay with Strimzi, such as the bridge's.
     pub(crate) remaining: Vec<Labels>,
     /// The `Kafka` resources.
     pub(crate) clusters: Vec<&'a Source>,
     /// The `KafkaUser` resources.
     pub(crate) users: Vec<&'a Source>,
+    /// The `KafkaConnect` resources.
+    pub(crate) connects: Vec<&'a Source>,
+    /// The `KafkaConnector` resources.
+    pub(crate) connectors: Vec<&'a Source>,
     /// The node pools, by their namespace and cluster.
     pub(crate) node_pools: BTreeMap<(&'a str, Option<&'a str>), Vec<&'a Source>>,
 }
@@ -103,9 +108,8 @@ impl<'a> Inventory<'a> {
                 Some("Kafka") => inventory.add_cluster(source),
                 Some("KafkaUser") => inventory.users.push(source),
                 Some("KafkaMirrorMaker2") => inventory.add_links(source),
-                Some("KafkaConnect") => {
-                    inventory.remaining.push(strimzi_labels(source, "connect", "kafka-connect"))
-                }
+                Some("KafkaConnect") => inventory.add_connect(source),
+                Some("KafkaConnector") => inventory.connectors.push(source),
                 Some("KafkaBridge") => {
                     inventory.remaining.push(strimzi_labels(source, "bridge", "kafka-bridge"))
                 }
@@ -165,6 +169,18 @@ impl<'a> Inventory<'a> {
         }
         let others = ["entity-operator", "cruise-control", "kafka-exporter"];
         self.removed.extend(others.map(|component| strimzi_labels(kafka, component, component)));
+    }
+
+    fn add_connect(&mut self, source: &'a Source) {
+        self.connects.push(source);
+        let after =
+            labels([(APP_NAME, "ottla-connect"), (INSTANCE, source.name()), (CONNECT, source.name())]);
+        self.add(
+            source,
+            &source.root().peek()["spec"]["template"]["pod"],
+            strimzi_labels(source, "connect", "kafka-connect"),
+            after,
+        );
     }
 
     fn add_links(&mut self, source: &Source) {

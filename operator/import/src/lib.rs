@@ -7,6 +7,7 @@ mod checks;
 mod client_certificates;
 mod cluster;
 mod config;
+mod connect;
 mod defaults;
 mod field;
 mod hints;
@@ -100,6 +101,8 @@ pub fn strimzi(files: &[ManifestFile], checks: &dyn Checks) -> Result<Import, Ve
             Some("KafkaNodePool") => continue,
             Some("KafkaTopic") => topic::convert(source, &inventory, checks).into_iter().collect(),
             Some("KafkaUser") => vec![user::convert(source, &inventory)],
+            Some("KafkaConnect") => vec![connect::convert(source, &inventory)],
+            Some("KafkaConnector") => vec![connect::connector::convert(source, &inventory)],
             Some("KafkaMirrorMaker2") => mirror::convert(source, &inventory),
             _ => {
                 hints::note_other_kind(source);

@@ -314,7 +314,7 @@ fn workers(source: &Source, context: Context<'_>) -> Value {
         resources: spec.get("resources"),
         labels: inventory::inherited_labels(source),
         rack: None,
-        is_link: true,
+        program: pod::Program::Mirror,
     };
     let replicas = spec.get("replicas").integer().unwrap_or(WORKERS);
     object([

@@ -25,7 +25,7 @@ const JAVA_VARIABLES: [&str; 6] = ["JAVA_", "JDK_", "JMX_", "JVM_", "KAFKA_", "S
 const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 
-/// What Strimzi makes the pods of a pool or of a MirrorMaker 2 from.
+/// What Strimzi makes the pods of a pool, a MirrorMaker 2 or a Kafka Connect from.
 pub(crate) struct Template<'a> {
     pub(crate) pod: Field<'a>,
     pub(crate) container: Field<'a>,
@@ -34,7 +34,15 @@ pub(crate) struct Template<'a> {
     pub(crate) labels: Labels,
     /// The label that the pods' Kubernetes nodes must have.
     pub(crate) rack: Option<&'a str>,
-    pub(crate) is_link: bool,
+    pub(crate) program: Program,
+}
+
+/// What the pods run under Ottla.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Program {
+    Broker,
+    Mirror,
+    Connect,
 }
 
 /// The requests and limits of CPU and memory.
@@ -68,7 +76,7 @@ pub(crate) fn template(template: &Template<'_>, context: Context<'_>) -> Value {
         }
         (name, field.take())
     };
-    if template.is_link {
+    if template.program == Program::Mirror {
         let references = pod.get("volumes").items().into_iter().chain(container.get("env").items());
         for field in references.filter(|field| reads_secret(field.peek())) {
             field.needs_edit(
@@ -161,10 +169,10 @@ fn reads_secret(value: &Value) -> bool {
     }
 }
 
-fn containers(Template { container, resources, is_link, .. }: &Template<'_>) -> Value {
+fn containers(Template { container, resources, program, .. }: &Template<'_>) -> Value {
     let env = container.get("env").items().into_iter().filter_map(|variable| {
         let name = variable.peek()["name"].as_str().unwrap_or_default();
-        if JAVA_VARIABLES.iter().any(|prefix| name.starts_with(prefix)) {
+        if *program != Program::Connect && JAVA_VARIABLES.iter().any(|prefix| name.starts_with(prefix)) {
             variable.dropped(format!("{name} has no effect without the JVM and Strimzi's scripts"));
             return None;
         }
@@ -176,6 +184,10 @@ fn containers(Template { container, resources, is_link, .. }: &Template<'_>) -> 
         ("securityContext", security_context(&container.get("securityContext"))),
         ("volumeMounts", container.get("volumeMounts").take()),
     ]);
-    let name = if *is_link { "mirror" } else { "broker" };
+    let name = match program {
+        Program::Broker => "broker",
+        Program::Mirror => "mirror",
+        Program::Connect => "connect",
+    };
     if fields.is_null() { Value::Null } else { json!([merged([json!({"name": name}), fields])]) }
 }

@@ -100,7 +100,7 @@ pub(crate) fn convert(
             resources: pool.resources.clone(),
             labels: inventory::inherited_labels(pool.source),
             rack: rack.filter(|_| pool.is_broker()),
-            is_link: false,
+            program: pod::Program::Broker,
         };
         let own = context.inventory.find(kafka.namespace(), &[(CLUSTER, kafka.name()), (POOL, pool.name)]);
         result.pools.push(object([

@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 
 use super::requirement::{Requirement, all_hold};
 use crate::inventory::{
-    APP_NAME, CLUSTER, INSTANCE, Inventory, LINK, Labels, MANAGED_BY, PART_OF, POOL, Pods, SERVES_CLIENTS,
+    APP_NAME, CLUSTER, CONNECT, INSTANCE, Inventory, LINK, Labels, MANAGED_BY, PART_OF, POOL, Pods,
+    SERVES_CLIENTS,
 };
 
 /// The labels whose values contain the name of a resource.
@@ -108,7 +109,7 @@ impl Candidates<'_> {
         pairs.filter(|(key, value)| !self.is_replaced(key, value) && !remains(key, value)).collect()
     }
 
-    /// Whether the requirements can also match pods that keep their labels, such as Kafka Connect's or an application's.
+    /// Whether the requirements can also match pods that keep their labels, such as the bridge's or an application's.
     fn selects_other_pods(&self, managed: &[Requirement]) -> bool {
         let is_confined = |it: &Requirement| {
             let is_shared = [MANAGED_BY, "strimzi.io/controller"].contains(&it.key.as_str());
@@ -139,8 +140,8 @@ impl Candidates<'_> {
         let uses = |keys: &[&str]| managed.iter().any(|it| keys.contains(&it.key.as_str()));
         let is_named = uses(&NAMING_KEYS);
         let matched = self.pods.iter().filter(|pods| all_hold(managed, &pods.before));
-        let (links, nodes): (Vec<&Labels>, Vec<&Labels>) =
-            matched.map(|pods| &pods.after).partition(|labels| labels.contains_key(LINK));
+        let (workers, nodes): (Vec<&Labels>, Vec<&Labels>) =
+            matched.map(|pods| &pods.after).partition(|labels| !labels.contains_key(POOL));
         let values = |key: &str, of: &[&Labels]| {
             Requirement::one_of(key, of.iter().filter_map(|labels| labels.get(key)).map(String::as_str))
         };
@@ -176,9 +177,13 @@ impl Candidates<'_> {
                 }
             }
         }
-        if !links.is_empty() {
-            let all = Some(vec![values(APP_NAME, &links)]).filter(|all| !is_named && is_exact(all, &links));
-            alternatives.push(all.unwrap_or_else(|| vec![values(LINK, &links)]));
+        for key in [LINK, CONNECT] {
+            let own: Vec<&Labels> =
+                workers.iter().copied().filter(|labels| labels.contains_key(key)).collect();
+            if !own.is_empty() {
+                let all = Some(vec![values(APP_NAME, &own)]).filter(|all| !is_named && is_exact(all, &own));
+                alternatives.push(all.unwrap_or_else(|| vec![values(key, &own)]));
+            }
         }
         alternatives
     }

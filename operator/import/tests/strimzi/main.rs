@@ -1,5 +1,6 @@
 //! Conversions of whole manifests. `UPDATE_GOLDEN=1` rewrites `converted.yaml`.
 
+mod connect;
 mod defaults;
 mod notes;
 mod selectors;
