@@ -27,6 +27,7 @@ const TARGETS: [&str; 17] = [
     "authentication",
     "mirror",
     "plugin_archives",
+    "connector_errors",
     "schemas",
 ];
 /// Sends arbitrary client, broker and controller requests to a node. It takes minutes to build, so only `--full` runs it.
