@@ -63,6 +63,31 @@ struct Change {
 
 const CHANGES: &[Change] = &[
     Change {
+        resource: "okcon/workers",
+        patch: r#"[{"op": "add", "path": "/spec/groupId", "value": "g"}]"#,
+        error: "",
+    },
+    Change {
+        resource: "okcon/workers --subresource=status",
+        patch: r#"[{"op": "add", "path": "/status/groupId", "value": "g"}]"#,
+        error: "",
+    },
+    Change {
+        resource: "okcon/workers",
+        patch: r#"[{"op": "add", "path": "/spec/offsetStorageTopic", "value": "o"}]"#,
+        error: "spec.offsetStorageTopic: Forbidden: the workers would lose",
+    },
+    Change {
+        resource: "okctr/to.file --subresource=status",
+        patch: r#"[{"op": "add", "path": "/status/connectorName", "value": "to.file"}]"#,
+        error: "",
+    },
+    Change {
+        resource: "okctr/to.file",
+        patch: r#"[{"op": "add", "path": "/spec/connect", "value": "other"}]"#,
+        error: "spec.connect: Forbidden: a connector cannot move",
+    },
+    Change {
         resource: "okml/smallest",
         patch: r#"[{"op": "replace", "path": "/spec/mode", "value": "MirrorMaker2"}]"#,
         error: "spec.mode: Forbidden: a link cannot change its mode",

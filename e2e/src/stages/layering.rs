@@ -20,10 +20,11 @@ const FRAME_USERS: [&str; 4] = ["wire", "client", "node", "fuzz"];
 /// The test of the node's framing, which is in `server` to share its compiled node.
 const FRAME_TEST: &str = "server/tests/start/in_process.rs";
 /// The crates that may use `env`'s feature `machine`: the programs and their shared code. The others are given an `Env`.
-const MACHINE_USERS: [&str; 12] = [
+const MACHINE_USERS: [&str; 13] = [
     "console",
     "registry",
     "registry-client",
+    "connectors",
     "process",
     "credentials",
     "server",
@@ -37,10 +38,14 @@ const MACHINE_USERS: [&str; 12] = [
 /// The calls that remove something from a cluster, and the only files of the operator that make them, once each. There they
 /// need a proof from `gate`, except for the operator's own Services.
 const DESTRUCTIVE_CALLS: [(&str, &[&str]); 5] = [
-    (".evict(", &["reconciler/src/cluster/roll.rs"]),
+    // A Connect worker stores nothing, so its PDB is enough.
+    (".evict(", &["reconciler/src/cluster/roll.rs", "reconciler/src/connects/workers.rs"]),
     (
         ".delete(",
         &[
+            // A connector that a resource owned; its offsets stay.
+            "connectors/src/reconcile.rs",
+            "local/src/connect/statuses.rs",
             "reconciler/src/cluster/roll.rs",
             "reconciler/src/cluster/scale.rs",
             // A StatefulSet whose volume template is corrected; its pods and PVCs stay.

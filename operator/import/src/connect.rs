@@ -4,6 +4,8 @@ pub(crate) mod connector;
 mod plugins;
 mod providers;
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
 use crate::field::{Field, Source, merged, object};
@@ -40,7 +42,9 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> V
     spec.get("template")
         .get("serviceAccount")
         .dropped("create a ServiceAccount, and name it in spec.serviceAccountName");
-    if !spec.get("image").exists() {
+    if spec.get("image").exists() {
+        spec.get("image").changed("the image is kept: with a Kafka before 3.7, connectors cannot be created in a given state, so check its version");
+    } else {
         spec.get("version").dropped(
             "the workers get Ottla's default version: for another, set spec.image to apache/kafka:VERSION",
         );
@@ -48,12 +52,22 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> V
     let template = template(source, inventory);
     let connectors = inventory.connectors.iter().filter(|it| connector::belongs_to(it, source));
     let configs = connectors.copied().chain([source]).map(|it| &it.root().peek()["spec"]["config"]);
+    // Listed, their values are hidden in errors.
+    let mounted = template["spec"]["volumes"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter(|it| it["secret"]["optional"] != true);
+    let mounted =
+        mounted.filter_map(|it| it["secret"]["secretName"].as_str()).filter(|it| !providers::is_of_ca(it));
+    let secrets: BTreeSet<_> =
+        providers.secrets(configs).into_iter().chain(mounted.map(str::to_owned)).collect();
     let rest = object([
         ("user", user(source, inventory).into()),
         ("replicas", spec.get("replicas").integer().unwrap_or(WORKERS).into()),
         ("image", spec.get("image").take()),
         ("plugins", plugins::convert(&spec)),
-        ("secrets", json!(providers.secrets(configs))),
+        ("secrets", json!(secrets)),
         ("config", worker_config(&spec.get("config"), &providers, &template)),
         ("resources", pod::resources(&spec.get("resources"))),
         ("template", template),

@@ -40,6 +40,8 @@ pub struct Workers {
     pub secrets: BTreeMap<String, Option<BTreeSet<String>>>,
     /// Where the workers have those Secrets.
     pub secrets_directory: String,
+    /// The names of their config providers.
+    pub providers: BTreeSet<String>,
     /// `spec.user`.
     pub user: Option<String>,
     /// Knows the values of the Secrets, and the workers' own passwords.
@@ -67,6 +69,11 @@ impl ManagedStatus for KafkaConnectorStatus {
 }
 
 impl crate::connect::KafkaConnect {
+    /// The names of the workers' config providers.
+    pub fn providers(&self) -> BTreeSet<String> {
+        self.settings(&BTreeMap::new(), 1, "")["config.providers"].split(',').map(str::to_owned).collect()
+    }
+
     /// For how many seconds after a worker's death its tasks may be unassigned, and still be reported as running.
     pub fn reassignment_seconds(&self) -> i64 {
         let settings = self.settings(&BTreeMap::new(), 1, "");

@@ -9,6 +9,8 @@ use model::properties::escape_value;
 use super::{PLUGINS, WORKER};
 
 const PROPERTIES: &str = "worker.properties";
+/// The last file to be written.
+const DNS_FILE: &str = "java.security";
 /// A restarted broker or worker keeps its name, but not its address.
 const DNS_SETTINGS: &str = "networkaddress.cache.ttl=5\nnetworkaddress.cache.negative.ttl=1\n";
 /// [`plugins::LOG4J_CONFIG`] for Kafka 3.
@@ -59,7 +61,10 @@ impl Paths<'_> {
                 self.secret.display()
             )
         })?;
-        for (name, mut content) in files {
+        // A restarted container keeps its pod's configuration, so that a bad change reaches only the pods that were
+        // replaced for it.
+        let is_restart = dir.join(DNS_FILE).exists();
+        for (name, mut content) in files.into_iter().filter(|_| !is_restart) {
             if name == PROPERTIES {
                 let (host, path) = (escape_value(host), escape_value(&self.plugin_path()));
                 content.extend(format!("\nrest.advertised.host.name={host}\nplugin.path={path}\n").bytes());
@@ -78,7 +83,7 @@ impl Paths<'_> {
                 write("log4j2.properties", plugins::LOG4J_CONFIG.as_bytes())?
             ),
         };
-        let dns = format!("-Djava.security.properties={}", write("java.security", DNS_SETTINGS.as_bytes())?);
+        let dns = format!("-Djava.security.properties={}", write(DNS_FILE, DNS_SETTINGS.as_bytes())?);
         let mut command = Command::new(script);
         command.arg(dir.join(PROPERTIES));
         command.env("LOG_DIR", variable("LOG_DIR").unwrap_or_else(|| "/tmp".to_owned()));
@@ -143,8 +148,8 @@ mod tests {
             "kafka/plugins/a.jar",
             "kafka/libs/connect-file-4.3.1.jar",
         ];
-        for _ in 0..2 {
-            assert!(start(dir.path(), &files, |_| None).unwrap().contains("-Dlog4j2.configurationFile="));
+        for files in [&files[..], &[]] {
+            assert!(start(dir.path(), files, |_| None).unwrap().contains("-Dlog4j2.configurationFile="));
             let written = fs::read_to_string(dir.path().join("run/worker/worker.properties")).unwrap();
             assert_eq!(
                 written.replace(dir.path().to_str().unwrap(), ""),
@@ -152,6 +157,7 @@ mod tests {
                  plugin.path=/run/plugins,/kafka/plugins,/kafka/libs/connect-file-4.3.1.jar\n"
             );
             assert!(dir.path().join("run/worker/tls.key").is_file());
+            fs::write(dir.path().join(SETTINGS), "a=changed").unwrap();
         }
     }
 

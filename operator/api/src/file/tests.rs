@@ -104,7 +104,12 @@ fn rule_violations_include_advice() {
         "f.yaml:10: spec.config: ",
         "not supported",
     );
-    check("kind: KafkaTopic", "kind: KafkaMirror", "f.yaml:13: kind: ", "or KafkaMirrorLink");
+    check(
+        "kind: KafkaTopic",
+        "kind: KafkaMirror",
+        "f.yaml:13: kind: ",
+        "KafkaMirrorLink, KafkaConnect or KafkaConnector",
+    );
     check("name: orders", "name: Orders", "f.yaml:14: metadata.name: ", "lower-case");
     check("v1alpha1", "v2", "f.yaml:2: apiVersion: ", "use ottla.dev/v1alpha1");
 }

@@ -91,7 +91,13 @@ impl Target {
         let exists = session.call(|| session.client.names()).await?.iter().any(|known| known == name);
         let live = if exists { session.call(|| session.client.get(name)).await? } else { None };
         let live = live.ok_or_else(|| {
-            Failure::new(format!("{} has no connector '{name}'", session.name), self.command(&["list"]))
+            Failure::new(
+                format!(
+                    "{} has no connector '{name}'; if it has a KafkaConnector, its status says why",
+                    session.name
+                ),
+                self.command(&["list"]),
+            )
         })?;
         let config = live.config();
         let class = config.get("connector.class").map_or("", String::as_str);

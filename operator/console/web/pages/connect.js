@@ -46,14 +46,14 @@ const WORKER_COLUMNS = [
 const TASK_COLUMNS = [
   { title: "Task", cell: (task) => task.id },
   { title: "State", cell: (task) => badge(tone(task.state), task.state) },
-  { title: "Worker", style: "name", cell: (task) => task.worker ?? UNKNOWN },
+  { title: "Worker", cell: (task) => task.worker ?? UNKNOWN },
   { title: "Error", style: "name", cell: (task) => task.error },
 ];
 
 /** @type {(view: View, connector: Connector) => HTMLElement} */
 function connectorCard(view, connector) {
   const { name, type, tasks, taskCount, runningTasks } = connector;
-  const count = typeof taskCount === "number" ? `Running tasks: ${number(runningTasks)} of ${taskCount}` : "Its tasks are unknown";
+  const count = typeof taskCount === "number" ? `Running tasks: ${number(runningTasks)} of ${taskCount}` : "No tasks are reported";
   const lag = type === "sink" && view.link("Consumer lag", ["groups", `connect-${name}`]);
   return card(
     [fullName(connector), healthBadge(connector), type && badge("plain", type)],

@@ -8,6 +8,15 @@ use crate::config;
 use crate::field::{Field, Source};
 
 const KEY: &str = "config.providers";
+/// What Strimzi's start script writes or its operator mounts, and the Secrets of its CAs in a placeholder.
+const STRIMZI_FILES: [&str; 6] = [
+    "/tmp/strimzi-connect.properties",
+    "/tmp/kafka/cluster.",
+    "/opt/kafka/connect-certs/",
+    "/opt/kafka/connect-password/",
+    "-cluster-ca-cert:",
+    "-clients-ca-cert:",
+];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Provider {
@@ -30,6 +39,11 @@ pub(super) struct Providers<'a> {
 /// The provider's name and the rest of each `${NAME:REST}`.
 fn placeholders(text: &str) -> impl Iterator<Item = (&str, &str)> {
     text.split("${").skip(1).filter_map(|start| start.split_once('}')?.0.split_once(':'))
+}
+
+/// Whether a Secret is a cluster's, which `spec.secrets` refuses.
+pub(super) fn is_of_ca(secret: &str) -> bool {
+    ["-cluster-ca", "-clients-ca"].iter().any(|end| secret.trim_end_matches("-cert").ends_with(end))
 }
 
 impl<'a> Providers<'a> {
@@ -62,7 +76,7 @@ impl<'a> Providers<'a> {
         let (namespace, secret) = path.split_once('/').unwrap_or(("", path));
         let is_served = *self.known.as_ref()?.get(name)? == Provider::Secrets
             && crate::inventory::may_share(namespace, self.namespace);
-        is_served.then_some((secret, key))
+        (is_served && !is_of_ca(secret)).then_some((secret, key))
     }
 
     /// The Secrets that these configs read.
@@ -84,6 +98,16 @@ impl<'a> Providers<'a> {
             );
             return Value::Null;
         };
+        if ["-kafka-bootstrap", "-kafka-brokers"].iter().any(|service| text.contains(service)) {
+            field.needs_edit(
+                "this is an address of Strimzi's cluster: once that has moved, use NAME-bootstrap, and move the topic that is used there too",
+            );
+        }
+        if STRIMZI_FILES.iter().any(|part| text.contains(part)) {
+            field.needs_edit(
+                "Ottla's workers lack this file or Secret of Strimzi: list the KafkaUser's Secret in spec.secrets, which has the login, ca.crt and ca.p12",
+            );
+        }
         let mut result = text.clone();
         for (name, rest) in placeholders(&text) {
             match (self.secret((name, rest)), self.known.as_ref().map(|known| known.get(name))) {

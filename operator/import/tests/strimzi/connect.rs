@@ -76,7 +76,10 @@ fn placeholders_read_the_same_secrets() {
         all[0],
         json!({"connect": "shop", "class": "C", "tasksMax": 2, "state": "Paused", "adopt": true, "config": config})
     );
-    assert_eq!((&all[1]["secrets"], &all[1]["config"]["config.providers"]), (&json!(["db"]), &json!("file")));
+    assert_eq!(
+        (&all[1]["secrets"], &all[1]["config"]["config.providers"]),
+        (&json!(["db", "old"]), &json!("file"))
+    );
     assert_eq!(
         all[1]["config"]["config.providers.file.param.allowed.paths"],
         "/opt/kafka/external-configuration/db"
@@ -92,4 +95,11 @@ fn a_listener_still_admits_the_workers() {
         all[0]["listeners"][0]["networkPolicyPeers"][0]["podSelector"],
         json!({"matchLabels": {"ottla.dev/connect": "shop"}})
     );
+}
+
+#[test]
+fn strimzis_addresses_and_files_in_a_connector_need_an_edit() {
+    let config = "a: 'shop-kafka-bootstrap:9092', b: /tmp/kafka/cluster.truststore.p12, c: /tmp/own";
+    let input = connect("") + &document("KafkaConnector", "c", &format!("class: C, config: {{{config}}}"));
+    assert_eq!(fields(&import(&input), Outcome::NeedsEdit), ["spec.config.a", "spec.config.b"]);
 }

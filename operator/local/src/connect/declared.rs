@@ -156,7 +156,11 @@ impl Declared {
 
     /// What the manifest says about the worker.
     pub(super) fn workers(&self) -> Workers {
-        let mut workers = Workers { user: self.resource.spec.user.clone(), ..Workers::default() };
+        let mut workers = Workers {
+            providers: self.resource.providers(),
+            user: self.resource.spec.user.clone(),
+            ..Workers::default()
+        };
         for (name, secret) in &self.secrets {
             workers.secrets.insert(name.clone(), Some(secret.data.keys().cloned().collect()));
             workers.redactor.add_secret(secret);

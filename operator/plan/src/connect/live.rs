@@ -4,21 +4,18 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 
-use super::CONNECT;
+use super::{CONNECT, KafkaConnect};
 use crate::cluster::{ObjectEvent, PodState, pod_state};
 use crate::object::{Object, ObjectExt, PodExt, StatefulSetExt, TypedObject};
 use crate::users::secret::MANAGED_BY;
 use crate::{Kind, NamespacePolicy, ObjectId, Objects};
-
-/// The tasks of a worker that has left are assigned again after 30 seconds. Until then, the next one keeps running.
-const RESTART_INTERVAL: SignedDuration = SignedDuration::from_secs(35);
 
 /// What Kubernetes has of one `KafkaConnect`.
 #[derive(Clone, Default)]
 pub struct Live {
     /// The resource's UID.
     pub uid: String,
-    /// Those of [`super::KafkaConnect::object_ids`] that exist, whoever owns them.
+    /// Those of [`KafkaConnect::object_ids`] that exist, whoever owns them.
     pub objects: Objects,
     /// The pods with its label.
     pub pods: Vec<Pod>,
@@ -99,7 +96,7 @@ impl Live {
 
     /// The outdated pod to evict now. One that runs waits until all restarted ones are ready, so a bad change stops at
     /// the first.
-    pub fn next_restart(&self) -> Option<&Pod> {
+    pub fn next_restart(&self, connect: &KafkaConnect) -> Option<&Pod> {
         let (current, outdated) = self.current_and_outdated()?;
         let runs_nothing = |pod: &&&Pod| {
             !pod.is_terminating()
@@ -110,7 +107,11 @@ impl Live {
         }
         let has_tasks_again = |pod: &&Pod| {
             let created = pod.metadata.creation_timestamp.as_ref();
-            is_ready(pod) && created.is_none_or(|time| self.now.duration_since(time.0) >= RESTART_INTERVAL)
+            is_ready(pod)
+                && created.is_none_or(|time| {
+                    self.now.duration_since(time.0)
+                        >= SignedDuration::from_secs(connect.reassignment_seconds())
+                })
         };
         let is_calm = self.workers().count() == self.desired_count()
             && current.iter().all(has_tasks_again)

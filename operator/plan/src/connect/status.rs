@@ -8,6 +8,7 @@ use super::pod::{CONTAINER, PLUGIN_PREFIX, PLUGINS};
 use super::{Inputs, KafkaConnect, Live, REST_PORT};
 use crate::Reason;
 use crate::cluster::{PodState, pod_state};
+use crate::connectors::Redactor;
 use crate::managed::Verdict;
 use crate::object::{ObjectExt, PodExt, StatefulSetExt, termination_messages};
 use crate::pod_spec::deployment::was_oom_killed;
@@ -119,7 +120,11 @@ impl KafkaConnect {
                 "ran out of memory: raise spec.resources.limits.memory".to_owned()
             }
             (PodState::Failing { .. }, Some(output)) => {
-                format!("keeps exiting: {}; see {} --previous", java_cause(output, inputs), self.logs(pod))
+                format!(
+                    "keeps exiting: {}; see {} --previous",
+                    java_cause(output, self, inputs),
+                    self.logs(pod)
+                )
             }
             (PodState::Failing { reason, details }, None) => {
                 format!("is not running ({}): {details}", reason.as_str())
@@ -131,28 +136,15 @@ impl KafkaConnect {
 }
 
 /// The innermost exception at the end of a worker's output, or else its last line.
-fn java_cause(output: &str, inputs: &Inputs) -> String {
-    let values = inputs
-        .secrets
-        .values()
-        .flat_map(|secret| secret.data.values())
-        .filter_map(|it| std::str::from_utf8(it).ok());
-    let mut hidden: Vec<_> = values
-        .chain(inputs.password.as_deref())
-        .flat_map(str::lines)
-        .map(str::trim)
-        .filter(|it| it.len() > 2)
-        .collect();
-    hidden.sort_by_key(|value| std::cmp::Reverse(value.len()));
+fn java_cause(output: &str, connect: &KafkaConnect, inputs: &Inputs) -> String {
+    let mut redactor = Redactor::default();
+    inputs.secrets.values().for_each(|secret| redactor.add_secret(secret));
+    inputs.password.iter().for_each(|password| redactor.add(password));
+    redactor.add_config(&connect.settings(&inputs.connection, inputs.broker_count, ""), &[]);
     let lines = || output.lines().rev().filter(|line| line.starts_with(|first: char| !first.is_whitespace()));
     let line = lines()
         .find(|line| line.contains("Exception: ") || line.contains("Error: "))
         .or_else(|| lines().next());
-    let line = line.unwrap_or("no error message was reported").trim_start_matches("Caused by: ").to_owned();
-    hidden
-        .into_iter()
-        .fold(line, |line, value| line.replace(value, "[hidden]"))
-        .chars()
-        .take(CAUSE_CHARACTERS_MAX)
-        .collect()
+    let line = line.unwrap_or("no error message was reported").trim_start_matches("Caused by: ");
+    redactor.redact(line).chars().take(CAUSE_CHARACTERS_MAX).collect()
 }

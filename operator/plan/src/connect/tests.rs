@@ -168,11 +168,13 @@ fn workers_restart_one_at_a_time_and_a_bad_change_stops_at_the_first() {
         (&[("new", starting), ("old", broken)], Some("1")),
         (&[("new", up), ("new", up)], None),
     ] {
-        assert_eq!(running(pods).1.next_restart().map(ObjectExt::name), next, "{pods:?}");
+        assert_eq!(running(pods).1.next_restart(&connect(json!({}))).map(ObjectExt::name), next, "{pods:?}");
     }
-    let (_, mut live) = running(&[("old", up), ("new", up)]);
-    live.now -= SignedDuration::from_secs(50);
-    assert!(live.next_restart().is_none());
+    let (_, live) = running(&[("old", up), ("new", up)]);
+    assert!(
+        live.next_restart(&connect(json!({"config": {"scheduled.rebalance.max.delay.ms": 300_000}})))
+            .is_none()
+    );
 }
 
 #[test]

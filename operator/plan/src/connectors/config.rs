@@ -87,6 +87,22 @@ impl KafkaConnector {
         }
     }
 
+    /// A warning for each key that names a provider which the workers lack. Some plugins resolve such text themselves.
+    pub(super) fn unknown_providers(&self, workers: &Workers) -> Vec<String> {
+        let warning = |(key, value): (&String, &api::ConfigValue)| {
+            let value = value.to_string();
+            let mut names =
+                value.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0.split_once(':')?.0));
+            names.any(|name| name != "secret" && !workers.providers.contains(name)).then(|| {
+                format!(
+                    "spec.config.{key} has a placeholder of a provider that the workers lack, so it is passed on as text: \
+                     for a Secret, write ${{secret:/secrets/NAME:KEY}}"
+                )
+            })
+        };
+        self.spec.config.iter().filter_map(warning).take(20).collect()
+    }
+
     /// One warning for each key that has a password instead of a placeholder.
     pub(super) fn warnings(&self, password_keys: &[String]) -> Vec<String> {
         let literal = self.spec.config.iter().filter(|(key, value)| {

@@ -60,9 +60,17 @@ impl Redactor {
         }
     }
 
-    /// Hides every value of a Secret.
+    /// Hides the values of a Secret and of its properties files. A user's name, such as `postgres`, stays: it is a part
+    /// of too many other words.
     pub fn add_secret(&mut self, secret: &Secret) {
-        secret.data.values().filter_map(|value| str::from_utf8(value).ok()).for_each(|value| self.add(value));
+        let is_user =
+            |key: &str| ["user", "username"].iter().any(|end| key.to_ascii_lowercase().ends_with(end));
+        for (key, bytes) in secret.data.iter().filter(|(key, _)| !is_user(key)) {
+            str::from_utf8(bytes).into_iter().for_each(|value| self.add(value));
+            let entries =
+                key.ends_with(".properties").then(|| model::properties::parse(bytes).ok()).flatten();
+            entries.iter().flatten().filter(|(key, _)| !is_user(key)).for_each(|(_, it)| self.add(&it.value));
+        }
     }
 
     /// Hides the passwords and keys in a Secret of the operator. Its names and addresses stay readable.
@@ -131,7 +139,8 @@ pub(super) fn literal_passwords<'a>(key: &str, value: &'a str, is_declared: bool
     embedded_passwords(value).into_iter().map(|range| &value[range]).collect()
 }
 
-/// Where `text` has `scheme://user:PASSWORD@`, Oracle's `:thin:user/PASSWORD@`, or `password=PASSWORD`.
+/// Where `text` has `scheme://user:PASSWORD@`, Oracle's `:thin:user/PASSWORD@`, `Authorization: SCHEME PASSWORD`, or
+/// `password=PASSWORD`.
 fn embedded_passwords(text: &str) -> Vec<Range<usize>> {
     let mut ranges = Vec::new();
     for (marker, separator, stop) in [("://", ':', '/'), (":thin:", '/', ':')] {
@@ -144,6 +153,15 @@ fn embedded_passwords(text: &str) -> Vec<Range<usize>> {
             {
                 ranges.push(start + user + 1..start + login.len());
             }
+        }
+    }
+    for (at, header) in text.to_ascii_lowercase().match_indices("authorization:") {
+        let value = text[at + header.len()..].trim_start_matches(' ');
+        let is_scheme = |word: &str| {
+            ["basic", "bearer", "token", "apikey"].iter().any(|it| word.eq_ignore_ascii_case(it))
+        };
+        if let Some((_, token)) = value.split_once(' ').filter(|(scheme, _)| is_scheme(scheme)) {
+            ranges.push(assigned_value(text, text.len() - token.len()));
         }
     }
     let mut end = 0;

@@ -65,6 +65,7 @@ impl KafkaConnector {
             redactor.add_config(&config, &self.status.password_keys);
         }
         let mut status = self.remembered();
+        status.warnings.extend(self.unknown_providers(workers));
         if let Some(live) = live.filter(|live| self.owns(live)) {
             self.observe(&mut status, live, workers, &redactor);
         }
@@ -183,10 +184,9 @@ impl KafkaConnector {
             (Some((part, state, _)), _) => {
                 changing(&format!("{part} is {state}: waiting until it is {wanted}"))
             }
-            (None, ConnectorState::Paused) => inactive(
-                Reason::Paused,
-                "the connector is paused: set spec.state to Running to resume it",
-            ),
+            (None, ConnectorState::Paused) => {
+                inactive(Reason::Paused, "the connector is paused: set spec.state to Running to resume it")
+            }
             (None, ConnectorState::Stopped) => {
                 inactive(Reason::Stopped, "the connector is stopped, and its offsets can be changed")
             }
@@ -223,7 +223,7 @@ impl KafkaConnector {
             (None, _) => String::new(),
         };
         let reason = if right.is_some() { Reason::MissingRights } else { Reason::ConnectorFailed };
-        Verdict::stalled(reason, format!("{part} failed: {error}; {remedy}{next}"))
+        Verdict::stalled(reason, format!("{part} failed: {}; {remedy}{next}", error.trim_end_matches('.')))
     }
 
     fn event(&self, live: Option<&Live>, done: &[Step]) -> Option<ResourceEvent> {

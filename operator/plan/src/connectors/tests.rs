@@ -249,3 +249,23 @@ fn placeholders_and_addresses_are_no_passwords() {
         assert_eq!(Redactor::default().redact(text), text);
     }
 }
+
+#[test]
+fn properties_files_and_tokens_are_hidden_but_no_user_name() {
+    let data = [("user", "connect"), ("db.properties", "db_user=connect\ndb_pass=zq11")];
+    let data = data.map(|(key, value)| (key.to_owned(), value.into())).into();
+    let mut redactor = Redactor::default();
+    redactor.add_secret(&crate::users::Secret { data, ..Default::default() });
+    let redacted = redactor.redact("ConnectException: zq11, Authorization: Bearer zq22");
+    assert_eq!(redacted, "ConnectException: [hidden], Authorization: Bearer [hidden]");
+}
+
+#[test]
+fn a_placeholder_of_an_unknown_provider_causes_a_warning() {
+    let mut case = Case::ready();
+    case.workers.providers.insert("env".to_owned());
+    case.set("a", "${env:A}-${topic}");
+    case.set("b", "${secrets:db:password}");
+    case.after(1);
+    assert!(matches!(&case.connector.status.warnings[..], [only] if only.starts_with("spec.config.b ")));
+}

@@ -123,6 +123,7 @@ fn facts(
         Some(secret.data.keys().cloned().collect())
     };
     let mut workers = Workers {
+        providers: connect.providers(),
         ready: ready.iter().map(id).collect(),
         recent: ready
             .iter()

@@ -44,7 +44,7 @@ pub(super) async fn update<E: Env>(
         let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
         api(Kind::StatefulSet).patch_status(set.name(), &params, &Patch::Merge(patch)).await?;
     }
-    let deferred = match live.next_restart() {
+    let deferred = match live.next_restart(&resource.object) {
         Some(pod) => restart(context, resource, pod).await?,
         None => None,
     };
