@@ -135,9 +135,7 @@ pub fn run(context: &Context) -> Result<()> {
         ]
         .concat(),
     )?;
-    for (name, reason) in
-        [("source", "Paused"), ("denied", "Stopped"), ("taken", "ConnectorExists")]
-    {
+    for (name, reason) in [("source", "Paused"), ("denied", "Stopped"), ("taken", "ConnectorExists")] {
         wait_for_reason(&up, name, reason)?;
     }
     ensure!(
