@@ -112,7 +112,7 @@ fn writable(lab: &Lab) -> Result<()> {
         "conflict",
     )?;
     let created = browser.call("main", "create-topic", Some(json!({"name": "scratch"})))?;
-    ensure!(created == json!({}), "{created}");
+    ensure!(created == json!({"warnings": []}), "{created}");
     // A resource that adopts a topic protects it at once.
     let spec = json!({"cluster": "main", "adopt": true});
     let topic = json!({"apiVersion": "ottla.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": "scratch"}, "spec": spec});
