@@ -17,7 +17,6 @@ use crate::managed::{Managed, ManagedSpec, ManagedStatus};
 pub use config::{Settings, heap_options, properties};
 pub use inputs::{Inputs, listed_secret};
 pub use live::Live;
-pub use objects::DEFAULT_IMAGE;
 
 /// A `KafkaConnect` resource.
 pub type KafkaConnect = Managed<KafkaConnectSpec, KafkaConnectStatus>;

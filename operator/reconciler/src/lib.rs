@@ -1,4 +1,4 @@
-//! Reconciles `KafkaCluster`, `KafkaTopic`, `KafkaUser`, `KafkaSchema` and `KafkaMirrorLink` resources.
+//! Reconciles the resources of `ottla.dev`.
 //!
 //! One process is the leader (see `lease`). It runs the cluster controller, and the controller of `managed` for each kind
 //! that belongs to a cluster. A controller is a future that may be dropped at any time: at SIGTERM, or when the lease is

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use clap::Parser;
 use process::LogOptions;
 
-/// The Kubernetes operator for KafkaCluster, KafkaTopic, KafkaUser and KafkaMirrorLink resources.
+/// The Kubernetes operator for KafkaCluster and the other resources of ottla.dev.
 ///
 /// Connects to Kubernetes with a kubeconfig (KUBECONFIG or ~/.kube/config), or else with its pod's service account. Stops
 /// on SIGTERM and SIGINT.

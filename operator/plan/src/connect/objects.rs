@@ -24,7 +24,7 @@ use crate::users::secret::MANAGED_BY;
 use crate::{Kind, ObjectId, Reason};
 
 /// The image of new workers without `spec.image`.
-pub const DEFAULT_IMAGE: &str = "apache/kafka:4.3.1";
+const DEFAULT_IMAGE: &str = "apache/kafka:4.3.1";
 /// On the pods: the default image at the time when their StatefulSet was created.
 const FIRST_DEFAULT_IMAGE: &str = "ottla.dev/default-image";
 /// On the pods: a digest of the spec and the Secrets that they were made from. It leaves out what the operator derives

@@ -9,7 +9,7 @@ use crate::Reason;
 use crate::managed::Verdict;
 
 /// A state in Kafka Connect does not say which config it is about, and an old task has 5 s to stop. For this long after
-/// a change, no state is believed and no request is repeated.
+/// a change, no reported state is trusted and no request is repeated.
 const SETTLING: SignedDuration = SignedDuration::from_secs(7);
 /// The backoff after the first restart; it doubles with each.
 const BACKOFF_MIN: SignedDuration = SignedDuration::from_secs(10);
