@@ -16,6 +16,7 @@ pub mod go;
 pub mod http;
 pub mod java_driver;
 pub mod kafka;
+pub mod kdc;
 pub mod kubernetes;
 pub mod listeners;
 pub mod memory_cgroup;

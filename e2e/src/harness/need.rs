@@ -20,6 +20,8 @@ pub enum Need {
     Git,
     /// To write PKCS#12 files.
     Openssl,
+    /// MIT's KDC and its tools.
+    Kerberos,
     /// To run the health checks for Argo CD.
     Lua,
     ShellCheck,
@@ -51,6 +53,7 @@ impl Need {
             Need::Cxx => "g++",
             Need::Git => "git",
             Need::Openssl => "openssl",
+            Need::Kerberos => "MIT Kerberos",
             Need::Lua => "Lua",
             Need::ShellCheck => "ShellCheck",
             Need::Curl => "curl",
@@ -75,6 +78,7 @@ impl Need {
             Need::Cxx => vec![require::on_path("g++", "g++")],
             Need::Git => vec![require::on_path("git", "git")],
             Need::Openssl => vec![require::on_path("openssl", "openssl")],
+            Need::Kerberos => vec![super::kdc::install()],
             Need::Lua => vec![require::on_path("lua5.4", "lua5.4")],
             Need::ShellCheck => vec![require::on_path("shellcheck", "shellcheck")],
             Need::Curl => vec![require::on_path("curl", "curl")],
