@@ -6,6 +6,7 @@
 mod acls;
 mod cluster;
 mod configs;
+mod delegation_tokens;
 mod elections;
 mod features;
 mod groups;
@@ -23,6 +24,7 @@ pub use cluster::{DescribedCluster, LogDir, LogDirReplica};
 pub use configs::{
     AlterConfig, AlterConfigOp, ConfigEntry, ConfigResource, ConfigResourceType, ConfigSource,
 };
+pub use delegation_tokens::DelegationToken;
 pub use elections::ElectionType;
 pub use features::{Feature, UpgradeType};
 pub use groups::{DescribedGroup, DescribedMember, ListedGroup};

@@ -26,11 +26,11 @@ mod retry;
 
 pub use admin::{
     ActiveProducer, AlterConfig, AlterConfigOp, ConfigEntry, ConfigResource, ConfigResourceType,
-    ConfigSource, ControllerListener, CreateTopic, CreatedTopic, DescribedCluster, DescribedGroup,
-    DescribedMember, DescribedPartition, DescribedTopic, DescribedTransaction, ElectionType, Feature,
-    HangingTransaction, ListedGroup, ListedOffset, ListedTransaction, LogDir, LogDirReplica, MirrorChange,
-    MirrorMark, MirrorTopic, NewPartitions, OffsetCommit, OffsetSpec, PrivilegedUsers, Quorum, QuorumReplica,
-    QuotaEntity, Reassignment, ScramChange, ScramCredentials, TransactionFilter, UpgradeType,
+    ConfigSource, ControllerListener, CreateTopic, CreatedTopic, DelegationToken, DescribedCluster,
+    DescribedGroup, DescribedMember, DescribedPartition, DescribedTopic, DescribedTransaction, ElectionType,
+    Feature, HangingTransaction, ListedGroup, ListedOffset, ListedTransaction, LogDir, LogDirReplica,
+    MirrorChange, MirrorMark, MirrorTopic, NewPartitions, OffsetCommit, OffsetSpec, PrivilegedUsers, Quorum,
+    QuorumReplica, QuotaEntity, Reassignment, ScramChange, ScramCredentials, TransactionFilter, UpgradeType,
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,

@@ -5,8 +5,8 @@
 //! not stored in the log; they live in [`Heartbeats`].
 //!
 //! It covers topics, partitions, leaders, ISRs, log directories, reassignments, configs, mirror marks, broker
-//! registration, fencing and controlled shutdown, producer id blocks, feature levels, ACLs, quotas and SCRAM credentials.
-//! The caller authorizes each request first.
+//! registration, fencing and controlled shutdown, producer id blocks, feature levels, ACLs, quotas, SCRAM credentials
+//! and delegation tokens. The caller authorizes each request first.
 
 mod acls;
 mod activation;
@@ -16,6 +16,7 @@ mod brokers;
 mod client_quotas;
 pub mod config;
 mod decision;
+mod delegation_tokens;
 mod directories;
 mod elections;
 mod eligible_leaders;
@@ -47,6 +48,10 @@ pub use client_quotas::{
     decide_alter_client_quotas, describe_client_quotas, failed_quota_alteration, failed_quota_description,
 };
 pub use decision::{ApiError, Context, Decision, VersionedRecord};
+pub use delegation_tokens::{
+    TokenChange, decide_change_token, decide_create_token, decide_remove_expired_tokens, describe_tokens,
+    failed_token_creation, find_token, token_owner,
+};
 pub use directories::decide_assign_replicas_to_dirs;
 pub use elections::{decide_elect_leaders, failed_election};
 pub use features::{

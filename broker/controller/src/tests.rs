@@ -3,6 +3,7 @@
 
 mod alter_configs;
 mod alter_partition;
+mod delegation_tokens;
 mod directories;
 mod eligible_leaders;
 mod lifecycle;

@@ -41,9 +41,6 @@ pub(crate) fn check_supported(entry: &JaasEntry) -> Result<(), String> {
         module if !MODULES.contains(&module) => {
             format!("the login module {module} is not supported; use one of Kafka's: {}", MODULES.join(", "))
         }
-        _ if entry.option("tokenauth").is_some_and(|value| value.eq_ignore_ascii_case("true")) => {
-            "delegation tokens are not supported; log in with a SCRAM password".to_owned()
-        }
         _ => return Ok(()),
     };
     Err(reason)
@@ -59,7 +56,15 @@ pub fn client_login(
     lookup: Lookup<'_>,
 ) -> Result<Option<Sasl>, KeyError> {
     let password = || entry.option("username").map(str::to_owned).zip(entry.options.get("password").cloned());
+    let is_token = entry.option("tokenauth").is_some_and(|value| value.eq_ignore_ascii_case("true"));
     Ok(match mechanism {
+        Mechanism::Scram(mechanism) if is_token => {
+            password().map(|(token_id, hmac)| Sasl::DelegationToken { mechanism, token_id, hmac })
+        }
+        _ if is_token => {
+            let reason = format!("tokenauth=true needs SCRAM-SHA-512 or SCRAM-SHA-256, not {mechanism}");
+            return Err(KeyError::new(JAAS, reason));
+        }
         Mechanism::Plain => password().map(|(user, password)| Sasl::Plain { user, password }),
         Mechanism::Scram(mechanism) => {
             password().map(|(user, password)| Sasl::Scram { mechanism, user, password })

@@ -57,6 +57,18 @@ fn a_client_properties_file_gives_the_login() {
 }
 
 #[test]
+fn tokenauth_makes_the_login_one_with_a_delegation_token() {
+    let login = |value: &str| {
+        let entry = format!("ScramLoginModule required username=id password=hmac tokenauth={value};");
+        read(&format!("security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config={entry}"))
+            .unwrap()
+            .sasl
+    };
+    assert!(matches!(login("\"True\""), Some(Sasl::DelegationToken { token_id, .. }) if token_id == "id"));
+    assert!(matches!(login("false"), Some(Sasl::Scram { .. })));
+}
+
+#[test]
 fn a_wrong_client_properties_file_is_explained() {
     const SASL: &str = "security.protocol=SASL_SSL\nsasl.mechanism=";
     for (text, expected) in [
@@ -71,8 +83,8 @@ fn a_wrong_client_properties_file_is_explained() {
             "line 3: sasl.jaas.config: it does not end with ';'",
         ),
         (
-            format!("{SASL}SCRAM-SHA-256\nsasl.jaas.config=ScramLoginModule required tokenauth=true;"),
-            "delegation tokens are not supported",
+            format!("{SASL}PLAIN\nsasl.jaas.config=PlainLoginModule required tokenauth=true;"),
+            "tokenauth=true needs SCRAM",
         ),
         (format!("{SASL}OAUTHBEARER"), "needs a source of tokens"),
     ] {

@@ -59,3 +59,15 @@ pub struct DelegationToken {
     /// When it expires unless renewed.
     pub expires: TimestampMs,
 }
+
+impl DelegationToken {
+    /// The last moment at which it is valid.
+    pub fn valid_until(&self) -> TimestampMs {
+        self.expires.min(self.max)
+    }
+
+    /// Its owner, its requester and its renewers.
+    pub fn principals(&self) -> impl Iterator<Item = &str> {
+        [&self.owner, &self.requester].into_iter().chain(&self.renewers).map(String::as_str)
+    }
+}

@@ -10,6 +10,7 @@ mod cluster;
 mod configs;
 mod consumer_groups;
 mod current_leader;
+mod delegation_tokens;
 mod delete_records;
 mod describe_access;
 mod describe_producers;

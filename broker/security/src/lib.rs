@@ -4,6 +4,7 @@
 
 pub mod acl;
 pub mod certificate;
+pub mod delegation;
 pub mod jaas;
 pub mod keystore;
 pub mod mapping;

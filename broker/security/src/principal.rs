@@ -69,6 +69,11 @@ impl Principal {
         self.text == Self::NODE
     }
 
+    /// Whether the type is `User`.
+    pub fn is_user(&self) -> bool {
+        self.principal_type() == Self::USER_TYPE
+    }
+
     /// The type, usually `User`.
     pub fn principal_type(&self) -> &str {
         &self.text[..self.type_length]
@@ -102,6 +107,7 @@ pub struct Requester {
     principal: Principal,
     address: IpAddr,
     host: String,
+    has_token_login: bool,
 }
 
 impl Requester {
@@ -112,7 +118,18 @@ impl Requester {
             IpAddr::V4(address) => address.to_string(),
             IpAddr::V6(address) => address.segments().map(|segment| format!("{segment:x}")).join(":"),
         };
-        Self { principal, address, host }
+        Self { principal, address, host, has_token_login: false }
+    }
+
+    /// Records whether the client logged in with a delegation token.
+    #[must_use]
+    pub fn with_token_login(self, has_token_login: bool) -> Self {
+        Self { has_token_login, ..self }
+    }
+
+    /// Whether the client logged in with a delegation token, whose owner is then the principal.
+    pub fn has_token_login(&self) -> bool {
+        self.has_token_login
     }
 
     /// Who sends the request.

@@ -14,6 +14,9 @@ pub use server::{Failure, Login, ServerConfig, ServerContext, ServerExchange, Se
 
 use crate::scram::ScramMechanism;
 
+/// The SCRAM extension that makes the user name the id of a delegation token.
+const TOKEN_EXTENSION: &str = "tokenauth=true";
+
 /// A supported SASL mechanism.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mechanism {

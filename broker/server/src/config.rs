@@ -272,6 +272,8 @@ fn log_dirs(properties: &Properties) -> Result<Vec<PathBuf>, ConfigError> {
 /// The keys as given. Kafka fills in `node.id` and `broker.id` from each other.
 fn static_config(entries: &Entries<'_>) -> BTreeMap<String, String> {
     let mut config = entries.given();
+    // The node has this key as a `TokenKey`, which cannot be printed.
+    config.entry("delegation.token.secret.key".to_owned()).and_modify(|key| *key = "[hidden]".to_owned());
     for (key, other) in [("node.id", "broker.id"), ("broker.id", "node.id")] {
         if let (None, Some(id)) = (config.get(key), config.get(other).cloned()) {
             config.insert(key.to_owned(), id);

@@ -328,6 +328,11 @@ fn controller(text: &mut Text, view: &NodeView, metrics: &Metrics) {
         ),
         ("kafka_controller_kafkacontroller_fencedbrokercount", "Fenced brokers.", view.fenced_broker_count),
         (
+            "ottla_delegation_tokens",
+            "Delegation tokens, including expired ones that are not removed yet.",
+            view.delegation_token_count,
+        ),
+        (
             "kafka_controller_kafkacontroller_metadataerrorcount",
             "Metadata records that could not be applied.",
             usize::try_from(view.unapplied_record_count).unwrap_or(usize::MAX),

@@ -9,6 +9,7 @@ use libfuzzer_sys::fuzz_target;
 use model::TimestampMs;
 use ottla_fuzz::seeds;
 use security::certificate::{CertificateIdentity, Serial};
+use security::delegation::TokenLookup;
 use security::jaas::{self, JaasEntry};
 use security::mapping::MappingRules;
 use security::oauth::{KeySet, Validator};
@@ -57,6 +58,7 @@ fn log_in(mechanism: Mechanism, input: &[u8], keys: &KeySet) {
     let mut context = ServerContext {
         config: &config,
         credential: &|_, _| None,
+        delegation_token: &|_, _| TokenLookup::Unknown,
         keys,
         now: TimestampMs(0),
         random: &mut || 0,

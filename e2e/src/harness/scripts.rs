@@ -10,7 +10,7 @@ use super::context::Context;
 use super::process;
 
 /// The scripts, without `kafka-` and `.sh`.
-pub const SCRIPTS: [&str; 16] = [
+pub const SCRIPTS: [&str; 17] = [
     "acls",
     "broker-api-versions",
     "cluster",
@@ -18,6 +18,7 @@ pub const SCRIPTS: [&str; 16] = [
     "console-consumer",
     "console-producer",
     "consumer-groups",
+    "delegation-tokens",
     "delete-records",
     "get-offsets",
     "metadata-quorum",

@@ -45,6 +45,12 @@ struct Resources {
     /// A transactional id, or * for all; may be repeated
     #[arg(long, value_name = "ID")]
     transactional_id: Vec<String>,
+    /// A delegation token, or * for all; may be repeated
+    #[arg(long, value_name = "ID")]
+    delegation_token: Vec<String>,
+    /// A user whose delegation tokens are created or described, or * for all; may be repeated
+    #[arg(long, value_name = "PRINCIPAL", value_parser = user_resource)]
+    user_principal: Vec<String>,
     /// The cluster
     #[arg(long)]
     cluster: bool,
@@ -53,7 +59,7 @@ struct Resources {
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("principals").args(["allow", "deny"]).multiple(true).required(true))]
 #[command(group = ArgGroup::new("rights").args(["operation", "producer", "consumer"]).multiple(true).required(true))]
-#[command(group = ArgGroup::new("resource").args(["topic", "group", "transactional_id", "cluster"]).multiple(true).required(true))]
+#[command(group = ArgGroup::new("resource").args(["topic", "group", "transactional_id", "delegation_token", "user_principal", "cluster"]).multiple(true).required(true))]
 pub struct Change {
     #[command(flatten)]
     connect: Connect,
@@ -100,7 +106,7 @@ pub struct List {
 }
 
 /// Parses a principal. Every client's principal has the type `User`, so the type is optional.
-fn principal(text: &str) -> Result<String, String> {
+pub fn principal(text: &str) -> Result<String, String> {
     match Principal::parse(text) {
         _ if text.is_empty() => Err("the principal is empty".to_owned()),
         None => Ok(Principal::user(text).to_string()),
@@ -111,12 +117,23 @@ fn principal(text: &str) -> Result<String, String> {
     }
 }
 
+/// The name of a `User` resource includes the principal's type, but its wildcard does not.
+fn user_resource(text: &str) -> Result<String, String> {
+    match text {
+        WILDCARD => Ok(text.to_owned()),
+        "User:*" => Err("as a resource it matches no user; write * alone for all users".to_owned()),
+        _ => principal(text),
+    }
+}
+
 impl Resources {
     fn named(&self) -> Vec<(ResourceType, &str)> {
         let lists = [
             (ResourceType::Topic, &self.topic),
             (ResourceType::Group, &self.group),
             (ResourceType::TransactionalId, &self.transactional_id),
+            (ResourceType::DelegationToken, &self.delegation_token),
+            (ResourceType::User, &self.user_principal),
         ];
         let named =
             lists.into_iter().flat_map(|(kind, names)| names.iter().map(move |name| (kind, name.as_str())));
@@ -272,6 +289,15 @@ mod tests {
             acls("--allow shop --consumer --topic shop. --group shop. --prefix --host ::1").unwrap(),
             ["READ TOPIC", "DESCRIBE TOPIC", "READ GROUP"]
                 .map(|right| format!("ALLOW User:shop from 0:0:0:0:0:0:0:1 to {right}:PREFIXED:shop."))
+        );
+    }
+
+    #[test]
+    fn a_user_resource_is_named_by_its_principal() {
+        assert_eq!(
+            acls("--allow a --operation create-tokens --user-principal shop --user-principal *").unwrap(),
+            ["*", "User:shop"]
+                .map(|name| format!("ALLOW User:a from * to CREATE_TOKENS USER:LITERAL:{name}"))
         );
     }
 

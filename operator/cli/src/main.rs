@@ -57,6 +57,7 @@ mod storage_command;
 #[cfg(feature = "schemas")]
 mod subjects;
 mod time;
+mod tokens;
 mod topics;
 mod transactions;
 mod up;
@@ -115,6 +116,8 @@ enum Command {
     Acls(acls::Acls),
     #[command(subcommand)]
     Quotas(quotas::Quotas),
+    #[command(subcommand)]
+    Tokens(tokens::Tokens),
     #[command(subcommand)]
     Nodes(nodes::Nodes),
     Elect(elect::Elect),
@@ -206,6 +209,7 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Users(command) => users::run(env, command).await,
         Command::Acls(command) => acls::run(env, command).await,
         Command::Quotas(command) => quotas::run(env, command).await,
+        Command::Tokens(command) => tokens::run(env, command).await,
         Command::Nodes(command) => nodes::run(env, command).await,
         Command::Elect(command) => elect::run(env, command).await,
         Command::Reassign(command) => reassign::run(env, command).await,

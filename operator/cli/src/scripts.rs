@@ -11,6 +11,7 @@ mod cluster;
 mod configs;
 mod connection;
 mod consumer;
+mod delegation_tokens;
 mod delete_records;
 mod error;
 mod get_offsets;
@@ -43,7 +44,7 @@ const KAFKA_VERSION: &str = "4.3.1";
 type Main = fn(&'static str, Vec<OsString>) -> u8;
 
 /// The scripts, without `.sh`.
-const SCRIPTS: [(&str, Main); 16] = [
+const SCRIPTS: [(&str, Main); 17] = [
     ("kafka-acls", |name, args| main(name, args, Report::Acls, acls::run)),
     ("kafka-broker-api-versions", |name, args| main(name, args, Report::Stderr, api_versions::run)),
     ("kafka-cluster", |name, args| main(name, args, Report::Stderr, cluster::run)),
@@ -51,6 +52,7 @@ const SCRIPTS: [(&str, Main); 16] = [
     ("kafka-console-consumer", |name, args| main(name, args, Report::Stderr, consumer::run)),
     ("kafka-console-producer", |name, args| main(name, args, Report::Stderr, producer::run)),
     ("kafka-consumer-groups", |name, args| main(name, args, Report::ConsumerGroups, groups::run)),
+    ("kafka-delegation-tokens", |name, args| main(name, args, Report::Stderr, delegation_tokens::run)),
     ("kafka-delete-records", |name, args| main(name, args, Report::Stderr, delete_records::run)),
     ("kafka-get-offsets", |name, args| main(name, args, Report::Stderr, get_offsets::run)),
     ("kafka-metadata-quorum", |name, args| main(name, args, Report::Stderr, quorum::run)),

@@ -56,6 +56,15 @@ pub enum Sasl {
         /// The password.
         password: Secret,
     },
+    /// SCRAM with `tokenauth=true`.
+    DelegationToken {
+        /// Which of the two SCRAM mechanisms.
+        mechanism: ScramMechanism,
+        /// The token's id.
+        token_id: String,
+        /// The token's HMAC in Base64.
+        hmac: Secret,
+    },
     /// `OAUTHBEARER`.
     OAuthBearer {
         /// Where tokens come from.
@@ -70,7 +79,9 @@ impl Sasl {
     pub fn mechanism(&self) -> Mechanism {
         match self {
             Self::Plain { .. } => Mechanism::Plain,
-            Self::Scram { mechanism, .. } => Mechanism::Scram(*mechanism),
+            Self::Scram { mechanism, .. } | Self::DelegationToken { mechanism, .. } => {
+                Mechanism::Scram(*mechanism)
+            }
             Self::OAuthBearer { .. } => Mechanism::OAuthBearer,
         }
     }
@@ -80,6 +91,9 @@ impl Sasl {
             Self::Plain { user, password } => ClientExchange::plain(user, password),
             Self::Scram { mechanism, user, password } => {
                 ClientExchange::scram(*mechanism, user, password, || env.random_u64())
+            }
+            Self::DelegationToken { mechanism, token_id, hmac } => {
+                ClientExchange::delegation_token(*mechanism, token_id, hmac, || env.random_u64())
             }
             Self::OAuthBearer { tokens, extensions } => {
                 ClientExchange::bearer(&tokens.token().await?, extensions)

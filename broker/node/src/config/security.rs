@@ -8,6 +8,7 @@ use client::Sasl;
 use security::Principal;
 use security::acl::AuthorizerConfig;
 use security::certificate::Serial;
+use security::delegation::TokenKey;
 use security::mapping::MappingRules;
 use security::oauth::KeySet;
 use security::sasl::{Mechanism, ServerConfig};
@@ -24,6 +25,8 @@ pub struct SecurityConfig {
     pub broker_login: Option<Sasl>,
     /// How this node logs in to controllers.
     pub controller_login: Option<Sasl>,
+    /// `delegation.token.secret.key`; `None` disables delegation tokens.
+    pub token_key: Option<TokenKey>,
     /// `ottla.authentication.timeout.ms`: the time for the TLS handshake and the SASL login together.
     pub authentication_timeout: Duration,
     /// `ottla.max.unauthenticated.connections`, for each listener.
@@ -46,6 +49,7 @@ impl Default for SecurityConfig {
             listeners: BTreeMap::new(),
             broker_login: None,
             controller_login: None,
+            token_key: None,
             authentication_timeout: 30 * second,
             unauthenticated_count_max: 2048,
             unauthenticated_bytes_max: 512 << 10,

@@ -7,6 +7,7 @@ use env::Env;
 use model::{ErrorCode, TimestampMs};
 use security::acl::ResourceType;
 use security::certificate::CertificateIdentity;
+use security::delegation::TokenLookup;
 use security::oauth::TokenError;
 use security::sasl::{Mechanism, ServerContext};
 use security::{Principal, Requester};
@@ -106,6 +107,7 @@ fn by_password<E: Env>(call: &Call<E>, user: &str, password: &str) -> Identified
         let context = ServerContext {
             config: &security.sasl,
             credential: &|mechanism, user| call.credentials().get(mechanism, user),
+            delegation_token: &|_, _| TokenLookup::Disabled,
             keys: &security.signing_keys.borrow(),
             now: env.wall_clock(),
             random: &mut || env.random_u64(),

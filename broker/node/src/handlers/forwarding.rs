@@ -64,8 +64,8 @@ fn envelope(request_data: Bytes, requester: &Requester) -> Result<EnvelopeReques
     principal.i16(PRINCIPAL_VERSION);
     principal.string(requester.principal().principal_type(), true)?;
     principal.string(requester.principal().name(), true)?;
-    // Not authenticated by a delegation token, and no tagged fields.
-    principal.bool(false);
+    principal.bool(requester.has_token_login());
+    // No tagged fields.
     principal.i8(0);
     let client_host_address = match requester.address() {
         IpAddr::V4(address) => Bytes::copy_from_slice(&address.octets()),
@@ -91,20 +91,22 @@ fn unwrap<R: Request>(response: EnvelopeResponse, version: i16) -> Result<R::Res
 /// The client that an Envelope was sent for.
 pub(crate) fn requester_of(envelope: &EnvelopeRequest) -> Result<Requester, ErrorCode> {
     let principal = envelope.request_principal.clone().and_then(|bytes| decode_principal(bytes).ok()?);
-    let principal = principal.ok_or(ErrorCode::PrincipalDeserializationFailure)?;
+    let (principal, has_token_login) = principal.ok_or(ErrorCode::PrincipalDeserializationFailure)?;
     let octets = &envelope.client_host_address[..];
     let address = <[u8; 4]>::try_from(octets)
         .map(IpAddr::from)
         .or_else(|_| <[u8; 16]>::try_from(octets).map(IpAddr::from));
-    Ok(Requester::new(principal, address.map_err(|_| ErrorCode::InvalidRequest)?))
+    Ok(Requester::new(principal, address.map_err(|_| ErrorCode::InvalidRequest)?)
+        .with_token_login(has_token_login))
 }
 
-fn decode_principal(bytes: Bytes) -> Result<Option<Principal>, DecodeError> {
+/// The principal, and whether it logged in with a delegation token.
+fn decode_principal(bytes: Bytes) -> Result<Option<(Principal, bool)>, DecodeError> {
     let mut decoder = Decoder::new(bytes, Limits::REQUEST);
     if decoder.i16()? != PRINCIPAL_VERSION {
         return Ok(None);
     }
-    Ok(Some(Principal::new(&decoder.string(true)?, &decoder.string(true)?)))
+    Ok(Some((Principal::new(&decoder.string(true)?, &decoder.string(true)?), decoder.bool()?)))
 }
 
 /// Forwarded requests have no parts in files.
@@ -125,6 +127,10 @@ mod tests {
     #[test]
     fn the_principal_has_kafkas_encoding() {
         let alice = Requester::new(Principal::user("alice"), [10, 0, 0, 7].into());
+        let by_token = alice.clone().with_token_login(true);
+        let forwarded = envelope(Bytes::new(), &by_token).unwrap();
+        assert_eq!(forwarded.request_principal.as_deref(), Some(&b"\0\0\x05User\x06alice\x01\0"[..]));
+        assert_eq!(requester_of(&forwarded), Ok(by_token));
         let envelope = envelope(Bytes::new(), &alice).unwrap();
         assert_eq!(envelope.request_principal.as_deref(), Some(&b"\0\0\x05User\x06alice\0\0"[..]));
         assert_eq!(requester_of(&envelope), Ok(alice));

@@ -87,6 +87,8 @@ pub struct NodeView {
     pub log_dirs: Vec<LogDirView>,
     /// The name and partition count of each topic in the cluster.
     pub topics: Vec<(Arc<str>, usize)>,
+    /// Delegation tokens in the cluster, including expired ones that are not removed yet.
+    pub delegation_token_count: usize,
     /// Partitions in the cluster.
     pub global_partition_count: usize,
     /// Partitions in the cluster that have no leader.
@@ -259,6 +261,7 @@ impl<E: Env> Node<E> {
             partitions: partitions.collect(),
             log_dirs: log_dirs.collect(),
             topics: image.topics.by_name.keys().filter_map(topic_size).collect(),
+            delegation_token_count: image.delegation_tokens.len(),
             global_partition_count: global,
             offline_partition_count: offline,
             imbalanced_partition_count: imbalanced,

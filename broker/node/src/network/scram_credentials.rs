@@ -1,4 +1,4 @@
-//! The SCRAM credentials that logins are verified against, and since when each has existed.
+//! The SCRAM credentials and delegation tokens that logins are verified against, and since when each credential has existed.
 //!
 //! Controllers log in to each other to elect a leader, so a starting node cannot wait for committed metadata. Until it has
 //! caught up, its credentials are provisional: those of its own snapshot and log, or without any metadata those of
@@ -7,10 +7,12 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use image::{MetadataImage, ScramCredential};
+use image::{DelegationToken, MetadataImage, ScramCredential};
 use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
+use model::TimestampMs;
 use parking_lot::Mutex;
+use security::delegation::{TokenKey, TokenLookup};
 use security::scram::{Credential, ScramMechanism};
 use wire::MetadataRecord;
 
@@ -22,7 +24,7 @@ type Key = (i8, String);
 #[derive(Default)]
 pub(crate) struct ScramCredentials {
     state: Mutex<State>,
-    /// Counts the images that changed a credential.
+    /// Counts the images that changed a credential or a token.
     version: AtomicU64,
 }
 
@@ -31,6 +33,9 @@ struct State {
     stored: OrdMap<Key, ScramCredential>,
     /// The version that created each credential. A new password keeps it, unless the old one was provisional.
     created_in: BTreeMap<Key, u64>,
+    tokens: OrdMap<String, DelegationToken>,
+    /// The credentials of the tokens that were used on this node, by mechanism and token id.
+    derived: BTreeMap<Key, Credential>,
     /// Whether `stored` is from committed metadata.
     has_caught_up: bool,
 }
@@ -77,7 +82,7 @@ impl ScramCredentials {
     }
 
     fn replace(&self, state: &mut State, image: &MetadataImage) {
-        let State { stored, created_in, has_caught_up } = state;
+        let State { stored, created_in, tokens, derived, has_caught_up } = state;
         let (version, mut has_changed) = (self.version() + 1, false);
         for change in stored.diff(&image.scram) {
             has_changed = true;
@@ -90,6 +95,15 @@ impl ScramCredentials {
             }
         }
         *stored = image.scram.clone();
+        for change in tokens.diff(&image.delegation_tokens) {
+            has_changed = true;
+            if let DiffItem::Remove(id, _) = change {
+                for mechanism in ScramMechanism::ALL {
+                    derived.remove(&key(mechanism, id));
+                }
+            }
+        }
+        *tokens = image.delegation_tokens.clone();
         self.version.fetch_add(u64::from(has_changed), Ordering::Release);
     }
 
@@ -99,6 +113,29 @@ impl ScramCredentials {
 
     pub(crate) fn get(&self, mechanism: ScramMechanism, user: &str) -> Option<Credential> {
         self.state.lock().stored.get(&key(mechanism, user)).map(credential)
+    }
+
+    pub(crate) fn token(&self, token_key: &TokenKey, mechanism: ScramMechanism, id: &str) -> TokenLookup {
+        let state = self.state.lock();
+        let Some(token) = state.tokens.get(id) else { return TokenLookup::Unknown };
+        let (owner, expires_at) = (token.owner.clone(), token.valid_until());
+        let cached = state.derived.get(&key(mechanism, id)).cloned();
+        // Other logins do not wait for the derivation.
+        drop(state);
+        let credential = cached.unwrap_or_else(|| {
+            let credential = token_key.credential(mechanism, id);
+            let mut state = self.state.lock();
+            if state.tokens.contains_key(id) {
+                state.derived.insert(key(mechanism, id), credential.clone());
+            }
+            credential
+        });
+        TokenLookup::Found { owner, expires_at, credential }
+    }
+
+    /// `None` if there is no such token.
+    pub(crate) fn token_expiry(&self, id: &str) -> Option<TimestampMs> {
+        self.state.lock().tokens.get(id).map(DelegationToken::valid_until)
     }
 
     /// The credential of `user` or of the next one in order, or else the last one.

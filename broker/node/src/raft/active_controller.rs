@@ -50,6 +50,9 @@ impl<E: Env> ActiveController<E> {
     pub(crate) fn start(self: &Arc<Self>, bootstrap: Records, registration: ControllerRegistrationRequest) {
         self.node.spawn_reserved("controller", Arc::clone(self).run(bootstrap, registration));
         self.node.spawn_reserved("track-brokers", Arc::clone(self).track_brokers());
+        if self.node.config.security.token_key.is_some() {
+            self.node.spawn_reserved("expire-tokens", Arc::clone(self).remove_expired_tokens());
+        }
         if let Some(idle_max) = self.node.config.metadata_idle_max {
             self.node.spawn_reserved("no-op", Arc::clone(self).write_when_idle(idle_max));
         }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::TOKEN_EXTENSION;
 use super::messages::{self, SEPARATOR, attribute};
 use crate::Secret;
 use crate::scram::{Credential, ITERATIONS, ScramMechanism};
@@ -41,10 +42,30 @@ impl ClientExchange {
         mechanism: ScramMechanism,
         user: &str,
         password: &Secret,
+        random: impl FnMut() -> u64,
+    ) -> (Self, Vec<u8>) {
+        Self::scram_with_extensions(mechanism, user, password, "", random)
+    }
+
+    /// Starts SCRAM with a delegation token, whose `hmac` is in Base64.
+    pub fn delegation_token(
+        mechanism: ScramMechanism,
+        token_id: &str,
+        hmac: &Secret,
+        random: impl FnMut() -> u64,
+    ) -> (Self, Vec<u8>) {
+        Self::scram_with_extensions(mechanism, token_id, hmac, &format!(",{TOKEN_EXTENSION}"), random)
+    }
+
+    fn scram_with_extensions(
+        mechanism: ScramMechanism,
+        user: &str,
+        password: &Secret,
+        extensions: &str,
         mut random: impl FnMut() -> u64,
     ) -> (Self, Vec<u8>) {
         let nonce = messages::nonce(&mut random);
-        let first_bare = format!("n={},r={nonce}", messages::escape_name(user));
+        let first_bare = format!("n={},r={nonce}{extensions}", messages::escape_name(user));
         let token = format!("{GS2_HEADER}{first_bare}").into_bytes();
         (Self(State::AwaitsChallenge { mechanism, password: password.clone(), nonce, first_bare }), token)
     }

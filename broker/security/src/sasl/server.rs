@@ -1,15 +1,18 @@
 //! The broker's side of a SASL exchange.
 
+mod scram;
+
 use std::collections::BTreeMap;
 
 use model::TimestampMs;
 
 use super::Mechanism;
-use super::messages::{self, SEPARATOR, attribute, split_gs2_header};
+use super::messages::{SEPARATOR, split_gs2_header};
 use crate::Secret;
+use crate::delegation::TokenLookup;
 use crate::oauth::{KeySet, TokenError, Validator};
 use crate::scram::{Credential, ScramMechanism};
-use crate::secret::is_same;
+use scram::ScramState;
 
 /// The longest user name and client nonce.
 const FIELD_BYTES_MAX: usize = 4096;
@@ -34,6 +37,8 @@ pub struct ServerContext<'a> {
     pub config: &'a ServerConfig,
     /// Finds a user's SCRAM credential.
     pub credential: &'a dyn Fn(ScramMechanism, &str) -> Option<Credential>,
+    /// Finds a delegation token by its id.
+    pub delegation_token: &'a dyn Fn(ScramMechanism, &str) -> TokenLookup,
     /// The identity provider's signing keys.
     pub keys: &'a KeySet,
     /// The wall clock.
@@ -75,7 +80,7 @@ impl ServerContext<'_> {
             _ => (false, Secret::default().matches(password), None),
         };
         match is_known && is_valid {
-            true => Ok(Login { user: user.to_owned(), expires_at: None, credential }),
+            true => Ok(Login { credential, ..Login::of(user) }),
             false => Err(Failure::invalid_credentials(user, is_known)),
         }
     }
@@ -94,6 +99,15 @@ pub struct Login {
     pub expires_at: Option<TimestampMs>,
     /// The stored credential that the login was verified against.
     pub credential: Option<ScramMechanism>,
+    /// The id of the delegation token that the client logged in with. `user` is then its owner.
+    pub delegation_token: Option<String>,
+}
+
+impl Login {
+    /// A login that does not expire and depends on no stored credential.
+    pub(crate) fn of(user: impl Into<String>) -> Self {
+        Self { user: user.into(), expires_at: None, credential: None, delegation_token: None }
+    }
 }
 
 /// A failed login.
@@ -132,18 +146,6 @@ enum State {
     /// OAUTHBEARER reports an error as a challenge first.
     AwaitsAcknowledgement(Failure),
     Ended,
-}
-
-#[derive(Debug)]
-struct ScramState {
-    user: String,
-    is_known: bool,
-    credential: Credential,
-    channel_binding: String,
-    client_nonce: String,
-    nonce: String,
-    /// The start of RFC 5802's `AuthMessage`.
-    transcript: String,
 }
 
 impl Failure {
@@ -194,51 +196,17 @@ impl ServerExchange {
             (State::Start, Mechanism::Plain, Ok(message)) => plain(message, context),
             (State::Start, Mechanism::OAuthBearer, Ok(message)) => self.bearer(message, context),
             (State::Start, Mechanism::Scram(mechanism), Ok(message)) => {
-                self.scram_first(mechanism, message, context)
+                scram::challenge(mechanism, message, context).map(|(state, challenge)| {
+                    self.state = State::AwaitsProof(Box::new(state));
+                    ServerStep::Challenge(challenge)
+                })
             }
             (State::AwaitsProof(state), Mechanism::Scram(mechanism), Ok(message)) => {
-                scram_final(mechanism, message, *state)
+                scram::verify(mechanism, message, *state, context)
             }
             _ => Err(Failure::malformed(self.mechanism)),
         };
         step.unwrap_or_else(ServerStep::Failure)
-    }
-
-    fn scram_first(
-        &mut self,
-        mechanism: ScramMechanism,
-        message: &str,
-        context: &mut ServerContext<'_>,
-    ) -> Result<ServerStep, Failure> {
-        let malformed = || Failure::malformed(mechanism);
-        let (header, bare) = split_gs2_header(message).ok_or_else(malformed)?;
-        let mut attributes = bare.split(',');
-        let user =
-            attribute(&mut attributes, "n=").and_then(messages::unescape_name).ok_or_else(malformed)?;
-        let client_nonce = attribute(&mut attributes, "r=").ok_or_else(malformed)?;
-        if bare.len() > 3 * FIELD_BYTES_MAX || !client_nonce.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err(malformed());
-        }
-        if attributes.any(|extension| extension.eq_ignore_ascii_case("tokenauth=true")) {
-            return Err(Failure::public("delegation tokens are not supported; log in with a SCRAM password"));
-        }
-        check_authorization_id(header.authorization_id.as_deref(), &user)?;
-        let decoy = context.decoy(mechanism, &user);
-        let stored = (context.credential)(mechanism, &user);
-        let (is_known, credential) = (stored.is_some(), stored.unwrap_or(decoy));
-        let nonce = format!("{client_nonce}{}", messages::nonce(context.random));
-        let challenge =
-            format!("r={nonce},s={},i={}", messages::encode(&credential.salt), credential.iterations);
-        self.state = State::AwaitsProof(Box::new(ScramState {
-            user,
-            is_known,
-            credential,
-            channel_binding: messages::encode(header.text),
-            client_nonce: client_nonce.to_owned(),
-            nonce,
-            transcript: format!("{bare},{challenge}"),
-        }));
-        Ok(ServerStep::Challenge(challenge.into_bytes()))
     }
 
     fn bearer(&mut self, message: &str, context: &ServerContext<'_>) -> Result<ServerStep, Failure> {
@@ -261,7 +229,7 @@ impl ServerExchange {
                 check_authorization_id(header.authorization_id.as_deref(), &token.subject)?;
                 Ok(ServerStep::Success(
                     Vec::new(),
-                    Login { user: token.subject, expires_at: Some(token.expires_at), credential: None },
+                    Login { expires_at: Some(token.expires_at), ..Login::of(token.subject) },
                 ))
             }
             Err(error) => {
@@ -284,27 +252,4 @@ fn plain(message: &str, context: &ServerContext<'_>) -> Result<ServerStep, Failu
     };
     check_authorization_id(Some(authorization_id).filter(|id| !id.is_empty()), user)?;
     Ok(ServerStep::Success(Vec::new(), context.verify_password(Mechanism::Plain, user, password)?))
-}
-
-fn scram_final(mechanism: ScramMechanism, message: &str, state: ScramState) -> Result<ServerStep, Failure> {
-    let malformed = || Failure::malformed(mechanism);
-    let (without_proof, proof) = message.rsplit_once(",p=").ok_or_else(malformed)?;
-    let mut attributes = without_proof.split(',');
-    let channel_binding = attribute(&mut attributes, "c=").ok_or_else(malformed)?;
-    let nonce = attribute(&mut attributes, "r=").ok_or_else(malformed)?;
-    let proof = messages::decode(proof).ok_or_else(malformed)?;
-    // librdkafka before 2.6.1 puts its own nonce in front of the combined one.
-    let is_our_nonce = nonce == state.nonce || nonce.strip_prefix(&state.client_nonce) == Some(&state.nonce);
-    if !is_our_nonce || channel_binding != state.channel_binding {
-        return Err(Failure::public("the nonce or the GS2 header changed during the SCRAM exchange"));
-    }
-    let transcript = format!("{},{without_proof}", state.transcript);
-    let signature = mechanism.hmac(&state.credential.stored_key, transcript.as_bytes());
-    let is_valid = is_same(&mechanism.hash(&messages::xor(&proof, &signature)), &state.credential.stored_key);
-    if !(is_valid && state.is_known && proof.len() == signature.len()) {
-        return Err(Failure::invalid_credentials(&state.user, state.is_known));
-    }
-    let verifier = messages::encode(mechanism.hmac(&state.credential.server_key, transcript.as_bytes()));
-    let login = Login { user: state.user, expires_at: None, credential: Some(mechanism) };
-    Ok(ServerStep::Success(format!("v={verifier}").into_bytes(), login))
 }

@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use model::TimestampMs;
 
 use super::*;
+use crate::delegation::{TokenKey, TokenLookup, encode_hmac};
 use crate::oauth::{self, KeySet};
 use crate::scram::Credential;
 
@@ -15,6 +16,18 @@ const SALT: &str = "W22ZaJ0SNY7soEsUEjb6gQ==";
 
 fn salted(mechanism: ScramMechanism) -> Vec<u8> {
     mechanism.salt_password("pencil", &STANDARD.decode(SALT).unwrap(), 4096)
+}
+
+fn find_token(mechanism: ScramMechanism, id: &str) -> TokenLookup {
+    let (owner, expires_at) = match id {
+        "valid" => ("User:shop", NOW),
+        "expired" => ("User:shop", TimestampMs(NOW.0 - 1)),
+        "of-node" => ("Ottla:node", NOW),
+        "no-key" => return TokenLookup::Disabled,
+        _ => return TokenLookup::Unknown,
+    };
+    let credential = TokenKey::new("key").unwrap().credential(mechanism, id);
+    TokenLookup::Found { owner: owner.to_owned(), expires_at, credential }
 }
 
 fn step(exchange: &mut ServerExchange, token: impl AsRef<[u8]>) -> ServerStep {
@@ -32,6 +45,7 @@ fn step(exchange: &mut ServerExchange, token: impl AsRef<[u8]>) -> ServerStep {
     let mut context = ServerContext {
         config: &config,
         credential: &credential,
+        delegation_token: &find_token,
         keys: &keys,
         now: NOW,
         random: &mut || 7,
@@ -101,11 +115,36 @@ fn the_keys_match_the_example_of_rfc_7677() {
 #[test]
 fn the_right_password_logs_in() {
     for mechanism in ScramMechanism::ALL {
-        let login = Login { user: "a,b=ü".to_owned(), expires_at: None, credential: Some(mechanism) };
+        let login = Login { credential: Some(mechanism), ..Login::of("a,b=ü") };
         assert_eq!(scram(mechanism, "a,b=ü", "pencil"), (Ok(login), 2));
     }
     assert_eq!(plain("admin", "secret").unwrap().credential, None);
     assert_eq!(plain("user", "pencil").unwrap().credential, Some(ScramMechanism::Sha512));
+}
+
+#[test]
+fn a_delegation_token_logs_in_as_its_owner_until_it_expires() {
+    let hmac = |id: &str| encode_hmac(&TokenKey::new("key").unwrap().hmac(id));
+    for mechanism in ScramMechanism::ALL {
+        let log_in = |id: &str, hmac| {
+            run(Mechanism::Scram(mechanism), ClientExchange::delegation_token(mechanism, id, &hmac, || 1)).0
+        };
+        let login =
+            Login { expires_at: Some(NOW), delegation_token: Some("valid".to_owned()), ..Login::of("shop") };
+        assert_eq!(log_in("valid", hmac("valid")), Ok(login));
+        for (id, hmac, expected) in [
+            ("expired", hmac("expired"), "expired has expired"),
+            ("of-node", hmac("of-node"), "type is not User"),
+            ("valid", hmac("other"), "Invalid delegation token"),
+            ("removed", hmac("removed"), "Invalid delegation token"),
+            ("user", "pencil".into(), "Invalid delegation token"),
+        ] {
+            assert!(log_in(id, hmac).unwrap_err().message.contains(expected), "{id}");
+        }
+        let swapped = log_in(hmac("valid").expose(), "valid".into()).unwrap_err();
+        assert_eq!(swapped.reason, "unknown or expired delegation token");
+        assert!(scram(mechanism, "valid", hmac("valid").expose()).0.is_err(), "without tokenauth");
+    }
 }
 
 #[test]
@@ -146,7 +185,7 @@ fn invalid_first_messages_are_refused() {
         (scram, "p=tls-unique,,n=user,r=abc", "malformed"),
         (scram, "n,,n=user", "malformed"),
         (scram, "n,,n=a=b,r=abc", "malformed"),
-        (scram, "n,,n=user,r=abc,tokenauth=true", "delegation tokens are not supported"),
+        (scram, "n,,n=no-key,r=abc,tokenauth=true", "set delegation.token.secret.key"),
         (Mechanism::OAuthBearer, "n,,\u{1}auth=Basic a\u{1}\u{1}", "malformed"),
     ] {
         let ServerStep::Failure(failure) = step(&mut ServerExchange::new(mechanism), token) else {

@@ -201,7 +201,6 @@ pub const UNSUPPORTED: &[(&str, &str)] = &[
     ("client.quota.callback.class", "quota callbacks are"),
     ("config.providers", "config providers are"),
     ("create.topic.policy.class.name", "policies are"),
-    ("delegation.token.secret.key", "delegation tokens are"),
     ("remote.log.storage.system.enable", "tiered storage is"),
 ];
 

@@ -15,6 +15,7 @@ use credentials::{JwksSettings, RefusedSerials, TlsSettings};
 use env::machine::{ClientAuth, TlsAlgorithms};
 use node::{ListenerSecurity, QuotaWindows, SecurityConfig, SecurityProtocol};
 use security::acl::AuthorizerConfig;
+use security::delegation::TokenKey;
 use security::mapping::MappingRules;
 use security::{Principal, trim_like_java};
 
@@ -77,6 +78,9 @@ pub(super) fn read(
         broker_login: login(&listeners.inter_broker, "sasl.mechanism.inter.broker.protocol")?,
         controller_login: login(&listeners.controller, "sasl.mechanism.controller.protocol")?,
         listeners: by_name,
+        token_key: entries
+            .given_text("delegation.token.secret.key")
+            .and_then(|key| TokenKey::new(trim_like_java(&key))),
         authentication_timeout: Duration::from_millis(entries.own_positive(own::AUTHENTICATION_TIMEOUT)?),
         unauthenticated_count_max: entries.own_positive(own::UNAUTHENTICATED_MAX)? as usize,
         unauthenticated_bytes_max: usize::try_from(entries.int("sasl.server.max.receive.size")).unwrap_or(0),

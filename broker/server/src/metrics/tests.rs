@@ -138,6 +138,7 @@ fn view() -> NodeView {
             is_full: true,
         }],
         topics: vec![("orders".into(), 3)],
+        delegation_token_count: 4,
         global_partition_count: 3,
         offline_partition_count: 1,
         imbalanced_partition_count: 2,

@@ -27,7 +27,7 @@ pub(super) const SUITE: Suite = Suite { name: "kafka-tools", is_replicated: fals
 const CLUSTER: &str = "cluster";
 
 /// The tools by the names that the steps use.
-const TOOLS: [(&str, &str); 18] = [
+const TOOLS: [(&str, &str); 19] = [
     ("acls", "org.apache.kafka.tools.AclCommand"),
     ("broker-api-versions", "org.apache.kafka.tools.BrokerApiVersionsCommand"),
     ("client-compatibility", "org.apache.kafka.tools.ClientCompatibilityTest"),
@@ -36,6 +36,7 @@ const TOOLS: [(&str, &str); 18] = [
     ("console-consumer", "org.apache.kafka.tools.consumer.ConsoleConsumer"),
     ("console-producer", "org.apache.kafka.tools.ConsoleProducer"),
     ("consumer-groups", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"),
+    ("delegation-tokens", "org.apache.kafka.tools.DelegationTokenCommand"),
     ("delete-records", "org.apache.kafka.tools.DeleteRecordsCommand"),
     ("features", "org.apache.kafka.tools.FeatureCommand"),
     ("get-offsets", "org.apache.kafka.tools.GetOffsetShell"),

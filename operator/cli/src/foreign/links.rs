@@ -20,6 +20,8 @@ const ACTIONS: &[(&str, &str, &str, &str, &str)] = &[
     ("storage", "version-mapping", "showing the feature levels of a release", "kafka-storage", "version-mapping"),
     ("storage", "feature-dependencies", "showing the dependencies of a feature", "kafka-storage",
         "feature-dependencies --feature NAME=LEVEL"),
+    ("delegation-tokens", "", "this script's flags (see `ottla tokens --help`)", "kafka-delegation-tokens",
+        "--bootstrap-server HOST:PORT --command-config FILE ..."),
     ("server-start", "", "starting a node from a properties file", "kafka-server-start", "FILE"),
 ];
 
@@ -38,7 +40,7 @@ const SCRIPTS: &[(&str, &str, &str)] = &[
         "--formatter --formatter-config --key-deserializer --value-deserializer --skip-message-on-error"),
     ("groups", CONSUMER_GROUPS, "--all-groups --export --to-current --from-file --type"),
     ("configs,quotas,users", "kafka-configs", "--add-config-file --delete-config --all"),
-    ("acls", "kafka-acls", "--delegation-token --user-principal --resource-pattern-type --idempotent"),
+    ("acls", "kafka-acls", "--resource-pattern-type --idempotent"),
     ("reassign", "kafka-reassign-partitions",
         "--disable-rack-aware --additional --replica-alter-log-dirs-throttle --disallow-replication-factor-change \
          --preserve-throttles"),

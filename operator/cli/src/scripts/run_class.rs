@@ -15,7 +15,7 @@ const PACKAGES: [&str; 7] = [
     "org.apache.kafka.tools.reassign",
 ];
 const SERVER: &str = "kafka-server-start";
-const CLASSES: [(&str, &str); 14] = [
+const CLASSES: [(&str, &str); 15] = [
     ("AclCommand", "kafka-acls"),
     ("BrokerApiVersionsCommand", "kafka-broker-api-versions"),
     ("ClusterTool", "kafka-cluster"),
@@ -23,6 +23,7 @@ const CLASSES: [(&str, &str); 14] = [
     ("ConsoleConsumer", "kafka-console-consumer"),
     ("ConsoleProducer", "kafka-console-producer"),
     ("ConsumerGroupCommand", "kafka-consumer-groups"),
+    ("DelegationTokenCommand", "kafka-delegation-tokens"),
     ("DeleteRecordsCommand", "kafka-delete-records"),
     ("GetOffsetShell", "kafka-get-offsets"),
     ("Kafka", SERVER),

@@ -7,11 +7,11 @@ use crate::config::{ConfigKey, Valid};
 #[rustfmt::skip] // a table: one row a key
 pub(super) const KEYS: &[ConfigKey] = &[
     key("authorizer.class.name", String, value("")).doc("`org.apache.kafka.metadata.authorizer.StandardAuthorizer` turns on authorization by ACLs. Set it on every node."),
-    key("connections.max.reauth.ms", Long, value("0")).doc("Longest SASL session before the client must re-authenticate. With 0, only an OAuth token's expiry ends it."),
-    key("delegation.token.expiry.check.interval.ms", Long, value("3600000")).min(1),
-    key("delegation.token.expiry.time.ms", Long, value("86400000")).min(1),
-    key("delegation.token.max.lifetime.ms", Long, value("604800000")).min(1),
-    key("delegation.token.secret.key", Password, NULL),
+    key("connections.max.reauth.ms", Long, value("0")).doc("Longest SASL session before the client must re-authenticate. With 0, only the expiry of an OAuth or delegation token ends it."),
+    key("delegation.token.expiry.check.interval.ms", Long, value("3600000")).min(1).doc("How often the active controller removes expired delegation tokens."),
+    key("delegation.token.expiry.time.ms", Long, value("86400000")).min(1).doc("How long a delegation token is valid after its creation or renewal. The active controller's value applies."),
+    key("delegation.token.max.lifetime.ms", Long, value("604800000")).min(1).doc("How long after its creation a delegation token expires even if it is renewed. The active controller's value applies."),
+    key("delegation.token.secret.key", Password, NULL).doc("Enables delegation tokens. It must be the same on every broker and controller; changing it invalidates all tokens."),
     key("principal.builder.class", Class, value("org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder")).per_broker(),
     key("sasl.client.callback.handler.class", Class, NULL),
     key("sasl.enabled.mechanisms", List, value("GSSAPI")).per_broker().doc("SASL mechanisms of a listener: `SCRAM-SHA-512`, `SCRAM-SHA-256`, `PLAIN` or `OAUTHBEARER`."),

@@ -168,3 +168,10 @@ macro_rules! needs_no_rights {
 }
 
 needs_no_rights!(ApiVersionsRequest, SaslHandshakeRequest, SaslAuthenticateRequest);
+// A principal needs none for its own tokens. The handlers check those for the tokens of others.
+needs_no_rights!(
+    CreateDelegationTokenRequest,
+    RenewDelegationTokenRequest,
+    ExpireDelegationTokenRequest,
+    DescribeDelegationTokenRequest
+);

@@ -6,6 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use env::{Env, Part};
 use model::ErrorCode;
+use security::delegation::TokenLookup;
 use security::sasl::{Failure, Login, Mechanism, ServerContext, ServerExchange, ServerStep};
 use security::{Principal, Requester};
 use wire::frame::{self, Listener, RequestHead};
@@ -168,6 +169,10 @@ impl Session {
             &mut ServerContext {
                 config: &security.sasl,
                 credential: &|mechanism, user| server.credentials.get(mechanism, user),
+                delegation_token: &|mechanism, id| match &server.node.config.security.token_key {
+                    Some(key) => server.credentials.token(key, mechanism, id),
+                    None => TokenLookup::Disabled,
+                },
                 keys: &security.signing_keys.borrow(),
                 now: server.node.env.wall_clock(),
                 random: &mut || server.node.env.random_u64(),
@@ -216,13 +221,15 @@ impl Session {
         ];
         let lifetime = limits.into_iter().flatten().min();
         let now = server.node.env.now();
+        let requester = Requester::new(principal, self.requester.address());
+        self.requester = Arc::new(requester.with_token_login(login.delegation_token.is_some()));
         self.login = Some(ActiveLogin {
             mechanism,
             expires_at: lifetime.map(|lifetime| now + lifetime),
             renewed_at: self.login.is_some().then_some(now),
             credential: login.credential.map(|mechanism| (mechanism, self.credentials_version)),
+            token: login.delegation_token.map(|id| (id, self.credentials_version)),
         });
-        self.requester = Arc::new(Requester::new(principal, self.requester.address()));
         self.stage = None;
         server.node.metrics.successful_authentications.add(1);
         Ok(lifetime)

@@ -53,6 +53,8 @@ pub(super) struct ActiveLogin {
     pub(super) renewed_at: Option<Instant>,
     /// The SCRAM credential behind the login, and the version of the credentials in which it was last seen.
     pub(super) credential: Option<(ScramMechanism, u64)>,
+    /// The same for the id of a delegation token.
+    pub(super) token: Option<(String, u64)>,
 }
 
 /// The shortest time between two re-authentications.
@@ -94,7 +96,8 @@ impl Session {
     }
 
     pub(super) fn admit<E: Env>(&mut self, server: &SocketServer<E>, frame: Bytes) -> Admission<E> {
-        if let Err(reason) = self.check_certificate().and_then(|()| self.check_credential(server)) {
+        let checked = self.check_certificate().and_then(|()| self.check_credential(server));
+        if let Err(reason) = checked.and_then(|()| self.check_token(server)) {
             return Admission::Close(reason);
         }
         if let (None, Some(ActiveLogin { expires_at: Some(expires_at), renewed_at, .. })) =
@@ -126,6 +129,25 @@ impl Session {
             )),
             false => Ok(()),
         }
+    }
+
+    /// Ends the session of a delegation token that was removed, and shortens that of one that now expires earlier.
+    fn check_token<E: Env>(&mut self, server: &SocketServer<E>) -> Result<(), String> {
+        let Some(ActiveLogin { token: Some((id, seen)), expires_at: Some(session_end), .. }) =
+            &mut self.login
+        else {
+            return Ok(());
+        };
+        let (version, env) = (server.credentials.version(), &server.node.env);
+        if std::mem::replace(seen, version) == version {
+            return Ok(());
+        }
+        let expiry = server.credentials.token_expiry(id).ok_or_else(|| {
+            format!("the delegation token {id} of {} has expired", self.requester.principal())
+        })?;
+        let remaining = Duration::from_millis(expiry.0.saturating_sub(env.wall_clock().0).max(0) as u64);
+        *session_end = (*session_end).min(env.now() + remaining);
+        Ok(())
     }
 
     fn check_credential<E: Env>(&mut self, server: &SocketServer<E>) -> Result<(), String> {

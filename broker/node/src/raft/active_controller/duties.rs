@@ -1,11 +1,12 @@
-//! The active controller's background work: activation, fencing, automatic leader elections and no-op records.
+//! The active controller's background work: activation, fencing, leader elections, token expiry and no-op records.
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use controller::config::ConfigValue;
 use controller::{
     Heartbeats, PeriodicElections, decide_activation, decide_fence_stale_brokers, decide_register_controller,
-    no_op_record,
+    decide_remove_expired_tokens, no_op_record,
 };
 use env::Env;
 use storage::LogAccess;
@@ -76,6 +77,29 @@ impl<E: Env> ActiveController<E> {
                 tracing::debug!(%error, "failed to write a no-op metadata record");
             }
             last_end = Some(self.raft.with(|log| log.log_end_offset()));
+        }
+    }
+
+    /// Removes expired delegation tokens at an interval. Logins refuse them even before that.
+    pub(super) async fn remove_expired_tokens(self: Arc<Self>) {
+        let interval = self
+            .node
+            .configs(&self.metadata.image())
+            .effective_broker("delegation.token.expiry.check.interval.ms");
+        let Some(ConfigValue::Long(interval_ms)) = interval else { unreachable!("the key has a default") };
+        loop {
+            self.node.env.sleep(Duration::from_millis(interval_ms.unsigned_abs())).await;
+            while self.raft.is_active() {
+                let now = self.node.env.wall_clock();
+                match self.decide(|context| decide_remove_expired_tokens(context, now)).await {
+                    Ok(0) => break,
+                    Ok(count) => tracing::info!(count, "removed expired delegation tokens"),
+                    Err(error) => {
+                        tracing::warn!(%error, "failed to remove expired delegation tokens; retrying at the next check");
+                        break;
+                    }
+                }
+            }
         }
     }
 

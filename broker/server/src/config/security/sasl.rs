@@ -224,6 +224,12 @@ pub(super) fn node_login(
     let (entry, file_error) = jaas_entry(&keys, |file, sections| file.login_entry(sections, mechanism))?;
     let login = credentials::client_login(mechanism, &entry, &|key| keys.given(key))
         .map_err(|error| keys.error(error.key, error.reason))?;
+    if matches!(login, Some(Sasl::DelegationToken { .. })) {
+        return Err(keys.error(
+            JAAS,
+            "a node cannot log in with a delegation token, which expires; use a SCRAM password",
+        ));
+    }
     if login.is_none() {
         remarks.push(Remark::Warning(format!(
             "{} has no credentials, so this node cannot connect to others on listener {listener}{}",

@@ -57,6 +57,18 @@ fn the_most_specific_key_wins() {
 }
 
 #[test]
+fn only_a_key_with_text_enables_delegation_tokens() {
+    let security =
+        |key: &str| read("PLAINTEXT", &format!("delegation.token.secret.key={key}")).unwrap().node.security;
+    assert!(security("").token_key.is_none());
+    assert_eq!(
+        security("s3cret ").token_key.unwrap().hmac("id"),
+        TokenKey::new("s3cret").unwrap().hmac("id")
+    );
+    assert!(!format!("{:?}", security("s3cret")).contains("s3cret"));
+}
+
+#[test]
 fn the_authorizer_has_kafkas_keys() {
     let lines = format!(
         "authorizer.class.name={AUTHORIZER}\nsuper.users=User:CN=a,O=b; User:c;\nottla.authorizer.enforce=false"
@@ -124,7 +136,14 @@ fn a_configuration_less_strict_than_it_appears_is_rejected() {
             format!("authorizer.class.name={AUTHORIZER}\nsuper.users=User:a,User:b"),
             "separated by semicolons",
         ),
-        ("PLAINTEXT", "delegation.token.secret.key=a".to_owned(), "delegation tokens are not"),
+        (
+            "SASL_PLAINTEXT",
+            "sasl.enabled.mechanisms=SCRAM-SHA-256\ninter.broker.listener.name=APPS\n\
+             sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256\n\
+             listener.name.apps.scram-sha-256.sasl.jaas.config=ScramLoginModule required username=a password=b tokenauth=true;"
+                .to_owned(),
+            "cannot log in with a delegation token",
+        ),
         ("SASL_PLAINTEXT", String::new(), "sasl.enabled.mechanisms: is not set"),
         ("SASL_PLAINTEXT", "sasl.enabled.mechanisms=GSSAPI".to_owned(), "Kerberos (GSSAPI) is not supported"),
         (
