@@ -29,7 +29,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 use wire::Chunk;
 use wire::frame::{self, SIZE_PREFIX_BYTES};
 
-pub use sasl::{Sasl, TokenSource};
+pub use sasl::{Sasl, TicketSource, TokenSource};
 pub use versions::ApiVersions;
 
 use crate::ClientError;
@@ -175,7 +175,11 @@ impl<E: Env> Connection<E> {
             if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }.into();
         let is_accepted = AtomicBool::new(false);
         let limit = config.connect_timeout;
-        let awaited = if config.sasl.is_some() { "ApiVersions or the SASL login" } else { "ApiVersions" };
+        let awaited = match config.sasl {
+            Some(Sasl::Gssapi(_)) => "ApiVersions or the SASL login, or the KDC issued no ticket,",
+            Some(_) => "ApiVersions or the SASL login",
+            None => "ApiVersions",
+        };
         let timed_out = || ClientError::Connect {
             address: address.to_string(),
             reason: match is_accepted.load(Ordering::Relaxed) {

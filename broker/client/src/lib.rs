@@ -38,7 +38,9 @@ pub use batches::{
 };
 pub use client::{Client, Lane};
 pub use config::ClientConfig;
-pub use connection::{ApiVersions, Connection, ConnectionConfig, Response, Sasl, TokenSource, Tunnels};
+pub use connection::{
+    ApiVersions, Connection, ConnectionConfig, Response, Sasl, TicketSource, TokenSource, Tunnels,
+};
 pub use consumer::{Consumer, ConsumerConfig, StartAt};
 pub use error::{BrokerError, ClientError, RetryClass};
 pub use fetcher::{Fetched, FetchedPartition, FetchedRecords, Fetcher, FetcherConfig, IsolationLevel};

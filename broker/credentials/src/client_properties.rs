@@ -5,7 +5,9 @@ use env::machine::{ClientAuth, Machine};
 use model::properties::{ConfigError, Properties};
 use security::sasl::Mechanism;
 
-use crate::{JaasFile, KeyError, Lookup, ReloadingTls, TlsSettings, client_login, given, jaas_entry};
+use crate::{
+    JaasFile, KeyError, Lookup, ReloadingTls, TlsSettings, client_login, given, jaas_entry, kerberos,
+};
 
 const PROTOCOL: &str = "security.protocol";
 const MECHANISM: &str = "sasl.mechanism";
@@ -25,7 +27,7 @@ pub struct ClientProperties {
 }
 
 impl ClientProperties {
-    /// Reads the keys, but none of the files that they name. A SASL login without `sasl.jaas.config` comes from the
+    /// Reads the keys and `krb5.conf`, but no store or keytab. A SASL login without `sasl.jaas.config` comes from the
     /// section `KafkaClient` of the JAAS file in `KAFKA_OPTS`.
     ///
     /// # Errors
@@ -96,8 +98,19 @@ impl ClientProperties {
 }
 
 fn login(lookup: Lookup<'_>) -> Result<Sasl, KeyError> {
-    let name = given(lookup, MECHANISM).ok_or_else(|| {
-        KeyError::new(MECHANISM, "is missing; set it to SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER")
+    // GSSAPI is Kafka's default, but without a Kerberos entry the key was more likely forgotten.
+    let has_kerberos_entry = || match given(lookup, JAAS) {
+        Some(entry) => entry.contains(kerberos::MODULE),
+        None => JaasFile::from_environment()
+            .is_some_and(|file| file.login_entry(&["KafkaClient"], Mechanism::Gssapi).is_ok()),
+    };
+    let name =
+        given(lookup, MECHANISM).or_else(|| has_kerberos_entry().then(|| Mechanism::Gssapi.to_string()));
+    let name = name.ok_or_else(|| {
+        KeyError::new(
+            MECHANISM,
+            "is missing; set it to SCRAM-SHA-512, SCRAM-SHA-256, PLAIN, OAUTHBEARER or GSSAPI",
+        )
     })?;
     let mechanism: Mechanism = name.parse().map_err(|reason: String| KeyError::new(MECHANISM, reason))?;
     let entry = match JaasFile::from_environment().filter(|_| given(lookup, JAAS).is_none()) {
@@ -115,6 +128,11 @@ fn login(lookup: Lookup<'_>) -> Result<Sasl, KeyError> {
         Mechanism::OAuthBearer => KeyError::new(
             "sasl.oauthbearer.token.endpoint.url",
             "is missing; OAUTHBEARER needs a source of tokens",
+        ),
+        Mechanism::Gssapi => KeyError::new(
+            JAAS,
+            "must be com.sun.security.auth.module.Krb5LoginModule required, with useKeyTab=true keyTab=\"…\" \
+             principal=\"…\", or with useTicketCache=true after kinit",
         ),
         _ => KeyError::new(JAAS, "must have the options username=\"…\" and password=\"…\""),
     })

@@ -28,8 +28,16 @@ pub(crate) fn ascii(bytes: &[u8]) -> String {
 }
 
 /// Calls `reload` forever. An error is logged once, until it changes.
-pub(crate) async fn follow(what: &'static str, mut reload: impl FnMut() -> Result<(), String>) {
-    let mut last = Ok(());
+pub(crate) async fn follow(what: &'static str, reload: impl FnMut() -> Result<(), String>) {
+    follow_after(Ok(()), what, reload).await;
+}
+
+/// The same after a first outcome that the caller has logged.
+pub(crate) async fn follow_after(
+    mut last: Result<(), String>,
+    what: &'static str,
+    mut reload: impl FnMut() -> Result<(), String>,
+) {
     loop {
         tokio::time::sleep(RELOAD_INTERVAL).await;
         let outcome = reload();

@@ -7,8 +7,9 @@ use security::Secret;
 use security::jaas::{self, JaasEntry};
 use security::sasl::Mechanism;
 
+use crate::jvm_options::{self, QUOTES};
 use crate::login::check_supported;
-use crate::{file, text};
+use crate::{file, kerberos, text};
 
 const PATH_PROPERTY: &str = "java.security.auth.login.config";
 
@@ -23,17 +24,12 @@ pub struct JaasFile {
 impl JaasFile {
     /// The file in this process's `KAFKA_OPTS`, if it names one.
     pub fn from_environment() -> Option<Self> {
-        Self::from_jvm_options(&std::env::var_os("KAFKA_OPTS")?.to_string_lossy())
+        Self::from_jvm_options(&jvm_options::of_process())
     }
 
-    /// The file in the last `-Djava.security.auth.login.config=`. As in Kafka's scripts, every space separates options.
+    /// The file in the last `-Djava.security.auth.login.config=`.
     pub fn from_jvm_options(options: &str) -> Option<Self> {
-        const QUOTES: [char; 2] = ['"', '\''];
-        let system_properties: BTreeMap<String, Secret> = options
-            .split_whitespace()
-            .filter_map(|option| option.trim_start_matches(QUOTES).strip_prefix("-D")?.split_once('='))
-            .map(|(name, value)| (name.to_owned(), value.into()))
-            .collect();
+        let system_properties = jvm_options::system_properties(options);
         // Java also takes `==PATH` and a URL.
         let path =
             system_properties.get(PATH_PROPERTY)?.expose().trim_start_matches('=').trim_matches(QUOTES);
@@ -59,7 +55,7 @@ impl JaasFile {
     /// # Errors
     /// The file cannot be read, or has no such entry.
     pub fn login_entry(&self, sections: &[&str], mechanism: Mechanism) -> Result<JaasEntry, String> {
-        if mechanism == Mechanism::OAuthBearer {
+        if matches!(mechanism, Mechanism::OAuthBearer | Mechanism::Gssapi) {
             return self.listener_entry(sections, mechanism);
         }
         let description = format!("{} with username and password", module(mechanism));
@@ -125,6 +121,7 @@ fn module(mechanism: Mechanism) -> &'static str {
         Mechanism::Plain => "PlainLoginModule",
         Mechanism::Scram(_) => "ScramLoginModule",
         Mechanism::OAuthBearer => "OAuthBearerLoginModule",
+        Mechanism::Gssapi => kerberos::MODULE,
     }
 }
 
@@ -157,7 +154,9 @@ mod tests {
             [Some("1"), Some("3"), None]
         );
         assert_eq!(file.login_entry(&["A"], Mechanism::Plain).unwrap().option("password"), Some("<x>"));
-        for (section, expected) in [("B", "Kerberos"), ("C", "-DNAME=VALUE"), ("D", "no section D")] {
+        for (section, expected) in
+            [("B", "no PlainLoginModule"), ("C", "-DNAME=VALUE"), ("D", "no section D")]
+        {
             let error = file.login_entry(&[section], Mechanism::Plain).unwrap_err();
             assert!(error.contains(expected) && !error.contains("hunter2"), "{error}");
         }

@@ -11,11 +11,12 @@ use security::sasl::Mechanism;
 use serde_json::{Map, Value};
 
 use crate::tokens::{ClientCredentials, TokenFile, UnsecuredTokens};
-use crate::{Endpoint, KeyError, Lookup, TlsSettings, given};
+use crate::{Endpoint, KeyError, Lookup, TlsSettings, given, kerberos};
 
 const JAAS: &str = "sasl.jaas.config";
 const TOKEN_URL: &str = "sasl.oauthbearer.token.endpoint.url";
-const MODULES: [&str; 3] = ["PlainLoginModule", "ScramLoginModule", "OAuthBearerLoginModule"];
+const MODULES: [&str; 4] =
+    ["PlainLoginModule", "ScramLoginModule", "OAuthBearerLoginModule", kerberos::MODULE];
 /// The login callback handlers whose options are understood: Kafka's and Strimzi's.
 const HANDLERS: [&str; 3] = [
     "OAuthBearerLoginCallbackHandler",
@@ -36,14 +37,13 @@ pub fn jaas_entry(lookup: Lookup<'_>) -> Result<JaasEntry, KeyError> {
 }
 
 pub(crate) fn check_supported(entry: &JaasEntry) -> Result<(), String> {
-    let reason = match entry.module_name() {
-        "Krb5LoginModule" => "Kerberos is not supported; use SCRAM, PLAIN or OAUTHBEARER".to_owned(),
-        module if !MODULES.contains(&module) => {
-            format!("the login module {module} is not supported; use one of Kafka's: {}", MODULES.join(", "))
-        }
-        _ => return Ok(()),
-    };
-    Err(reason)
+    match entry.module_name() {
+        module if MODULES.contains(&module) => Ok(()),
+        module => Err(format!(
+            "the login module {module} is not supported; use one of Kafka's: {}",
+            MODULES.join(", ")
+        )),
+    }
 }
 
 /// How to log in with `mechanism`; `None` if `entry` and the keys hold no credentials for it.
@@ -69,6 +69,7 @@ pub fn client_login(
         Mechanism::Scram(mechanism) => {
             password().map(|(user, password)| Sasl::Scram { mechanism, user, password })
         }
+        Mechanism::Gssapi => kerberos::client_login(entry, lookup)?,
         Mechanism::OAuthBearer => token_source(entry, lookup)?.map(|tokens| {
             let extensions =
                 entry.with_prefix("extension_").chain(entry.with_prefix("unsecuredLoginExtension_"));

@@ -76,7 +76,7 @@ fn a_wrong_client_properties_file_is_explained() {
         ("sasl.jaas.config=x".to_owned(), "security.protocol: is missing"),
         ("sasl.username=a".to_owned(), "is a key of librdkafka"),
         (SASL.to_owned(), "sasl.mechanism: is missing"),
-        (format!("{SASL}GSSAPI"), "Kerberos (GSSAPI) is not supported"),
+        (format!("{SASL}GSSAPI"), "Krb5LoginModule required, with useKeyTab=true"),
         (format!("{SASL}PLAIN"), "must have the options username"),
         (
             format!("{SASL}PLAIN\nsasl.jaas.config=PlainLoginModule required\nusername=\"a\";"),

@@ -13,7 +13,7 @@ use tokio::sync::Mutex;
 
 use crate::{Endpoint, file};
 
-fn now() -> TimestampMs {
+pub(crate) fn now() -> TimestampMs {
     TimestampMs(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64))
 }
 

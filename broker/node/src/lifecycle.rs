@@ -263,8 +263,12 @@ impl<E: Env> Node<E> {
             image::ConfigResourceType::Broker,
             self.context.config.node_id.to_string(),
         );
-        for key in
-            self.metadata.image().config(&own).keys().filter(|key| controller::config::is_security_key(key))
+        for key in self
+            .metadata
+            .image()
+            .config(&own)
+            .keys()
+            .filter(|key| controller::config::is_security_key(key) || key.contains("sasl.kerberos."))
         {
             tracing::warn!(
                 key,

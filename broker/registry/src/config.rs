@@ -159,6 +159,12 @@ fn login(mut properties: Properties) -> Result<Login, ConfigError> {
     let mechanisms = node_properties::list(&properties, "sasl.mechanism").into_iter().map(str::parse);
     let mechanisms: Vec<Mechanism> =
         mechanisms.collect::<Result<_, String>>().map_err(|reason| invalid("sasl.mechanism", &reason))?;
+    if mechanisms.contains(&Mechanism::Gssapi) {
+        return Err(invalid(
+            "sasl.mechanism",
+            "callers of the registry cannot log in with Kerberos; list a mechanism with passwords or OAuth tokens",
+        ));
+    }
     if mechanisms.is_empty() {
         return Err(invalid(
             "sasl.mechanism",

@@ -6,6 +6,7 @@ pub mod acl;
 pub mod certificate;
 pub mod delegation;
 pub mod jaas;
+pub mod kerberos;
 pub mod keystore;
 pub mod mapping;
 pub mod oauth;

@@ -47,16 +47,7 @@ impl MappingRules {
                     rest.strip_prefix("RULE:").and_then(until_slash).ok_or_else(malformed)?;
                 let (replacement, after) = until_slash(after).ok_or_else(malformed)?;
                 let case = after.chars().next().filter(|case| matches!(case, 'L' | 'U'));
-                let compile = |pattern: &str| {
-                    RegexBuilder::new(pattern).size_limit(PATTERN_BYTES_MAX).build().map_err(|error| {
-                        format!(
-                            "the pattern of rule {number} is not supported: {}",
-                            error.to_string().lines().last().unwrap_or_default()
-                        )
-                    })
-                };
-                let pattern = pattern::translate(pattern);
-                let (pattern, whole) = (compile(&pattern)?, compile(&format!("^(?:{pattern})$"))?);
+                let Compiled { anywhere: pattern, whole } = compile(pattern, number)?;
                 rules.push(Rule::Replace { whole, pattern, replacement: replacement.to_owned(), case });
                 rest = &after[usize::from(case.is_some())..];
             }
@@ -73,7 +64,7 @@ impl MappingRules {
         self.0.iter().find_map(|rule| match rule {
             Rule::Default => Some(subject.to_owned()),
             Rule::Replace { whole, pattern, replacement, case } => whole.is_match(subject).then(|| {
-                let name = replace_all(pattern, subject, replacement);
+                let name = replace(pattern, subject, replacement, usize::MAX);
                 match case {
                     Some('L') => name.to_lowercase(),
                     Some(_) => name.to_uppercase(),
@@ -82,6 +73,26 @@ impl MappingRules {
             }),
         })
     }
+}
+
+/// A Java pattern.
+pub(crate) struct Compiled {
+    pub(crate) anywhere: Regex,
+    /// Matches only a whole text.
+    pub(crate) whole: Regex,
+}
+
+pub(crate) fn compile(java: &str, rule_number: usize) -> Result<Compiled, String> {
+    let build = |pattern: &str| {
+        RegexBuilder::new(pattern).size_limit(PATTERN_BYTES_MAX).build().map_err(|error| {
+            format!(
+                "the pattern of rule {rule_number} is not supported: {}",
+                error.to_string().lines().last().unwrap_or_default()
+            )
+        })
+    };
+    let pattern = pattern::translate(java);
+    Ok(Compiled { anywhere: build(&pattern)?, whole: build(&format!("^(?:{pattern})$"))? })
 }
 
 /// Splits at the first slash that is not escaped.
@@ -95,9 +106,10 @@ fn until_slash(text: &str) -> Option<(&str, &str)> {
 }
 
 /// Unlike `regex`, Java also replaces an empty match right after another match, so `.*` matches twice.
-fn replace_all(pattern: &Regex, subject: &str, replacement: &str) -> String {
+pub(crate) fn replace(pattern: &Regex, subject: &str, replacement: &str, count_max: usize) -> String {
     let (mut name, mut copied, mut next) = (String::new(), 0, Some(0));
-    while let Some(groups) = next.and_then(|start| pattern.captures_at(subject, start)) {
+    for _ in 0..count_max {
+        let Some(groups) = next.and_then(|start| pattern.captures_at(subject, start)) else { break };
         let found = groups.get_match();
         name += &subject[copied..found.start()];
         name += &expand(replacement, &groups);

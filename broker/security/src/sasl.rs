@@ -1,4 +1,4 @@
-//! The token exchanges of SASL PLAIN (RFC 4616), SCRAM (RFC 5802) and OAUTHBEARER (RFC 7628), for both sides.
+//! The token exchanges of SASL PLAIN (RFC 4616), SCRAM (RFC 5802), OAUTHBEARER (RFC 7628) and GSSAPI, for both sides.
 
 mod client;
 mod messages;
@@ -26,15 +26,18 @@ pub enum Mechanism {
     Scram(ScramMechanism),
     /// `OAUTHBEARER`.
     OAuthBearer,
+    /// `GSSAPI`, which is Kerberos.
+    Gssapi,
 }
 
 impl Mechanism {
     /// All of them.
-    pub const ALL: [Self; 4] = [
+    pub const ALL: [Self; 5] = [
         Self::Plain,
         Self::Scram(ScramMechanism::Sha256),
         Self::Scram(ScramMechanism::Sha512),
         Self::OAuthBearer,
+        Self::Gssapi,
     ];
 
     /// The name in a handshake.
@@ -43,6 +46,7 @@ impl Mechanism {
             Self::Plain => "PLAIN",
             Self::Scram(mechanism) => mechanism.name(),
             Self::OAuthBearer => "OAUTHBEARER",
+            Self::Gssapi => "GSSAPI",
         }
     }
 }
@@ -60,11 +64,7 @@ impl FromStr for Mechanism {
     fn from_str(name: &str) -> Result<Self, String> {
         let name = name.trim();
         Self::ALL.into_iter().find(|mechanism| mechanism.name().eq_ignore_ascii_case(name)).ok_or_else(|| {
-            let what = match name.eq_ignore_ascii_case("GSSAPI") {
-                true => "Kerberos (GSSAPI)".to_owned(),
-                false => format!("the SASL mechanism '{}'", name.escape_debug()),
-            };
-            format!("{what} is not supported; use SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER")
+format!("the SASL mechanism '{}' is not supported; use SCRAM-SHA-512, SCRAM-SHA-256, PLAIN, OAUTHBEARER or GSSAPI", name.escape_debug())
         })
     }
 }

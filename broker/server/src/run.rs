@@ -195,6 +195,9 @@ async fn load_security(
         tokio::spawn(tls.clone().follow());
         certificates.push(tls);
     }
+    for (name, keytab) in sources.keytabs {
+        keytab.follow().map_err(|error| config_failure(format!("Kerberos on listener {name}: {error}")))?;
+    }
     for serials in sources.refused_serials {
         if let Err(error) = serials.load() {
             tracing::error!(

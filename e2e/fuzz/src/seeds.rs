@@ -485,15 +485,21 @@ pub fn authentication() {
         "serial=00:AB # c\n0x1",
         "-----BEGIN ENCRYPTED PRIVATE KEY-----\nMAA=\n-----END ENCRYPTED PRIVATE KEY-----\n",
     ];
-    for (kind, input) in inputs.into_iter().enumerate() {
-        write(&dir, &kind.to_string(), &[&[kind as u8], input.as_bytes()].concat());
-    }
+    numbered(&inputs.map(str::as_bytes));
     write(
         &dir,
         "jaas-file",
         b"\x05a.KafkaServer { M required a=\"b\"; // c\n N optional; };\nKafkaClient {};",
     );
     write(&dir, "jks", &[&[8][..], include_bytes!("../../../broker/security/testdata/keytool.jks")].concat());
+}
+
+/// Each input after a byte with its index.
+pub fn numbered(inputs: &[&[u8]]) {
+    let Some(dir) = folder() else { return };
+    for (kind, input) in inputs.iter().enumerate() {
+        write(&dir, &kind.to_string(), &[&[kind as u8], *input].concat());
+    }
 }
 
 /// Manifest files in YAML and JSON, in UTF-8 and UTF-16.

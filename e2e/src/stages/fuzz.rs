@@ -11,7 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{process, programs};
 
-const TARGETS: [&str; 17] = [
+const TARGETS: [&str; 18] = [
     "requests",
     "responses",
     "record_batches",
@@ -25,6 +25,7 @@ const TARGETS: [&str; 17] = [
     "properties",
     "manifests",
     "authentication",
+    "kerberos",
     "mirror",
     "plugin_archives",
     "connector_errors",

@@ -56,6 +56,17 @@ pub enum Method {
     Certificate,
 }
 
+impl Authentication {
+    fn of_mechanism(name: &str) -> Result<Self, String> {
+        match name.parse()? {
+            Mechanism::Gssapi => Err("users cannot log in to a shared console with Kerberos; give it a listener with \
+                                      passwords, OAuth or certificates, or run it on loopback with your own keytab"
+                .to_owned()),
+            mechanism => Ok(Self::Sasl(mechanism)),
+        }
+    }
+}
+
 impl Listener {
     pub fn method(&self) -> Option<Method> {
         Some(match self.authentication? {
@@ -81,7 +92,7 @@ impl Target {
             let protocol = keys.get(PROTOCOL).map(|protocol| protocol.to_uppercase()).unwrap_or_default();
             authentication = Some(match (protocol.as_str(), keys.get("sasl.mechanism")) {
                 ("SSL", _) => Authentication::Certificate,
-                ("SASL_SSL" | "SASL_PLAINTEXT", Some(mechanism)) => Authentication::Sasl(mechanism.parse()?),
+                ("SASL_SSL" | "SASL_PLAINTEXT", Some(mechanism)) => Authentication::of_mechanism(mechanism)?,
                 _ => {
                     return Err("a login needs security.protocol=SSL, or SASL_SSL or SASL_PLAINTEXT with \
                                 sasl.mechanism, in the properties file"
@@ -115,7 +126,7 @@ impl Target {
             let authentication = match spec["authentication"]["type"].as_str() {
                 None => None,
                 Some("tls") => Some(Authentication::Certificate),
-                Some(_) => Some(Authentication::Sasl(text(&status["saslMechanism"]).parse().ok()?)),
+                Some(_) => Some(Authentication::of_mechanism(text(&status["saslMechanism"])).ok()?),
             };
             let mut keys = truststore("", &status["certificates"]);
             keys.insert(BOOTSTRAP.to_owned(), status["bootstrap"].as_str()?.to_owned());

@@ -9,6 +9,7 @@ use env::Env;
 use futures::future::BoxFuture;
 use model::ErrorCode;
 use security::Secret;
+use security::kerberos::{KdcError, Ticket};
 use security::sasl::{ClientExchange, ClientStep, Mechanism};
 use security::scram::ScramMechanism;
 use tokio::sync::Semaphore;
@@ -33,6 +34,25 @@ pub trait TokenSource: Debug + Send + Sync {
 /// A fixed token.
 impl TokenSource for Secret {
     fn token(&self) -> BoxFuture<'_, Result<Secret, String>> {
+        Box::pin(async { Ok(self.clone()) })
+    }
+}
+
+/// Supplies Kerberos tickets. It is called for every login, so it should cache them.
+pub trait TicketSource: Debug + Send + Sync {
+    /// A valid ticket for the broker on `host`, or why there is none.
+    fn ticket<'a>(&'a self, host: &'a str) -> BoxFuture<'a, Result<Ticket, KdcError>>;
+
+    /// Called when that broker refuses its ticket, as it does after its keys were replaced. Returns whether the next ticket
+    /// will be a new one.
+    fn discard(&self, _host: &str) -> bool {
+        false
+    }
+}
+
+/// A fixed ticket.
+impl TicketSource for Ticket {
+    fn ticket<'a>(&'a self, _: &'a str) -> BoxFuture<'a, Result<Ticket, KdcError>> {
         Box::pin(async { Ok(self.clone()) })
     }
 }
@@ -65,6 +85,8 @@ pub enum Sasl {
         /// The token's HMAC in Base64.
         hmac: Secret,
     },
+    /// `GSSAPI`.
+    Gssapi(Arc<dyn TicketSource>),
     /// `OAUTHBEARER`.
     OAuthBearer {
         /// Where tokens come from.
@@ -82,11 +104,12 @@ impl Sasl {
             Self::Scram { mechanism, .. } | Self::DelegationToken { mechanism, .. } => {
                 Mechanism::Scram(*mechanism)
             }
+            Self::Gssapi(_) => Mechanism::Gssapi,
             Self::OAuthBearer { .. } => Mechanism::OAuthBearer,
         }
     }
 
-    async fn start(&self, env: &impl Env) -> Result<(ClientExchange, Vec<u8>), String> {
+    async fn start(&self, env: &impl Env, address: &str) -> Result<(ClientExchange, Vec<u8>), ClientError> {
         Ok(match self {
             Self::Plain { user, password } => ClientExchange::plain(user, password),
             Self::Scram { mechanism, user, password } => {
@@ -96,9 +119,28 @@ impl Sasl {
                 ClientExchange::delegation_token(*mechanism, token_id, hmac, || env.random_u64())
             }
             Self::OAuthBearer { tokens, extensions } => {
-                ClientExchange::bearer(&tokens.token().await?, extensions)
+                let token = tokens.token().await.map_err(|reason| failure(address, reason, false))?;
+                ClientExchange::bearer(&token, extensions)
+            }
+            Self::Gssapi(tickets) => {
+                let ticket = tickets.ticket(host_of(address)).await.map_err(|error| {
+                    let reason = format!("cannot get a Kerberos ticket: {error}");
+                    failure(address, reason, matches!(error, KdcError::Unavailable(_)))
+                })?;
+                ClientExchange::gssapi(&ticket, env.wall_clock(), || env.random_u64())
             }
         })
+    }
+}
+
+fn host_of(address: &str) -> &str {
+    address.rsplit_once(':').map_or(address, |(host, _)| host)
+}
+
+fn failure(address: &str, reason: String, is_retriable: bool) -> ClientError {
+    match is_retriable {
+        true => ClientError::Connect { address: address.to_owned(), reason, is_refused: false },
+        false => ClientError::Authentication { address: address.to_owned(), reason },
     }
 }
 
@@ -143,13 +185,13 @@ async fn renew<E: Env>(
 
 /// Returns the session's lifetime, if it has one.
 async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Duration>, ClientError> {
-    let failed =
-        |reason: String| ClientError::Authentication { address: handle.shared.address.to_string(), reason };
+    let address = &*handle.shared.address;
+    let failed = |reason: String| failure(address, reason, false);
     let no_sasl =
         || failed("the listener does not use SASL; set security.protocol to PLAINTEXT or SSL".to_owned());
     let version =
         handle.versions.highest_common::<SaslAuthenticateRequest>(i16::MAX).map_err(|_| no_sasl())?;
-    let (mut exchange, mut token) = sasl.start(&handle.env).await.map_err(failed)?;
+    let (mut exchange, mut token) = sasl.start(&handle.env, address).await?;
     let mechanism = sasl.mechanism();
     let handshake = request_without_slot(
         handle,
@@ -175,7 +217,12 @@ async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Durati
             let message = response
                 .error_message
                 .unwrap_or_else(|| ErrorCode::from_code(response.error_code).to_string());
-            return Err(failed(format!("SASL {mechanism} login was refused: {message}")));
+            let is_retriable = matches!(sasl, Sasl::Gssapi(tickets) if tickets.discard(host_of(address)));
+            return Err(failure(
+                address,
+                format!("SASL {mechanism} login was refused: {message}"),
+                is_retriable,
+            ));
         }
         match exchange.step(&response.auth_bytes).map_err(failed)? {
             ClientStep::Send(next) => token = next,

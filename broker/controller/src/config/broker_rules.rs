@@ -28,7 +28,7 @@ const METRIC_REPORTER: &str = "org.apache.kafka.common.metrics.JmxReporter";
 const DEDUPE_BUFFER_BYTES_MIN: i64 = 1024 * 1024;
 
 /// Whether `name` is a key of TLS or SASL, with or without a listener's prefix. Only `server.properties` sets those.
-/// Kerberos cannot be enabled, so its keys have no effect and are stored like other such keys.
+/// Released versions accept dynamic values of the Kerberos keys, so those are stored, and ignored.
 pub fn is_security_key(name: &str) -> bool {
     super::broker_key_of_name(name)
         .filter(|key| !key.name.starts_with("sasl.kerberos."))

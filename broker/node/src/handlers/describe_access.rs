@@ -102,7 +102,7 @@ fn listeners<E: Env>(call: &Call<E>, has_sasl: bool) -> Vec<(&str, &ListenerSecu
 }
 
 fn by_password<E: Env>(call: &Call<E>, user: &str, password: &str) -> Identified {
-    let (env, mut reasons, mut tried) = (&call.node().env, Vec::new(), vec![Mechanism::OAuthBearer]);
+    let (env, mut reasons, mut tried) = (&call.node().env, Vec::new(), Vec::new());
     for (name, security) in listeners(call, true) {
         let context = ServerContext {
             config: &security.sasl,
@@ -113,7 +113,7 @@ fn by_password<E: Env>(call: &Call<E>, user: &str, password: &str) -> Identified
             random: &mut || env.random_u64(),
             nearest_credential: &|mechanism, user| call.credentials().nearest(mechanism, user),
         };
-        for &mechanism in &security.sasl.mechanisms {
+        for mechanism in security.sasl.password_mechanisms() {
             if tried.contains(&mechanism) {
                 continue;
             }

@@ -43,7 +43,9 @@ fn privileged_users(config: &SecurityConfig) -> PrivilegedUsers {
     let logins = config.broker_login.iter().chain(&config.controller_login).filter_map(|login| match login {
         Sasl::Scram { user, .. } => Some((login.mechanism(), user.clone())),
         Sasl::Plain { user, .. } if plain_uses_scram(user) => Some((login.mechanism(), user.clone())),
-        Sasl::Plain { .. } | Sasl::DelegationToken { .. } | Sasl::OAuthBearer { .. } => None,
+        Sasl::Plain { .. } | Sasl::DelegationToken { .. } | Sasl::OAuthBearer { .. } | Sasl::Gssapi(_) => {
+            None
+        }
     });
     PrivilegedUsers {
         super_users: users.map(|principal| principal.name().to_owned()).collect(),

@@ -20,7 +20,8 @@ pub(super) use unsent::{UnsentCharge, UnsentResponses};
 
 /// The largest frame of a client that uses the pool for small frames. It exceeds the default size of produce requests.
 const SMALL_FRAME_BYTES_MAX: usize = 2 << 20;
-/// The same before a login. It exceeds the size of OAuth tokens.
+/// The same before a login. It exceeds the size of OAuth tokens, and the 48,000 bytes that Windows allows a Kerberos
+/// ticket by default.
 const SMALL_LOGIN_BYTES_MAX: usize = 64 << 10;
 
 /// The pools of a node. Clones share them.

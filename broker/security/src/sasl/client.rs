@@ -2,9 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use model::TimestampMs;
+
 use super::TOKEN_EXTENSION;
 use super::messages::{self, SEPARATOR, attribute};
 use crate::Secret;
+use crate::kerberos::{Initiator, Ticket};
 use crate::scram::{Credential, ITERATIONS, ScramMechanism};
 use crate::secret::is_same;
 
@@ -24,8 +27,9 @@ pub enum ClientStep {
 pub struct ClientExchange(State);
 
 enum State {
-    AwaitsPlainResult,
+    AwaitsResult,
     AwaitsBearerResult,
+    AwaitsOffer(Initiator),
     AwaitsChallenge { mechanism: ScramMechanism, password: Secret, nonce: String, first_bare: String },
     AwaitsVerifier(Vec<u8>),
     Ended,
@@ -34,7 +38,7 @@ enum State {
 impl ClientExchange {
     /// Starts PLAIN.
     pub fn plain(user: &str, password: &Secret) -> (Self, Vec<u8>) {
-        (Self(State::AwaitsPlainResult), format!("\0{user}\0{}", password.expose()).into_bytes())
+        (Self(State::AwaitsResult), format!("\0{user}\0{}", password.expose()).into_bytes())
     }
 
     /// Starts SCRAM. `random` must be cryptographically secure.
@@ -78,6 +82,12 @@ impl ClientExchange {
         (Self(State::AwaitsBearerResult), message.into_bytes())
     }
 
+    /// Starts GSSAPI. `random` must be cryptographically secure.
+    pub fn gssapi(ticket: &Ticket, now: TimestampMs, mut random: impl FnMut() -> u64) -> (Self, Vec<u8>) {
+        let (initiator, token) = Initiator::start(ticket, now, &mut random);
+        (Self(State::AwaitsOffer(initiator)), token)
+    }
+
     /// Evaluates the broker's next token.
     ///
     /// # Errors
@@ -85,7 +95,12 @@ impl ClientExchange {
     pub fn step(&mut self, token: &[u8]) -> Result<ClientStep, String> {
         let message = String::from_utf8_lossy(token);
         match std::mem::replace(&mut self.0, State::Ended) {
-            State::AwaitsPlainResult => Ok(ClientStep::Done),
+            State::AwaitsResult => Ok(ClientStep::Done),
+            State::AwaitsOffer(initiator) => {
+                let choice = initiator.finish(token)?;
+                self.0 = State::AwaitsResult;
+                Ok(ClientStep::Send(choice))
+            }
             State::AwaitsBearerResult if token.is_empty() => Ok(ClientStep::Done),
             State::AwaitsBearerResult => Ok(ClientStep::Send(SEPARATOR.to_string().into_bytes())),
             State::AwaitsChallenge { mechanism, password, nonce: own_nonce, first_bare } => {

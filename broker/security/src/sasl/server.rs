@@ -3,6 +3,7 @@
 mod scram;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use model::TimestampMs;
 
@@ -10,6 +11,7 @@ use super::Mechanism;
 use super::messages::{SEPARATOR, split_gs2_header};
 use crate::Secret;
 use crate::delegation::TokenLookup;
+use crate::kerberos::{Acceptor, Negotiation, Progress, Refusal};
 use crate::oauth::{KeySet, TokenError, Validator};
 use crate::scram::{Credential, ScramMechanism};
 use scram::ScramState;
@@ -29,6 +31,21 @@ pub struct ServerConfig {
     pub plain_uses_scram: bool,
     /// Validates OAUTHBEARER tokens; all are refused without it.
     pub oauth: Option<Validator>,
+    /// Verifies Kerberos tickets; all are refused without it.
+    pub kerberos: Option<Arc<Acceptor>>,
+    /// Whether SCRAM accepts delegation tokens alone, and no passwords.
+    pub scram_takes_only_tokens: bool,
+}
+
+impl ServerConfig {
+    /// The enabled mechanisms with which a user's password logs in.
+    pub fn password_mechanisms(&self) -> impl Iterator<Item = Mechanism> {
+        self.mechanisms.iter().copied().filter(|mechanism| match mechanism {
+            Mechanism::Plain => true,
+            Mechanism::Scram(_) => !self.scram_takes_only_tokens,
+            Mechanism::OAuthBearer | Mechanism::Gssapi => false,
+        })
+    }
 }
 
 /// What a step of an exchange may read.
@@ -130,6 +147,8 @@ pub enum ServerStep {
     Success(Vec<u8>, Login),
     /// Close the connection.
     Failure(Failure),
+    /// Close the connection without a response, so that the client tries again.
+    Retry(Failure),
 }
 
 /// One login in progress.
@@ -143,6 +162,7 @@ pub struct ServerExchange {
 enum State {
     Start,
     AwaitsProof(Box<ScramState>),
+    NegotiatesGssapi(Box<Negotiation>),
     /// OAUTHBEARER reports an error as a challenge first.
     AwaitsAcknowledgement(Failure),
     Ended,
@@ -193,6 +213,11 @@ impl ServerExchange {
         let state = std::mem::replace(&mut self.state, State::Ended);
         let step = match (state, self.mechanism, str::from_utf8(token)) {
             (State::AwaitsAcknowledgement(failure), ..) => Err(failure),
+            (State::Start, Mechanism::Gssapi, _) => match &context.config.kerberos {
+                Some(acceptor) => self.gssapi(acceptor.accept(token, context.now, context.random)),
+                None => Err(Failure::public("the listener has no keytab")),
+            },
+            (State::NegotiatesGssapi(negotiation), ..) => self.gssapi(negotiation.step(token)),
             (State::Start, Mechanism::Plain, Ok(message)) => plain(message, context),
             (State::Start, Mechanism::OAuthBearer, Ok(message)) => self.bearer(message, context),
             (State::Start, Mechanism::Scram(mechanism), Ok(message)) => {
@@ -207,6 +232,18 @@ impl ServerExchange {
             _ => Err(Failure::malformed(self.mechanism)),
         };
         step.unwrap_or_else(ServerStep::Failure)
+    }
+
+    fn gssapi(&mut self, progress: Result<Progress, Refusal>) -> Result<ServerStep, Failure> {
+        match progress {
+            Ok(Progress::Challenge(token, negotiation)) => {
+                self.state = State::NegotiatesGssapi(negotiation);
+                Ok(ServerStep::Challenge(token))
+            }
+            Ok(Progress::Authenticated(user)) => Ok(ServerStep::Success(Vec::new(), Login::of(user))),
+            Err(Refusal { reason, is_retriable: true }) => Ok(ServerStep::Retry(Failure::public(reason))),
+            Err(Refusal { reason, .. }) => Err(Failure::public(reason)),
+        }
     }
 
     fn bearer(&mut self, message: &str, context: &ServerContext<'_>) -> Result<ServerStep, Failure> {

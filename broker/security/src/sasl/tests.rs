@@ -36,6 +36,7 @@ fn step(exchange: &mut ServerExchange, token: impl AsRef<[u8]>) -> ServerStep {
         plain_users: [("admin".to_owned(), "secret".into())].into(),
         plain_uses_scram: true,
         oauth: Some(oauth::Validator { is_unsecured: true, ..oauth::tests::validator() }),
+        ..Default::default()
     };
     let credential = |mechanism, user: &str| {
         let known = ["user", "a,b=ü"].contains(&user);
@@ -72,7 +73,7 @@ fn run(
                 assert_eq!(client.step(&last), Ok(ClientStep::Done));
                 return (Ok(login), count);
             }
-            ServerStep::Failure(failure) => return (Err(failure), count),
+            ServerStep::Failure(failure) | ServerStep::Retry(failure) => return (Err(failure), count),
         }
     }
     unreachable!()
@@ -193,7 +194,7 @@ fn invalid_first_messages_are_refused() {
         };
         assert!(failure.message.contains(expected), "{token:?}: {failure:?}");
     }
-    assert!("gssapi".parse::<Mechanism>().unwrap_err().starts_with("Kerberos (GSSAPI) is not supported"));
+    assert!("NTLM".parse::<Mechanism>().unwrap_err().contains("'NTLM' is not supported"));
 }
 
 #[test]

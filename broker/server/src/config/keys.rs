@@ -23,6 +23,7 @@ pub(super) const AUTHENTICATION_TIMEOUT: &str = "ottla.authentication.timeout.ms
 pub(super) const UNAUTHENTICATED_MAX: &str = "ottla.max.unauthenticated.connections";
 pub(super) const REFUSED_SERIALS: &str = "ottla.ssl.refused.serials.location";
 pub(super) const PLAIN_USES_SCRAM: &str = "ottla.sasl.plain.scram.credentials";
+pub(super) const SCRAM_TOKENS_ONLY: &str = "ottla.sasl.scram.tokens.only";
 pub(super) const JWKS_TRUSTSTORE: &str = "ottla.sasl.oauthbearer.jwks.truststore.location";
 pub(super) const UNVERIFIED_ISSUER: &str = "sasl.oauthbearer.allow.unverified.issuer";
 pub(super) const UNVERIFIED_AUDIENCE: &str = "sasl.oauthbearer.allow.unverified.audience";
@@ -154,6 +155,12 @@ pub const OWN_KEYS: &[OwnKey] = &[
         default: "",
         doc: "Comma-separated files with the serial numbers of refused client certificates, in \
               hexadecimal, one on each line. A missing file is empty, and logged. Changes also end open sessions.",
+    },
+    OwnKey {
+        name: SCRAM_TOKENS_ONLY,
+        is_per_listener: true,
+        default: "false",
+        doc: "If `true`, SCRAM accepts delegation tokens and no passwords.",
     },
     OwnKey {
         name: PLAIN_USES_SCRAM,

@@ -11,11 +11,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use credentials::{JwksSettings, RefusedSerials, TlsSettings};
+use credentials::{JwksSettings, ListenerKeytab, RefusedSerials, TlsSettings};
 use env::machine::{ClientAuth, TlsAlgorithms};
 use node::{ListenerSecurity, QuotaWindows, SecurityConfig, SecurityProtocol};
 use security::acl::AuthorizerConfig;
 use security::delegation::TokenKey;
+use security::kerberos::ReplayCache;
 use security::mapping::MappingRules;
 use security::{Principal, trim_like_java};
 
@@ -33,6 +34,10 @@ pub struct SecuritySources {
     pub tls: BTreeMap<String, TlsSettings>,
     /// The files of refused client certificates.
     pub refused_serials: Vec<RefusedSerials>,
+    /// The keytabs of the listeners with GSSAPI.
+    pub keytabs: BTreeMap<String, ListenerKeytab>,
+    /// All listeners share it, since they may share keys.
+    replays: ReplayCache,
     /// The JWKS endpoints, each with its listener.
     pub jwks: Vec<(JwksSettings, Arc<ListenerSecurity>)>,
 }
@@ -169,7 +174,8 @@ fn listener(
     let mapping_rules =
         MappingRules::parse(&keys.text(key).unwrap_or_default()).map_err(|reason| keys.error(key, reason))?;
     let mut security = ListenerSecurity { is_internal, mapping_rules, ..Default::default() };
-    let jwks = if protocol.has_sasl() { sasl::configure(keys, &mut security, remarks)? } else { None };
+    let jwks =
+        if protocol.has_sasl() { sasl::configure(keys, &mut security, sources, remarks)? } else { None };
     if let Some(paths) = keys.text(own::REFUSED_SERIALS) {
         let paths = split(&paths, ',').map(Into::into).collect();
         sources.refused_serials.push(RefusedSerials { paths, list: security.refused_serials.clone() });

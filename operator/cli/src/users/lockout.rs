@@ -62,6 +62,7 @@ fn consequences(
     let loses_all = !deleted.is_empty() && kept.is_empty();
     let is_lost = |login: &Mechanism| match login {
         Mechanism::Scram(mechanism) => deleted.contains(mechanism),
+        Mechanism::Gssapi => false,
         // PLAIN is verified against either credential.
         _ => loses_all,
     };

@@ -33,6 +33,19 @@ pub(super) enum Stage {
     Failed,
 }
 
+/// A failed login.
+struct Refusal {
+    failure: Failure,
+    /// Clients give up after an error, and try again after a closed connection.
+    is_retriable: bool,
+}
+
+impl From<Failure> for Refusal {
+    fn from(failure: Failure) -> Self {
+        Self { failure, is_retriable: false }
+    }
+}
+
 fn decode<R: Request>(head: &RequestHead, mut body: Decoder) -> Result<R, String> {
     R::decode(&mut body, head.api_version).map_err(|error| error.to_string())
 }
@@ -64,11 +77,14 @@ impl Session {
     ) -> Result<Admission<E>, String> {
         let security = self.security.clone().unwrap_or_default();
         if let Stage::AwaitsToken { exchange, is_bare: true } = stage {
+            let is_gssapi = exchange.mechanism() == Mechanism::Gssapi;
             return Ok(match self.evaluate(server, &security, exchange, true, &frame) {
+                // It ends with the client's token.
+                Ok(_) if is_gssapi && self.stage.is_none() => Admission::Respond(Vec::new()),
                 Ok((token, _)) => Admission::Respond(vec![Part::Bytes(
                     [&(token.len() as u32).to_be_bytes(), &token[..]].concat().into(),
                 )]),
-                Err(failure) => Admission::Fail(Vec::new(), failure.reason),
+                Err(Refusal { failure, .. }) => Admission::Fail(Vec::new(), failure.reason),
             });
         }
         let (head, body) = frame::decode_request(frame.clone())
@@ -98,7 +114,10 @@ impl Session {
                             ..Default::default()
                         }))
                     }
-                    Err(Failure { message, reason }) => {
+                    Err(Refusal { failure, is_retriable: true }) => {
+                        Admission::Fail(Vec::new(), failure.reason)
+                    }
+                    Err(Refusal { failure: Failure { message, reason }, .. }) => {
                         let error_code = ErrorCode::SaslAuthenticationFailed.code();
                         Admission::Fail(
                             respond(SaslAuthenticateResponse {
@@ -163,7 +182,7 @@ impl Session {
         mut exchange: ServerExchange,
         is_bare: bool,
         token: &[u8],
-    ) -> Result<(Vec<u8>, Option<Duration>), Failure> {
+    ) -> Result<(Vec<u8>, Option<Duration>), Refusal> {
         let step = exchange.step(
             token,
             &mut ServerContext {
@@ -190,7 +209,8 @@ impl Session {
             ServerStep::Success(token, login) => {
                 Ok((token, self.start(server, security, exchange.mechanism(), login)?))
             }
-            ServerStep::Failure(failure) => Err(failure),
+            ServerStep::Failure(failure) => Err(failure.into()),
+            ServerStep::Retry(failure) => Err(Refusal { failure, is_retriable: true }),
         }
     }
 

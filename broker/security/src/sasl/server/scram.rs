@@ -40,6 +40,11 @@ pub(super) fn challenge(
     let is_token = attributes.any(|extension| extension.eq_ignore_ascii_case(TOKEN_EXTENSION));
     check_authorization_id(header.authorization_id.as_deref(), &user)?;
     let (decoy, stored) = match is_token.then(|| (context.delegation_token)(mechanism, &user)) {
+        None if context.config.scram_takes_only_tokens => {
+            return Err(Failure::public(
+                "this listener accepts SCRAM only for delegation tokens; add tokenauth=true, or use its other mechanism",
+            ));
+        }
         None => (context.decoy(mechanism, &user), (context.credential)(mechanism, &user)),
         Some(TokenLookup::Found { credential, .. }) => (delegation::decoy(&user), Some(credential)),
         Some(TokenLookup::Unknown) => (delegation::decoy(&user), None),

@@ -148,6 +148,9 @@ impl Setup<'_> {
             _ if key.contains("sasl.oauthbearer.") && matches!(oauth, Some(None)) => {
                 &format!("does not enable {}", Mechanism::OAuthBearer)
             }
+            _ if key.contains("sasl.kerberos.") && !self.sources.keytabs.contains_key(listener) => {
+                "does not enable GSSAPI"
+            }
             _ if EXPECTED_CLAIMS.contains(&key) && oauth.flatten().is_some_and(|it| it.is_unsecured) => {
                 "accepts unsigned tokens"
             }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::Sasl;
-use credentials::{Endpoint, JaasFile, JwksSettings, TlsSettings};
+use credentials::{Endpoint, JaasFile, JwksSettings, ListenerKeytab, TlsSettings};
 use env::machine::{ClientAuth, TlsPolicy};
 use node::ListenerSecurity;
 use security::jaas::JaasEntry;
@@ -12,7 +12,7 @@ use security::oauth::Validator;
 use security::sasl::Mechanism;
 
 use super::keys::ListenerKeys;
-use super::split;
+use super::{SecuritySources, split};
 use crate::config::{ConfigError, Remark, keys as own};
 
 pub(super) const MECHANISMS: &str = "sasl.enabled.mechanisms";
@@ -21,7 +21,8 @@ const HANDLER: &str = "sasl.server.callback.handler.class";
 pub(super) const JWKS_URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 const UNSECURED_HANDLER: &str = "OAuthBearerUnsecuredValidatorCallbackHandler";
 /// Kafka's own server callback handlers.
-const HANDLERS: [&str; 4] = [
+const HANDLERS: [&str; 5] = [
+    "SaslServerCallbackHandler",
     "PlainServerCallbackHandler",
     "ScramServerCallbackHandler",
     "OAuthBearerValidatorCallbackHandler",
@@ -32,10 +33,11 @@ const HANDLERS: [&str; 4] = [
 pub(super) fn configure(
     keys: &ListenerKeys<'_>,
     security: &mut ListenerSecurity,
+    sources: &mut SecuritySources,
     remarks: &mut Vec<Remark>,
 ) -> Result<Option<JwksSettings>, ConfigError> {
-    let names = keys.given(MECHANISMS).filter(|names| split(names, ',').next().is_some()).ok_or_else(|| {
-        let reason = format!("is not set, but listener {} uses SASL; list some of SCRAM-SHA-512, SCRAM-SHA-256, PLAIN and OAUTHBEARER", keys.listener);
+    let names = given_or_kerberos(keys, MECHANISMS).filter(|names| split(names, ',').next().is_some()).ok_or_else(|| {
+        let reason = format!("is not set, but listener {} uses SASL; list some of SCRAM-SHA-512, SCRAM-SHA-256, PLAIN, OAUTHBEARER and GSSAPI", keys.listener);
         keys.error(MECHANISMS, reason)
     })?;
     let mut jwks = None;
@@ -50,6 +52,7 @@ pub(super) fn configure(
         if let Some(reason) = file_error {
             let needs_entry = match mechanism {
                 Mechanism::Plain => !keys.is_true(own::PLAIN_USES_SCRAM)?,
+                Mechanism::Gssapi => true,
                 _ => keys.text(JWKS_URL).or(keys.text(HANDLER)).is_none(),
             };
             let message = format!("{mechanism} on listener {} has no JAAS entry: {reason}", keys.listener);
@@ -65,7 +68,15 @@ pub(super) fn configure(
             return Err(keys.error(HANDLER, "Java classes cannot be loaded, and logins would not be verified as it verifies them; remove it"));
         }
         match mechanism {
-            Mechanism::Scram(_) => {}
+            Mechanism::Scram(_) => {
+                security.sasl.scram_takes_only_tokens |= keys.is_true(own::SCRAM_TOKENS_ONLY)?
+            }
+            Mechanism::Gssapi => {
+                let keytab = ListenerKeytab::read(&entry, &|key| keys.given(key), sources.replays.clone())
+                    .map_err(|error| keys.error(error.key, error.reason))?;
+                security.sasl.kerberos = Some(Arc::clone(&keytab.acceptor));
+                sources.keytabs.insert(keys.listener.to_owned(), keytab);
+            }
             Mechanism::Plain => {
                 let sasl = &mut security.sasl;
                 sasl.plain_users = entry
@@ -96,6 +107,16 @@ pub(super) fn configure(
         security.session_lifetimes.extend((!lifetime.is_zero()).then_some((mechanism, lifetime)));
     }
     Ok(jwks)
+}
+
+/// The mechanisms that `key` names. Kafka's default, GSSAPI, counts only if the listener has a Kerberos entry.
+fn given_or_kerberos(keys: &ListenerKeys<'_>, key: &str) -> Option<String> {
+    keys.given(key).or_else(|| {
+        let keys = keys.of_mechanism(Mechanism::Gssapi);
+        let (entry, _) =
+            jaas_entry(&keys, |file, sections| file.listener_entry(sections, Mechanism::Gssapi)).ok()?;
+        (entry.module_name() == "Krb5LoginModule").then(|| Mechanism::Gssapi.to_string())
+    })
 }
 
 /// `sasl.jaas.config`, or else what `select` finds in the listener's section of the JAAS file. If that fails, the entry
@@ -208,7 +229,7 @@ pub(super) fn node_login(
     remarks: &mut Vec<Remark>,
 ) -> Result<Option<Sasl>, ConfigError> {
     let listener = keys.listener;
-    let name = keys.given(mechanism_key).ok_or_else(|| {
+    let name = given_or_kerberos(keys, mechanism_key).ok_or_else(|| {
         keys.error(
             mechanism_key,
             format!("is not set, but nodes connect to each other on the SASL listener {listener}"),

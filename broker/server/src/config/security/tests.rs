@@ -145,7 +145,7 @@ fn a_configuration_less_strict_than_it_appears_is_rejected() {
             "cannot log in with a delegation token",
         ),
         ("SASL_PLAINTEXT", String::new(), "sasl.enabled.mechanisms: is not set"),
-        ("SASL_PLAINTEXT", "sasl.enabled.mechanisms=GSSAPI".to_owned(), "Kerberos (GSSAPI) is not supported"),
+        ("SASL_PLAINTEXT", "sasl.enabled.mechanisms=GSSAPI".to_owned(), "GSSAPI needs com.sun"),
         (
             "SASL_PLAINTEXT",
             "sasl.enabled.mechanisms=PLAIN".to_owned(),
