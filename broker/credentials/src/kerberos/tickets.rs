@@ -84,7 +84,8 @@ impl Tickets {
             return Ok(held.ticket);
         }
         fetcher.recent_failure(&host)?;
-        let ticket = fetcher.ticket(&host).await.inspect_err(|error| {
+        let issued = fetcher.ticket(&host).await;
+let ticket = issued.or_else(|error| fetcher.cached_for(&host).ok_or(error)).inspect_err(|error| {
             fetcher.failures.insert(host.clone(), (error.clone(), Instant::now() + FAILURE_PAUSE));
             if self.valid(&host).is_some() {
                 tracing::warn!(host, %error, "failed to renew a Kerberos ticket; using the current one until it expires");
@@ -147,6 +148,13 @@ impl Fetcher {
         outcome
     }
 
+    /// The broker's ticket, if another program has stored it in the ticket cache.
+    fn cached_for(&self, host: &str) -> Option<Ticket> {
+        let Identity::Cache { principal, path } = self.identities.first()? else { return None };
+        let is_brokers = |name: &PrincipalName| name.matches(&PrincipalName::service(&self.service, host, name.realm()));
+        cached(principal.as_ref(), path, |ticket| is_brokers(&ticket.service)).ok()
+    }
+
     /// Another realm must trust the client's directly.
     async fn ticket_in(&mut self, realm: &str, host: &str, granting: &Ticket) -> Result<Ticket, KdcError> {
         let own = granting.client.realm();
@@ -169,7 +177,7 @@ impl Fetcher {
             outcome = match identity {
                 Identity::Keytab { principal, path } => self.log_in(principal, path).await,
                 Identity::Cache { principal, path } => {
-                    cached(principal.as_ref(), path).map_err(KdcError::Refused)
+                    cached(principal.as_ref(), path, grants_tickets).map_err(KdcError::Refused)
                 }
             };
             if let Ok(ticket) = &outcome {
@@ -207,8 +215,12 @@ impl Fetcher {
     }
 }
 
-/// The ticket-granting ticket that `kinit` has stored.
-fn cached(principal: Option<&PrincipalName>, path: &Path) -> Result<Ticket, String> {
+fn grants_tickets(ticket: &Ticket) -> bool {
+    ticket.service == PrincipalName::ticket_granting(ticket.client.realm(), ticket.client.realm())
+}
+
+/// The newest matching ticket in a file of `kinit`.
+fn cached(principal: Option<&PrincipalName>, path: &Path, matches: impl Fn(&Ticket) -> bool) -> Result<Ticket, String> {
     let in_cache = |reason: String| format!("ticket cache {}: {reason}", path.display());
     let bytes =
         file::read(path).map_err(|error| format!("{error}; run kinit to create this ticket cache"))?;
@@ -216,9 +228,8 @@ fn cached(principal: Option<&PrincipalName>, path: &Path) -> Result<Ticket, Stri
     if let Some(principal) = principal.filter(|principal| !principal.matches(&owner)) {
         return Err(in_cache(format!("it belongs to {owner}; run kinit {principal}")));
     }
-    let granting = PrincipalName::ticket_granting(owner.realm(), owner.realm());
-    let newest = tickets.into_iter().filter(|it| it.service == granting).max_by_key(|it| it.expires_at);
+    let newest = tickets.into_iter().filter(matches).max_by_key(|it| it.expires_at);
     newest.filter(|ticket| now() < ticket.expires_at).ok_or_else(|| {
-        in_cache(format!("the ticket-granting ticket of {owner} is missing or expired; run kinit"))
+        in_cache(format!("the ticket of {owner} is missing or expired; run kinit"))
     })
 }

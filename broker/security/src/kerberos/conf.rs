@@ -68,7 +68,7 @@ impl Krb5Conf {
                 }
                 (.., Some((key, value))) if value.starts_with('{') => groups.push(key),
                 (.., Some((key, value))) => {
-                    let value = value.split(" #").next().unwrap_or(value).trim().trim_matches(['"', '\'']);
+                    let value = without_comment(value).trim_matches(['"', '\'']);
                     self.set(&section.trim().to_ascii_lowercase(), &groups, key, value).map_err(in_line)?;
                 }
                 _ => return Err(in_line("expected [section] or name = value")),
@@ -122,11 +122,24 @@ impl Krb5Conf {
     }
 }
 
+fn without_comment(value: &str) -> &str {
+    let mut before_marks = value.match_indices(['#', ';']).map(|(index, _)| &value[..index]);
+    before_marks.find(|before| before.ends_with(char::is_whitespace)).unwrap_or(value).trim()
+}
+
+/// Reads `300`, `5m30s` or `0:05:00`.
 fn seconds(text: &str) -> Option<u32> {
-    let with_unit = |(unit, factor): (&str, u32)| {
-        text.strip_suffix(unit)?.trim().parse::<u32>().ok()?.checked_mul(factor)
+    let parts: Vec<(&str, u32)> = match text.contains(':') {
+        true => text.splitn(3, ':').zip([3600, 60, 1]).collect(),
+        false => (text.split_inclusive(['h', 'm', 's']))
+            .flat_map(|part| {
+                let units = [("h", 3600), ("m", 60), ("s", 1), ("", 1)];
+                units.into_iter().find_map(|(unit, factor)| Some((part.strip_suffix(unit)?, factor)))
+            })
+            .collect(),
     };
-    [("", 1), ("s", 1), ("m", 60), ("h", 3600)].into_iter().find_map(with_unit)
+    let add = |sum: u32, (count, factor): (&str, u32)| count.trim().parse::<u32>().ok()?.checked_mul(factor)?.checked_add(sum);
+    parts.into_iter().try_fold(0, add).filter(|_| !text.is_empty())
 }
 
 fn encryption_types<'a>(words: impl Iterator<Item = &'a str>) -> Vec<EncryptionType> {
