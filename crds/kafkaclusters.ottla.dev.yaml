@@ -182,6 +182,15 @@ spec:
                 description: Broker configuration, as keys of `server.properties`. A value is a string, a number, a boolean or a list.
                 maxProperties: 200
                 type: object
+              delegationTokens:
+                description: |-
+                  `{}` enables delegation tokens, which log in with SCRAM at every SASL listener. The operator generates their
+                  key and keeps it in the Secret `<name>-delegation-tokens`. Their lifetimes are keys of `config`.
+                properties:
+                  enabled:
+                    description: Whether tokens can be created and used. If false, their key is kept. Defaults to true.
+                    type: boolean
+                type: object
               deletionPolicy:
                 default: Retain
                 description: |-
@@ -336,6 +345,55 @@ spec:
                           maxLength: 1024
                           minLength: 1
                           type: string
+                        keytab:
+                          description: |-
+                            For `kerberos`: the keys of the principals in `status.listeners[].servicePrincipals`. A change restarts no
+                            pod.
+                          properties:
+                            key:
+                              description: Key in the Secret. Defaults to `keytab`.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                            secretName:
+                              description: Name of the Secret.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                          required:
+                          - secretName
+                          type: object
+                          x-kubernetes-validations:
+                          - fieldPath: .secretName
+                            message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                            reason: FieldValueForbidden
+                            rule: self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                          - fieldPath: .key
+                            message: 'this is not a key of a Secret: use letters, digits, ''-'', ''_'' and ''.'', and do not start with ''.'''
+                            reason: FieldValueForbidden
+                            rule: '!has(self.key) || self.key.matches(''^[A-Za-z0-9_-][A-Za-z0-9._-]*$'')'
+                        principalToLocalRules:
+                          description: |-
+                            For `kerberos`: Kafka's `sasl.kerberos.principal.to.local.rules`, one in each entry. Defaults to `DEFAULT`,
+                            which makes `alice@REALM` and `alice/host@REALM` the user `alice`.
+                          items:
+                            maxLength: 512
+                            minLength: 1
+                            type: string
+                          maxItems: 64
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        realm:
+                          description: 'For `kerberos`: the realm of the brokers'' principals, and of the clients that the rule `DEFAULT` accepts.'
+                          maxLength: 255
+                          minLength: 1
+                          type: string
+                        serviceName:
+                          description: 'For `kerberos`: the first part of the brokers'' principals. Defaults to `kafka`.'
+                          maxLength: 64
+                          minLength: 1
+                          type: string
                         type:
                           description: |-
                             The authentication mechanism.
@@ -344,12 +402,14 @@ spec:
                             plain: SASL PLAIN, verified against the users' SCRAM credentials.
                             tls: A client certificate (mutual TLS).
                             oauth: SASL OAUTHBEARER, with signed JSON Web Tokens.
+                            kerberos: SASL GSSAPI, with Kerberos tickets.
                           enum:
                           - scram-sha-512
                           - scram-sha-256
                           - plain
                           - tls
                           - oauth
+                          - kerberos
                           type: string
                         userNameClaim:
                           description: 'For `oauth`: the claim that holds the user name. Defaults to `sub`.'
@@ -394,6 +454,24 @@ spec:
                         message: 'ca applies only to the types oauth and tls: remove it'
                         reason: FieldValueForbidden
                         rule: '!has(self.ca) || self.type in [''oauth'', ''tls'']'
+                      - message: 'type kerberos needs realm and keytab, as in {type: kerberos, realm: EXAMPLE.COM, keytab: {secretName: kafka-keytab}}'
+                        reason: FieldValueForbidden
+                        rule: self.type != 'kerberos' || (has(self.realm) && has(self.keytab))
+                      - message: 'realm, keytab, serviceName and principalToLocalRules apply only to type kerberos: remove them'
+                        reason: FieldValueForbidden
+                        rule: self.type == 'kerberos' || !(has(self.realm) || has(self.keytab) || has(self.serviceName) || has(self.principalToLocalRules))
+                      - fieldPath: .realm
+                        message: 'use the name of one realm, such as EXAMPLE.COM: letters, digits, ''.'', ''_'' and ''-'''
+                        reason: FieldValueForbidden
+                        rule: '!has(self.realm) || self.realm.matches(''^[A-Za-z0-9._-]*$'')'
+                      - fieldPath: .serviceName
+                        message: 'use only the first part of the brokers'' principals, such as kafka: letters, digits, ''.'', ''_'' and ''-'''
+                        reason: FieldValueForbidden
+                        rule: '!has(self.serviceName) || self.serviceName.matches(''^[A-Za-z0-9._-]*$'')'
+                      - fieldPath: .principalToLocalRules
+                        message: write one rule in each entry, DEFAULT or RULE:[n:format](regex)s/from/to/, without a comma
+                        reason: FieldValueForbidden
+                        rule: '!has(self.principalToLocalRules) || self.principalToLocalRules.all(rule, rule == ''DEFAULT'' || (rule.startsWith(''RULE:'') && !rule.contains('','')))'
                     bootstrap:
                       description: The bootstrap address and its Service.
                       properties:
@@ -2159,6 +2237,14 @@ spec:
               message: 'the cluster has authorization, so the schema registry requires logins, but no listener has authentication: add one to spec.listeners, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}'
               reason: FieldValueForbidden
               rule: '!has(self.schemaRegistry) || !self.schemaRegistry.enabled || !has(self.authorization) || self.listeners.exists(listener, has(listener.authentication))'
+            - fieldPath: .delegationTokens
+              message: 'tokens log in through SASL: add a listener whose authentication.type is kerberos, oauth, plain, scram-sha-512 or scram-sha-256'
+              reason: FieldValueForbidden
+              rule: '!has(self.delegationTokens) || (has(self.delegationTokens.enabled) && !self.delegationTokens.enabled) || self.listeners.exists(it, has(it.authentication) && it.authentication.type != ''tls'')'
+            - fieldPath: .schemaRegistry
+              message: 'the schema registry takes no Kerberos tickets, so no client could log in: add a listener with another authentication, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}'
+              reason: FieldValueForbidden
+              rule: '!has(self.schemaRegistry) || !self.schemaRegistry.enabled || self.listeners.all(it, !has(it.authentication)) || self.listeners.exists(it, has(it.authentication) && it.authentication.type != ''kerberos'')'
           status:
             default: {}
             description: Observed state of a `KafkaCluster`.
@@ -2316,6 +2402,12 @@ spec:
                         type: string
                       type: array
                       x-kubernetes-list-type: atomic
+                    missingPrincipals:
+                      description: Those of `servicePrincipals` for which the brokers have no AES key. Clients cannot log in at these hosts.
+                      items:
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: atomic
                     name:
                       description: Name of the listener in `spec.listeners`.
                       type: string
@@ -2325,6 +2417,12 @@ spec:
                     securityProtocol:
                       description: Value for the clients' `security.protocol`.
                       type: string
+                    servicePrincipals:
+                      description: 'For `kerberos`: the principals for which clients request tickets, one for each advertised host.'
+                      items:
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: atomic
                   required:
                   - name
                   - bootstrap

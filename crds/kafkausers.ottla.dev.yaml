@@ -57,7 +57,9 @@ spec:
                   and replaces those that this spec declares. It has an effect only in the cluster's own namespace.
                 type: boolean
               authentication:
-                description: How the user authenticates. Without it, the operator manages no credentials and writes no Secret.
+                description: |-
+                  How the user authenticates. Without it, the operator manages no credentials and writes no Secret, as
+                  for a user of a `kerberos` or `oauth` listener.
                 properties:
                   password:
                     description: 'For SCRAM: the source of the password. Without it, the operator generates one.'
@@ -162,6 +164,8 @@ spec:
                               AlterConfigs: Change configuration.
                               DescribeConfigs: Read configuration.
                               IdempotentWrite: Produce idempotently, which `Write` on any topic also allows.
+                              CreateTokens: Create delegation tokens that log in as a `user`.
+                              DescribeTokens: Read the delegation tokens of a `user`, including their passwords.
                               All: Every operation.
                             enum:
                             - Read
@@ -174,6 +178,8 @@ spec:
                             - AlterConfigs
                             - DescribeConfigs
                             - IdempotentWrite
+                            - CreateTokens
+                            - DescribeTokens
                             - All
                             type: string
                           maxItems: 16
@@ -207,11 +213,15 @@ spec:
                                 group: Consumer groups.
                                 cluster: The cluster.
                                 transactionalId: Transactional IDs.
+                                delegationToken: Delegation tokens, by their IDs.
+                                user: Users as the owners of delegation tokens, with names such as `User:alice`.
                               enum:
                               - topic
                               - group
                               - cluster
                               - transactionalId
+                              - delegationToken
+                              - user
                               type: string
                           required:
                           - type
@@ -221,6 +231,10 @@ spec:
                             message: set a name, a prefix, or '*' for all resources of the type
                             reason: FieldValueForbidden
                             rule: self.type == 'cluster' || has(self.name)
+                          - fieldPath: .name
+                            message: 'the name of a user resource is a principal: write it as User:alice, or use ''*'''
+                            reason: FieldValueForbidden
+                            rule: self.type != 'user' || !has(self.name) || self.name == '*' || self.name.startsWith('User:')
                           - fieldPath: .name
                             message: 'there is only one cluster: remove name and patternType'
                             reason: FieldValueForbidden

@@ -258,8 +258,42 @@ spec:
                           message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
+                      kdcs:
+                        description: |-
+                          For `kerberos`: the realm's key distribution centers (KDCs), as `host` or `host:port`. The default port is
+                          TCP 88.
+                        items:
+                          maxLength: 260
+                          minLength: 1
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: atomic
                       key:
                         description: 'For `tls`: the private key, in PEM.'
+                        properties:
+                          key:
+                            description: Key in the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        - key
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .name
+                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          reason: FieldValueForbidden
+                          rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
+                      keytab:
+                        description: 'For `kerberos`: the keytab with the principal''s keys.'
                         properties:
                           key:
                             description: Key in the Secret.
@@ -302,6 +336,16 @@ spec:
                           message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
+                      principal:
+                        description: 'For `kerberos`: the principal to log in as, with its realm, such as `mirror@EXAMPLE.COM`.'
+                        maxLength: 1024
+                        minLength: 1
+                        type: string
+                      serviceName:
+                        description: 'For `kerberos`: the first part of the brokers'' principals. Defaults to `kafka`.'
+                        maxLength: 64
+                        minLength: 1
+                        type: string
                       type:
                         description: |-
                           The type of credentials.
@@ -309,11 +353,13 @@ spec:
                           scram-sha-256: SASL SCRAM-SHA-256.
                           plain: SASL PLAIN.
                           tls: A client certificate.
+                          kerberos: SASL GSSAPI, with a keytab.
                         enum:
                         - scram-sha-512
                         - scram-sha-256
                         - plain
                         - tls
+                        - kerberos
                         type: string
                       username:
                         description: 'For SCRAM and PLAIN: the user name.'
@@ -329,7 +375,25 @@ spec:
                       rule: self.type != 'tls' || has(self.certificate) && has(self.key) && !has(self.username) && !has(self.password)
                     - message: SCRAM and PLAIN take username and password, and neither certificate nor key
                       reason: FieldValueForbidden
-                      rule: self.type == 'tls' || has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)
+                      rule: self.type in ['tls', 'kerberos'] || has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)
+                    - message: the type kerberos takes principal, keytab and kdcs, and no username, password, certificate or key
+                      reason: FieldValueForbidden
+                      rule: self.type != 'kerberos' || has(self.principal) && has(self.keytab) && has(self.kdcs) && !has(self.username) && !has(self.password) && !has(self.certificate) && !has(self.key)
+                    - message: 'principal, keytab, serviceName and kdcs apply only to the type kerberos: remove them'
+                      reason: FieldValueForbidden
+                      rule: self.type == 'kerberos' || !(has(self.principal) || has(self.keytab) || has(self.serviceName) || has(self.kdcs))
+                    - fieldPath: .principal
+                      message: add the realm, as in mirror@EXAMPLE.COM
+                      reason: FieldValueForbidden
+                      rule: '!has(self.principal) || self.principal.contains(''@'') && !self.principal.endsWith(''@'')'
+                    - fieldPath: .serviceName
+                      message: 'use only the first part of the brokers'' principals, such as kafka: letters, digits, ''.'', ''_'' and ''-'''
+                      reason: FieldValueForbidden
+                      rule: '!has(self.serviceName) || self.serviceName.matches(''^[A-Za-z0-9._-]*$'')'
+                    - fieldPath: .kdcs
+                      message: write one host or host:port in each entry, as in kdc.example.com:88
+                      reason: FieldValueForbidden
+                      rule: '!has(self.kdcs) || self.kdcs.all(kdc, kdc.matches(''^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$''))'
                   bootstrapServers:
                     description: Addresses of any Kafka cluster, as `host:port`, separated by commas.
                     maxLength: 4096
@@ -439,8 +503,42 @@ spec:
                           message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
+                      kdcs:
+                        description: |-
+                          For `kerberos`: the realm's key distribution centers (KDCs), as `host` or `host:port`. The default port is
+                          TCP 88.
+                        items:
+                          maxLength: 260
+                          minLength: 1
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: atomic
                       key:
                         description: 'For `tls`: the private key, in PEM.'
+                        properties:
+                          key:
+                            description: Key in the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        - key
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .name
+                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          reason: FieldValueForbidden
+                          rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
+                      keytab:
+                        description: 'For `kerberos`: the keytab with the principal''s keys.'
                         properties:
                           key:
                             description: Key in the Secret.
@@ -483,6 +581,16 @@ spec:
                           message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
+                      principal:
+                        description: 'For `kerberos`: the principal to log in as, with its realm, such as `mirror@EXAMPLE.COM`.'
+                        maxLength: 1024
+                        minLength: 1
+                        type: string
+                      serviceName:
+                        description: 'For `kerberos`: the first part of the brokers'' principals. Defaults to `kafka`.'
+                        maxLength: 64
+                        minLength: 1
+                        type: string
                       type:
                         description: |-
                           The type of credentials.
@@ -490,11 +598,13 @@ spec:
                           scram-sha-256: SASL SCRAM-SHA-256.
                           plain: SASL PLAIN.
                           tls: A client certificate.
+                          kerberos: SASL GSSAPI, with a keytab.
                         enum:
                         - scram-sha-512
                         - scram-sha-256
                         - plain
                         - tls
+                        - kerberos
                         type: string
                       username:
                         description: 'For SCRAM and PLAIN: the user name.'
@@ -510,7 +620,25 @@ spec:
                       rule: self.type != 'tls' || has(self.certificate) && has(self.key) && !has(self.username) && !has(self.password)
                     - message: SCRAM and PLAIN take username and password, and neither certificate nor key
                       reason: FieldValueForbidden
-                      rule: self.type == 'tls' || has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)
+                      rule: self.type in ['tls', 'kerberos'] || has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)
+                    - message: the type kerberos takes principal, keytab and kdcs, and no username, password, certificate or key
+                      reason: FieldValueForbidden
+                      rule: self.type != 'kerberos' || has(self.principal) && has(self.keytab) && has(self.kdcs) && !has(self.username) && !has(self.password) && !has(self.certificate) && !has(self.key)
+                    - message: 'principal, keytab, serviceName and kdcs apply only to the type kerberos: remove them'
+                      reason: FieldValueForbidden
+                      rule: self.type == 'kerberos' || !(has(self.principal) || has(self.keytab) || has(self.serviceName) || has(self.kdcs))
+                    - fieldPath: .principal
+                      message: add the realm, as in mirror@EXAMPLE.COM
+                      reason: FieldValueForbidden
+                      rule: '!has(self.principal) || self.principal.contains(''@'') && !self.principal.endsWith(''@'')'
+                    - fieldPath: .serviceName
+                      message: 'use only the first part of the brokers'' principals, such as kafka: letters, digits, ''.'', ''_'' and ''-'''
+                      reason: FieldValueForbidden
+                      rule: '!has(self.serviceName) || self.serviceName.matches(''^[A-Za-z0-9._-]*$'')'
+                    - fieldPath: .kdcs
+                      message: write one host or host:port in each entry, as in kdc.example.com:88
+                      reason: FieldValueForbidden
+                      rule: '!has(self.kdcs) || self.kdcs.all(kdc, kdc.matches(''^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$''))'
                   bootstrapServers:
                     description: Addresses of any Kafka cluster, as `host:port`, separated by commas.
                     maxLength: 4096

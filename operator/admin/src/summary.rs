@@ -41,8 +41,15 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
     let needs_attention = |one: &&Value| one["status"] != "True" && !OVERALL.contains(&text(&one["type"]));
     let conditions: Vec<&Value> = items(&status["conditions"]).iter().filter(needs_attention).collect();
     let listener = |listener: &Value| {
-        let fields =
-            ["name", "bootstrap", "securityProtocol", "saslMechanism", "certificateNotAfter", "missingNames"];
+        let fields = [
+            "name",
+            "bootstrap",
+            "securityProtocol",
+            "saslMechanism",
+            "certificateNotAfter",
+            "missingNames",
+            "missingPrincipals",
+        ];
         Value::Object(
             fields.iter().filter_map(|key| Some(((*key).to_owned(), listener.get(key)?.clone()))).collect(),
         )

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use render::{Address, LocalFacts, NodeSpec, Placement, Pod, server_properties};
+use render::{Address, LocalFacts, NodeSpec, Placement, Pod, TokenKey, server_properties};
 
 use crate::exit::{ExitCode, Failure};
 
@@ -39,7 +39,13 @@ impl Configuration {
         let spec_text = read_annotation(node_spec)?;
         let spec = NodeSpec::from_json(&spec_text).map_err(|error| invalid(node_spec, &error))?;
         let (placement_path, placement) = (placement, read_placement(placement)?);
-        let facts = placement.local_facts(pod).map_err(|error| invalid(placement_path, &error))?;
+        let mut facts = placement.local_facts(pod).map_err(|error| invalid(placement_path, &error))?;
+        if spec.security.delegation_tokens {
+            let path = facts.listener_paths.token_key();
+            let bytes = std::fs::read(&path).map_err(|error| invalid(path.as_ref(), &error))?;
+            let unusable = || invalid(path.as_ref(), &"it holds no key: see the status of the KafkaCluster");
+            facts.token_key = Some(TokenKey::parse(&bytes).ok_or_else(unusable)?);
+        }
         let properties = server_properties(&spec, &facts).map_err(|error| invalid(placement_path, &error))?;
         Ok(Self { spec, placement, facts, properties })
     }

@@ -10,6 +10,7 @@ use crate::rule::validations;
 use crate::{ConfigValue, ExtraMetadata, PodTemplate, Quantity};
 
 mod config_rules;
+mod kerberos;
 mod listener;
 mod listener_rules;
 mod log_level;
@@ -19,6 +20,8 @@ mod security;
 mod security_rules;
 mod storage;
 
+pub(crate) use kerberos::NOT_A_SERVICE_NAME;
+pub use kerberos::{DEFAULT_SERVICE_NAME, DelegationTokens, KeytabSource};
 pub use listener::*;
 pub use log_level::LogLevel;
 pub use schema_registry::{RegistryIngress, RegistryService, SchemaRegistry, ServiceType};
@@ -49,6 +52,10 @@ pub struct KafkaClusterSpec {
     /// Enables authorization with ACLs. If not set, every client that can connect has every right.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authorization: Option<ClusterAuthorization>,
+    /// `{}` enables delegation tokens, which log in with SCRAM at every SASL listener. The operator generates their
+    /// key and keeps it in the Secret `<name>-delegation-tokens`. Their lifetimes are keys of `config`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub delegation_tokens: Option<DelegationTokens>,
     /// Settings of the CAs that the operator creates for listeners and client certificates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certificate_authorities: Option<CertificateAuthorities>,

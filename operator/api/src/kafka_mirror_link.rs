@@ -103,6 +103,7 @@ impl LinkSide {
             ("authentication.password", login.and_then(|login| login.password.as_ref())),
             ("authentication.certificate", login.and_then(|login| login.certificate.as_ref())),
             ("authentication.key", login.and_then(|login| login.key.as_ref())),
+            ("authentication.keytab", login.and_then(|login| login.keytab.as_ref())),
         ];
         fields.into_iter().filter_map(|(field, source)| Some((field, source?)))
     }
@@ -138,6 +139,23 @@ pub struct LinkAuthentication {
     /// For `tls`: the private key, in PEM.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<SecretKeyRef>,
+    /// For `kerberos`: the principal to log in as, with its realm, such as `mirror@EXAMPLE.COM`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 1024))]
+    pub principal: Option<String>,
+    /// For `kerberos`: the keytab with the principal's keys.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub keytab: Option<SecretKeyRef>,
+    /// For `kerberos`: the first part of the brokers' principals. Defaults to `kafka`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub service_name: Option<String>,
+    /// For `kerberos`: the realm's key distribution centers (KDCs), as `host` or `host:port`. The default port is
+    /// TCP 88.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 16), inner(length(min = 1, max = 260)))]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub kdcs: Option<Vec<String>>,
 }
 
 /// The type of a link's credentials.
@@ -155,6 +173,9 @@ pub enum LinkAuthenticationType {
     /// A client certificate.
     #[serde(rename = "tls")]
     Tls,
+    /// SASL GSSAPI, with a keytab.
+    #[serde(rename = "kerberos")]
+    Kerberos,
 }
 
 /// The pods of a link.

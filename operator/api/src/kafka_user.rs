@@ -39,7 +39,8 @@ pub struct KafkaUserSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub user_name: Option<String>,
-    /// How the user authenticates. Without it, the operator manages no credentials and writes no Secret.
+    /// How the user authenticates. Without it, the operator manages no credentials and writes no Secret, as
+    /// for a user of a `kerberos` or `oauth` listener.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authentication: Option<UserAuthentication>,
     /// All ACLs of the user. Without it, the operator does not manage the user's ACLs.

@@ -106,6 +106,23 @@ pub struct EndpointAuthentication {
     /// For `tls`: the private key, in PEM.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_file: Option<String>,
+    /// For `kerberos`: the principal to log in as, with its realm, such as `mirror@EXAMPLE.COM`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 1024))]
+    pub principal: Option<String>,
+    /// For `kerberos`: the keytab with the principal's keys.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub keytab_file: Option<String>,
+    /// For `kerberos`: the first part of the brokers' principals. Defaults to `kafka`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub service_name: Option<String>,
+    /// For `kerberos`: the realm's key distribution centers (KDCs), as `host` or `host:port`. The default port is
+    /// TCP 88.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 16), inner(length(min = 1, max = 260)))]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub kdcs: Option<Vec<String>>,
 }
 
 fn is_topic_name(text: &str) -> bool {
@@ -158,21 +175,28 @@ impl WorkerConfig {
                 "cannot be combined with tls or authentication: remove one of them",
             );
             let Some(login) = &endpoint.authentication else { continue };
-            let certificate = [&login.certificate_file, &login.key_file];
-            let password = [&login.username, &login.password_file];
-            let (needed, unused, message) = match login.kind {
+            let certificate = [login.certificate_file.is_some(), login.key_file.is_some()];
+            let password = [login.username.is_some(), login.password_file.is_some()];
+            let kerberos = [login.principal.is_some(), login.keytab_file.is_some(), login.kdcs.is_some()];
+            let (needed, message): (&[bool], _) = match login.kind {
                 LinkAuthenticationType::Tls => {
                     require(
                         endpoint.tls.is_some(),
                         &format!("{side}.tls"),
                         "is needed for a client certificate",
                     );
-                    (certificate, password, "type tls takes certificateFile and keyFile, and nothing else")
+                    (&certificate, "type tls takes certificateFile and keyFile, and nothing else")
                 }
-                _ => (password, certificate, "this type takes username and passwordFile, and nothing else"),
+                LinkAuthenticationType::Kerberos => (
+                    &kerberos,
+                    "type kerberos takes principal, keytabFile, kdcs and serviceName, and nothing else",
+                ),
+                _ => (&password, "this type takes username and passwordFile, and nothing else"),
             };
-            let holds =
-                needed.iter().all(|field| field.is_some()) && unused.iter().all(|field| field.is_none());
+            let given = certificate.iter().chain(&password).chain(&kerberos).filter(|is_set| **is_set);
+            let holds = !needed.contains(&false)
+                && given.count() == needed.len()
+                && (login.service_name.is_none() || login.kind == LinkAuthenticationType::Kerberos);
             require(holds, &format!("{side}.authentication"), message);
         }
         violations

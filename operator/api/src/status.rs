@@ -144,6 +144,14 @@ pub struct ListenerStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub missing_names: Vec<String>,
+    /// For `kerberos`: the principals for which clients request tickets, one for each advertised host.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub service_principals: Vec<String>,
+    /// Those of `servicePrincipals` for which the brokers have no AES key. Clients cannot log in at these hosts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub missing_principals: Vec<String>,
 }
 
 /// The state of the listener CA or the clients CA.

@@ -28,6 +28,8 @@ pub enum Manifest {
     SeparateControllers,
     /// TLS, ACLs, a SCRAM user and a certificate user
     Secure,
+    /// A Kerberos listener and delegation tokens; needs a keytab
+    Kerberos,
     /// One broker with a schema registry
     SchemaRegistry,
     /// A schema registry, and two schemas of which one uses the other
@@ -56,6 +58,7 @@ impl Manifest {
             Manifest::ThreeBrokers => include_str!("../../../examples/three-brokers.yaml"),
             Manifest::SeparateControllers => include_str!("../../../examples/separate-controllers.yaml"),
             Manifest::Secure => include_str!("../../../examples/secure.yaml"),
+            Manifest::Kerberos => include_str!("../../../examples/kerberos.yaml"),
             Manifest::SchemaRegistry => include_str!("../../../examples/schema-registry.yaml"),
             Manifest::Schemas => include_str!("../../../examples/schemas.yaml"),
             Manifest::Connect => include_str!("../../../examples/connect.yaml"),

@@ -93,6 +93,10 @@ fn is_kept(field: &Field<'_>, scope: Scope, key: &str, value: &str, checks: &dyn
         }
         _ if is_reserved => field.dropped("Strimzi ignores this key too"),
         _ if key.starts_with("config.providers") => field.dropped("Ottla has no config providers"),
+        api::DelegationTokens::SECRET_KEY if scope == Scope::Broker && !value.is_empty() => field.needs_edit(
+            "the operator generates this key and keeps it in a Secret: set spec.delegationTokens: {}, and create the \
+             tokens again",
+        ),
         // `cluster::authorization` handles it.
         "allow.everyone.if.no.acl.found" if scope == Scope::Broker => {}
         "principal.builder.class" if !value.ends_with(".DefaultKafkaPrincipalBuilder") => field.needs_edit(

@@ -12,6 +12,7 @@ mod defaults;
 mod field;
 mod hints;
 mod inventory;
+mod kerberos;
 mod listeners;
 mod metadata;
 mod mirror;

@@ -49,7 +49,7 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
     let Some(authentication) = authentication(&listener.get("authentication")) else {
         listener.needs_edit(
             "the listener is left out, because Ottla cannot check its clients in the same way: add one with the \
-             authentication scram-sha-512, plain, tls or oauth (docs/reference/security.md)",
+             authentication scram-sha-512, plain, tls, kerberos or oauth (docs/reference/security.md)",
         );
         return None;
     };
@@ -124,6 +124,7 @@ fn authentication(field: &Field<'_>) -> Option<Value> {
     }
     match field.get("type").text()? {
         kind @ ("tls" | "scram-sha-512") => Some(json!({"type": kind})),
+        "custom" => crate::kerberos::listener(field),
         "oauth" if field.get("jwksEndpointUri").exists() && !field.get("customClaimCheck").exists() => {
             let check = field.get("checkAudience");
             // A value that is not a boolean must not turn the check off.

@@ -168,9 +168,9 @@ fn side(cluster: &Field<'_>, inventory: &Inventory<'_>) -> Value {
             ("key", reference(&login.get("certificateAndKey"), "key")),
         ]),
         _ => {
-            login.needs_edit(
-                "a link logs in with scram-sha-512, scram-sha-256, plain or tls: set one of them",
-            );
+            let other =
+                "a link logs in with scram-sha-512, scram-sha-256, plain, kerberos or tls: set one of them";
+            login.needs_edit(crate::kerberos::link_advice(&login).as_deref().unwrap_or(other));
             Value::Null
         }
     };

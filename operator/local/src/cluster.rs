@@ -115,6 +115,9 @@ impl LocalCluster {
             .unzip();
         let network = options.network.clone();
         network.warning(cluster).into_iter().for_each(|warning| emit(Event::Note(warning)));
+        let missing =
+            |it: &api::Listener| resources.given.get(&it.name)?.missing_principal(it, &network.host);
+        cluster.spec.listeners.iter().filter_map(missing).for_each(|warning| emit(Event::Note(warning)));
         let security = Security::prepare(
             data_dir.path(),
             cluster,
@@ -432,6 +435,7 @@ fn facts(
             .map(|(name, port)| (name.clone(), network.listener(name, *port)))
             .collect(),
         controllers: controllers.to_vec(),
+        token_key: security.token_key.clone(),
         reloads_addresses: false,
         // All nodes are on one machine, and fail together.
         rack: None,

@@ -243,10 +243,10 @@ impl NodeDir {
         }
     }
 
-    /// Writes `server.properties` and returns its path.
+    /// Writes `server.properties` and returns its path. It may hold the key of delegation tokens.
     pub(crate) fn write_properties(&self, text: &str) -> Result<PathBuf, UpError> {
         let path = self.path.join("server.properties");
-        fs::write(&path, text).map_err(|error| failed("write", &path, &error))?;
+        crate::security::write_private(&path, text)?;
         Ok(path)
     }
 

@@ -3,6 +3,8 @@
 //! The CAs are kept across starts, and each start takes the due step of their replacement. All other certificates are
 //! reissued at each start. As on Kubernetes, the nodes and `up` connect with mutual TLS on listeners that clients do not use.
 
+mod token_key;
+
 use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, OpenOptions};
 use std::io::{self, Write};
@@ -14,10 +16,11 @@ use api::{FileError, KafkaCluster, Listener, ListenerAuthenticationType, Place};
 use env::machine::{ClientAuth, Tls, TlsIdentity, TlsPolicy};
 use jiff::Timestamp;
 use plan::ca::{Ca, CaRole};
+use plan::kerberos::{self, ServicePrincipals};
 use plan::pki::{self, CertifiedKey, PkiError, Usage};
 use plan::security_names::CA_CERTIFICATE;
 use plan::users::Secret;
-use render::{CertificateFiles, ListenerFile, ListenerPaths, REGISTRY_LISTENER};
+use render::{CertificateFiles, ListenerFile, ListenerPaths, REGISTRY_LISTENER, TokenKey};
 
 use crate::UpError;
 use crate::ports::HOST;
@@ -26,24 +29,41 @@ use crate::ports::HOST;
 const VALID_DAYS: u32 = 825;
 
 /// What a listener takes from the Secrets of the manifest.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct Given {
     /// Its certificate, and the CAs that verify it.
     certificate: Option<(CertifiedKey, Option<String>)>,
     /// The CAs in `authentication.ca`.
     cas: Option<String>,
+    keytab: Option<Vec<u8>>,
+}
+
+impl std::fmt::Debug for Given {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Given").finish_non_exhaustive()
+    }
+}
+
+impl Given {
+    /// The warning for a Kerberos listener whose keytab has no key for the host that it advertises.
+    pub(crate) fn missing_principal(&self, listener: &Listener, host: &str) -> Option<String> {
+        ServicePrincipals::of(listener, [host.to_owned()], self.keytab.as_ref()?).warning(listener)
+    }
 }
 
 /// What each listener that names a Secret takes from it, by the listener's name.
 ///
 /// # Errors
-/// A Secret is not in the manifest, or cannot be used.
+/// A Secret is not in the manifest, or cannot be used, or a principal-to-local rule is invalid.
 pub(crate) fn given(
     cluster: &KafkaCluster,
     place: &Place,
     secrets: &[Place],
     now: Timestamp,
 ) -> Result<BTreeMap<String, Given>, FileError> {
+    if let Some(violation) = kerberos::rule_violations(&cluster.spec).into_iter().next() {
+        return Err(place.error_at(&violation.path, violation.message));
+    }
     let mut all: BTreeMap<String, Given> = BTreeMap::new();
     for (index, listener) in cluster.spec.listeners.iter().enumerate() {
         let error = |field: &str, name: &str, reason: &str| {
@@ -53,33 +73,44 @@ pub(crate) fn given(
             )
         };
         let find = |field: &str, name: &str| {
-            entries(cluster, secrets, name)
-                .ok_or_else(|| error(field, name, "it is not in this file: add it"))
+            secret(cluster, secrets, name).ok_or_else(|| error(field, name, "it is not in this file: add it"))
         };
         if let Some(name) = listener.certificate.as_ref().and_then(|it| it.secret_name.as_ref()) {
             let field = "certificate.secretName";
-            let certificate = pki::server_certificate(&find(field, name)?, now);
+            let certificate = pki::server_certificate(&texts(find(field, name)?), now);
             let certificate = certificate.map_err(|reason| error(field, name, &reason.to_string()))?;
             all.entry(listener.name.clone()).or_default().certificate = Some(certificate);
         }
         if let Some(source) = listener.authentication.as_ref().and_then(|it| it.ca.as_ref()) {
             let (field, name) = ("authentication.ca.secretName", &source.secret_name);
-            let cas = pki::ca_bundle(&find(field, name)?, source.key.as_deref().unwrap_or(CA_CERTIFICATE));
+            let cas =
+                pki::ca_bundle(&texts(find(field, name)?), source.key.as_deref().unwrap_or(CA_CERTIFICATE));
             let cas = cas.map_err(|reason| error(field, name, &reason.to_string()))?;
             all.entry(listener.name.clone()).or_default().cas = Some(cas);
+        }
+        if let Some(source) = listener.keytab() {
+            let (field, name) = ("authentication.keytab.secretName", &source.secret_name);
+            let secret = find(field, name)?;
+            let keytab = kerberos::listener_keytab(source, secret.data.get(source.key()).map(Vec::as_slice));
+            let keytab = keytab.map_err(|reason| error(field, name, &reason))?;
+            all.entry(listener.name.clone()).or_default().keytab = Some(keytab.to_vec());
         }
     }
     Ok(all)
 }
 
-/// The text entries of the manifest's last Secret with this name that is not in another namespace.
-fn entries(cluster: &KafkaCluster, secrets: &[Place], name: &str) -> Option<BTreeMap<String, String>> {
+/// The manifest's last Secret with this name that is not in another namespace.
+fn secret(cluster: &KafkaCluster, secrets: &[Place], name: &str) -> Option<Secret> {
     let secret = secrets.iter().rev().map(Place::to_json).find(|secret| {
         let namespaces = secret["metadata"]["namespace"].as_str().zip(cluster.metadata.namespace.as_deref());
         secret["metadata"]["name"] == name && namespaces.is_none_or(|(one, other)| one == other)
     })?;
-    let data = Secret::from_json(&secret).data.into_iter();
-    Some(data.filter_map(|(key, value)| Some((key, String::from_utf8(value).ok()?))).collect())
+    Some(Secret::from_json(&secret))
+}
+
+/// The entries that are text.
+fn texts(secret: Secret) -> BTreeMap<String, String> {
+    secret.data.into_iter().filter_map(|(key, value)| Some((key, String::from_utf8(value).ok()?))).collect()
 }
 
 /// The files of a cluster.
@@ -94,6 +125,8 @@ pub(crate) struct Security {
     pub(crate) clients_ca: Option<CertifiedKey>,
     /// The CAs that verify each listener, by its name.
     pub(crate) server_cas: BTreeMap<String, String>,
+    /// The key of delegation tokens, if they are enabled.
+    pub(crate) token_key: Option<TokenKey>,
 }
 
 impl Security {
@@ -111,8 +144,16 @@ impl Security {
             dir: text(dir.join("listeners")),
             refused_serials: text(data_dir.join("refused-serials")),
         };
-        let mut security =
-            Self { paths, nodes: None, registry: None, clients_ca: None, server_cas: BTreeMap::new() };
+        let token_key =
+            cluster.spec.has_delegation_tokens().then(|| token_key::read_or_create(data_dir)).transpose()?;
+        let mut security = Self {
+            paths,
+            nodes: None,
+            registry: None,
+            clients_ca: None,
+            server_cas: BTreeMap::new(),
+            token_key,
+        };
         if !cluster.spec.is_secured() {
             return Ok(security);
         }
@@ -152,6 +193,9 @@ impl Security {
                 write(ListenerFile::Keystore, &(key + &certificate))?;
                 write(ListenerFile::ServerCas, cas.as_deref().unwrap_or_default())?;
                 security.server_cas.extend(cas.map(|cas| (listener.name.clone(), cas)));
+            }
+            if let Some(keytab) = given.and_then(|it| it.keytab.as_ref()) {
+                write_private(security.paths.file(&listener.name, ListenerFile::Keytab).as_ref(), keytab)?;
             }
             let given_cas = given.and_then(|it| it.cas.as_deref());
             match (listener.authentication_type(), &clients_ca, given_cas) {

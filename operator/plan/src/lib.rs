@@ -10,6 +10,7 @@ mod conditions;
 pub mod connect;
 pub mod connectors;
 pub mod interruption;
+pub mod kerberos;
 pub mod links;
 pub mod managed;
 mod object;

@@ -103,6 +103,11 @@ reasons! {
         ConfigIgnored,
         /// No PVC is nearly full.
         EnoughSpace,
+        /// A Kerberos listener does not have all its addresses yet, so its keytab cannot be checked.
+        HostsUnknown,
+        /// A listener's keytab lacks the principals in `status.listeners[].missingPrincipals`. Add their keys to its
+        /// Secret. `Ready` stays `True`.
+        MissingPrincipals,
         /// No broker is running, or none is ready.
         NodesNotReady,
         /// No broker has responded yet, so the condition is `Unknown`.
@@ -216,6 +221,10 @@ reasons! {
         InvalidCertificate,
         /// A key in `spec.config` is [rejected](../operations/change-configuration.md).
         InvalidConfiguration,
+        /// The Secret of a Kerberos listener holds no keytab with an AES key. The brokers keep their keys.
+        InvalidKeytab,
+        /// The Secret with the key of delegation tokens is missing or has changed while nodes use the key. Restore it.
+        TokenKeyLost,
         /// A key or certificate could not be generated. The operator retries.
         IssuingFailed,
         /// An object with a name that the cluster needs exists and has another owner. See [Existing

@@ -42,6 +42,11 @@ pub fn listener_files(cluster: &str) -> String {
     format!("{cluster}-listeners")
 }
 
+/// The Secret with the key of delegation tokens.
+pub fn delegation_tokens(cluster: &str) -> String {
+    format!("{cluster}-delegation-tokens")
+}
+
 /// The cert-manager `Certificate` of a listener, and the Secret that cert-manager writes for it.
 pub fn cert_manager_certificate(cluster: &str, listener: &str) -> String {
     format!("{cluster}-{listener}-tls")

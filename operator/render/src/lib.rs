@@ -7,6 +7,7 @@
 //! This crate uses no Kubernetes types, files or network.
 
 mod initial_controllers;
+mod kerberos;
 mod local_facts;
 mod node_spec;
 mod placement;
@@ -16,6 +17,7 @@ mod server_properties;
 mod volume_report;
 
 pub use initial_controllers::initial_controllers;
+pub use kerberos::{Kerberos, TokenKey};
 pub use local_facts::{Address, CertificateFiles, ListenerFacts, LocalFacts};
 pub use node_spec::{
     CONTROLLER_LISTENER, NODE_SPEC_VERSION, NodeRole, NodeSpec, NodeSpecError, REPLICATION_LISTENER,

@@ -5,7 +5,7 @@ use std::fmt;
 
 use model::NodeId;
 
-use crate::ListenerPaths;
+use crate::{ListenerPaths, TokenKey};
 
 /// A host and a port.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,6 +102,8 @@ pub struct LocalFacts {
     pub certificates: Option<CertificateFiles>,
     /// Where the files of secured listeners are.
     pub listener_paths: ListenerPaths,
+    /// The key of delegation tokens, if the spec enables them.
+    pub token_key: Option<TokenKey>,
     /// Whether the advertised addresses in the file may change while the broker runs.
     pub reloads_addresses: bool,
     /// The broker's rack, where it has one.

@@ -10,8 +10,9 @@ use crate::NodeSecurity;
 /// The newest version that this crate writes and reads.
 ///
 /// A field that an older reader may ignore is added without a new version. A change that it must not ignore needs one.
-/// Version 2 added [`NodeSpec::security`], and version 3 listeners that refuse TLS 1.2 or accept any audience.
-pub const NODE_SPEC_VERSION: u32 = 3;
+/// Version 2 added [`NodeSpec::security`], version 3 listeners that refuse TLS 1.2 or accept any audience, and version 4
+/// Kerberos and delegation tokens.
+pub const NODE_SPEC_VERSION: u32 = 4;
 
 /// The listener of the metadata quorum; no listener of a cluster has this name.
 pub const CONTROLLER_LISTENER: &str = "controller";
@@ -153,8 +154,8 @@ mod tests {
     fn a_newer_writer_may_add_fields_but_not_change_the_rest() {
         let more = JSON.replacen('{', r#"{"later":{"a":[1]},"#, 1);
         assert_eq!(NodeSpec::from_json(&more).unwrap(), NodeSpec::from_json(JSON).unwrap());
-        let newer = r#"{"version":4,"everything":"else"}"#;
-        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 4 })));
+        let newer = r#"{"version":5,"everything":"else"}"#;
+        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 5 })));
         for bad in ["", "{}", r#"{"version":1}"#, &JSON.replace("[\"broker\"]", "[\"witness\"]")] {
             assert!(matches!(NodeSpec::from_json(bad), Err(NodeSpecError::Malformed(_))), "{bad}");
         }

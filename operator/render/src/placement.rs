@@ -216,6 +216,7 @@ impl Placement {
             peer_domain: Some(self.domain.clone()),
             certificates: Some(pod.certificates.clone()),
             listener_paths: crate::ListenerPaths::of_pod(),
+            token_key: None,
             reloads_addresses: true,
             rack: None,
             http: Some(Address::new("", self.http_port)),

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::{KafkaClusterSpec, Listener, ListenerAuthenticationType};
 use serde::{Deserialize, Serialize};
 
-use crate::CertificateFiles;
 use crate::server_properties::escaped;
+use crate::{CertificateFiles, Kerberos, TokenKey};
 
 const AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
@@ -21,6 +21,9 @@ pub struct NodeSecurity {
     /// The authorizer's settings, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authorization: Option<Authorization>,
+    /// Whether delegation tokens are enabled.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub delegation_tokens: bool,
 }
 
 /// How a listener is secured.
@@ -38,6 +41,9 @@ pub struct ListenerSecurity {
     /// How tokens are validated, for `oauth`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oauth: Option<OAuth>,
+    /// How tickets are validated, for `kerberos`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kerberos: Option<Kerberos>,
 }
 
 /// How a listener validates tokens.
@@ -77,6 +83,8 @@ pub enum ListenerFile {
     ClientCas,
     /// The CAs of the JWKS endpoint.
     JwksCas,
+    /// The keys of the service principals. It is the only file that is not text.
+    Keytab,
 }
 
 impl ListenerFile {
@@ -88,6 +96,7 @@ impl ListenerFile {
             Self::Addresses => ".addresses",
             Self::ClientCas => "-clients.crt",
             Self::JwksCas => "-jwks.crt",
+            Self::Keytab => ".keytab",
         };
         format!("{listener}{suffix}")
     }
@@ -113,6 +122,11 @@ impl ListenerPaths {
         Self { dir: Self::POD_DIR.to_owned(), refused_serials: format!("{}/serials", Self::POD_REFUSED_DIR) }
     }
 
+    /// The path of the delegation tokens' key.
+    pub fn token_key(&self) -> String {
+        format!("{}/{}", self.dir, TokenKey::FILE)
+    }
+
     /// The path of a listener's file.
     pub fn file(&self, listener: &str, file: ListenerFile) -> String {
         format!("{}/{}", self.dir, file.name(listener))
@@ -127,6 +141,7 @@ impl NodeSecurity {
             listeners: secured
                 .map(|listener| (listener.name.clone(), ListenerSecurity::of(listener)))
                 .collect(),
+            delegation_tokens: spec.has_delegation_tokens(),
             authorization: spec.authorization.as_ref().map(|authorization| Authorization {
                 super_users: authorization.super_user_names().map(str::to_owned).collect(),
                 enforce: authorization.enforce,
@@ -141,6 +156,9 @@ impl NodeSecurity {
 
     /// The oldest version of the node spec that has these settings.
     pub(crate) fn version(&self) -> u32 {
+        if self.delegation_tokens || self.listeners.values().any(|listener| listener.kerberos.is_some()) {
+            return 4;
+        }
         let needs_third = |listener: &ListenerSecurity| {
             listener.requires_tls13 || listener.oauth.as_ref().is_some_and(|oauth| oauth.audience.is_none())
         };
@@ -158,6 +176,7 @@ impl NodeSecurity {
                 (listener.tls, ListenerFile::Keystore),
                 (listener.authentication == Some(ListenerAuthenticationType::Tls), ListenerFile::ClientCas),
                 (listener.oauth.as_ref().is_some_and(|oauth| oauth.has_ca), ListenerFile::JwksCas),
+                (listener.kerberos.is_some(), ListenerFile::Keytab),
             ];
             files.into_iter().filter_map(move |(is_needed, file)| is_needed.then_some((name.as_str(), file)))
         })
@@ -173,7 +192,7 @@ impl NodeSecurity {
     pub(crate) fn entries(&self, paths: &ListenerPaths) -> Vec<(String, String)> {
         let mut entries = Vec::new();
         for (name, listener) in &self.listeners {
-            let keys = listener.entries(name, paths).into_iter();
+            let keys = listener.entries(name, paths, self.delegation_tokens).into_iter();
             entries.extend(keys.map(|(key, value)| (format!("listener.name.{name}.{key}"), value)));
         }
         if let Some(Authorization { super_users, enforce }) = &self.authorization {
@@ -207,11 +226,12 @@ impl ListenerSecurity {
             requires_tls13: listener.requires_tls13(),
             authentication: listener.authentication_type(),
             oauth,
+            kerberos: listener.kerberos().map(Kerberos::of),
         }
     }
 
     /// The listener's keys, without their prefix.
-    fn entries(&self, name: &str, paths: &ListenerPaths) -> Vec<(&'static str, String)> {
+    fn entries(&self, name: &str, paths: &ListenerPaths, has_tokens: bool) -> Vec<(&'static str, String)> {
         let mut entries = Vec::new();
         let mut set = |key, value: &str| entries.push((key, value.to_owned()));
         let is_mutual = self.authentication == Some(ListenerAuthenticationType::Tls);
@@ -229,7 +249,13 @@ impl ListenerSecurity {
             set("ottla.ssl.refused.serials.location", &paths.refused_serials);
         }
         if let Some(mechanism) = self.authentication.and_then(ListenerAuthenticationType::sasl_mechanism) {
-            set("sasl.enabled.mechanisms", mechanism);
+            // A SCRAM listener takes tokens with its own mechanism.
+            if has_tokens && !mechanism.starts_with("SCRAM-") {
+                set("sasl.enabled.mechanisms", &format!("{mechanism},SCRAM-SHA-512,SCRAM-SHA-256"));
+                set("ottla.sasl.scram.tokens.only", "true");
+            } else {
+                set("sasl.enabled.mechanisms", mechanism);
+            }
         }
         if self.authentication == Some(ListenerAuthenticationType::Plain) {
             set("ottla.sasl.plain.scram.credentials", "true");
@@ -248,6 +274,9 @@ impl ListenerSecurity {
                     &paths.file(name, ListenerFile::JwksCas),
                 );
             }
+        }
+        if let Some(kerberos) = &self.kerberos {
+            entries.extend(kerberos.entries(&paths.file(name, ListenerFile::Keytab)));
         }
         entries
     }

@@ -31,6 +31,9 @@ pub enum RenderError {
     /// The spec is secured, but the nodes would connect to each other as anonymous clients.
     #[error("a secured cluster needs certificates for its nodes")]
     NoCertificates,
+    /// The spec enables delegation tokens, but the facts lack their key.
+    #[error("the key of the delegation tokens is not known")]
+    NoTokenKey,
     /// The spec has no role or no listener.
     #[error("the node spec names no {0}")]
     Empty(&'static str),
@@ -145,6 +148,10 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
         entries.extend(node_listeners.flat_map(|listener| mutual_tls_entries(listener, files)));
     }
     entries.extend(spec.security.entries(&facts.listener_paths));
+    if spec.security.delegation_tokens {
+        let key = facts.token_key.as_ref().ok_or(RenderError::NoTokenKey)?;
+        entries.push((api::DelegationTokens::SECRET_KEY.to_owned(), key.expose().to_owned()));
+    }
     Ok(entries)
 }
 

@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use serde_json::Value;
 
 use super::{
-    KafkaClusterSpec, ListenerType, Pool, Rack, Rebalance, Resources, Role, Window, config_rules,
+    KafkaClusterSpec, ListenerType, Pool, Rack, Rebalance, Resources, Role, Window, config_rules, kerberos,
     listener_rules, schema_registry, security_rules, storage,
 };
 use crate::quantity::{cel_at_least, cel_text, thousandths};
@@ -275,6 +275,7 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     }
     listener_rules::check_listeners(cluster, violations);
     security_rules::check_spec(spec, violations);
+    kerberos::check_spec(spec, violations);
     schema_registry::check_spec(spec, violations);
     found
 }
@@ -300,5 +301,10 @@ pub(crate) fn is_label_key(key: &str) -> bool {
 
 /// The CEL rules of the spec.
 pub(super) fn spec_validations() -> Vec<Value> {
-    [validations(SPEC, SPEC_CHANGES), validations(schema_registry::SPEC, &[])].concat()
+    [
+        validations(SPEC, SPEC_CHANGES),
+        validations(schema_registry::SPEC, &[]),
+        validations(kerberos::SPEC, &[]),
+    ]
+    .concat()
 }

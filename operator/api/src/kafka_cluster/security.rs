@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::security_rules as rules;
-use super::{KafkaClusterSpec, Listener};
+use super::{KafkaClusterSpec, KeytabSource, Listener, kerberos};
 use crate::rule::validations;
 
 /// The source of a TLS listener's certificate. Without `secretName` and `issuerRef`, it is the cluster's
@@ -59,7 +59,7 @@ pub enum TlsVersion {
 /// How the clients of a listener authenticate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = validations(rules::AUTHENTICATION, &[])))]
+#[schemars(extend("x-kubernetes-validations" = authentication_validations()))]
 pub struct ListenerAuthentication {
     /// The authentication mechanism.
     #[serde(rename = "type")]
@@ -89,6 +89,28 @@ pub struct ListenerAuthentication {
     /// clients CA. An entry that is not a CA certificate matches only itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca: Option<CaSource>,
+    /// For `kerberos`: the realm of the brokers' principals, and of the clients that the rule `DEFAULT` accepts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 255))]
+    pub realm: Option<String>,
+    /// For `kerberos`: the keys of the principals in `status.listeners[].servicePrincipals`. A change restarts no
+    /// pod.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub keytab: Option<KeytabSource>,
+    /// For `kerberos`: the first part of the brokers' principals. Defaults to `kafka`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub service_name: Option<String>,
+    /// For `kerberos`: Kafka's `sasl.kerberos.principal.to.local.rules`, one in each entry. Defaults to `DEFAULT`,
+    /// which makes `alice@REALM` and `alice/host@REALM` the user `alice`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64), inner(length(min = 1, max = 512)))]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub principal_to_local_rules: Option<Vec<String>>,
+}
+
+fn authentication_validations() -> Vec<serde_json::Value> {
+    [rules::AUTHENTICATION, kerberos::AUTHENTICATION].map(|rules| validations(rules, &[])).concat()
 }
 
 /// The authentication mechanism of a listener.
@@ -109,6 +131,9 @@ pub enum ListenerAuthenticationType {
     /// SASL OAUTHBEARER, with signed JSON Web Tokens.
     #[serde(rename = "oauth")]
     OAuth,
+    /// SASL GSSAPI, with Kerberos tickets.
+    #[serde(rename = "kerberos")]
+    Kerberos,
 }
 
 impl ListenerAuthenticationType {
@@ -119,6 +144,7 @@ impl ListenerAuthenticationType {
             Self::ScramSha256 => Some("SCRAM-SHA-256"),
             Self::Plain => Some("PLAIN"),
             Self::OAuth => Some("OAUTHBEARER"),
+            Self::Kerberos => Some("GSSAPI"),
             Self::Tls => None,
         }
     }

@@ -8,7 +8,9 @@ use super::{
 use crate::Violation;
 use crate::rule::{Rule, check};
 
-const NOT_A_SECRET_NAME: &str =
+pub(super) const NOT_A_SECRET_KEY: &str =
+    "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'";
+pub(super) const NOT_A_SECRET_NAME: &str =
     "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'";
 
 pub(super) const CERTIFICATE: &[Rule<ListenerCertificate>] = &[
@@ -54,13 +56,9 @@ pub(super) const CA_SOURCE: &[Rule<CaSource>] = &[
     },
     Rule {
         field: "key",
-        message: "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'",
+        message: NOT_A_SECRET_KEY,
         cel: "!has(self.key) || self.key.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')",
-        holds: |source| {
-            source.key.as_ref().is_none_or(|key| {
-                !key.starts_with('.') && key.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
-            })
-        },
+        holds: |source| source.key.as_deref().is_none_or(is_secret_key),
     },
 ];
 
@@ -233,7 +231,11 @@ pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation
     }
 }
 
-fn is_object_name(name: &str) -> bool {
+pub(super) fn is_secret_key(key: &str) -> bool {
+    !key.starts_with('.') && key.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
+}
+
+pub(super) fn is_object_name(name: &str) -> bool {
     name.split('.').all(is_label)
 }
 

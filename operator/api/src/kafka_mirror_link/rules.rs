@@ -147,8 +147,53 @@ pub(super) const AUTHENTICATION: &[Rule<LinkAuthentication>] = &[
     Rule {
         field: "",
         message: "SCRAM and PLAIN take username and password, and neither certificate nor key",
-        cel: "self.type == 'tls' || has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)",
-        holds: |it| it.kind == LinkAuthenticationType::Tls || fields(it) == [true, true, false, false],
+        cel: "self.type in ['tls', 'kerberos'] || \
+              has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)",
+        holds: |it| {
+            matches!(it.kind, LinkAuthenticationType::Tls | LinkAuthenticationType::Kerberos)
+                || fields(it) == [true, true, false, false]
+        },
+    },
+    Rule {
+        field: "",
+        message: "the type kerberos takes principal, keytab and kdcs, and no username, password, certificate or key",
+        cel: "self.type != 'kerberos' || has(self.principal) && has(self.keytab) && has(self.kdcs) && \
+              !has(self.username) && !has(self.password) && !has(self.certificate) && !has(self.key)",
+        holds: |it| {
+            it.kind != LinkAuthenticationType::Kerberos
+                || kerberos_fields(it) == [true; 3] && fields(it) == [false; 4]
+        },
+    },
+    Rule {
+        field: "",
+        message: "principal, keytab, serviceName and kdcs apply only to the type kerberos: remove them",
+        cel: "self.type == 'kerberos' || \
+              !(has(self.principal) || has(self.keytab) || has(self.serviceName) || has(self.kdcs))",
+        holds: |it| {
+            it.kind == LinkAuthenticationType::Kerberos
+                || kerberos_fields(it) == [false; 3] && it.service_name.is_none()
+        },
+    },
+    Rule {
+        field: "principal",
+        message: "add the realm, as in mirror@EXAMPLE.COM",
+        cel: "!has(self.principal) || self.principal.contains('@') && !self.principal.endsWith('@')",
+        holds: |it| it.principal.as_ref().is_none_or(|name| name.contains('@') && !name.ends_with('@')),
+    },
+    Rule {
+        field: "serviceName",
+        message: kafka_cluster::NOT_A_SERVICE_NAME,
+        cel: "!has(self.serviceName) || self.serviceName.matches('^[A-Za-z0-9._-]*$')",
+        holds: |it| it.service_name.as_deref().is_none_or(is_topic_text),
+    },
+    Rule {
+        field: "kdcs",
+        message: "write one host or host:port in each entry, as in kdc.example.com:88",
+        cel: r"!has(self.kdcs) || self.kdcs.all(kdc, kdc.matches('^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$'))",
+        holds: |it| {
+            let mut kdcs = it.kdcs.iter().flatten();
+            kdcs.all(|kdc| !kdc.contains(' ') && (is_address(kdc) || is_address(&format!("{kdc}:88"))))
+        },
     },
 ];
 
@@ -214,6 +259,11 @@ fn is_address(address: &str) -> bool {
 /// Whether user name, password, certificate and key are set.
 fn fields(it: &LinkAuthentication) -> [bool; 4] {
     [it.username.is_some(), it.password.is_some(), it.certificate.is_some(), it.key.is_some()]
+}
+
+/// Whether principal, keytab and KDCs are set.
+fn kerberos_fields(it: &LinkAuthentication) -> [bool; 3] {
+    [it.principal.is_some(), it.keytab.is_some(), it.kdcs.is_some()]
 }
 
 /// Validates a link. Its regular expressions are checked by `mirror::check_filters`.

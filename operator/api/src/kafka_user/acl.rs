@@ -86,6 +86,10 @@ pub enum AclResourceType {
     Cluster,
     /// Transactional IDs.
     TransactionalId,
+    /// Delegation tokens, by their IDs.
+    DelegationToken,
+    /// Users as the owners of delegation tokens, with names such as `User:alice`.
+    User,
 }
 
 /// How the name of an ACL's resource is compared.
@@ -124,6 +128,10 @@ pub enum AclOperation {
     DescribeConfigs,
     /// Produce idempotently, which `Write` on any topic also allows.
     IdempotentWrite,
+    /// Create delegation tokens that log in as a `user`.
+    CreateTokens,
+    /// Read the delegation tokens of a `user`, including their passwords.
+    DescribeTokens,
     /// Every operation.
     All,
 }

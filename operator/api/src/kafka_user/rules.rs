@@ -187,6 +187,15 @@ pub(super) const ACL_RESOURCE: &[Rule<AclResource>] = &[
     },
     Rule {
         field: "name",
+        message: "the name of a user resource is a principal: write it as User:alice, or use '*'",
+        cel: "self.type != 'user' || !has(self.name) || self.name == '*' || self.name.startsWith('User:')",
+        holds: |resource| {
+            resource.kind != AclResourceType::User
+                || resource.name.as_ref().is_none_or(|name| name == "*" || name.starts_with("User:"))
+        },
+    },
+    Rule {
+        field: "name",
         message: "there is only one cluster: remove name and patternType",
         cel: "self.type != 'cluster' || \
               self.patternType == 'literal' && (!has(self.name) || self.name == 'kafka-cluster')",

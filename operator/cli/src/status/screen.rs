@@ -195,6 +195,9 @@ fn nodes_and_listeners(screen: &mut Screen, cluster: &Value) {
         if let names @ [_, ..] = items(&listener["missingNames"]) {
             parts.push(format!("lacks the names {}", join(names.iter().map(text))));
         }
+        if let names @ [_, ..] = items(&listener["missingPrincipals"]) {
+            parts.push(format!("keytab lacks {}", join(names.iter().map(text))));
+        }
         parts.join("  ")
     };
     screen.list("Listeners", items(&cluster["listeners"]).iter().map(listener), 2);

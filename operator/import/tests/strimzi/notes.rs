@@ -142,3 +142,39 @@ fn the_note_on_an_ephemeral_volume_has_the_size_of_the_result() {
         assert_eq!(resources(&import(&input))[0]["spec"]["pools"][0]["storage"]["size"], size);
     }
 }
+
+#[test]
+fn gssapi_is_converted_or_the_note_says_what_to_set() {
+    let jaas = r#"'com.sun.security.auth.module.Krb5LoginModule required keyTab="/opt/keys/k.keytab" principal="broker/host@CORP";'"#;
+    let listener = |config: &str| {
+        let fields = format!(
+            "authentication: {{type: custom, sasl: true, secrets: [{{secretName: keys, key: k.keytab}}], \
+             listenerConfig: {{sasl.enabled.mechanisms: GSSAPI, gssapi.sasl.jaas.config: {jaas}, {config}}}}}"
+        );
+        kafka(&fields, "", "") + &nodes()
+    };
+    let result = import(&listener("sasl.kerberos.principal.to.local.rules: 'RULE:[1:$1], DEFAULT'"));
+    let expected = serde_json::json!({
+        "type": "kerberos", "realm": "CORP", "keytab": {"secretName": "keys", "key": "k.keytab"},
+        "serviceName": "broker", "principalToLocalRules": ["RULE:[1:$1]", "DEFAULT"],
+    });
+    assert_eq!(resources(&result)[0]["spec"]["listeners"][0]["authentication"], expected);
+    assert_eq!(fields(&result, Outcome::NeedsEdit), [""; 0]);
+
+    let login =
+        format!("'a:1', authentication: {{type: custom, sasl: true, config: {{sasl.jaas.config: {jaas}}}}}");
+    for (input, field, says) in [
+        (listener("ssl.client.auth: required"), "listenerConfig", "{type: kerberos, realm"),
+        (listener("").replace("/opt/keys", "/mnt"), "jaas.config", "authentication.keytab"),
+        (listener("").replace("GSSAPI", "'GSSAPI,PLAIN'"), "mechanisms", "add a listener"),
+        (mirror_maker("", "").replace("'a:1'", &login), "authentication", r#"principal: "broker/host@CORP""#),
+        (
+            kafka("", "config: {delegation.token.secret.key: a}", "") + &nodes(),
+            "secret.key",
+            "delegationTokens",
+        ),
+    ] {
+        let (outcome, message) = note_on(&input, field);
+        assert!(outcome == Outcome::NeedsEdit && message.contains(says), "{field}: {message}");
+    }
+}

@@ -3,7 +3,7 @@
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-/// The largest password or properties file.
+/// The largest password, keytab or properties file.
 const BYTES_MAX: u64 = 1 << 20;
 
 type Contents = Result<Vec<u8>, String>;
@@ -46,7 +46,7 @@ pub fn require_regular(path: &Path) -> Result<(), String> {
     Err(format!("cannot read {}: {reason}", path.display()))
 }
 
-/// Reads a password or properties file.
+/// Reads a password, keytab or properties file.
 pub fn small_file(path: &Path) -> Contents {
     require_regular(path)?;
     let mut bytes = Vec::new();

@@ -4,10 +4,11 @@ use std::path::{Path, PathBuf};
 
 use api::ManifestFile;
 use api::kafka_mirror_link::LinkAuthenticationType;
-use api::mirror_worker::{Endpoint, WorkerConfig};
+use api::mirror_worker::{Endpoint, EndpointAuthentication, WorkerConfig};
 use client::{Client, Sasl};
-use credentials::{ClientProperties, ReloadingTls, TlsSettings};
+use credentials::{ClientProperties, KerberosSettings, ReloadingTls, TlsSettings};
 use env::machine::{ClientAuth, Machine};
+use security::kerberos::{Keytab, PrincipalName};
 use security::scram::ScramMechanism;
 
 use super::files::{self, Files};
@@ -121,6 +122,9 @@ impl Loader<'_> {
 
     fn sasl(&mut self, endpoint: &Endpoint) -> Result<Option<Sasl>, FieldError> {
         let Some(login) = &endpoint.authentication else { return Ok(None) };
+        if let Some(file) = &login.keytab_file {
+            return self.kerberos(login, file).map(Some);
+        }
         let (Some(user), Some(file)) = (login.username.clone(), &login.password_file) else {
             return Ok(None);
         };
@@ -146,8 +150,27 @@ impl Loader<'_> {
                 Some(Sasl::Scram { mechanism: ScramMechanism::Sha256, user, password })
             }
             LinkAuthenticationType::Plain => Some(Sasl::Plain { user, password }),
-            LinkAuthenticationType::Tls => None,
+            LinkAuthenticationType::Tls | LinkAuthenticationType::Kerberos => None,
         })
+    }
+
+    fn kerberos(&mut self, login: &EndpointAuthentication, file: &str) -> Result<Sasl, FieldError> {
+        let principal = login.principal.clone().unwrap_or_default();
+        let name =
+            PrincipalName::parse(&principal, None).map_err(|error| ("authentication.principal", error))?;
+        let keytab = self.dir.join(file);
+        // A changed keytab reloads the link, so its keys are tried at once and not when the tickets expire.
+        self.files
+            .read(&keytab, files::small_file)
+            .and_then(|bytes| Keytab::parse(&bytes)?.require(&name))
+            .map_err(|error| ("authentication.keytabFile", error))?;
+        let settings = KerberosSettings {
+            principal,
+            keytab,
+            service_name: login.service_name.as_deref().unwrap_or(api::DEFAULT_SERVICE_NAME).to_owned(),
+            kdcs: login.kdcs.clone().unwrap_or_default(),
+        };
+        settings.into_login().map_err(|error| ("authentication", error))
     }
 }
 

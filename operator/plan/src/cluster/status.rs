@@ -78,6 +78,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
             &facts.now,
         ));
     }
+    conditions.extend(listeners::keytabs_condition(facts));
     conditions.extend(registry::condition(facts));
     KafkaClusterStatus {
         observed_generation: facts.generation,

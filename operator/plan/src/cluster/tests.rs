@@ -9,6 +9,7 @@ mod gitops;
 mod health;
 mod interleavings;
 mod json;
+mod kerberos;
 mod listeners;
 mod pod_templates;
 mod registry;

@@ -40,6 +40,7 @@ pub(super) enum Config {
 /// Fails if nothing can be planned from the spec.
 pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
     let mut violations = AnyResource::KafkaCluster(facts.desired_cluster()).violations();
+    violations.extend(crate::kerberos::rule_violations(&facts.cluster.spec));
     violations.extend(templates::of_pools(facts));
     violations.extend(templates::of_registry(facts));
     if !violations.is_empty() {

@@ -161,7 +161,9 @@ pub(crate) fn link_preference(
     enforces_acls: bool,
 ) -> Option<(u8, bool, bool, bool)> {
     let kind = listener.authentication_type();
-    let is_usable = kind.map_or(!enforces_acls, |kind| kind != ListenerAuthenticationType::OAuth);
+    let is_usable = kind.map_or(!enforces_acls, |kind| {
+        !matches!(kind, ListenerAuthenticationType::OAuth | ListenerAuthenticationType::Kerberos)
+    });
     is_usable.then_some((
         listener.distance(),
         kind.is_none(),

@@ -18,6 +18,7 @@ use crate::users::{CLIENT_PROPERTIES, Secret};
 pub const CREDENTIALS_LABEL: &str = "ottla.dev/mirror-credentials";
 /// The six values of two sides and the workers' file must fit into one Secret of 1 MiB.
 const VALUE_BYTES_MAX: usize = 256 << 10;
+const KEYTAB: &str = "authentication.keytab";
 
 /// Files by their names, which are relative to the workers' file.
 pub type Files = BTreeMap<String, Vec<u8>>;
@@ -66,6 +67,10 @@ impl Access {
             password_file: None,
             certificate_file: None,
             key_file: None,
+            principal: None,
+            keytab_file: None,
+            service_name: None,
+            kdcs: None,
         };
         let authentication = match listener.spec.authentication_type() {
             None => None,
@@ -114,6 +119,17 @@ impl KafkaMirrorLink {
         for (field, source) in spec.secret_refs() {
             let value =
                 read(&format!("spec.{side}.{field}"), source, secrets.get(&source.name), cluster_secrets)?;
+            if let (KEYTAB, Some(principal)) =
+                (field, spec.authentication.as_ref().and_then(|it| it.principal.as_ref()))
+            {
+                crate::kerberos::check_login(principal, value).map_err(|error| {
+                    let message = format!(
+                        "spec.{side}.{field}: cannot log in with the keytab in Secret '{}': {error}",
+                        source.name
+                    );
+                    Verdict::stalled(Reason::SecretInvalid, message)
+                })?;
+            }
             names.insert(field, add(&mut files, side, field, value));
         }
         let endpoint = Endpoint {
@@ -125,6 +141,10 @@ impl KafkaMirrorLink {
                 password_file: names.remove("authentication.password"),
                 certificate_file: names.remove("authentication.certificate"),
                 key_file: names.remove("authentication.key"),
+                principal: login.principal.clone(),
+                keytab_file: names.remove(KEYTAB),
+                service_name: login.service_name.clone(),
+                kdcs: login.kdcs.clone(),
             }),
             ..Endpoint::default()
         };

@@ -117,6 +117,8 @@ pub(super) fn acls(rules: &[&AclRule], name: &str) -> BTreeSet<Acl> {
             AclResourceType::Group => ResourceType::Group,
             AclResourceType::Cluster => ResourceType::Cluster,
             AclResourceType::TransactionalId => ResourceType::TransactionalId,
+            AclResourceType::DelegationToken => ResourceType::DelegationToken,
+            AclResourceType::User => ResourceType::User,
         },
         resource_name: rule.resource.name.as_deref().unwrap_or(CLUSTER_NAME).to_owned(),
         pattern_type: match rule.resource.pattern_type {
@@ -136,6 +138,8 @@ pub(super) fn acls(rules: &[&AclRule], name: &str) -> BTreeSet<Acl> {
             AclOperation::AlterConfigs => Operation::AlterConfigs,
             AclOperation::DescribeConfigs => Operation::DescribeConfigs,
             AclOperation::IdempotentWrite => Operation::IdempotentWrite,
+            AclOperation::CreateTokens => Operation::CreateTokens,
+            AclOperation::DescribeTokens => Operation::DescribeTokens,
             AclOperation::All => Operation::All,
         },
         permission: match rule.kind {

@@ -66,9 +66,17 @@ impl KafkaUser {
         let is_granted = |rule: &&AclRule| {
             let is_inside = |name: &str| name != WILDCARD && has_prefix(name, prefixes);
             rule.resource.kind != AclResourceType::Cluster
+                && !is_for_tokens(rule)
                 && rule.resource.name.as_deref().is_some_and(is_inside)
         };
         let verdict = rules.iter().position(|rule| !is_granted(&rule)).map(|index| {
+            if is_for_tokens(&rules[index]) {
+                let message = format!(
+                    "spec.authorization.acls[{index}].resource: rights on users and delegation tokens allow logging in \
+                     as another user, so only a KafkaUser in the cluster's namespace can have them: remove the rule"
+                );
+                return Verdict::stalled(Reason::AclNotGranted, message);
+            }
             let message = format!(
                 "spec.authorization.acls[{index}].resource: this namespace's grant in spec.userNamespaces of \
                  KafkaCluster '{}' allows no cluster rights and no wildcard, only names that start with {}: remove or \
@@ -86,6 +94,10 @@ impl KafkaUser {
         }
         (granted, verdict)
     }
+}
+
+fn is_for_tokens(rule: &AclRule) -> bool {
+    matches!(rule.resource.kind, AclResourceType::User | AclResourceType::DelegationToken)
 }
 
 /// Whether some resource matches both patterns.

@@ -40,6 +40,7 @@ fn facts() -> LocalFacts {
     let listeners = [("internal", at(9092)), ("external", at(9094)), ("controller", at(9093))];
     LocalFacts {
         peer_domain: None,
+        token_key: None,
         reloads_addresses: false,
         certificates: None,
         listener_paths: crate::ListenerPaths::of_pod(),
@@ -263,4 +264,32 @@ fn the_configuration_page_has_the_recommended_values() {
         page.contains(&format!("---|\n{rows}\n")),
         "CLUSTER_DEFAULTS in broker/server/tests/configuration_page.rs needs these rows:\n{rows}"
     );
+}
+
+#[test]
+fn tokens_add_scram_without_passwords_to_a_kerberos_listener() {
+    let mut cluster = cluster("{}");
+    let logins = [r#"{"type":"kerberos","realm":"CORP"}"#, r#"{"type":"scram-sha-512"}"#];
+    for (listener, login) in cluster.spec.listeners.iter_mut().zip(logins) {
+        listener.authentication = serde_json::from_str(login).unwrap();
+    }
+    cluster.spec.delegation_tokens = Some(api::DelegationTokens { enabled: None });
+    let (spec, mut facts) = (NodeSpec::of_pool(&cluster, &cluster.spec.pools[0]), facts());
+    facts.certificates = Some(CertificateFiles::of_dir("/c"));
+    facts.listeners.insert(REPLICATION_LISTENER.to_owned(), facts.listeners["internal"].clone());
+    facts.listener_paths.dir = "/a\"b".to_owned();
+    assert_eq!((spec.version, server_properties(&spec, &facts)), (4, Err(RenderError::NoTokenKey)));
+
+    facts.token_key = crate::TokenKey::parse(b"hunter2\n");
+    let expected = r#"
+listener.name.external.sasl.enabled.mechanisms=GSSAPI,SCRAM-SHA-512,SCRAM-SHA-256
+listener.name.external.ottla.sasl.scram.tokens.only=true
+listener.name.external.sasl.kerberos.service.name=kafka
+listener.name.external.sasl.kerberos.principal.to.local.rules=DEFAULT
+listener.name.external.gssapi.sasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true keyTab="/a\\"b/external.keytab" principal="*" ottla.realm="CORP";
+listener.name.internal.sasl.enabled.mechanisms=SCRAM-SHA-512
+delegation.token.secret.key=hunter2
+"#;
+    let text = server_properties(&spec, &facts).unwrap();
+    assert!(text.contains(expected) && !format!("{facts:?}").contains("hunter2"), "{text}");
 }

@@ -9,7 +9,9 @@
 mod cert_manager;
 mod files;
 mod hosts;
+mod keytabs;
 mod secrets;
+mod token_key;
 
 use api::{CaStatus, Listener, ListenerStatus};
 use jiff::Timestamp;
@@ -27,6 +29,7 @@ use crate::{Kind, ObjectId, Reason};
 use secrets::{secret, writable};
 
 pub(in crate::cluster) use files::pending_sources;
+pub(in crate::cluster) use keytabs::condition as keytabs_condition;
 
 /// The next writes that secured listeners need.
 #[derive(Debug, Default)]
@@ -55,7 +58,9 @@ pub fn certificate_ids(facts: &Facts) -> Vec<ObjectId> {
         }
         let ca = listener.authentication.as_ref().and_then(|it| it.ca.as_ref());
         ids.extend(ca.map(|ca| secret_id(&ca.secret_name)));
+        ids.extend(listener.keytab().map(|keytab| secret_id(&keytab.secret_name)));
     }
+    ids.extend(token_key::id(facts));
     ids.sort();
     ids.dedup();
     ids
@@ -77,6 +82,12 @@ pub fn certificate_step(facts: &Facts) -> CertificateStep {
     for role in CaRole::ALL.into_iter().filter(|role| role.is_needed(&facts.cluster)) {
         match ca_secrets(facts, role, now, &stored) {
             Ok(secrets) => objects.extend(secrets.into_iter().map(Object::from)),
+            Err(problem) => step.problems.push(problem),
+        }
+    }
+    if let Some(id) = token_key::id(facts) {
+        match token_key::desired(facts, &id, &stored) {
+            Ok(secret) => objects.push(secret.into()),
             Err(problem) => step.problems.push(problem),
         }
     }
@@ -141,7 +152,8 @@ pub fn clients_ca(facts: &Facts) -> Option<CertifiedKey> {
 /// Whether something can become due without a watch event: Secrets are not watched, and a CA's replacement follows the clock.
 pub fn needs_polling(facts: &Facts) -> bool {
     let has_source = |listener: &Listener| {
-        listener.certificate.is_some() || listener.authentication.as_ref().is_some_and(|it| it.ca.is_some())
+        listener.certificate.is_some()
+            || listener.authentication.as_ref().is_some_and(|it| it.ca.is_some() || it.keytab.is_some())
     };
     facts.cluster.spec.listeners.iter().any(has_source)
         || exposure::needs_polling(facts)
@@ -179,6 +191,7 @@ fn with_bootstrap(facts: &Facts, listener: &Listener, bootstrap: String) -> List
     let certificate = file(ListenerFile::Keystore).and_then(|keystore| CertificateInfo::parse(keystore).ok());
     let mut missing_names = hosts::advertised(facts, listener);
     missing_names.retain(|host| certificate.as_ref().is_some_and(|certificate| !certificate.covers(host)));
+    let principals = keytabs::principals(facts, &files, listener);
     ListenerStatus {
         name: listener.name.clone(),
         bootstrap,
@@ -189,5 +202,7 @@ fn with_bootstrap(facts: &Facts, listener: &Listener, bootstrap: String) -> List
             .unwrap_or_default(),
         certificate_not_after: certificate.map(|certificate| certificate.not_after.to_string()),
         missing_names,
+        service_principals: principals.needed,
+        missing_principals: principals.missing,
     }
 }

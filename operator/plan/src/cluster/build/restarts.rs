@@ -47,6 +47,8 @@ pub enum RestartReason {
     ListenerSecurity,
     /// The authorizer's settings.
     Authorization,
+    /// Delegation tokens are enabled or disabled.
+    DelegationTokens,
     /// A key that the broker reads only when it starts, or that is removed.
     Configuration {
         /// The key.
@@ -80,6 +82,7 @@ impl fmt::Display for RestartReason {
             RestartReason::Listeners => f.write_str("listeners"),
             RestartReason::ListenerSecurity => f.write_str("listener security"),
             RestartReason::Authorization => f.write_str("authorization"),
+            RestartReason::DelegationTokens => f.write_str("delegation tokens"),
             RestartReason::Configuration { key } => write!(f, "config {key}"),
             RestartReason::Pools => f.write_str("pools"),
             RestartReason::Rack => f.write_str("rack"),
@@ -278,6 +281,9 @@ pub(in crate::cluster) fn reasons(
         }
         if running.security.authorization != wanted.security.authorization {
             reasons.push(RestartReason::Authorization);
+        }
+        if running.security.delegation_tokens != wanted.security.delegation_tokens {
+            reasons.push(RestartReason::DelegationTokens);
         }
         // Controllers apply the default replication factor, and reject one that exceeds the number of brokers.
         let replicas = |spec: &NodeSpec| {

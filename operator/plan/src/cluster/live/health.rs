@@ -332,7 +332,7 @@ pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a
                     && !matches!(Reason::parse(&now.reason), Some(Reason::Stopped | Reason::NodesNotReady))
             }
             _ => {
-                now.reason == Reason::ConfigIgnored.as_str()
+                matches!(Reason::parse(&now.reason), Some(Reason::ConfigIgnored | Reason::MissingPrincipals))
                     && was.is_none_or(|was| was.message != now.message)
             }
         }

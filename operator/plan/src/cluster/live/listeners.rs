@@ -32,6 +32,8 @@ pub struct Exposure {
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(in crate::cluster) struct Files {
     pub(in crate::cluster) texts: BTreeMap<String, String>,
+    /// The files that are not text.
+    pub(in crate::cluster) keytabs: BTreeMap<String, Vec<u8>>,
     /// Where each file that a broker reads came from, by file name.
     pub(in crate::cluster) sources: BTreeMap<String, String>,
     /// The last value of [`RENEW_CERTIFICATES`] that was acted on.
@@ -48,7 +50,16 @@ impl Files {
         let Some(secret) = facts.own_as::<Secret>(&Self::id(facts)) else { return Self::default() };
         let sources = secret.annotation(SOURCES).and_then(|text| serde_json::from_str(text).ok());
         let renewal = secret.annotation(RENEW_CERTIFICATES).map(str::to_owned);
-        Self { texts: entries(secret), sources: sources.unwrap_or_default(), renewal }
+        let is_keytab = |name: &str| name.ends_with(&ListenerFile::Keytab.name(""));
+        let keytabs = secret.data.iter().flatten().filter(|(name, _)| is_keytab(name));
+        let keytabs = keytabs.map(|(name, bytes)| (name.clone(), bytes.0.clone())).collect();
+        let mut texts = entries(secret);
+        texts.retain(|name, _| !is_keytab(name));
+        Self { texts, keytabs, sources: sources.unwrap_or_default(), renewal }
+    }
+
+    pub(in crate::cluster) fn contains(&self, name: &str) -> bool {
+        self.texts.contains_key(name) || self.keytabs.contains_key(name)
     }
 
     pub(in crate::cluster) fn get(&self, listener: &str, file: ListenerFile) -> Option<&str> {

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{
     PodSecurityContext, PodSpec, Probe, ResourceRequirements, SecretVolumeSource, Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
-use render::{ListenerFile, ListenerPaths, NodeSecurity, NodeSpec, volume_name};
+use render::{ListenerFile, ListenerPaths, NodeSecurity, NodeSpec, TokenKey, volume_name};
 
 use crate::cluster::Facts;
 use crate::cluster::live::certificates::{KEYSTORE, TRUSTSTORE};
@@ -34,6 +34,13 @@ pub(in crate::cluster) fn pod_spec(facts: &Facts, pool: &Pool, start_seconds_max
     let mut volumes = volumes(cluster, NodeSpec::of_pool(cluster, pool).rack.is_some());
     if cluster.spec.is_secured() && pool.roles.contains(&Role::Broker) {
         add_security(cluster, &mut volumes, &mut agent, &mut broker);
+    } else if cluster.spec.has_delegation_tokens() {
+        // A controller gets none of the listeners' keys.
+        let item = KeyToPath { key: TokenKey::FILE.into(), path: TokenKey::FILE.into(), mode: None };
+        let files = secret_source(listener_files(&cluster.metadata.name));
+        let source = SecretVolumeSource { items: Some(vec![item]), ..files };
+        volumes.push(Volume { secret: Some(source), ..volume("listeners") });
+        agent.volume_mounts.get_or_insert_default().push(mount("listeners", ListenerPaths::POD_DIR));
     }
     // Only a preference: a pod whose volume is bound to a Kubernetes node must be able to start there.
     let zone = cluster.spec.rack.as_ref().map_or("topology.kubernetes.io/zone", |rack| &rack.topology_key);
@@ -146,7 +153,7 @@ fn add_security(
     broker: &mut Container,
 ) {
     let (name, security) = (&cluster.metadata.name, NodeSecurity::of(&cluster.spec, true));
-    if security.files().next().is_some() {
+    if security.files().next().is_some() || security.delegation_tokens {
         volumes.push(Volume { secret: Some(secret_source(listener_files(name))), ..volume("listeners") });
         for container in [agent, &mut *broker] {
             container.volume_mounts.get_or_insert_default().push(mount("listeners", ListenerPaths::POD_DIR));

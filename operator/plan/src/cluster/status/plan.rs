@@ -55,6 +55,11 @@ fn client_impact(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String>
             "are denied every request that no ACL allows, unless they are super users",
         ),
         (
+            !facts.cluster.spec.has_delegation_tokens()
+                && brokers().any(|restart| restart.reasons.contains(&RestartReason::DelegationTokens)),
+            "can no longer log in with delegation tokens",
+        ),
+        (
             progress.moves.as_ref().is_some_and(|moves| moves.partitions > 0),
             "share disk and network bandwidth with the reassignment, and follow partitions to other brokers",
         ),

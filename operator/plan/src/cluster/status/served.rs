@@ -93,6 +93,10 @@ pub(super) fn statuses(facts: &Facts) -> Vec<ListenerStatus> {
         if status.certificates.is_empty() && listener.tls {
             status.certificates.clone_from(&published.certificates);
         }
+        if status.service_principals.is_empty() && listener.kerberos().is_some() {
+            status.service_principals.clone_from(&published.service_principals);
+            status.missing_principals.clone_from(&published.missing_principals);
+        }
         Some(status)
     };
     served(facts, &brokers(facts)).iter().filter_map(status).collect()

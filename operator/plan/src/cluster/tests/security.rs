@@ -39,7 +39,7 @@ impl World {
         world
     }
 
-    fn start_secured_pod(&mut self) {
+    pub(super) fn start_secured_pod(&mut self) {
         self.start_pod("demo");
         self.facts.configs.as_mut().unwrap().known_keys.insert("ottla.internal.listeners".to_owned(), None);
     }
@@ -106,11 +106,11 @@ impl World {
         CertificateInfo::parse(&leaf.certificate).unwrap().serial
     }
 
-    fn has(&self, kind: Kind, name: &str) -> bool {
+    pub(super) fn has(&self, kind: Kind, name: &str) -> bool {
         self.facts.objects.contains_key(&ObjectId::new(kind, name))
     }
 
-    fn template(&mut self) -> Value {
+    pub(super) fn template(&mut self) -> Value {
         self.get(Kind::StatefulSet, "demo-nodes")["spec"]["template"].clone()
     }
 }

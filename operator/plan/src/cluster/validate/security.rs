@@ -1,8 +1,8 @@
 //! What pods need before they are rolled out: their files, and an image that knows the settings.
 
-use api::{KafkaClusterSpec, Listener};
+use api::{DelegationTokens, KafkaClusterSpec, Listener};
 use k8s_openapi::api::core::v1::ContainerStatus;
-use render::{NodeSecurity, RELOAD_ADDRESSES_KEY};
+use render::{NodeSecurity, RELOAD_ADDRESSES_KEY, TokenKey};
 
 use crate::Reason;
 use crate::cluster::live::listeners::{self, Files};
@@ -23,7 +23,7 @@ struct Feature {
 }
 
 const ENABLED_PROTOCOLS: &str = "ssl.enabled.protocols";
-const FEATURES: [Feature; 4] = [
+const FEATURES: [Feature; 6] = [
     Feature {
         name: "tls, authentication and authorization",
         is_used: KafkaClusterSpec::is_secured,
@@ -38,6 +38,18 @@ const FEATURES: [Feature; 4] = [
         },
         is_supported: |configs| configs.effective_keys.contains(ENABLED_PROTOCOLS),
         refusal: Some(["node spec version 3", "is newer than"]),
+    },
+    Feature {
+        name: "listeners with the authentication kerberos",
+        is_used: |spec| spec.listeners.iter().any(|listener| listener.kerberos().is_some()),
+        is_supported: |configs| configs.effective_keys.contains("sasl.kerberos.service.name"),
+        refusal: Some(["node spec version 4", "is newer than"]),
+    },
+    Feature {
+        name: "delegationTokens",
+        is_used: KafkaClusterSpec::has_delegation_tokens,
+        is_supported: |configs| configs.effective_keys.contains(DelegationTokens::SECRET_KEY),
+        refusal: Some(["node spec version 4", "is newer than"]),
     },
     Feature {
         name: "ssl.cipher.suites and ssl.enabled.protocols in spec.config",
@@ -65,8 +77,15 @@ fn restricts_tls(spec: &KafkaClusterSpec) -> bool {
 /// Why pods with the current spec could not start. A paused cluster starts none.
 pub(in crate::cluster) fn missing_files(facts: &Facts) -> Option<Problem> {
     let (files, security) = (Files::stored(facts), NodeSecurity::of(&facts.cluster.spec, true));
-    let (listener, _) = security.files().find(|(listener, file)| files.get(listener, *file).is_none())?;
-    let message = format!("no pod is created or restarted until listener {listener} has its certificates");
+    let awaited = match security.files().find(|(listener, file)| !files.contains(&file.name(listener))) {
+        Some((listener, render::ListenerFile::Keytab)) => format!("listener {listener} has its keytab"),
+        Some((listener, _)) => format!("listener {listener} has its certificates"),
+        None if security.delegation_tokens && !files.contains(TokenKey::FILE) => {
+            "the key of the delegation tokens is stored".to_owned()
+        }
+        None => return None,
+    };
+    let message = format!("no pod is created or restarted until {awaited}");
     let problem = Problem::transient(Reason::WaitingForCertificate, message).of(Concern::Certificates);
     (!facts.cluster.spec.paused).then_some(problem)
 }

@@ -230,3 +230,28 @@ fn only_new_and_refused_workers_are_fitted_to_a_quota() {
     assert_eq!(pod_of(&fitted)["spec"]["containers"][0]["resources"]["limits"], json!({"memory": "512Mi"}));
     assert!(fitted.follow_policy(UID));
 }
+
+#[test]
+fn workers_get_a_keytab_only_if_it_has_their_principal() {
+    let link = link(
+        "source: {bootstrapServers: 'old:1', authentication: {type: kerberos, principal: mirror@CORP, kdcs: [kdc], \
+         keytab: {name: login, key: keytab}}}",
+    );
+    let connect = |keytab: &[u8]| {
+        let mut secret = login("");
+        secret.data.insert("keytab".to_owned(), keytab.to_vec());
+        external(&link, Some(secret))
+    };
+    let keytab = crate::kerberos::test_keytab(&["mirror@CORP"], 17);
+    let Connection { endpoint, files } = connect(&keytab).unwrap();
+    assert_eq!(files[&endpoint.authentication.unwrap().keytab_file.unwrap()], keytab);
+    let verdict = connect(&crate::kerberos::test_keytab(&["other@CORP"], 17)).unwrap_err();
+    assert!(verdict.message.contains("no key for mirror@CORP (it has other@CORP)"));
+    assert_eq!(connect(b"text").unwrap_err().reason, Reason::SecretInvalid);
+}
+
+#[test]
+fn the_operator_issues_no_credentials_for_a_kerberos_listener() {
+    let listener = "{name: tickets, port: 3, type: internal, authentication: {type: kerberos}}";
+    assert_eq!(access(&link(""), Side::Target, listener, "").unwrap_err().reason, Reason::NoListener);
+}

@@ -124,3 +124,20 @@ fn acls_wait_for_an_authorizer_and_the_rest_does_not() {
     world.account.acls = Some(BTreeSet::new());
     assert_eq!((world.reconcile(), world.acls().len()), (("Ready", None), 1));
 }
+
+#[test]
+fn only_a_user_of_the_clusters_namespace_gets_rights_on_tokens() {
+    let rules = acls(
+        "{resource: {type: delegationToken, name: shop.}, operations: [Describe]},
+         {resource: {type: user, name: 'User:Alice_Smith'}, operations: [CreateTokens]}",
+    );
+    let expected = [
+        "ALLOW User:HOST$ from * to DESCRIBE DELEGATION_TOKEN:LITERAL:shop.",
+        "ALLOW User:HOST$ from * to CREATE_TOKENS USER:LITERAL:User:Alice_Smith",
+    ];
+    assert_eq!(World::ready(&format!("userName: HOST$, {rules}")).acls(), expected);
+
+    let mut world = World::new(user("shop", "shop.app", &rules));
+    world.grants.user_namespaces[0].prefixes.push("User".to_owned());
+    assert_eq!((world.reconcile().0, world.acls().len()), ("AclNotGranted", 0));
+}

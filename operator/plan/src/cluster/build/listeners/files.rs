@@ -1,16 +1,16 @@
-//! The Secret that broker pods mount: the key, certificate and trusted CAs of each listener, and of the
-//! schema registry.
+//! The Secret that broker pods mount: the key, certificate, trusted CAs and keytab of each listener, those of the
+//! schema registry, and the key of delegation tokens.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{CaSource, Listener};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Secret;
-use render::{ListenerFile, NodeSecurity, NodeSpec, REGISTRY_LISTENER};
+use render::{ListenerFile, NodeSecurity, NodeSpec, REGISTRY_LISTENER, TokenKey};
 use serde_json::json;
 
-use super::secrets::secret;
-use super::{cert_manager, hosts, stored_ca};
+use super::secrets::{named_by, secret};
+use super::{cert_manager, hosts, keytabs, stored_ca, token_key};
 use crate::ca::CaRole;
 use crate::cluster::live::listeners::{Files, SOURCES, entries, secret_id};
 use crate::cluster::live::{approval, pods, registry};
@@ -30,7 +30,9 @@ type Written = Vec<(ListenerFile, String)>;
 
 impl Files {
     pub(super) fn to_secret(&self, facts: &Facts) -> Secret {
-        let mut secret = secret(facts, &Self::id(facts), &self.texts);
+        let texts = self.texts.iter().map(|(name, text)| (name, text.as_bytes()));
+        let keytabs = self.keytabs.iter().map(|(name, bytes)| (name, bytes.as_slice()));
+        let mut secret = secret(facts, &Self::id(facts), texts.chain(keytabs));
         let sources = json!(self.sources).to_string();
         let renewal = self.renewal.as_deref().map(|renewal| (RENEW_CERTIFICATES, renewal));
         secret.metadata.annotations =
@@ -72,11 +74,16 @@ impl Files {
         let mut files = self.clone();
         let used = used_files(facts);
         files.texts.retain(|name, _| used.contains(name));
+        files.keytabs.retain(|name, _| used.contains(name));
         files.sources.retain(|name, _| used.contains(name));
+        if let Some(key) = token_key::stored(facts) {
+            files.texts.entry(TokenKey::FILE.to_owned()).or_insert_with(|| key.expose().to_owned());
+        }
         for (listener, file) in needed(facts).filter(|(listener, file)| !self.is_held(facts, listener, *file))
         {
             let written = match file {
                 ListenerFile::Keystore => self.keystore(facts, listener, now),
+                ListenerFile::Keytab => files.copy_keytab(facts, listener).map(|()| Some(Written::new())),
                 _ => trusted(facts, listener, file),
             };
             match written {
@@ -108,6 +115,15 @@ impl Files {
                 facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES).cloned().or(files.renewal);
         }
         files
+    }
+
+    fn copy_keytab(&mut self, facts: &Facts, listener: &Listener) -> Result<(), Problem> {
+        let name = ListenerFile::Keytab.name(&listener.name);
+        let copy = self.keytabs.entry(name).or_insert_with(|| keytabs::EMPTY.into());
+        if let Some(source) = listener.keytab() {
+            *copy = keytabs::given(facts, listener, source)?.to_vec();
+        }
+        Ok(())
     }
 
     /// The key store of the schema registry and its CAs; none if it has no TLS, or while the listener CA is not stored.
@@ -209,7 +225,11 @@ pub(in crate::cluster) fn pending_sources(facts: &Facts) -> Vec<String> {
     let files = Files::stored(facts);
     let pending = needed(facts).filter(|(listener, file)| files.has_other_source(listener, *file));
     let describe = |(listener, file): (&Listener, ListenerFile)| {
-        let what = if file == ListenerFile::Keystore { "its certificate" } else { "the CAs that it trusts" };
+        let what = match file {
+            ListenerFile::Keystore => "its certificate",
+            ListenerFile::Keytab => "its keytab",
+            _ => "the CAs that it trusts",
+        };
         format!("listener {} takes {what} from {}", listener.name, source(listener, file))
     };
     pending.map(describe).collect()
@@ -241,6 +261,7 @@ fn used_files(facts: &Facts) -> BTreeSet<String> {
         );
     }
     for security in running.map(|spec| spec.security).chain([NodeSecurity::of(&facts.cluster.spec, true)]) {
+        names.extend(security.delegation_tokens.then(|| TokenKey::FILE.to_owned()));
         for (listener, file) in security.files() {
             names.extend(companions(file).iter().chain([&file]).map(|file| file.name(listener)));
         }
@@ -250,6 +271,9 @@ fn used_files(facts: &Facts) -> BTreeSet<String> {
 
 /// Where the spec says that a file comes from.
 fn source(listener: &Listener, file: ListenerFile) -> String {
+    if let (ListenerFile::Keytab, Some(keytab)) = (file, listener.keytab()) {
+        return format!("key {} of Secret {}", keytab.key(), keytab.secret_name);
+    }
     if file != ListenerFile::Keystore {
         let given = ca_source(listener).map(|ca| format!("key {} of Secret {}", ca_key(ca), ca.secret_name));
         let own = (file == ListenerFile::ClientCas).then(|| "the clients CA".to_owned());
@@ -303,13 +327,7 @@ fn given(
 }
 
 fn read(facts: &Facts, listener: &Listener, name: &str) -> Result<BTreeMap<String, String>, Problem> {
-    facts.objects.get(&secret_id(name)).and_then(Secret::of).map(entries).ok_or_else(|| {
-        let message = format!(
-            "listener {} needs Secret {name}, which does not exist: create it in the cluster's namespace",
-            listener.name
-        );
-        Problem::stalled(Reason::SecretNotFound, message)
-    })
+    named_by(facts, listener, name).map(entries)
 }
 
 fn invalid(listener: &Listener, name: &str) -> impl Fn(pki::PkiError) -> Problem {
