@@ -25,7 +25,7 @@ Key names, defaults and validation rules are those of Apache Kafka 4.3, but a `K
 - Unknown keys and invalid values are fatal errors, and one message lists all of them with their lines. It says \
 where a key comes from (ZooKeeper mode, an older Kafka, a client, Confluent Platform, Redpanda, Strimzi), and \
 suggests a known key only for a likely typo.
-- Enabling an unsupported feature that would be unsafe to ignore (Kerberos, delegation tokens, a Java \
+- Enabling an unsupported feature that would be unsafe to ignore (a Java \
 plug-in, tiered storage) is a fatal error.
 - Any other key that has no effect in Ottla is listed in a warning, unless it is set to its default. If the \
 key only tunes a feature whose requests the broker rejects anyway (share groups, \

@@ -107,6 +107,19 @@
 - {name: AlterUserScramCredentials, api: AlterUserScramCredentials, body: {deletions: [{name: unknown, mechanism: 1}]}}
 - {name: AlterUserScramCredentials on the controller, api: AlterUserScramCredentials, listener: controller, body: {deletions: [{name: unknown, mechanism: 1}]}}
 
+# ---- delegation tokens, without a key; the stage kerberos has one
+- {name: CreateDelegationToken, api: CreateDelegationToken, versions: [1, 3], open: true, body: {maxLifetimeMs: -1}}
+- {name: CreateDelegationToken on the controller, api: CreateDelegationToken, listener: controller, open: true, body: {maxLifetimeMs: -1}}
+- {name: CreateDelegationToken for another owner, api: CreateDelegationToken, versions: [3], open: true, body: {ownerPrincipalType: User, ownerPrincipalName: orders}}
+- {name: CreateDelegationToken for another owner on the controller, api: CreateDelegationToken, listener: controller, open: true, body: {ownerPrincipalType: User, ownerPrincipalName: orders}}
+- {name: RenewDelegationToken, api: RenewDelegationToken, versions: [1, 2], open: true, body: {hmac: {text: unknown}}}
+- {name: RenewDelegationToken on the controller, api: RenewDelegationToken, listener: controller, open: true, body: {hmac: {text: unknown}}}
+- {name: ExpireDelegationToken, api: ExpireDelegationToken, versions: [1, 2], open: true, body: {hmac: {text: unknown}}}
+- {name: ExpireDelegationToken on the controller, api: ExpireDelegationToken, listener: controller, open: true, body: {hmac: {text: unknown}}}
+- {name: DescribeDelegationToken, api: DescribeDelegationToken, versions: [1, 3], open: true, body: {owners: null}}
+# Apache Kafka's controller lists this API but does not handle it.
+- {name: DescribeDelegationToken on the controller, api: DescribeDelegationToken, listener: controller, kafkaListener: broker, open: true, body: {owners: null}}
+
 # ---- between nodes; each request is invalid, so that it changes nothing when it is allowed
 - {name: Vote, api: Vote, listener: controller, body: {clusterId: "9QAAAAAAAAAAAAAAAAAAAA", topics: [{topicName: __cluster_metadata, partitions: [{partitionIndex: 0, replicaEpoch: 9, replicaId: 2}]}]}}
 - {name: BeginQuorumEpoch, api: BeginQuorumEpoch, listener: controller, body: {clusterId: "9QAAAAAAAAAAAAAAAAAAAA", topics: [{topicName: __cluster_metadata, partitions: [{partitionIndex: 0, leaderId: 2, leaderEpoch: 9}]}]}}

@@ -841,5 +841,12 @@
 - {name: both members are removed, api: LeaveGroup, body: {groupId: c3, members: [{memberId: k1}, {memberId: m2}]}}
 - {name: delete the converted groups, api: DeleteGroups, body: {groupsNames: [c2, c3]}}
 
+# ---- delegation tokens need a login
+- {name: CreateDelegationToken over PLAINTEXT, api: CreateDelegationToken, versions: [1, 3], body: {maxLifetimeMs: -1}}
+- {name: CreateDelegationToken for another owner over PLAINTEXT, api: CreateDelegationToken, versions: [3], body: {ownerPrincipalType: User, ownerPrincipalName: orders}}
+- {name: RenewDelegationToken over PLAINTEXT, api: RenewDelegationToken, versions: [1, 2], body: {hmac: {text: unknown}}}
+- {name: ExpireDelegationToken over PLAINTEXT, api: ExpireDelegationToken, versions: [1, 2], body: {hmac: {text: unknown}}}
+- {name: DescribeDelegationToken over PLAINTEXT, api: DescribeDelegationToken, versions: [1, 3], body: {owners: null}}
+
 # ---- what is not built
 - {name: a coordinator of share groups, api: FindCoordinator, versions: [6], body: {keyType: 2, coordinatorKeys: ["g1:9QAAAAAAAAAAAAAAAAAAAA:0"]}, differs: share groups are not built yet}

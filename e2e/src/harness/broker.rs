@@ -57,7 +57,7 @@ pub struct Volume {
     broker_port: Port,
     controller_port: Port,
     http_port: Port,
-    /// JVM options for Apache Kafka.
+    /// JVM options, which Ottla gets as `KAFKA_OPTS`.
     java_options: Vec<String>,
     /// Command line options for Ottla.
     ottla_options: Vec<String>,
@@ -121,7 +121,7 @@ impl Volume {
         self.ottla_options.push(option.to_owned());
     }
 
-    /// Adds a JVM option for Apache Kafka.
+    /// Adds a JVM option, which Ottla gets in `KAFKA_OPTS`.
     pub fn add_java_option(&mut self, option: &str) {
         self.java_options.push(option.to_owned());
     }
@@ -218,7 +218,7 @@ impl Volume {
         };
         command.arg(self.properties());
         if kind == Kind::Ottla {
-            command.args(&self.ottla_options);
+            command.args(&self.ottla_options).env("KAFKA_OPTS", self.java_options.join(" "));
         }
         Ok(command)
     }

@@ -42,6 +42,16 @@ pub fn jaas_entry(keytab: &Path, principal: &str) -> String {
     )
 }
 
+/// Puts the wall clock of a dynamically linked program `offset` ahead, such as `+10m`.
+pub fn shift_clock<'a>(command: &'a mut Command, offset: &str) -> Result<&'a mut Command> {
+    let library = format!("/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1", std::env::consts::ARCH);
+    require::debian_packages(&[("libfaketime", &library)])?;
+    // The timed waits of a JVM spin without the last two.
+    let settings =
+        [("FAKETIME", offset), ("FAKETIME_DONT_FAKE_MONOTONIC", "1"), ("FAKETIME_FORCE_MONOTONIC_FIX", "0")];
+    Ok(command.env("LD_PRELOAD", library).envs(settings))
+}
+
 /// A running KDC. Its methods take principal names with or without the realm.
 #[derive(Debug)]
 pub struct Kdc {
@@ -85,9 +95,19 @@ impl Kdc {
         self.process = None;
     }
 
-    /// Serves the realm again after [`Kdc::stop`].
+    /// Serves the realm again after [`Kdc::stop`] or [`Kdc::restart_with_clock`].
     pub fn resume(&mut self) -> Result<()> {
-        let mut kdc = Process::spawn("krb5kdc", self.command(KDC).arg("-n"), &self.dir.join("kdc.log"))?;
+        self.serve(&mut self.command(KDC))
+    }
+
+    /// Restarts it with a clock that is `offset` ahead, such as `-20m`, and with `config` as its `krb5.conf`.
+    pub fn restart_with_clock(&mut self, offset: &str, config: &Path) -> Result<()> {
+        self.serve(shift_clock(&mut self.command(KDC), offset)?.env("KRB5_CONFIG", config))
+    }
+
+    fn serve(&mut self, command: &mut Command) -> Result<()> {
+        self.stop();
+        let mut kdc = Process::spawn("krb5kdc", command.arg("-n"), &self.dir.join("kdc.log"))?;
         process::wait_for("the KDC to listen", LIMIT, || {
             ensure!(kdc.status()?.is_none(), "the KDC exited:\n{}", process::tail(&self.log()?, 20));
             Ok(TcpStream::connect(self.address()).ok())
@@ -147,6 +167,20 @@ impl Kdc {
     /// Appends the current keys of these principals to a keytab, which need not exist.
     pub fn export(&self, names: &[&str], keytab: &Path) -> Result<()> {
         self.admin(&[&["ktadd", "-norandkey", "-k", &keytab.display().to_string()], names].concat())
+    }
+
+    /// A new file with which `ottla` logs in as `name` at a listener without TLS.
+    pub fn client_properties(&self, name: &str) -> Result<PathBuf> {
+        let keytab = self.keytab(&[name])?;
+        let (file, entry) = (keytab.with_extension("properties"), jaas_entry(&keytab, &self.principal(name)));
+        let properties = format!(
+            "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=GSSAPI\nsasl.kerberos.service.name=kafka\n\
+             sasl.jaas.config={} ottla.kdcs=\"{}\";\n",
+            entry.trim_end_matches(';'),
+            self.address()
+        );
+        std::fs::write(&file, properties)?;
+        Ok(file)
     }
 
     /// A new keytab with the current keys of these principals.

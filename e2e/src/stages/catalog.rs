@@ -2,7 +2,7 @@
 
 use super::Stage;
 use crate::harness::need::Need::{
-    Browser, Clippy, Cmake, Curl, Cxx, Git, Go, Java, Kubernetes, Lua, Micromamba, Openssl, Podman,
+    Browser, Clippy, Cmake, Curl, Cxx, Git, Go, Java, Kerberos, Kubernetes, Lua, Micromamba, Openssl, Podman,
     Prometheus, Python, Root, Rustfmt, ShellCheck,
 };
 
@@ -40,10 +40,12 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("compat-kafka-python", 65, "kafka-python's own tests", &[Python], super::compat_kafka_python::run),
     Stage::gate("clients", 142, "the newest kafka-clients, franz-go and sarama, and sarama 1.38: produce, consume, offsets", &[Java, Go], super::clients::run),
     Stage::gate("security", 42, "clients and tools over TLS and every SASL mechanism; key and certificate rotation; quotas", &[Java, Go, Python, Openssl], super::security::run),
+    Stage::gate("kerberos", 15, "GSSAPI logins with MIT's KDC, and delegation tokens; with --full also against Apache Kafka", &[Java, Go, Kerberos], super::kerberos::run),
     Stage::gate("registry", 102, "the schema registry: serializers, franz-go, the API; logins, killed replicas and a standby", &[Python, Go], super::registry::run),
     Stage::gate("console", 91, "the web console in Chromium: every page, ESLint and tsc; logins, 10,000 topics and outages", &[Browser], super::console::run),
     Stage::gate("mirror", 38, "mirror links from Apache Kafka: offsets, promotion, MirrorMaker 2's formats", &[Java], super::mirror::run),
     Stage::extra("mirror-drill", 100, "promotion, failover and both ways back under a Kafka Streams application", &[Java], super::mirror_drill::run),
+    Stage::extra("kerberos-migration", 120, "a link migrates from a Kerberised Apache Kafka: expiring tickets, a KDC outage, a new keytab", &[Java, Kerberos], super::kerberos_migration::run),
     Stage::extra("mirror-peers", 240, "mirror links with MirrorMaker 2, Kafka 2.8, Apache Kafka as the target, TLS and killed workers", &[Java], super::mirror_peers::run),
     Stage::extra("compat-librdkafka", 100, "librdkafka's own tests", &[Cmake, Root], super::compat_librdkafka::run),
     Stage::extra("compat-franz-go", 90, "franz-go's own tests", &[Go, Root], super::compat_franz_go::run),
@@ -70,6 +72,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("upgrades", 240, "an upgrade from the previous release, and back, under load", &[Kubernetes, Git, Micromamba], super::upgrades::run),
     Stage::extra("operations", 600, "the commands of docs/operations, under load", &[Kubernetes], super::operations::run),
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
+    Stage::extra("kerberos-kubernetes", 300, "Kerberos on Kubernetes: keytabs and their status, users, tokens, a link", &[Kubernetes, Kerberos], super::kerberos_kubernetes::run),
     Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
     Stage::extra("registry-kubernetes", 120, "the schema registry of a secured cluster on Kubernetes: users' Secrets, a killed pod, removal", &[Kubernetes], super::registry_kubernetes::run),
     Stage::extra("connect-kubernetes", 720, "KafkaConnect with Debezium and PostgreSQL: kills, new passwords, broken plugins", &[Kubernetes, Java, Python, Curl, Lua], super::connect_kubernetes::run),

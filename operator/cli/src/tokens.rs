@@ -118,6 +118,10 @@ pub async fn run(env: Machine, command: Tokens) -> Outcome {
                     let grant = "ottla acls add --allow USER --operation create-tokens --user-principal";
                     Failure::new(error.to_string(), format!("{grant} {}", quote(owner.as_str())))
                 }
+                (Some(model::ErrorCode::InvalidPrincipalType), None) => Failure::new(
+                    "this login is the cluster's own and not a user, so it cannot own a token; add --owner",
+                    "ottla tokens create --owner USER",
+                ),
                 _ => error.into(),
             })?;
             output::print(&view(&[token], true, now), output)?;

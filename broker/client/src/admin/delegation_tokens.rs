@@ -171,7 +171,10 @@ fn check(code: i16) -> Result<(), ClientError> {
         ErrorCode::DelegationTokenAuthorizationFailed => {
             "a token for another owner needs an ACL that allows CREATE_TOKENS on that user"
         }
-        ErrorCode::DelegationTokenOwnerMismatch => "only its owner and its renewers may renew or expire it",
+        ErrorCode::DelegationTokenOwnerMismatch => {
+            "only its owner and its renewers may renew or expire it, and no super user; to revoke it, log in as one of \
+             them, deny its owner with ACLs, or replace the cluster's key (docs/operations/delegation-tokens.md)"
+        }
         ErrorCode::DelegationTokenNotFound => "no token has this HMAC; it may have expired",
         ErrorCode::DelegationTokenExpired => "create a new token",
         ErrorCode::InvalidPrincipalType => "the owner and the renewers must have the form User:NAME",

@@ -2,6 +2,8 @@
 
 mod access;
 mod authorization;
+mod delegation_tokens;
+mod kerberos;
 mod logins;
 mod memory;
 mod mirror;

@@ -242,6 +242,7 @@ fn a_busy_node() {
     page.check("kafka_controller_controllerstats_uncleanleaderelections_total", 0.0);
     page.check("kafka_controller_kafkacontroller_globalpartitioncount", 3.0);
     page.check("kafka_controller_kafkacontroller_fencedbrokercount", 1.0);
+    page.check("ottla_delegation_tokens", 4.0);
     page.check("kafka_server_raftmetrics_current_state{current_state=\"leader\"}", 1.0);
     page.check("kafka_server_raftmetrics_high_watermark", 88.0);
     page.check("kafka_server_raftmetrics_log_end_offset", 90.0);

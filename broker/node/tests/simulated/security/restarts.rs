@@ -5,12 +5,12 @@ use wire::{ApiVersionsRequest, DescribeAclsRequest};
 use super::*;
 
 /// Three static voters, of which the first also is the broker. They are formatted with `admin`, `shop`, `gone` and `kept`.
-struct Quorum<'a> {
-    world: &'a World,
-    env: SimEnv,
+pub(super) struct Quorum<'a> {
+    pub(super) world: &'a World,
+    pub(super) env: SimEnv,
 }
 
-fn with_quorum(test: impl AsyncFnOnce(&Quorum<'_>)) {
+pub(super) fn with_quorum(test: impl AsyncFnOnce(&Quorum<'_>)) {
     let world = World::new(1);
     world.limit_time(Duration::from_secs(600));
     world.block_on(async {
@@ -31,7 +31,7 @@ fn set(password: &str) -> ScramChange {
     ScramChange::Set { mechanism: MECHANISM, password: password.into(), iterations: 4096 }
 }
 
-async fn is_served(connection: &Connection<SimEnv>) -> bool {
+pub(super) async fn is_served(connection: &Connection<SimEnv>) -> bool {
     connection.request_at(&ApiVersionsRequest::default(), 0, LIMIT).await.is_ok()
 }
 
@@ -42,6 +42,15 @@ impl Quorum<'_> {
 
     /// `password` is the one with which the nodes log in as `admin`.
     async fn start(&self, nodes: &[i32], password: &str) {
+        self.start_changed(nodes, password, |_| {}).await;
+    }
+
+    pub(super) async fn start_changed(
+        &self,
+        nodes: &[i32],
+        password: &str,
+        change: impl Fn(&mut NodeConfig),
+    ) {
         for &node in nodes {
             let (mut config, broker) = (config(1), config(2));
             config.node_id = NodeId(node);
@@ -57,16 +66,17 @@ impl Quorum<'_> {
             config.static_voters = (1..=3).map(voter).collect();
             config.bootstrap_controllers.clear();
             config.security.controller_login = Some(login("admin", password));
+            change(&mut config);
             start_with(&self.host(node), config);
         }
         self.world.sleep(10 * SECOND).await;
     }
 
-    fn kill(&self, nodes: &[i32]) {
+    pub(super) fn kill(&self, nodes: &[i32]) {
         nodes.iter().for_each(|node| self.host(*node).kill());
     }
 
-    fn admin(&self, password: &str) -> Client<SimEnv> {
+    pub(super) fn admin(&self, password: &str) -> Client<SimEnv> {
         let connection = ConnectionConfig { sasl: Some(login("admin", password)), ..Default::default() };
         let config =
             ClientConfig { bootstrap: vec!["node-1:9092".to_owned()], connection, ..Default::default() };

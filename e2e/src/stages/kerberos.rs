@@ -1,0 +1,71 @@
+//! The stage `kerberos`: GSSAPI logins with tickets of MIT's KDC, and delegation tokens. With `--full`, every check also runs
+//! against Apache Kafka, which proves the expected values and Ottla's client.
+
+mod between_nodes;
+mod clients;
+mod keys;
+mod lab;
+mod logins;
+mod principals;
+mod tickets;
+mod token_tool;
+mod tokens;
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use anyhow::Result;
+
+use self::lab::Lab;
+use crate::harness::broker::Kind;
+use crate::harness::context::Context;
+use crate::harness::tally::{Checks, Tally};
+
+/// The deadline of every wait.
+const LIMIT: Duration = Duration::from_secs(90);
+
+type Part = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
+
+const STANDARD: [Part; 3] = [
+    ("logins", clients::java_and_ottla),
+    ("a token's life", tokens::life_cycle),
+    ("refused tickets", tickets::misdirected_and_replayed),
+];
+
+const FULL: [Part; 9] = [
+    ("other clients", clients::others),
+    ("principals", principals::run),
+    ("clocks", tickets::clocks),
+    ("errors of ottla", clients::errors),
+    ("kafka-delegation-tokens", token_tool::run),
+    ("logins between nodes", between_nodes::run),
+    ("key versions", keys::versions),
+    ("encryption types", keys::encryption_types),
+    ("RC4", keys::rc4),
+];
+
+pub fn run(context: &Context) -> Result<Tally> {
+    let mut checks = Checks::new();
+    let mut kinds = BTreeSet::from([context.broker_kind()]);
+    kinds.extend(context.full().then_some(Kind::Kafka));
+    for kind in kinds {
+        let mut lab = Lab::start(context, kind)?;
+        for (name, part) in STANDARD.iter().chain(FULL.iter().filter(|_| context.full())) {
+            let result = part(&mut lab);
+            lab.check(format_args!("{name}: runs to completion"), result);
+        }
+        if kind == Kind::Ottla {
+            lab.check("the log has no key and no HMAC", lab.find_no_secret());
+        }
+        checks.add(lab.tally());
+        let stopped = match context.full() {
+            true => tokens::survive_a_change_of_broker(lab),
+            false => lab.broker.stop(&[]).map(drop),
+        };
+        checks.check(
+            format_args!("{kind}: stops cleanly, and with --full the other broker takes its tokens"),
+            stopped,
+        );
+    }
+    Ok(checks.tally())
+}
