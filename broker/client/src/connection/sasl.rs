@@ -214,9 +214,16 @@ async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Durati
             request_without_slot(handle, &SaslAuthenticateRequest { auth_bytes: token.into() }, version)
                 .await?;
         if response.error_code != 0 {
-            let message = response
+            let mut message = response
                 .error_message
                 .unwrap_or_else(|| ErrorCode::from_code(response.error_code).to_string());
+            // Apache Kafka's message for every cause.
+            if let Sasl::Gssapi(tickets) = sasl
+                && message.contains("invalid credentials")
+                && let Ok(ticket) = tickets.ticket(host_of(address)).await
+            {
+                message = format!("{message}; {}", ticket.advice());
+            }
             let is_retriable = matches!(sasl, Sasl::Gssapi(tickets) if tickets.discard(host_of(address)));
             return Err(failure(
                 address,

@@ -138,7 +138,9 @@ fn seconds(text: &str) -> Option<u32> {
             })
             .collect(),
     };
-    let add = |sum: u32, (count, factor): (&str, u32)| count.trim().parse::<u32>().ok()?.checked_mul(factor)?.checked_add(sum);
+    let add = |sum: u32, (count, factor): (&str, u32)| {
+        count.trim().parse::<u32>().ok()?.checked_mul(factor)?.checked_add(sum)
+    };
     parts.into_iter().try_fold(0, add).filter(|_| !text.is_empty())
 }
 

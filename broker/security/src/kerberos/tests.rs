@@ -230,9 +230,9 @@ fn krb5_conf_gives_realms_and_kdcs() {
         [Some("B.COM"), Some("X"), None]
     );
     assert!(conf("[realms]\nA = {\n[x]").unwrap_err().contains("line 3"));
-for skew in ["330\t# a", "330 ; a", "5m30s", "0:05:30"] {
-assert_eq!(conf(&format!("[libdefaults]\nclockskew = {skew}")).unwrap().clock_skew_ms(), 330_000);
-}
+    for skew in ["330\t# a", "330 ; a", "5m30s", "0:05:30"] {
+        assert_eq!(conf(&format!("[libdefaults]\nclockskew = {skew}")).unwrap().clock_skew_ms(), 330_000);
+    }
     assert!(conf("includedir /a").unwrap_err().contains("Directory"));
     assert!(kdc_address("https://proxy/KdcProxy").is_err());
 }

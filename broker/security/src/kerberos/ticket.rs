@@ -7,7 +7,9 @@ use model::TimestampMs;
 
 use super::crypto::{Key, Usage};
 use super::fields::Fields;
-use super::messages::{self, ApRequest, Authenticator, Encrypted, Kind, Name, Text, Typed, VERSION};
+use super::messages::{
+    self, ApRequest, Authenticator, Encrypted, Kind, Name, SealedTicket, Text, Typed, VERSION,
+};
 use super::{EncryptionType, PrincipalName, Random};
 
 /// The realm of a cache's entries that hold settings.
@@ -59,6 +61,19 @@ impl Ticket {
             }
         }
         unusable.filter(|_| tickets.is_empty()).map_or(Ok((owner, tickets)), Err)
+    }
+
+    /// What to check when a broker refuses this ticket without naming the cause.
+    pub fn advice(&self) -> String {
+        let key = Kind::Ticket.decode::<SealedTicket>(&messages::encode(&self.sealed)).and_then(|ticket| {
+            Some(format!(
+                "key version {} ({})",
+                ticket.part.key_version? as u32,
+                EncryptionType(ticket.part.kind)
+            ))
+        });
+        let key = key.unwrap_or_else(|| "the current key".to_owned());
+        format!("check that the broker's keytab has {key} of {}, and that the clocks agree", self.service)
     }
 
     pub(super) fn authenticator(
