@@ -109,16 +109,23 @@ impl<'a> Options<'a> {
                 "ticket caches of type {kind} cannot be read; set KRB5CCNAME=FILE:<path>, and run kinit again"
             )));
         }
-let id = std::fs::metadata("/proc/self").ok().map(|process| process.uid().to_string());
-let (user, temporary) = (std::env::var("USER").ok(), Some(std::env::temp_dir().display().to_string()));
-let mut path = name.to_owned();
-for (token, value) in [("uid", &id), ("euid", &id), ("USERID", &id), ("username", &user), ("TEMP", &temporary)] {
-if let Some(value) = value { path = path.replace(&format!("%{{{token}}}"), value); }
-}
-match path.contains("%{") {
-true => Err(in_entry(format!("cannot expand the ticket cache's name {name}; set KRB5CCNAME=FILE:<path>"))),
-false => Ok(path.into()),
-}
+        let id = std::fs::metadata("/proc/self").ok().map(|process| process.uid().to_string());
+        let (user, temporary) =
+            (std::env::var("USER").ok(), Some(std::env::temp_dir().display().to_string()));
+        let mut path = name.to_owned();
+        for (token, value) in
+            [("uid", &id), ("euid", &id), ("USERID", &id), ("username", &user), ("TEMP", &temporary)]
+        {
+            if let Some(value) = value {
+                path = path.replace(&format!("%{{{token}}}"), value);
+            }
+        }
+        match path.contains("%{") {
+            true => Err(in_entry(format!(
+                "cannot expand the ticket cache's name {name}; set KRB5CCNAME=FILE:<path>"
+            ))),
+            false => Ok(path.into()),
+        }
     }
 
     fn service_name(&self, lookup: Lookup<'_>) -> Result<Option<String>, KeyError> {

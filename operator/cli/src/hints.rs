@@ -71,10 +71,15 @@ pub fn after(error: &ClientError) -> String {
     let next = match error {
         ClientError::Deadline { last, .. } => return after(last),
         ClientError::Broker(error) => return after_code(error).unwrap_or_default(),
-// These errors say what to do, and neither the address nor the file is missing.
-ClientError::Connect { reason, .. } | ClientError::Authentication { reason, .. }
-if ["a Kerberos ticket", "GSSAPI login", "delegation token"].iter().any(|cause| reason.contains(cause)) => "",
-ClientError::Connect { .. } | ClientError::Closed { .. } | ClientError::Malformed { .. } => {
+        // These errors say what to do, and neither the address nor the file is missing.
+        ClientError::Connect { reason, .. } | ClientError::Authentication { reason, .. }
+            if ["a Kerberos ticket", "GSSAPI login", "delegation token"]
+                .iter()
+                .any(|cause| reason.contains(cause)) =>
+        {
+            ""
+        }
+        ClientError::Connect { .. } | ClientError::Closed { .. } | ClientError::Malformed { .. } => {
             "ottla topics list --bootstrap-server HOST:PORT"
         }
         ClientError::RequestTimeout { .. } | ClientError::NotAvailable(_) => NODES,

@@ -19,10 +19,10 @@ pub(super) fn of_process() -> Result<Krb5Conf, String> {
     let paths: Vec<PathBuf> = match (property("conf"), std::env::var_os("KRB5_CONFIG")) {
         (Some(path), _) => vec![path.into()],
         (None, Some(paths)) if !paths.is_empty() => {
-// One file of the list is enough.
-let (found, missing): (Vec<_>, _) = std::env::split_paths(&paths).partition(|path| path.exists());
-if found.is_empty() { missing } else { found }
-}
+            // One file of the list is enough.
+            let (found, missing): (Vec<_>, _) = std::env::split_paths(&paths).partition(|path| path.exists());
+            if found.is_empty() { missing } else { found }
+        }
         _ => Some(PathBuf::from(DEFAULT_PATH)).filter(|path| path.exists()).into_iter().collect(),
     };
     let mut conf = read(&paths)?;

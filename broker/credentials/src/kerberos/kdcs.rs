@@ -47,10 +47,15 @@ impl Kdcs {
     async fn send(&mut self, conf: &Krb5Conf, request: &mut KdcRequest) -> Result<KdcOutcome, KdcError> {
         let realm = request.realm().to_owned();
         let mut entries: Vec<&String> = conf.kdcs.get(&realm).into_iter().flatten().collect();
-if let Some(known) = conf.kdcs.keys().find(|known| **known != realm && known.eq_ignore_ascii_case(&realm)) && entries.is_empty() {
-return Err(KdcError::Refused(format!("realms are case-sensitive; write {known} instead of {realm}")));
-}
-if entries.is_empty() {
+        if let Some(known) =
+            conf.kdcs.keys().find(|known| **known != realm && known.eq_ignore_ascii_case(&realm))
+            && entries.is_empty()
+        {
+            return Err(KdcError::Refused(format!(
+                "realms are case-sensitive; write {known} instead of {realm}"
+            )));
+        }
+        if entries.is_empty() {
             return Err(KdcError::Refused(format!(
                 "no KDC is configured for realm {realm}, and DNS is not searched for one; add kdc = <host> under \
                  [realms] in krb5.conf, or {KDCS_OPTION}=\"<host>\" to the JAAS entry"

@@ -50,7 +50,7 @@ fn a_wrong_entry_says_what_to_set() {
         (r#"useKeyTab=true keyTab=k principal="a@A" ottla.kdcs=k"#, "first part of the brokers' principals"),
         (r#"useKeyTab=true keyTab=k principal=a ottla.kdcs=k"#, "principal with its realm"),
         (r#"useKeyTab=true keyTab=k principal="a@A" ottla.kdcs="k:x""#, "host:port"),
-(r#"useTicketCache=true ticketCache="%{euid}%{x}" ottla.realm=A"#, "cannot expand"),
+        (r#"useTicketCache=true ticketCache="%{euid}%{x}" ottla.realm=A"#, "cannot expand"),
         (r#"useTicketCache=true ticketCache="KCM:1" ottla.realm=A"#, "KRB5CCNAME=FILE:"),
     ] {
         let error = client_login(&entry(options), &|_| None).unwrap_err();

@@ -85,7 +85,7 @@ impl Tickets {
         }
         fetcher.recent_failure(&host)?;
         let issued = fetcher.ticket(&host).await;
-let ticket = issued.or_else(|error| fetcher.cached_for(&host).ok_or(error)).inspect_err(|error| {
+        let ticket = issued.or_else(|error| fetcher.cached_for(&host).ok_or(error)).inspect_err(|error| {
             fetcher.failures.insert(host.clone(), (error.clone(), Instant::now() + FAILURE_PAUSE));
             if self.valid(&host).is_some() {
                 tracing::warn!(host, %error, "failed to renew a Kerberos ticket; using the current one until it expires");
@@ -151,7 +151,8 @@ impl Fetcher {
     /// The broker's ticket, if another program has stored it in the ticket cache.
     fn cached_for(&self, host: &str) -> Option<Ticket> {
         let Identity::Cache { principal, path } = self.identities.first()? else { return None };
-        let is_brokers = |name: &PrincipalName| name.matches(&PrincipalName::service(&self.service, host, name.realm()));
+        let is_brokers =
+            |name: &PrincipalName| name.matches(&PrincipalName::service(&self.service, host, name.realm()));
         cached(principal.as_ref(), path, |ticket| is_brokers(&ticket.service)).ok()
     }
 
@@ -220,7 +221,11 @@ fn grants_tickets(ticket: &Ticket) -> bool {
 }
 
 /// The newest matching ticket in a file of `kinit`.
-fn cached(principal: Option<&PrincipalName>, path: &Path, matches: impl Fn(&Ticket) -> bool) -> Result<Ticket, String> {
+fn cached(
+    principal: Option<&PrincipalName>,
+    path: &Path,
+    matches: impl Fn(&Ticket) -> bool,
+) -> Result<Ticket, String> {
     let in_cache = |reason: String| format!("ticket cache {}: {reason}", path.display());
     let bytes =
         file::read(path).map_err(|error| format!("{error}; run kinit to create this ticket cache"))?;
@@ -229,7 +234,7 @@ fn cached(principal: Option<&PrincipalName>, path: &Path, matches: impl Fn(&Tick
         return Err(in_cache(format!("it belongs to {owner}; run kinit {principal}")));
     }
     let newest = tickets.into_iter().filter(matches).max_by_key(|it| it.expires_at);
-    newest.filter(|ticket| now() < ticket.expires_at).ok_or_else(|| {
-        in_cache(format!("the ticket of {owner} is missing or expired; run kinit"))
-    })
+    newest
+        .filter(|ticket| now() < ticket.expires_at)
+        .ok_or_else(|| in_cache(format!("the ticket of {owner} is missing or expired; run kinit")))
 }
