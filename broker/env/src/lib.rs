@@ -9,11 +9,16 @@
 //! waits out. A task that made inline calls awaits it before responding, so that a hung disk delays the response. In
 //! production, a thread that is stuck in one is replaced. *Blocking* calls (fsync, uncached read, directory operations) are futures.
 
+mod bucket;
 mod disk;
 #[cfg(feature = "machine")]
 pub mod machine;
 mod net;
 
+pub use bucket::{
+    Bucket, BucketError, BucketErrorKind, BucketFuture, Listing, ObjectVersion, PutCondition,
+    WHOLE_OBJECT_BYTES_MAX,
+};
 pub use disk::{DirEntry, Disk, DiskUsage, File, OpenMode, is_out_of_file_descriptors};
 pub use net::{Conn, ConnReader, ConnWriter, Listener, Net, Part};
 

@@ -24,6 +24,8 @@ pub enum Area {
     Transactions,
     /// The consumer group protocol (KIP-848) in `coordinator`.
     ConsumerProtocol,
+    /// `remote`, with uploads, downloads and local retention in `node` and `storage`.
+    TieredStorage,
 }
 
 macro_rules! mistakes {
@@ -167,6 +169,22 @@ mistakes! {
         RecoveryAcceptsHoles
         /// Recovery does not rewrite data that a failed fsync left only in the page cache.
         RecoveryTrustsThePageCache
+    }
+    TieredStorage {
+        /// A head is written without a condition, so a late write replaces a newer head.
+        HeadIsWrittenUnconditionally
+        /// Records of open transactions are uploaded.
+        UploadPassesTheStableOffset
+        /// Unused objects are deleted although the write of the head may fail.
+        ObjectsAreDeletedBeforeTheHeadWrite
+        /// Local retention deletes segments that are not uploaded.
+        LocalRetentionIgnoresTheBucket
+        /// Downloaded blocks are served without verifying their checksums.
+        DownloadsAreNotVerified
+        /// A fetch from the bucket lists no aborted transactions.
+        RemoteReadsOmitAborts
+        /// A replica that starts at the end of the uploaded records has no producer state.
+        NewReplicaForgetsProducers
     }
     Coordinator {
         /// Offset commits are accepted from members of an old generation and from removed members.

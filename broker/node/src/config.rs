@@ -4,6 +4,7 @@ mod dynamic;
 mod logging;
 mod memory;
 mod peer_domain;
+mod remote;
 mod security;
 
 use std::collections::BTreeMap;
@@ -16,6 +17,7 @@ pub use peer_domain::PeerDomain;
 pub(crate) use self::dynamic::DynamicConfig;
 pub use self::logging::Loggers;
 pub use self::memory::MemoryConfig;
+pub use self::remote::RemoteConfig;
 pub use self::security::{ClientTrust, ListenerSecurity, QuotaWindows, SecurityConfig};
 
 /// The address of a controller listener.
@@ -265,6 +267,8 @@ pub struct NodeConfig {
     pub cluster: ClusterConfig,
     /// Authentication, authorization and quotas.
     pub security: SecurityConfig,
+    /// `None` without a bucket.
+    pub remote: Option<RemoteConfig>,
     /// The limits that follow from the memory limit.
     pub memory: MemoryConfig,
     /// The log levels, which change at run time.
@@ -340,6 +344,7 @@ impl NodeConfig {
             static_voters: BTreeMap::from([(node_id, ControllerAddress::default())]),
             bootstrap_controllers: Vec::new(),
             cluster: ClusterConfig::default(),
+            remote: None,
             security: SecurityConfig::default(),
             memory: MemoryConfig::default(),
             loggers: Loggers::default(),

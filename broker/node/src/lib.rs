@@ -9,6 +9,7 @@
 //! | `network` | `SocketServer` | listeners, connections, SASL, dispatch and throttling |
 //! | `coordinators` | `Coordinators` | the coordinator runtime, groups and producer ids |
 //! | `replicas` | `ReplicaManager` | partitions, fetchers, ISR updates, truncation, fetches and repair |
+//! | `remote` | `RemoteStorage` | tiered storage: uploads, downloads and the retention of the bucket |
 //! | `logs` | `LogManager` | directories, recovery, checkpoints, flushing, retention, cleaning and disk failures |
 //! | `raft` | `MetadataLog` | the metadata quorum, the active controller and the published image |
 //!
@@ -23,18 +24,20 @@ mod logs;
 mod metrics;
 mod network;
 mod raft;
+mod remote;
 mod replicas;
 
 pub use config::{
     ClientTrust, ClusterConfig, ControllerAddress, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole,
     ListenerSecurity, Loggers, MemoryConfig, NodeConfig, PeerDomain, QuotaWindows,
-    REQUEST_MEMORY_BYTES_DEFAULT, SecurityConfig, SecurityProtocol,
+    REQUEST_MEMORY_BYTES_DEFAULT, RemoteConfig, SecurityConfig, SecurityProtocol,
 };
 pub use coordinators::GroupPositions;
 pub use lifecycle::{ClusterView, LogDirView, Node, NodeView, PartitionView, RecordFailure, StartError};
 pub use metrics::{
-    ApiMetrics, Counter, Durations, Gauge, Metrics, Phase, RequestTimes, Traffic, TrafficCounters,
-    TrafficCounts,
+    ApiMetrics, Counter, Durations, Gauge, Metrics, Phase, RemoteMetrics, RemoteRequests, RequestTimes,
+    Traffic, TrafficCounters, TrafficCounts,
 };
 pub use network::MemoryPoolView;
 pub use raft::{MetadataLogError, QuorumRole, QuorumState};
+pub use remote::{RemoteError, RemoteErrorKind, RemoteStatus, RemoteView};

@@ -36,7 +36,7 @@ use flusher::Flusher;
 use table::LogTable;
 use unopened::Unopened;
 
-pub(crate) use changes::{ChangeEntry, ChangedLogs};
+pub(crate) use changes::{ChangeEntry, ChangedLogs, Visits};
 pub(crate) use directories::{Directory, LogDirs, LogPlacement, lock_directories};
 pub(crate) use failure::{CorruptSegment, DiskFailures};
 pub(crate) use open::{Opening, create_files, create_files_with};

@@ -119,12 +119,36 @@ pub struct ApiMetrics {
     pub times: RequestTimes,
 }
 
+/// The requests to the bucket.
+#[derive(Debug, Default)]
+pub struct RemoteMetrics {
+    /// Writes.
+    pub copy: RemoteRequests,
+    /// Reads and listings.
+    pub fetch: RemoteRequests,
+    /// Deletions.
+    pub delete: RemoteRequests,
+}
+
+/// The requests of one kind.
+#[derive(Debug, Default)]
+pub struct RemoteRequests {
+    /// All of them.
+    pub requests: Counter,
+    /// Those that failed, or whose response was corrupt.
+    pub errors: Counter,
+    /// The bytes that were transferred.
+    pub bytes: Counter,
+}
+
 /// The metrics of a node.
 #[derive(Debug)]
 pub struct Metrics {
     apis: Vec<ApiMetrics>,
     /// The traffic of all topics, including deleted and unknown ones.
     pub traffic: TrafficCounters,
+    /// Tiered storage.
+    pub remote: RemoteMetrics,
     /// Fetches that wait for data.
     pub waiting_fetches: Gauge,
     /// Followers' fetches that waited for request memory for half a second or longer.
@@ -168,6 +192,7 @@ impl Default for Metrics {
         Self {
             apis: ApiKey::ALL.iter().map(|_| ApiMetrics::default()).collect(),
             traffic: TrafficCounters::default(),
+            remote: RemoteMetrics::default(),
             waiting_fetches: Gauge::default(),
             delayed_replica_fetches: Counter::default(),
             connections: Gauge::default(),

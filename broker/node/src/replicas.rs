@@ -11,6 +11,7 @@ mod peers;
 mod purgatory;
 mod read;
 mod read_positions;
+mod remote_recovery;
 mod repair;
 mod throttle;
 mod truncation;
@@ -26,10 +27,12 @@ use crate::context::NodeContext;
 use crate::logs::LogManager;
 use crate::metrics::Traffic;
 use crate::raft::{ControllerChannel, MetadataCache};
+use crate::remote::RemoteStorage;
 use fetch_session::FetchSessions;
 use fetcher::FetcherManager;
 use isr::IsrUpdater;
 use longest_log::LogComparison;
+use remote_recovery::RemoteRecovery;
 use repair::Repairer;
 use throttle::ReplicationThrottle;
 use truncation::Truncations;
@@ -39,17 +42,23 @@ pub(crate) use fetch_session::{
     Activity, FetchContext, PartitionFetch, PartitionResult, ReadConditions, SessionRequest, TopicKey,
 };
 pub(crate) use partition::{LeaderAppend, Partition, PartitionError};
-pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST, connect_to_broker};
+pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST, LATEST_TIERED, connect_to_broker};
 pub(crate) use read::{FetchParams, PartitionRead, read_allowed};
 
 /// The log manager of a broker, whose logs are owned by partitions.
 pub(crate) type Logs<E> = LogManager<E, Partition<E>>;
+
+/// Its tiered storage.
+pub(crate) type Remote<E> = RemoteStorage<E, Partition<E>>;
 
 /// Makes this broker lead and follow the partitions that the metadata assigns to it, and finds them for requests.
 pub(crate) struct ReplicaManager<E: Env> {
     pub(crate) node: Arc<NodeContext<E>>,
     pub(crate) metadata: Arc<MetadataCache>,
     pub(crate) logs: Arc<Logs<E>>,
+    /// `None` without a bucket.
+    pub(crate) remote: Option<Arc<Remote<E>>>,
+    remote_recovery: Option<Arc<RemoteRecovery<E>>>,
     pub(crate) fetch_sessions: FetchSessions,
     pub(crate) leader_throttle: ReplicationThrottle<E>,
     pub(crate) truncations: Arc<Truncations<E>>,
@@ -65,20 +74,31 @@ impl<E: Env> ReplicaManager<E> {
         node: Arc<NodeContext<E>>,
         metadata: Arc<MetadataCache>,
         logs: Arc<Logs<E>>,
+        remote: Option<Arc<Remote<E>>>,
         controller: &Arc<ControllerChannel<E>>,
     ) -> Self {
         let truncations = Arc::new(Truncations::new(&logs));
+        let remote_recovery =
+            remote.as_ref().map(|it| RemoteRecovery::new(&node, &metadata, &logs, it, &truncations));
         Self {
             fetch_sessions: FetchSessions::new(
                 node.config.fetch_session_slots,
                 node.config.memory.fetch_session_bytes,
             ),
             leader_throttle: ReplicationThrottle::of_leader(&node, &metadata),
-            fetchers: Arc::new(FetcherManager::new(&node, &metadata, &logs, &truncations)),
+            fetchers: Arc::new(FetcherManager::new(&node, &metadata, &logs, remote.clone(), &truncations)),
             isr: Arc::new(IsrUpdater::new(&node, &metadata, &logs, controller)),
-            log_comparison: Arc::new(LogComparison::new(&node, &metadata, &logs, controller)),
+            log_comparison: Arc::new(LogComparison::new(
+                &node,
+                &metadata,
+                &logs,
+                remote_recovery.clone(),
+                controller,
+            )),
             deposed_count: AtomicU64::new(0),
             truncations,
+            remote,
+            remote_recovery,
             node,
             metadata,
             logs,
@@ -89,7 +109,11 @@ impl<E: Env> ReplicaManager<E> {
     pub(crate) fn start(&self) {
         self.node.spawn("isr", Arc::clone(&self.isr).run());
         self.node.spawn("longest-log", Arc::clone(&self.log_comparison).run());
-        self.node.spawn("repair", Repairer::new(&self.node, &self.metadata, &self.logs).run());
+        self.node.spawn(
+            "repair",
+            Repairer::new(&self.node, &self.metadata, &self.logs, self.remote.clone()).run(),
+        );
+        self.remote.iter().for_each(RemoteStorage::start);
     }
 
     /// Stops leading and following, and drops the references to all partitions so that their logs can be closed.

@@ -46,6 +46,7 @@ pub(crate) struct Cluster {
     members: Arc<[Member]>,
     brokers_count: usize,
     agreement: Agreement,
+    pub(crate) bucket: Option<crate::SimBucket>,
     /// Whether all faults have ended, and the cluster has recovered. Nothing holds memory for long then, so a follower's
     /// fetch that waits for it shows a deadlock.
     is_healed: Arc<AtomicBool>,
@@ -83,6 +84,7 @@ impl Cluster {
             members: members.collect(),
             brokers_count: plan.brokers().count(),
             agreement: agreement.clone(),
+            bucket: plan.is_tiered.then(|| crate::tiered::bucket(world, plan, &agreement.checker)),
             is_healed: Arc::default(),
         };
         for (index, member) in cluster.members.iter().enumerate() {
@@ -93,7 +95,9 @@ impl Cluster {
             let formatted = format(plan, member.id).run(&member.host.boot()).await;
             formatted.unwrap_or_else(|error| panic!("failed to format a healthy disk: {error}"));
             agreement.checker.watch(member.id, &member.host);
-            cluster.supervise(index, plan.node_config(world, member.id), history.clone());
+            let mut config = plan.node_config(world, member.id);
+            cluster.bucket.iter().for_each(|bucket| crate::tiered::configure(world, bucket, &mut config));
+            cluster.supervise(index, config, history.clone());
         }
         cluster
     }
@@ -268,7 +272,9 @@ fn format(plan: &Plan, node_id: NodeId) -> Format {
             ("transaction.version".to_owned(), plan.transaction_version),
             ("group.version".to_owned(), plan.group_version),
         ]
-        .into(),
+        .into_iter()
+        .chain(plan.is_tiered.then(|| ("ottla.remote.version".to_owned(), 1)))
+        .collect(),
         controllers: match plan.controllers().any(|id| id == node_id) && !plan.has_static_voters {
             true => InitialControllers::Listed(plan.controllers().map(controller).collect()),
             false => InitialControllers::External,

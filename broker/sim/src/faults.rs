@@ -265,7 +265,7 @@ async fn pause_until_failover(world: &World, cluster: &Cluster, rng: &mut Rng) {
     let (member, began) = (&cluster.members()[victim(cluster, rng)], world.now());
     tracing::info!(at = ?began.since_origin(), node = member.id.0, "pausing one node of a healthy cluster");
     member.host.pause();
-    let InvariantChecker { voters, partitions } = cluster.checker();
+    let InvariantChecker { voters, partitions, .. } = cluster.checker();
     let is_replaced =
         || voters.lock().has_failed_over_from(member.id) && partitions.lock().is_fenced(member.id);
     while !is_replaced() && voters.lock().tolerates_one_failure() {
@@ -281,7 +281,7 @@ async fn pause_until_failover(world: &World, cluster: &Cluster, rng: &mut Rng) {
 
 /// Leaves two nodes with unreplicated records from two different epochs, and the second node isolated.
 async fn isolate_successive_leaders(world: &World, cluster: &Cluster, rng: &mut Rng) {
-    let InvariantChecker { voters, partitions } = cluster.checker();
+    let InvariantChecker { voters, partitions, .. } = cluster.checker();
     let isolate_leader = || {
         let leader = voters.lock().leader()?;
         let (own, others): (Vec<_>, Vec<_>) =

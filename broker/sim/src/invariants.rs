@@ -3,6 +3,7 @@
 //! Clients would notice a wrong ISR or ELR only if the right node happened to fail next. This checker detects it
 //! immediately.
 
+pub(crate) mod bucket;
 mod partitions;
 mod voters;
 
@@ -26,6 +27,7 @@ use voters::Voters;
 pub(crate) struct InvariantChecker {
     pub(crate) voters: Mutex<Voters>,
     pub(crate) partitions: Mutex<Partitions>,
+    pub(crate) heads: Mutex<bucket::Heads>,
 }
 
 impl InvariantChecker {
@@ -34,6 +36,9 @@ impl InvariantChecker {
         let (checker, metadata_dir) = (Arc::clone(self), storage::metadata_partition_dir(Path::new(LOG_DIR)));
         host.watch(move |process, state: &dyn Any| {
             if let Some(log) = state.downcast_ref::<Log<SimEnv>>() {
+                if log.config().tiering.is_some() {
+                    checker.heads.lock().check_log(node, process, log);
+                }
                 match log.dir().as_os_str() == metadata_dir.as_os_str() {
                     true => checker.voters.lock().check_log(node, log),
                     false => checker.partitions.lock().check_log(node, process, log),

@@ -24,6 +24,7 @@
 
 #[cfg(feature = "node")]
 mod agreement;
+mod bucket;
 #[cfg(feature = "node")]
 mod cluster;
 mod disk;
@@ -46,6 +47,8 @@ mod run;
 #[cfg(feature = "node")]
 mod secured;
 mod sim_env;
+#[cfg(feature = "node")]
+mod tiered;
 mod timers;
 mod trace;
 mod value;
@@ -53,6 +56,7 @@ mod value;
 mod workload;
 mod world;
 
+pub use bucket::{BucketMode, Objects, SimBucket};
 pub use disk::{DiskFault, SimDisk, SimFile, SimLock};
 pub use history::{Bounds, History};
 pub use net::{SimConn, SimListener, SimNet, SimReader, SimWriter};

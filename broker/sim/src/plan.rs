@@ -116,6 +116,8 @@ pub struct Plan {
     pub(crate) has_static_voters: bool,
     /// Whether all listeners use SASL, with an authorizer.
     pub(crate) is_secured: bool,
+    /// Whether the topics that are not compacted are tiered.
+    pub is_tiered: bool,
     /// The log directories of each node.
     pub(crate) log_dirs: &'static [&'static str],
     /// The request memory for clients and that for nodes, if it is so small that requests wait for it all the time.
@@ -198,6 +200,7 @@ impl Plan {
             buggifies: rng.one_in(2),
             has_static_voters: rng.one_in(5),
             is_secured: rng.one_in(4),
+            is_tiered: false,
             pool_bytes: *rng.choose(&POOL_BYTES),
             cluster,
         }

@@ -20,6 +20,7 @@ use crate::history::History;
 use crate::plan::{Plan, Workload};
 use crate::planted::Planted;
 use crate::replicas;
+use crate::tiered;
 use crate::trace::TraceHash;
 use crate::workload::{
     LEDGER_DELETE_RETENTION, Reassignments, SharedTopic, Table, Topics, Transactions, WorkloadContext,
@@ -49,6 +50,9 @@ const OPERATIONS_PER_SECOND_MIN: f64 = 100.0;
 
 /// A run with fewer faults tests too little.
 const FAULTS_MIN: u64 = 5;
+
+/// One in this many seeds has a bucket.
+const TIERED_ONE_IN: u64 = 5;
 
 const GROUP: &str = "readers";
 const QUIET_GROUP: &str = "pair";
@@ -91,8 +95,8 @@ impl RunReport {
     }
 }
 
-/// Runs one simulation in an empty world, whose trace can be inspected afterwards. `brokers_count` and `workload`
-/// override the seed's choices.
+/// Runs one simulation in an empty world, whose trace can be inspected afterwards. `brokers_count`, `workload` and
+/// `is_tiered` override the seed's choices.
 ///
 /// # Panics
 /// If the cluster violates an invariant or makes no progress, as a planted bug should cause.
@@ -100,10 +104,12 @@ pub fn run_in(
     world: &World,
     brokers_count: Option<i32>,
     workload: Option<Workload>,
+    is_tiered: bool,
     planted: Option<Planted>,
 ) -> RunReport {
     world.limit_time(RUN_LIMIT);
-    let plan = world.random(|rng| Plan::draw(rng, brokers_count, workload));
+    let mut plan = world.random(|rng| Plan::draw(rng, brokers_count, workload));
+    plan.is_tiered = is_tiered || planted.is_none() && world.seed() % TIERED_ONE_IN == TIERED_ONE_IN - 1;
     tracing::info!(?plan, "starting a run");
     if plan.buggifies {
         world.buggify();
@@ -125,11 +131,12 @@ pub fn run_in(
         let trimmed = SharedTopic { name: "trimmed".to_owned(), partitions_count: 1 };
         let shared = [events.clone(), trimmed.clone()];
         let compacted = SharedTopic { name: COMPACTED_TOPIC.to_owned(), partitions_count: 1 };
-        create(&context, &shared, &[]).await;
+        let tiering = if plan.is_tiered { tiered::topic_configs(world) } else { Vec::new() };
+        create(&context, &shared, &tiering).await;
         create(&context, std::slice::from_ref(&compacted), &[COMPACTED]).await;
         let transactions = (plan.workload == Workload::Transactional).then(|| Transactions::new(&context, &plan));
         if let Some(transactions) = &transactions {
-            create(&context, &transactions.topics(), &[]).await;
+            create(&context, &transactions.topics(), &tiering).await;
             let retention_ms = LEDGER_DELETE_RETENTION.as_millis().to_string();
             let configs = [COMPACTED, ("delete.retention.ms", &retention_ms), ("segment.ms", "300")];
             create(&context, std::slice::from_ref(&transactions.ledger), &configs).await;
@@ -181,6 +188,7 @@ pub fn run_in(
             let read = read_replicas(context.clone(), node, events.clone());
             context.env.spawn("read-replicas", async { read.await.unwrap_or_default() });
         };
+        cluster.bucket.iter().for_each(|bucket| tiered::start_faults(world, bucket, length));
         inject_faults(world, &cluster, &clients, &plan, length, read_damaged).await;
         let healed = world.now();
         tracing::info!(at = ?healed.since_origin(), "all faults have ended");
@@ -213,6 +221,9 @@ pub fn run_in(
             panic!("not in sync after the clients have stopped: {reason}");
         }
         reassignments.assert_completed(&agreement);
+        if let Some(bucket) = &cluster.bucket {
+            tiered::await_settled(world, bucket, &plan, cluster.checker()).await;
+        }
         check_progress(&context, &cluster, &plan).await;
         cluster.rolling_restart().await;
         if checks_reads {

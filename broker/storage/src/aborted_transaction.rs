@@ -25,6 +25,11 @@ pub struct AbortedTransaction {
 }
 
 impl AbortedTransaction {
+    /// Whether it may have records or its marker among these offsets.
+    pub fn overlaps(&self, offsets: &std::ops::Range<Offset>) -> bool {
+        self.first_offset < offsets.end && self.last_offset >= offsets.start
+    }
+
     /// The entry of a transaction that may have ended among corrupt batches, until they are repaired or set aside.
     pub(crate) fn presumed(self) -> Self {
         Self { last_stable_offset: Offset::UNKNOWN, ..self }

@@ -8,7 +8,9 @@ use model::{LeaderEpoch, Offset, TimestampMs};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::error::{AppendError, LogError, ReadError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
-use crate::log::{AppendInfo, Dirtiness, Log, Reach, ReadRequest, ReadSlice, Removal, derive_transactions};
+use crate::log::{
+    AppendInfo, Dirtiness, Log, Reach, ReadRequest, ReadSlice, RemoteHistory, Removal, derive_transactions,
+};
 use crate::mirrored_batches::MirroredBatches;
 use crate::pages::{Missing, Pages};
 use crate::produced_batch::ProducedBatch;
@@ -155,6 +157,17 @@ pub async fn delete_old_segments<E: Env>(
     log: &impl LogAccess<E>,
     now: TimestampMs,
 ) -> Result<Removal, ReadError> {
+    delete_old_segments_after(env, log, now, async {}).await
+}
+
+/// Like [`delete_old_segments`], and runs `checkpoint` before any file goes. The first segment of a tiered log does not show
+/// its log start offset.
+pub async fn delete_old_segments_after<E: Env>(
+    env: &E,
+    log: &impl LogAccess<E>,
+    now: TimestampMs,
+    checkpoint: impl Future<Output = ()>,
+) -> Result<Removal, ReadError> {
     let (locks, is_urgent) = log.with(|log| (log.file_locks(), log.space().is_low()));
     mistakes::inject!(RetentionAbortsTheCleaner => let is_urgent = true);
     let (deleting, others) =
@@ -163,7 +176,16 @@ pub async fn delete_old_segments<E: Env>(
         return Ok(Removal::postponed());
     }
     let _guard = locks.io.lock().await;
+    let mut prepared = attempt(log, |log, pages| log.prepare_local_retention(now, pages)).await;
+    if matches!(prepared, Ok(true)) {
+        prepared = Box::pin(flush_now(log)).await.map(|()| true).map_err(ReadError::from);
+    }
     let removal = attempt(log, |log, pages| log.delete_old_segments(now, pages)).await?;
+    if removal.is_empty() {
+        // Only now: a full disk must not keep the flushed segments from going.
+        return prepared.map(|_| removal);
+    }
+    checkpoint.await;
     removal.mark_deleted(env.disk()).await?;
     Ok(removal)
 }
@@ -199,10 +221,24 @@ pub async fn truncate_fully_and_start_at<E: Env>(
     offset: Offset,
     is_allowed: impl FnOnce() -> bool,
 ) -> Result<(), LogError> {
+    let (epochs, producers) = Default::default();
+    restart_after(log, RemoteHistory { offsets: offset..offset, epochs, producers }, is_allowed).await
+}
+
+/// Like [`truncate_fully_and_start_at`] at the end of records that are in a bucket. Those that the log has deleted stay
+/// deleted.
+pub async fn restart_after<E: Env>(
+    log: &impl LogAccess<E>,
+    mut history: RemoteHistory,
+    is_allowed: impl FnOnce() -> bool,
+) -> Result<(), LogError> {
     let locks = log.with(|log| log.file_locks());
     let _guard = locks.io.lock().await;
     create_now(log).await?;
-    let begin = |log: &mut Log<E>| is_allowed().then(|| log.begin_truncate_fully(offset)).transpose();
+    let begin = |log: &mut Log<E>| {
+        history.offsets.start = log.log_start_offset().clamp(history.offsets.start, history.offsets.end);
+        is_allowed().then(|| log.begin_restart(history)).transpose()
+    };
     let Some(truncation) = log.with(begin)? else { return Ok(()) };
     let result = truncation.run().await;
     log.with(|log| log.finish_truncation(result))?;

@@ -32,6 +32,19 @@ pub enum ProduceValidation {
     Header,
 }
 
+/// The settings of a topic with `remote.storage.enable`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Tiering {
+    /// `local.retention.ms`; `None` for no limit.
+    pub local_retention_ms: Option<i64>,
+    /// `local.retention.bytes`; `None` for no limit.
+    pub local_retention_bytes: Option<u64>,
+    /// `ottla.remote.upload.interval.ms`.
+    pub upload_interval: std::time::Duration,
+    /// `remote.log.copy.disable`.
+    pub is_copy_disabled: bool,
+}
+
 /// Settings of one log. The defaults are Kafka's.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LogConfig {
@@ -85,6 +98,8 @@ pub struct LogConfig {
     pub memory: LogMemory,
     /// The only mirror link that may append as a client; producers are refused while it is set.
     pub mirror_link: Option<std::sync::Arc<str>>,
+    /// `None` unless the log may start before its first segment.
+    pub tiering: Option<Tiering>,
 }
 
 impl LogConfig {
@@ -131,6 +146,7 @@ impl Default for LogConfig {
             produce_validation: ProduceValidation::default(),
             memory: LogMemory::default(),
             mirror_link: None,
+            tiering: None,
         }
     }
 }

@@ -275,6 +275,9 @@ pub enum ReadError {
         /// The next offset to be written.
         log_end_offset: Offset,
     },
+    /// After the start of a tiered log, but before its first segment.
+    #[error("offset {0} is only in the bucket")]
+    Remote(Offset),
     /// What is stored is corrupt, or the disk cannot read it.
     #[error("{} is corrupt at or after byte {position}: {reason}", path.display())]
     Corrupt {
@@ -319,9 +322,10 @@ impl ReadError {
             ReadError::OffsetOutOfRange { .. } => ErrorCode::OffsetOutOfRange,
             ReadError::Corrupt { .. } => ErrorCode::CorruptMessage,
             ReadError::NotLeader => ErrorCode::NotLeaderOrFollower,
-            ReadError::Storage(_) | ReadError::Missing(_) | ReadError::OutOfMemory { .. } => {
-                ErrorCode::KafkaStorageError
-            }
+            ReadError::Storage(_)
+            | ReadError::Missing(_)
+            | ReadError::OutOfMemory { .. }
+            | ReadError::Remote(_) => ErrorCode::KafkaStorageError,
         }
     }
 }

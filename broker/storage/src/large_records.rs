@@ -60,6 +60,19 @@ pub(crate) async fn first_record<E: Env>(
     Ok(found.map(|(timestamp, offset)| TimestampedOffset { timestamp, offset, leader_epoch }))
 }
 
+/// The same for a batch in memory.
+pub async fn first_record_in<E: Env>(
+    log: &impl LogAccess<E>,
+    batch: &[u8],
+    predicate: impl Fn(TimestampMs, Offset) -> bool,
+) -> Result<Option<(TimestampMs, Offset)>, BatchError> {
+    if let Some(found) = first_of(batch, INLINE_WINDOW_BYTES_MAX, &predicate).now_or_never() {
+        return found;
+    }
+    let _permit = log.with(|log| log.large_batches()).acquire_owned().await;
+    first_of(batch, LARGE_WINDOW_BYTES_MAX, &predicate).await
+}
+
 async fn read<F: File>(batch: &FoundBatch<F>) -> Result<Bytes, StorageError> {
     let bytes = batch.file.read_at(batch.position, batch.header.size_bytes()).await;
     bytes.map_err(StorageError::of("read", &batch.path))

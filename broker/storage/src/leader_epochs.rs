@@ -51,7 +51,7 @@ impl LeaderEpochs {
     }
 
     /// Checks a batch's leader epoch, which its CRC does not cover, as far as the epoch of its offset is known.
-    pub(crate) fn verify(&self, header: &BatchHeader) -> Result<(), String> {
+    pub fn verify(&self, header: &BatchHeader) -> Result<(), String> {
         let (offset, epoch) = (header.base_offset, header.leader_epoch);
         match self.epoch_of(offset) {
             Some(known) if known != epoch && epoch != LeaderEpoch::NONE => Err(format!(

@@ -50,24 +50,24 @@ mod verified_ranges;
 
 pub use aborted_transaction::AbortedTransaction;
 pub use access::{
-    LogAccess, append_as_follower, append_as_leader, append_mirrored, create, delete_old_segments, dirtiness,
-    flush, flush_all, read, read_committed, retire, truncate_fully_and_start_at, truncate_to,
-    wait_for_file_io,
+    LogAccess, append_as_follower, append_as_leader, append_mirrored, create, delete_old_segments,
+    delete_old_segments_after, dirtiness, flush, flush_all, read, read_committed, restart_after, retire,
+    truncate_fully_and_start_at, truncate_to, wait_for_file_io,
 };
 pub use bootstrap_file::{read_bootstrap, write_bootstrap};
 pub use checkpoint::OffsetCheckpoint;
 pub use clean_shutdown::CleanShutdown;
 pub use cleaner::{CleanerConfig, CleanerPace, clean, clean_at_pace};
-pub use config::{BrokerCompression, CleanupPolicy, LogConfig, ProduceValidation};
+pub use config::{BrokerCompression, CleanupPolicy, LogConfig, ProduceValidation, Tiering};
 pub use disk_space::{DiskSpace, ReserveAccess, SpaceMeasurement, default_reserve_bytes};
 pub use error::{AppendError, LogError, OpenError, ReadError, StorageError, TimestampedOffset};
 pub use file_cache::{FileCache, OPEN_FILE_COUNT_MAX_DEFAULT};
 pub use format::{ControllerEndpoint, Format, FormatError, InitialController, InitialControllers};
-pub use large_records::validate_large;
+pub use large_records::{first_record_in, validate_large};
 pub use leader_epochs::LeaderEpochs;
 pub use log::{
     AppendInfo, Dirtiness, FutureLog, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice, Relocation,
-    Removal, TransactionCheck, VerificationGuard,
+    RemoteHistory, Removal, TransactionCheck, Uploaded, VerificationGuard, locate, producers_at,
 };
 pub use log_dir::{
     LogDir, LogDirContents, LogDirError, PartitionDir, PartitionDirState, RetireError,

@@ -25,6 +25,7 @@ mod replacement;
 mod retention;
 mod scan;
 mod space;
+mod tiering;
 mod transactions;
 mod truncate;
 mod verification;
@@ -58,6 +59,7 @@ pub use relocation::{FutureLog, Relocation};
 pub(crate) use replacement::{commit_cleaned, drop_cleaned, finish_committed};
 pub use retention::Removal;
 pub(crate) use retention::{ignore_missing, scan_for_unset_timestamps};
+pub use tiering::{RemoteHistory, Uploaded, locate, producers_at};
 use transactions::RecentMarkers;
 pub use transactions::{TransactionCheck, VerificationGuard};
 pub(crate) use verification::RepairRound;
@@ -117,6 +119,10 @@ pub struct Log<E: Env> {
     pub(crate) set_aside: BTreeSet<Offset>,
     /// See [`relocation`].
     future: Option<Box<FutureLog>>,
+    /// See [`tiering`].
+    uploaded: Option<Box<Uploaded>>,
+    /// Where the segments ended that exceeded the local retention when it was last applied.
+    local_retention_end: Offset,
 }
 
 /// What a flush has to write besides batches.
@@ -200,6 +206,10 @@ impl<E: Env> Log<E> {
     /// Changes the settings, from the next operation on.
     pub fn set_config(&mut self, config: Arc<LogConfig>) {
         self.config = config;
+        if self.config.tiering.is_none() {
+            (self.uploaded, self.local_retention_end) = (None, Offset(0));
+            self.move_log_start(self.segments[0].base.min(self.high_watermark));
+        }
     }
 
     /// The first offset that can be read.

@@ -20,7 +20,8 @@ pub struct TransactionMarker {
 }
 
 impl TransactionMarker {
-    pub(crate) fn to_batch(self, now: TimestampMs) -> Bytes {
+    /// The control batch, at offset 0.
+    pub fn to_batch(self, now: TimestampMs) -> Bytes {
         let mut builder =
             BatchBuilder::control().producer(self.producer_id, self.producer_epoch, -1).transactional(true);
         let kind = if self.is_commit { ControlRecordType::Commit } else { ControlRecordType::Abort };

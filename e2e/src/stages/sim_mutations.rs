@@ -29,6 +29,8 @@ const MISTAKES: &[Mistake] = &[
     Mistake::ControllerWaitsForItsBroker,
     Mistake::RetentionAbortsTheCleaner,
     Mistake::ThrottledFetchSleepsOn,
+    Mistake::HeadIsWrittenUnconditionally,
+    Mistake::ObjectsAreDeletedBeforeTheHeadWrite,
 ];
 /// The transactional workload's mistakes, and the checks of which one must be the first to detect each.
 const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
@@ -43,6 +45,9 @@ const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
     (Mistake::PendingOffsetsAreIgnored, &["exactly once"]),
     (Mistake::CleanerDoesNotWaitForReplicas, &["replicas differ", "aborted read", "hanging transaction"]),
     (Mistake::TransactionIndexIsTrusted, &["aborted read", "atomicity", "replicas differ"]),
+    (Mistake::UploadPassesTheStableOffset, &["aborted read", "atomicity", "replicas differ", "exactly once"]),
+    (Mistake::RemoteReadsOmitAborts, &["aborted read", "atomicity", "replicas differ", "exactly once"]),
+    (Mistake::NewReplicaForgetsProducers, &["aborted read", "atomicity", "replicas differ", "exactly once"]),
     (Mistake::RevocationIsNotAwaited, &["two owners", "exactly once"]),
     (Mistake::StaleMemberEpochMayCommit, &["exactly once"]),
 ];
@@ -138,7 +143,8 @@ fn detect(
     seeds_count: u64,
 ) -> Result<Option<String>> {
     let arguments = ["--workload", workload, "--until-failure", "--mistake", &mistake.to_string()];
-    let verdicts = verdicts(&simulator.run(seeds_count, &arguments)?);
+    let tiered = (mistake.area() == mistakes::Area::TieredStorage).then_some("--tiered");
+    let verdicts = verdicts(&simulator.run(seeds_count, &[&arguments[..], tiered.as_slice()].concat())?);
     let first = verdicts.iter().find(|(_, verdict)| !verdict.starts_with(TOO_LITTLE));
     let seed = first.map_or_else(|| "never".to_owned(), |(seed, _)| format!("seed {seed}"));
     let check = first.and_then(|(_, verdict)| verdict.split(':').next());

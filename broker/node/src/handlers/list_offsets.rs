@@ -2,21 +2,23 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use env::Env;
-use model::{ErrorCode, LeaderEpoch, Offset, TimestampMs};
+use futures::StreamExt;
+use model::{ErrorCode, Instant, LeaderEpoch, Offset, TimestampMs};
 use storage::{LogAccess, TimestampedOffset};
 use wire::list_offsets_request::ListOffsetsPartition;
 use wire::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use wire::{ListOffsetsRequest, ListOffsetsResponse};
 
 use super::Call;
-use crate::replicas::{ANY_REPLICA, EARLIEST, LATEST, Partition, ReplicaManager};
+use crate::remote::{RemoteErrorKind, TimeQuery};
+use crate::replicas::{ANY_REPLICA, EARLIEST, LATEST, LATEST_TIERED, Partition, ReplicaManager};
 
 /// Special timestamps, beside `LATEST` and `EARLIEST`.
 const MAX_TIMESTAMP: i64 = -3;
 const EARLIEST_LOCAL: i64 = -4;
-const LATEST_TIERED: i64 = -5;
 const EARLIEST_PENDING_UPLOAD: i64 = -6;
 /// The first version of each special timestamp that is not in all of them.
 const FIRST_VERSIONS: [(i64, i16); 4] =
@@ -29,6 +31,11 @@ const NOT_AVAILABLE_VERSION: i16 = 5;
 const CONSUMER: i32 = -1;
 /// Only what is committed (KIP-98).
 const READ_COMMITTED: i8 = 1;
+
+/// How many partitions of a request are searched at once, if they may need the bucket.
+const CONCURRENT_REMOTE_LOOKUPS: usize = 16;
+/// The pause before a lookup in the bucket is repeated.
+const REMOTE_RETRY_BACKOFF: Duration = Duration::from_millis(50);
 
 /// The result when no offset matches.
 const NONE: TimestampedOffset = TimestampedOffset {
@@ -49,6 +56,12 @@ pub(crate) async fn handle<E: Env>(
         (ANY_REPLICA, _) => FetchIsolation::AnyReplicaLogEnd,
         _ => FetchIsolation::LogEnd,
     };
+    let remote_ms = match (request.timeout_ms, &replicas.remote) {
+        (..=0, Some(remote)) => remote.setting("remote.list.offsets.request.timeout.ms").min(i32::MAX as u64),
+        (ms, _) => ms.unsigned_abs().into(),
+    };
+    let deadline = replicas.node.env.now() + Duration::from_millis(remote_ms);
+    let concurrency = if replicas.remote.is_some() { CONCURRENT_REMOTE_LOOKUPS } else { 1 };
     let mut topics = Vec::with_capacity(request.topics.len());
     for topic in request.topics {
         let mut count: BTreeMap<i32, usize> = BTreeMap::new();
@@ -57,13 +70,19 @@ pub(crate) async fn handle<E: Env>(
             .iter()
             .for_each(|requested| *count.entry(requested.partition_index).or_default() += 1);
         let mut partitions = Vec::with_capacity(topic.partitions.len());
-        for requested in &topic.partitions {
-            let found = match count.remove(&requested.partition_index) {
-                Some(1) => find(&replicas, &call, &topic.name, requested, isolation).await,
+        let distinct =
+            topic.partitions.into_iter().filter_map(|it| Some((count.remove(&it.partition_index)?, it)));
+        let (replicas, call, name) = (&*replicas, &call, &*topic.name);
+        let lookups = futures::stream::iter(distinct).map(|(count, requested)| async move {
+            let found = match count {
+                1 => find(replicas, call, name, &requested, isolation, deadline).await,
                 // A duplicated partition gets a single error.
-                Some(_) => Err(ErrorCode::InvalidRequest),
-                None => continue,
+                _ => Err(ErrorCode::InvalidRequest),
             };
+            (requested, found)
+        });
+        let mut lookups = lookups.buffered(concurrency);
+        while let Some((requested, found)) = lookups.next().await {
             let (found, error) = match found {
                 Ok(found) => (found, ErrorCode::None),
                 Err(error) => (NONE, error),
@@ -76,6 +95,7 @@ pub(crate) async fn handle<E: Env>(
                 leader_epoch: if has_epoch { found.leader_epoch.0 } else { LeaderEpoch::NONE.0 },
             });
         }
+        drop(lookups);
         topics.push(ListOffsetsTopicResponse { name: topic.name, partitions });
     }
     ListOffsetsResponse { topics, ..ListOffsetsResponse::default() }
@@ -100,6 +120,7 @@ async fn find<E: Env>(
     topic: &str,
     requested: &ListOffsetsPartition,
     isolation: FetchIsolation,
+    deadline: Instant,
 ) -> Result<TimestampedOffset, ErrorCode> {
     let partition = replicas.partition(topic, requested.partition_index)?;
     partition.readable(&replicas.node.env).await;
@@ -134,12 +155,21 @@ async fn find<E: Env>(
     match requested.timestamp {
         LATEST if !has_caught_up => Err(not_available),
         LATEST => Ok(at(upper_bound, epoch)),
-        EARLIEST | EARLIEST_LOCAL => Ok(at(start, start_epoch.unwrap_or(LeaderEpoch::NONE))),
-        // Nothing is tiered.
-        LATEST_TIERED | EARLIEST_PENDING_UPLOAD => Ok(NONE),
+        EARLIEST => Ok(at(start, start_epoch.unwrap_or(LeaderEpoch::NONE))),
+        which @ (EARLIEST_LOCAL | LATEST_TIERED | EARLIEST_PENDING_UPLOAD) => partition.with(|log| {
+            let offset = match (which, log.uploaded()) {
+                (EARLIEST_LOCAL, _) => log.local_start_offset(),
+                // A new leader has not read the bucket yet.
+                (_, None) if log.config().tiering.is_some() => return Err(not_available),
+                (LATEST_TIERED, Some(uploaded)) if uploaded.end > start => uploaded.end.plus(-1),
+                (EARLIEST_PENDING_UPLOAD, Some(uploaded)) if uploaded.end > start => uploaded.end,
+                _ => return Ok(NONE),
+            };
+            Ok(at(offset, log.leader_epochs().epoch_of(offset).unwrap_or(LeaderEpoch::NONE)))
+        }),
         timestamp => {
             let timestamp = Some(TimestampMs(timestamp)).filter(|at| at.0 != MAX_TIMESTAMP);
-            match by_time(replicas, &partition, timestamp).await? {
+            match by_time(replicas, &partition, timestamp, deadline).await? {
                 Some(found) if found.offset < upper_bound => Ok(found),
                 Some(_) if !has_caught_up => Err(not_available),
                 _ => Ok(NONE),
@@ -150,6 +180,38 @@ async fn find<E: Env>(
 
 /// The record with the largest timestamp, or the first one at or after a time.
 async fn by_time<E: Env>(
+    replicas: &ReplicaManager<E>,
+    partition: &Arc<Partition<E>>,
+    timestamp: Option<TimestampMs>,
+    deadline: Instant,
+) -> Result<Option<TimestampedOffset>, ErrorCode> {
+    // The disk comes first, so that a segment that is deleted meanwhile is then searched in the bucket.
+    let (env, local) = (&replicas.node.env, local_by_time(replicas, partition, timestamp).await?);
+    let Some(remote) = &replicas.remote else { return Ok(local) };
+    let query = timestamp
+        .map_or(TimeQuery::Largest(local.map_or(TimestampMs(0), |it| it.timestamp)), TimeQuery::From);
+    let search = Box::pin(async {
+        loop {
+            let offsets = partition.with(|log| log.log_start_offset()..log.local_start_offset());
+            if offsets.is_empty() {
+                return Ok(local);
+            }
+            match remote.find_time(partition, offsets, query).await {
+                Ok(found) => return Ok(found.or(local)),
+                Err(error) if error.kind == RemoteErrorKind::Retry => env.sleep(REMOTE_RETRY_BACKOFF).await,
+                Err(error) => {
+                    tracing::debug!(partition = %partition.at, %error, "failed to look up a time in the bucket; the client retries");
+                    return Err(ErrorCode::KafkaStorageError);
+                }
+            }
+        }
+    });
+    env::timeout(env, deadline.saturating_since(env.now()), search)
+        .await
+        .unwrap_or(Err(ErrorCode::RequestTimedOut))
+}
+
+async fn local_by_time<E: Env>(
     replicas: &ReplicaManager<E>,
     partition: &Arc<Partition<E>>,
     timestamp: Option<TimestampMs>,

@@ -52,7 +52,7 @@ pub(crate) async fn describe<E: Env>(
                 // A queued move has copied nothing yet.
                 let future = log.future().filter(|_| log_dirs.checkpoint_dirs(log).any(|dir| dir == wanted));
                 let (size_bytes, end) = future
-                    .map_or((0, log.log_start_offset()), |future| (future.size_bytes, future.end_offset));
+                    .map_or((0, log.local_start_offset()), |future| (future.size_bytes, future.end_offset));
                 add(wanted, size_bytes, (log.log_end_offset().0 - end.0).max(0), true);
             }
         });

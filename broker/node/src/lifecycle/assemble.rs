@@ -16,6 +16,7 @@ use crate::handlers::{AccessControl, BrokerParts, CommonParts, Router};
 use crate::logs::{LogDirs, LogManager};
 use crate::network::{BoundListener, ClientQuotas, ScramCredentials, SocketServer};
 use crate::raft::{ActiveController, ControllerChannel, MetadataCache, MetadataLog};
+use crate::remote::RemoteStorage;
 use crate::replicas::{Assigner, ReplicaManager};
 
 impl<E: Env> Node<E> {
@@ -35,8 +36,14 @@ impl<E: Env> Node<E> {
             Arc::new(ActiveController::new(node.clone(), raft.clone(), metadata.clone(), on_storage_error));
         let controller = Arc::new(ControllerChannel::new(node.clone(), raft.clone(), active.clone()));
         let broker = node.config.has_role(ListenerRole::Broker).then(|| {
-            let replicas =
-                Arc::new(ReplicaManager::new(node.clone(), metadata.clone(), logs.clone(), &controller));
+            let remote = RemoteStorage::new(&node, &raft, &metadata, &logs);
+            let replicas = Arc::new(ReplicaManager::new(
+                node.clone(),
+                metadata.clone(),
+                logs.clone(),
+                remote,
+                &controller,
+            ));
             BrokerParts { coordinators: Arc::new(Coordinators::new(&replicas, &controller)), replicas }
         });
 

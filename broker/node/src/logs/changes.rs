@@ -37,6 +37,8 @@ struct Summary {
     last_stable: Offset,
     segment_count: usize,
     is_moving: bool,
+    uploaded_end: Option<Offset>,
+    awaits_upload: bool,
     version: u32,
 }
 
@@ -53,6 +55,8 @@ impl ChangeEntry {
             last_stable: log.last_stable_offset(),
             segment_count: log.segment_count(),
             is_moving: log.future().is_some(),
+            uploaded_end: log.uploaded().map(|uploaded| uploaded.end),
+            awaits_upload: log.awaits_upload(),
             version,
         };
         // A task that reads the list now takes this log's lock afterwards, and so sees the change.
@@ -81,14 +85,14 @@ impl Drop for ChangeEntry {
 
 /// The logs that one task still has to visit.
 #[derive(Default)]
-pub(super) struct Visits {
+pub(crate) struct Visits {
     position: u64,
     repeats: BTreeMap<PartitionKey, TimestampMs>,
 }
 
 impl Visits {
     /// The logs that have changed since the last call, and those that are to be repeated by `now`.
-    pub(super) fn take_due(&mut self, logs: &ChangedLogs, now: TimestampMs) -> Vec<PartitionKey> {
+    pub(crate) fn take_due(&mut self, logs: &ChangedLogs, now: TimestampMs) -> Vec<PartitionKey> {
         let mut due: Vec<PartitionKey> = {
             let (list, next) = &*logs.list.lock();
             logs.unread.store(*next, Ordering::Release);
@@ -102,17 +106,17 @@ impl Visits {
     }
 
     /// Makes a log due the next time.
-    pub(super) fn repeat(&mut self, key: PartitionKey) {
+    pub(crate) fn repeat(&mut self, key: PartitionKey) {
         self.repeat_at(key, TimestampMs(i64::MIN));
     }
 
     /// Makes a log due at `time`, unless it changes earlier.
-    pub(super) fn repeat_at(&mut self, key: PartitionKey, time: TimestampMs) {
+    pub(crate) fn repeat_at(&mut self, key: PartitionKey, time: TimestampMs) {
         self.repeats.insert(key, time);
     }
 
     /// Makes all logs due.
-    pub(super) fn repeat_all(&mut self) {
+    pub(crate) fn repeat_all(&mut self) {
         self.position = 0;
     }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use env::Env;
 use model::TimestampMs;
+use storage::OffsetCheckpoint;
 
 use super::changes::Visits;
 use super::stalls::LOG_WAIT_MAX;
@@ -52,8 +53,16 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     }
 
     /// Deletes the segments that exceed the retention time or size. Returns `false` if that must be tried again.
-    pub(super) async fn apply_retention(self: Arc<Self>, partition: Arc<P>) -> bool {
-        match storage::delete_old_segments(&self.node.env, &*partition, self.node.env.wall_clock()).await {
+    pub(crate) async fn apply_retention(self: Arc<Self>, partition: Arc<P>) -> bool {
+        let checkpoint = async {
+            // Any topic may be tiered by the next start. On a full disk, freeing space comes first.
+            if self.node.config.remote.is_some() {
+                let dir = &self.dirs.all[partition.with(|log| self.dirs.of(log).index)];
+                let _ = self.try_checkpoint(dir, OffsetCheckpoint::LogStart, &[partition.key()]).await;
+            }
+        };
+        let env = &self.node.env;
+        match storage::delete_old_segments_after(env, &*partition, env.wall_clock(), checkpoint).await {
             Ok(removal) if removal.is_empty() => !removal.is_postponed,
             Ok(removal) => {
                 let delay = Duration::from_millis(removal.delay_ms.max(0) as u64);

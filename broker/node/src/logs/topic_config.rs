@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use controller::config::{ConfigValue, EffectiveConfig};
 use env::Env;
 use image::MetadataImage;
 use records::{Compression, TimestampType};
-use storage::{BrokerCompression, CleanupPolicy, LogConfig, LogMemory, ProduceValidation};
+use storage::{BrokerCompression, CleanupPolicy, LogConfig, LogMemory, ProduceValidation, Tiering};
 
 use super::{LogManager, LogOwner};
 
@@ -22,7 +23,13 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         };
         let (validation, link) = (self.node.config.produce_validation, image.mirror_mark(topic).link);
         let memory = self.node.config.memory.logs.clone();
-        let config = log_config(&configs.topic(topic), producer_id_expiration_ms, validation, memory, link);
+        let effective = configs.topic(topic);
+        let mut config = log_config(&effective, producer_id_expiration_ms, validation, memory, link);
+        if configs.is_tiered(topic) {
+            config.tiering = Some(tiering(&effective));
+            // A broker default must not make the local records differ from the uploaded ones.
+            config.cleanup_policy.compact = false;
+        }
         self.has_timed_flushes.fetch_or(config.flush_ms < i64::MAX, Ordering::Relaxed);
         Arc::new(config)
     }
@@ -72,6 +79,22 @@ fn log_config(
         produce_validation,
         memory,
         mirror_link: (!mirror_link.is_empty()).then(|| mirror_link.into()),
+        tiering: None,
+    }
+}
+
+fn tiering(topic: &EffectiveConfig) -> Tiering {
+    // -2 means the total retention, which also limits any other value.
+    let local = |unit: &str| {
+        let limits = ["local.", ""].map(|scope| topic.long(&format!("{scope}retention.{unit}")));
+        limits.into_iter().filter(|limit| *limit >= 0).min()
+    };
+    let interval = Duration::from_millis(topic.long("ottla.remote.upload.interval.ms").unsigned_abs());
+    Tiering {
+        local_retention_ms: local("ms"),
+        local_retention_bytes: local("bytes").map(i64::unsigned_abs),
+        upload_interval: interval.min(Duration::from_hours(24 * 365)),
+        is_copy_disabled: topic.boolean("remote.log.copy.disable"),
     }
 }
 

@@ -125,7 +125,7 @@ impl<E: Env> Assigner<E> {
         // Only after former leaders have resigned: a smaller `min.insync.replicas` would let one of them commit alone.
         for partition in self.reconfigured(&image, delta) {
             turn.step().await;
-            let is_tiered = |image| replicas.node.configs(image).is_tiered(&partition.at.topic);
+            let is_tiered = |image| replicas.node.configs(image).is_tiered_by_kafka(&partition.at.topic);
             if is_tiered(before) != is_tiered(&image) {
                 self.assign(&mut changes, &partition.at);
             }
@@ -239,12 +239,20 @@ impl<E: Env> Assigner<E> {
         let (replicas, node, topic) = (&self.replicas, &self.replicas.node, &partition.at.topic);
         let own_id = node.config.node_id;
         // Its first local offset must not reach other brokers as the log start offset.
-        let leader = if node.configs(image).is_tiered(topic) { NodeId::NONE } else { registration.leader };
+        let leader =
+            if node.configs(image).is_tiered_by_kafka(topic) { NodeId::NONE } else { registration.leader };
         // A leadership of this broker's previous process does not count: it may have had records that this one lacks.
         let is_elected = leader == own_id && node.is_registered_in(image);
         if is_elected && registration.is_comparing_logs() {
             replicas.log_comparison.due.notify_one();
         } else if is_elected {
+            if replicas.remote_recovery.as_ref().is_some_and(|it| !it.allows(image, partition, registration))
+            {
+                if partition.check_replica(-1).is_ok() {
+                    partition.resign();
+                }
+                return false;
+            }
             let was_leader = partition.leader_epoch().is_some();
             // A new leader must not accept writes after a link has drained the old one. The mark is not applied earlier,
             // because a deposed leader would then confirm a log end that is not final.

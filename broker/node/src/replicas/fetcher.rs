@@ -12,6 +12,7 @@ mod lanes;
 mod response;
 mod rounds;
 mod session;
+mod tiered;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,10 +28,10 @@ use model::NodeId;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 
-use super::Logs;
 use super::partition::{FollowedLeader, Partition};
 use super::throttle::ReplicationThrottle;
 use super::truncation::Truncations;
+use super::{Logs, Remote};
 use crate::context::NodeContext;
 use crate::logs::{LogOwner, PartitionKey};
 use crate::raft::MetadataCache;
@@ -78,6 +79,7 @@ pub(super) struct FetcherManager<E: Env> {
     node: Arc<NodeContext<E>>,
     metadata: Arc<MetadataCache>,
     logs: Arc<Logs<E>>,
+    remote: Option<Arc<Remote<E>>>,
     truncations: Arc<Truncations<E>>,
     throttle: ReplicationThrottle<E>,
     generation: Mutex<Generation<E>>,
@@ -88,6 +90,7 @@ impl<E: Env> FetcherManager<E> {
         node: &Arc<NodeContext<E>>,
         metadata: &Arc<MetadataCache>,
         logs: &Arc<Logs<E>>,
+        remote: Option<Arc<Remote<E>>>,
         truncations: &Arc<Truncations<E>>,
     ) -> Self {
         let (fetchers, tasks, earlier_tasks) = Default::default();
@@ -95,6 +98,7 @@ impl<E: Env> FetcherManager<E> {
             node: Arc::clone(node),
             metadata: Arc::clone(metadata),
             logs: Arc::clone(logs),
+            remote,
             truncations: Arc::clone(truncations),
             throttle: ReplicationThrottle::of_follower(node, metadata),
             generation: Mutex::new(Generation { count_per_leader: 1, fetchers, tasks, earlier_tasks }),

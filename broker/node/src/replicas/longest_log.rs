@@ -20,6 +20,7 @@ use wire::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use wire::{AlterPartitionRequest, ListOffsetsRequest};
 
 use super::peers::connect;
+use super::remote_recovery::RemoteRecovery;
 use super::{ANY_REPLICA, LATEST, Logs};
 use crate::context::NodeContext;
 use crate::raft::{ControllerChannel, MetadataCache};
@@ -38,6 +39,7 @@ pub(super) struct LogComparison<E: Env> {
     node: Arc<NodeContext<E>>,
     metadata: Arc<MetadataCache>,
     logs: Arc<Logs<E>>,
+    remote_recovery: Option<Arc<RemoteRecovery<E>>>,
     controller: Arc<ControllerChannel<E>>,
     /// Notified when a partition waits for a comparison.
     pub(super) due: Notify,
@@ -48,12 +50,14 @@ impl<E: Env> LogComparison<E> {
         node: &Arc<NodeContext<E>>,
         metadata: &Arc<MetadataCache>,
         logs: &Arc<Logs<E>>,
+        remote_recovery: Option<Arc<RemoteRecovery<E>>>,
         controller: &Arc<ControllerChannel<E>>,
     ) -> Self {
         Self {
             node: Arc::clone(node),
             metadata: Arc::clone(metadata),
             logs: Arc::clone(logs),
+            remote_recovery,
             controller: Arc::clone(controller),
             due: Notify::new(),
         }
@@ -73,7 +77,7 @@ impl<E: Env> LogComparison<E> {
                     warn_at = self.node.env.now() + WARNING_INTERVAL;
                     tracing::warn!(brokers = ?others,
                         "partitions are offline after all their replicas crashed; waiting for these brokers to report their log end \
-                        offsets, or for the controller. Start the brokers, or run an unclean leader election, which may lose records");
+                        offsets, for the controller, or for the bucket of a tiered topic. Start the brokers, or run an unclean leader election, which may lose records");
                 }
                 self.node.env.sleep(RETRY_BACKOFF).await;
             }
@@ -105,6 +109,12 @@ impl<E: Env> LogComparison<E> {
             let own_end = own.with(|log| log.log_end_offset());
             let (leader, end) =
                 replication::longest_log((own_id, own_end), partition.last_known_elr.iter().map(end_of))?;
+            // Once the controller has the result, nothing shows that records may have been lost.
+            if leader == own_id
+                && self.remote_recovery.as_ref().is_some_and(|it| !it.allows(&image, &own, partition))
+            {
+                return None;
+            }
             tracing::info!(partition = %own.at, broker = leader.0, %end, "found the longest log after all replicas crashed");
             let broker_epoch = image.cluster.brokers.get(&leader)?.epoch.0;
             Some(PartitionData {

@@ -4,10 +4,11 @@ mod locked;
 mod mirror;
 mod refusals;
 mod role;
+mod tiered;
 mod transactions;
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, AtomicU32, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use env::{Env, FileOf};
@@ -68,6 +69,7 @@ pub(crate) struct Partition<E: Env> {
     pub(crate) read_positions: Mutex<ReadPositions>,
     /// How many reads run in tasks of their own.
     lasting_read_count: AtomicU32,
+    tiered: OnceLock<Box<tiered::Tiered>>,
 }
 
 /// The state under the partition's lock, which is held only briefly unless the disk stalls.
@@ -159,6 +161,7 @@ impl<E: Env> Partition<E> {
             first_copy_source: AtomicI32::new(NodeId::NONE.0),
             read_positions: Mutex::default(),
             lasting_read_count: AtomicU32::new(0),
+            tiered: OnceLock::new(),
         }
     }
 

@@ -14,6 +14,7 @@ use crate::raft::MetadataCache;
 /// The ListOffsets timestamps for the end and the start of a log.
 pub(crate) const LATEST: i64 = -1;
 pub(crate) const EARLIEST: i64 = -2;
+pub(crate) const LATEST_TIERED: i64 = -5;
 /// The ListOffsets replica id that any replica responds to, not only the leader (Kafka's debugging replica id).
 pub(crate) const ANY_REPLICA: i32 = -2;
 

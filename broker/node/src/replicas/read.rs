@@ -20,6 +20,9 @@ use partition_read::{PartitionQuery, failed_read};
 /// could otherwise repeat a long list for one small batch.
 const ABORTED_COUNT_MAX: usize = 50_000;
 
+/// How often a waiting fetch repeats its demand for a download, which may have failed or been given up.
+const DOWNLOAD_CHECK_INTERVAL: Duration = Duration::from_millis(500);
+
 /// The size limits, wait time and isolation of a fetch.
 pub(crate) struct FetchParams {
     pub(crate) bytes_max: u64,
@@ -74,15 +77,22 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
         deny_unknown(replicas, &context.partitions, &mut reads, &mut denials);
     }
     let may_read_any = context.has_idle() || denials.iter().flatten().count() < context.partitions.len();
-    if limits.wait_max.is_zero() || !may_read_any || is_enough(&reads, limits) {
+    // As in Kafka, a fetch waits for a download even if it would not wait for new records.
+    let wait_max = match replicas.remote.as_ref().filter(|_| awaits_download(&reads)) {
+        Some(remote) => {
+            limits.wait_max.max(Duration::from_millis(remote.setting("remote.fetch.max.wait.ms")))
+        }
+        None => limits.wait_max,
+    };
+    if wait_max.is_zero() || !may_read_any || is_enough(&reads, limits) {
         return reads;
     }
     drop(reads);
-    let mut deadline = replicas.node.env.now() + limits.wait_max;
+    let mut deadline = replicas.node.env.now() + wait_max;
     let _waiting = WaitingFetch::count(&replicas.node.metrics);
     loop {
         // Register before the next read, so that no later append is missed.
-        let (waiter, known_count) = (FetchWaiter::new(limits.bytes_min), context.partitions.len());
+        let (waiter, known_count) = (FetchWaiter::new(limits.bytes_min.max(1)), context.partitions.len());
         replicas.fetch_sessions.add_changed(context, &waiter, replicas.node.env.now());
         denials.extend(deny(&context.partitions[known_count..]));
         for partition in &context.partitions {
@@ -105,6 +115,9 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
         mistakes::inject!(ThrottledFetchSleepsOn => let throttled_until = None);
         if let Some(until) = throttled_until {
             left = left.min(until.saturating_since(replicas.node.env.now()));
+        }
+        if reads.iter().any(|read| read.is_downloading) {
+            left = left.min(DOWNLOAD_CHECK_INTERVAL);
         }
         if reads.into_iter().any(|read| read.activity == Activity::Stalled) {
             left = left.min(STALL_CHECK_INTERVAL);
@@ -141,7 +154,12 @@ fn size_of_all<E: Env>(reads: &[PartitionRead<E>]) -> i64 {
 
 fn is_enough<E: Env>(reads: &[PartitionRead<E>], limits: &FetchParams) -> bool {
     let filled = || reads.iter().map(|read| read.filled_bytes as i64).sum::<i64>();
-    reads.iter().any(|read| read.ends_wait) || filled() >= limits.bytes_min
+    reads.iter().any(|read| read.ends_wait) || filled() >= limits.bytes_min && !awaits_download(reads)
+}
+
+/// Whether the response would be empty only because of a download.
+fn awaits_download<E: Env>(reads: &[PartitionRead<E>]) -> bool {
+    reads.iter().any(|read| read.is_downloading) && size_of_all(reads) == 0
 }
 
 async fn read_all<E: Env>(

@@ -39,6 +39,7 @@ pub(super) struct Repairer<E: Env> {
     node: Arc<NodeContext<E>>,
     metadata: Arc<MetadataCache>,
     logs: Arc<Logs<E>>,
+    remote: Option<Arc<super::Remote<E>>>,
 }
 
 impl<E: Env> Repairer<E> {
@@ -46,8 +47,9 @@ impl<E: Env> Repairer<E> {
         node: &Arc<NodeContext<E>>,
         metadata: &Arc<MetadataCache>,
         logs: &Arc<Logs<E>>,
+        remote: Option<Arc<super::Remote<E>>>,
     ) -> Self {
-        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), logs: Arc::clone(logs) }
+        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), logs: Arc::clone(logs), remote }
     }
 
     /// Repairs corrupt segments, one at a time.
@@ -136,7 +138,7 @@ impl<E: Env> Repairer<E> {
         replicas.filter(|id| **id != self.node.config.node_id).copied().collect()
     }
 
-    /// Whole batches from `offset` on, from any replica that has them.
+    /// Whole batches from `offset` on, from any replica that has them, or else from the bucket.
     async fn copy(&self, partition: &Partition<E>, offset: Offset) -> Result<Bytes, String> {
         let mut reason = "no other replica is online".to_owned();
         // A replica outside the ISR serves what it knows to be committed, which is enough for older records.
@@ -151,7 +153,12 @@ impl<E: Env> Repairer<E> {
                 Err(error) => reason = format!("broker {source}: {error}"),
             }
         }
-        Err(reason)
+        match self.remote.as_ref().filter(|_| partition.with(|log| log.config().tiering.is_some())) {
+            Some(remote) => {
+                remote.copy(partition, offset).await.map_err(|error| format!("{reason}; the bucket: {error}"))
+            }
+            None => Err(reason),
+        }
     }
 
     /// Fetches as a consumer, because followers also serve consumer fetches.

@@ -13,6 +13,7 @@ mod memory;
 mod request_shapes;
 mod security;
 mod socket;
+mod tiered;
 mod tiered_topics;
 
 use std::path::Path;

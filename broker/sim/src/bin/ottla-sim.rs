@@ -38,6 +38,9 @@ struct Arguments {
     /// The clients of each cluster. By default the seed selects them.
     #[arg(long)]
     workload: Option<Workload>,
+    /// Give every cluster a bucket and tiered topics. By default every fifth seed has them.
+    #[arg(long)]
+    tiered: bool,
     /// How many seeds to run in parallel. Defaults to the number of cores.
     #[arg(long)]
     threads: Option<usize>,
@@ -70,6 +73,9 @@ impl Arguments {
         }
         if let Some(name) = self.plant.and_then(|bug| clap::ValueEnum::to_possible_value(&bug)) {
             command += &format!(" --plant {}", name.get_name());
+        }
+        if self.tiered {
+            command += " --tiered";
         }
         if let Some(mistake) = self.mistake {
             command += &format!(" --mistake {mistake}");
@@ -114,7 +120,9 @@ fn main() -> std::process::ExitCode {
                     if arguments.trace.is_some() {
                         world.keep_trace_lines();
                     }
-                    let run = || run_in(&world, arguments.nodes, arguments.workload, arguments.plant);
+                    let run = || {
+                        run_in(&world, arguments.nodes, arguments.workload, arguments.tiered, arguments.plant)
+                    };
                     let result = catch_unwind(AssertUnwindSafe(run));
                     world.end();
                     if let Some(path) = &arguments.trace

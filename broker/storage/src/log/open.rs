@@ -131,6 +131,8 @@ impl<E: Env> OpenLog<E> {
             corrupt_segments: std::mem::take(&mut listing.corrupt_segments),
             set_aside: std::mem::take(&mut listing.set_aside),
             future: None,
+            uploaded: None,
+            local_retention_end: Offset(0),
         };
         log.start_segment_age();
         if log.segments.is_empty() {
@@ -461,8 +463,10 @@ impl<E: Env> Log<E> {
             let result = truncation.run().await;
             self.finish_truncation(result)?;
         }
-        self.log_start_offset = self.log_start_offset.max(self.segments[0].base);
-        self.high_watermark = self.high_watermark.clamp(self.log_start_offset, self.log_end_offset);
+        if self.config.tiering.is_none() {
+            self.log_start_offset = self.local_start_offset();
+        }
+        self.high_watermark = self.high_watermark.clamp(self.local_start_offset(), self.log_end_offset);
         self.first_dirty_offset = self.first_dirty_offset.min(self.log_end_offset);
         let (producers, end) = (std::mem::take(&mut self.producers), self.log_end_offset);
         self.install_producers(producers);

@@ -91,6 +91,9 @@ impl<E: Env> Log<E> {
             return Err(ReadError::NotLeader);
         }
         let offset = request.offset;
+        if (self.log_start_offset..self.segments[0].base).contains(&offset) {
+            return Err(ReadError::Remote(offset));
+        }
         if offset < self.log_start_offset || offset > self.log_end_offset {
             return Err(ReadError::OffsetOutOfRange {
                 offset,

@@ -80,7 +80,7 @@ impl<E: Env> Relocation<E> {
     pub async fn begin(log: &impl LogAccess<E>, at: &TopicPartition, to: &LogDir<E>) -> Self {
         let (env, locks) = log.with(|log| {
             assert!(log.future.is_none(), "the log is already being moved");
-            let (log_dir, end_offset) = (to.path().to_owned(), log.log_start_offset);
+            let (log_dir, end_offset) = (to.path().to_owned(), log.local_start_offset());
             let future = FutureLog { log_dir, size_bytes: 0, end_offset, is_taking_over: false };
             log.future = Some(Box::new(future));
             (log.env.clone(), log.file_locks())

@@ -97,7 +97,8 @@ pub(crate) async fn scan_for_unset_timestamps<E: Env>(log: &impl LogAccess<E>, b
 
 impl<E: Env> Log<E> {
     /// Removes the segments that breach `retention.ms` or `retention.bytes` or lie before the log start offset, and
-    /// advances the log start offset. If that includes the active segment, a new one is rolled first.
+    /// advances the log start offset. If that includes the active segment, a new one is rolled first. The
+    /// [local retention](super::tiering) of a tiered log removes further segments, and leaves the log start offset.
     ///
     /// A segment's age is that of its largest timestamp. If its records have none, or a batch's maximum timestamp is unset,
     /// it does not expire before its file's modification time does.
@@ -105,14 +106,23 @@ impl<E: Env> Log<E> {
         self.check_mutable()?;
         let mut count = self.count_before_log_start();
         if self.config.cleanup_policy.delete {
-            count = count.max(self.count_beyond_size()).max(self.count_expired(now, pages)?);
+            let retention_ms = self.config.retention_ms.filter(|_| self.has_remote_part_expired(now));
+            count = count.max(self.count_beyond_size(self.config.retention_bytes)).max(self.count_expired(
+                retention_ms,
+                now,
+                pages,
+            )?);
         }
-        self.remove_oldest(count).map_err(ReadError::from)
+        let log_start = count.checked_sub(1).map_or(self.log_start_offset, |last| self.end_of(last));
+        let count = count.max(self.count_locally_expired(now, pages)?);
+        self.remove_oldest(count, log_start).map_err(ReadError::from)
     }
 
     /// No segment expires before this time, unless the log changes. `None` if none ever does.
     pub fn earliest_expiry(&self) -> Option<TimestampMs> {
-        let retention_ms = self.config.retention_ms.filter(|_| self.config.cleanup_policy.delete)?;
+        let local_ms = self.config.tiering.and_then(|tiering| tiering.local_retention_ms);
+        let retention_ms =
+            local_ms.or(self.config.retention_ms).filter(|_| self.config.cleanup_policy.delete)?;
         self.is_removable(0).then(|| match self.segments[0].known_largest_timestamp() {
             Some(largest @ 0..) => TimestampMs(largest.saturating_add(retention_ms)),
             _ => TimestampMs(0),
@@ -135,7 +145,7 @@ impl<E: Env> Log<E> {
         Ok(self.log_start_offset)
     }
 
-    fn move_log_start(&mut self, offset: Offset) {
+    pub(super) fn move_log_start(&mut self, offset: Offset) {
         if offset > self.log_start_offset {
             self.log_start_offset = offset;
             self.unsynced.epochs |= self.epochs.truncate_from_start(offset);
@@ -149,7 +159,7 @@ impl<E: Env> Log<E> {
     }
 
     /// Whether the segment is below the high watermark, and is not an empty active segment.
-    fn is_removable(&self, index: usize) -> bool {
+    pub(super) fn is_removable(&self, index: usize) -> bool {
         let is_last = index + 1 == self.segments.len();
         self.high_watermark >= self.end_of(index) && !(is_last && self.segments[index].size_bytes == 0)
     }
@@ -161,8 +171,8 @@ impl<E: Env> Log<E> {
             .count()
     }
 
-    fn count_beyond_size(&self) -> usize {
-        let Some(limit) = self.config.retention_bytes else { return 0 };
+    pub(super) fn count_beyond_size(&self, limit: Option<u64>) -> usize {
+        let Some(limit) = limit else { return 0 };
         let mut excess = self.size_bytes().saturating_sub(limit);
         (0..self.segments.len())
             .take_while(|index| {
@@ -174,8 +184,13 @@ impl<E: Env> Log<E> {
             .count()
     }
 
-    fn count_expired(&mut self, now: TimestampMs, pages: &Pages) -> Result<usize, ReadError> {
-        let Some(retention_ms) = self.config.retention_ms else { return Ok(0) };
+    pub(super) fn count_expired(
+        &mut self,
+        limit_ms: Option<i64>,
+        now: TimestampMs,
+        pages: &Pages,
+    ) -> Result<usize, ReadError> {
+        let Some(retention_ms) = limit_ms else { return Ok(0) };
         for index in 0..self.segments.len() {
             if !self.is_removable(index) {
                 return Ok(index);
@@ -199,14 +214,14 @@ impl<E: Env> Log<E> {
         Ok(self.segments.len())
     }
 
-    fn remove_oldest(&mut self, count: usize) -> Result<Removal, LogError> {
+    fn remove_oldest(&mut self, count: usize, log_start: Offset) -> Result<Removal, LogError> {
         if count == self.segments.len() {
             self.roll()?;
         }
         let removed: Vec<Offset> = self.segments.drain(..count).map(|segment| segment.base).collect();
         let mut files: Vec<PathBuf> = removed.iter().flat_map(|base| self.forget_segment(*base)).collect();
         if let Some(last) = removed.last() {
-            self.move_log_start(self.segments[0].base);
+            self.move_log_start(log_start);
             // Only the snapshots of the remaining segments are needed.
             let kept = self.snapshots.split_off(&last.plus(1));
             let old = std::mem::replace(&mut self.snapshots, kept);

@@ -12,10 +12,10 @@ use model::Offset;
 use super::corruption::CorruptScan;
 use super::derivation::{Derived, LogFiles, Span};
 use super::retention::ignore_missing;
-use super::{FAILED_FSYNC_FILE_NAME, Log, LogState, Removal, TRUNCATING_FILE_NAME};
+use super::{FAILED_FSYNC_FILE_NAME, Log, LogState, RemoteHistory, Removal, TRUNCATING_FILE_NAME};
 use crate::error::{LogError, StorageError};
 use crate::flushed_offset;
-use crate::producer_state::ProducerState;
+use crate::leader_epochs::LeaderEpochs;
 use crate::segment::{NamedFile, Segment};
 
 /// A truncation in progress.
@@ -25,6 +25,8 @@ pub(crate) struct Truncation<E: Env> {
     /// What remains of the last segment; `None` for a full truncation.
     last: Option<Span>,
     removed: Vec<PathBuf>,
+    /// The files that must be durable before the new segment exists, because no local record has their content.
+    created: Vec<(PathBuf, bytes::Bytes)>,
 }
 
 /// The rebuilt state of the last remaining segment, if there is one.
@@ -40,7 +42,8 @@ impl<E: Env> Log<E> {
             return Ok(None);
         }
         if offset < self.segments[0].base {
-            return self.begin_truncate_fully(offset).map(Some);
+            // A tiered log keeps its start, and gets the records before `offset` from the bucket again.
+            return self.begin_truncate_fully(offset.min(self.log_start_offset)).map(Some);
         }
         // A segment that starts at the offset stays, empty.
         let kept = self.segments.partition_point(|segment| segment.base <= offset);
@@ -53,14 +56,28 @@ impl<E: Env> Log<E> {
 
     /// Starts deleting all records, to restart the log at `offset`.
     pub(crate) fn begin_truncate_fully(&mut self, offset: Offset) -> Result<Truncation<E>, LogError> {
-        let truncation = self.begin_truncation(offset, 0)?;
+        let (epochs, producers) = Default::default();
+        self.begin_restart(RemoteHistory { offsets: offset..offset, epochs, producers })
+    }
+
+    /// Starts deleting all local records, to continue the log after `history`.
+    pub(crate) fn begin_restart(&mut self, history: RemoteHistory) -> Result<Truncation<E>, LogError> {
+        let offset = history.offsets.end;
+        let mut truncation = self.begin_truncation(offset, 0)?;
+        if !history.offsets.is_empty() {
+            self.snapshots.insert(offset);
+            truncation.created = vec![
+                (self.snapshot_path(offset), history.producers.to_snapshot()),
+                (self.location.dir.join(LeaderEpochs::FILE_NAME), history.epochs.to_file()),
+            ];
+        }
         self.segments.push(Segment::empty(offset));
-        self.log_start_offset = offset;
+        self.log_start_offset = history.offsets.start;
         self.high_watermark = offset;
         self.recovery_point = offset;
         self.unsynced_base = offset;
-        self.unsynced.epochs |= self.epochs.truncate_to(Offset(0));
-        self.producers = ProducerState::default();
+        self.unsynced.epochs |= self.epochs != history.epochs;
+        (self.epochs, self.producers) = (history.epochs, history.producers);
         self.env.expose(self);
         Ok(truncation)
     }
@@ -69,6 +86,7 @@ impl<E: Env> Log<E> {
         self.check_mutable()?;
         self.state = LogState::Truncating;
         self.generation += 1;
+        (self.uploaded, self.local_retention_end) = (None, Offset(0));
         let removed = self.segments.split_off(kept);
         let removed = removed.iter().rev().flat_map(|segment| self.forget_segment(segment.base));
         let mut removed: Vec<PathBuf> = removed.collect();
@@ -82,7 +100,7 @@ impl<E: Env> Log<E> {
             pending: last.transactions.pending().to_vec(),
             ..Span::whole(last.base, last.size_bytes, offset)
         });
-        Ok(Truncation { files: self.files(), last, removed })
+        Ok(Truncation { files: self.files(), last, removed, created: Vec::new() })
     }
 
     /// The log file of the last segment, and its path.
@@ -138,7 +156,7 @@ impl<E: Env> Log<E> {
                 }
                 None => {
                     *self.active() = Segment::create(&location, self.log_end_offset)?;
-                    ProducerState::default()
+                    self.producers.clone()
                 }
             };
             mistakes::inject!(TruncationKeepsProducers => let producers = self.producers.clone());
@@ -186,6 +204,9 @@ impl<E: Env> Truncation<E> {
             .await
             .map_err(StorageError::of("fsync", &self.files.location.dir))?;
         removal.purge(disk).await?;
+        for (path, contents) in &self.created {
+            disk.write_atomic(path, contents.clone()).await.map_err(StorageError::of("write", path))?;
+        }
         match &self.last {
             Some(span) => Ok(Truncated(Some(self.files.derive_segment(span).await?))),
             None => Ok(Truncated(None)),

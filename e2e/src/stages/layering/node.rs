@@ -7,12 +7,13 @@ use anyhow::{Context as _, Result, ensure};
 use super::{files_matching, names_after};
 
 /// The top-level modules, from the bottom.
-const LAYERS: [&str; 10] = [
+const LAYERS: [&str; 11] = [
     "config",
     "metrics",
     "context",
     "raft",
     "logs",
+    "remote",
     "replicas",
     "coordinators",
     "network",

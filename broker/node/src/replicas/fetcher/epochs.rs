@@ -92,24 +92,33 @@ pub(crate) async fn leader_log_range<E: Env>(
     partition: &Partition<E>,
     following: FollowedLeader,
 ) -> Result<Range<Offset>, ClientError> {
-    let list_offset = async |timestamp| {
-        let requested = ListOffsetsPartition {
-            partition_index: partition.at.partition.0,
-            current_leader_epoch: following.epoch.0,
-            timestamp,
-        };
-        let request = ListOffsetsRequest {
-            replica_id: node.config.node_id.0,
-            topics: vec![ListOffsetsTopic { name: partition.at.topic.clone(), partitions: vec![requested] }],
-            ..ListOffsetsRequest::default()
-        };
-        let response = connection.request(&request, node.config.request_timeout).await?;
-        let response = response.topics.iter().flat_map(|topic| &topic.partitions).next();
-        let response = response.ok_or_else(|| {
-            ClientError::NotAvailable(format!("the leader returned no offset for {}", partition.at))
-        })?;
-        ClientError::check(|| format!("offsets of {}", partition.at), response.error_code, None)?;
-        Ok::<_, ClientError>(Offset(response.offset))
+    let list = |timestamp| list_offset(node, connection, partition, following, timestamp);
+    Ok(list(EARLIEST).await?.0..list(LATEST).await?.0)
+}
+
+/// The leader's offset for a special timestamp, and its epoch.
+pub(super) async fn list_offset<E: Env>(
+    node: &NodeContext<E>,
+    connection: &Connection<E>,
+    partition: &Partition<E>,
+    following: FollowedLeader,
+    timestamp: i64,
+) -> Result<(Offset, LeaderEpoch), ClientError> {
+    let requested = ListOffsetsPartition {
+        partition_index: partition.at.partition.0,
+        current_leader_epoch: following.epoch.0,
+        timestamp,
     };
-    Ok(list_offset(EARLIEST).await?..list_offset(LATEST).await?)
+    let request = ListOffsetsRequest {
+        replica_id: node.config.node_id.0,
+        topics: vec![ListOffsetsTopic { name: partition.at.topic.clone(), partitions: vec![requested] }],
+        ..ListOffsetsRequest::default()
+    };
+    let response = connection.request(&request, node.config.request_timeout).await?;
+    let response = response.topics.iter().flat_map(|topic| &topic.partitions).next();
+    let response = response.ok_or_else(|| {
+        ClientError::NotAvailable(format!("the leader returned no offset for {}", partition.at))
+    })?;
+    ClientError::check(|| format!("offsets of {}", partition.at), response.error_code, None)?;
+    Ok((Offset(response.offset), LeaderEpoch(response.leader_epoch)))
 }

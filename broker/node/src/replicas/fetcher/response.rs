@@ -14,7 +14,7 @@ use wire::Records;
 use wire::fetch_response::PartitionData;
 
 use super::epochs::{epochs_in_gaps, leader_log_range};
-use super::{FetcherManager, first_copy};
+use super::{FetcherManager, first_copy, tiered};
 use crate::replicas::partition::{FollowedLeader, Partition};
 use crate::replicas::truncation::Truncation;
 
@@ -161,6 +161,9 @@ pub(super) async fn process_partition<E: Env>(
             manager.logs.failures.queue_corrupt_segments(&**partition);
             manager.truncations.checkpoint(vec![truncation]).await;
             truncated.map_err(storage_failed)
+        }
+        ErrorCode::OffsetMovedToTieredStorage => {
+            Box::pin(tiered::skip_uploaded(manager, connection, partition, following)).await
         }
         error @ (ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError) => {
             report_stall(partition, following, &error);

@@ -8,6 +8,7 @@ use model::{BrokerEpoch, ErrorCode, Instant, LeaderEpoch, NodeId, Offset};
 use replication::EpochEnd;
 use storage::{AbortedTransaction, Pages, ReadError, ReadRequest, ReadSlice};
 
+use crate::remote::RemoteRead;
 use crate::replicas::fetch_session::{Activity, ReadConditions};
 use crate::replicas::isr::may_join;
 use crate::replicas::partition::Locked;
@@ -40,6 +41,8 @@ pub(crate) struct PartitionRead<E: Env> {
     pub(super) end_offset: Option<Offset>,
     /// When the throttle that withholds its records may end.
     pub(super) throttled_until: Option<Instant>,
+    /// Whether its records are in the bucket, and not downloaded yet.
+    pub(super) is_downloading: bool,
     pub(crate) activity: Activity,
 }
 
@@ -60,6 +63,7 @@ impl<E: Env> PartitionRead<E> {
             ends_wait: true,
             end_offset: None,
             throttled_until: None,
+            is_downloading: false,
             activity: Activity::Active,
         }
     }
@@ -126,7 +130,7 @@ impl<E: Env> PartitionQuery<'_, E> {
     }
 
     /// Reads under the lock, unless batches must be fetched from the disk or verified.
-    fn attempt(&self, partition: &Partition<E>) -> Attempt<E> {
+    fn attempt(&self, partition: &Arc<Partition<E>>) -> Attempt<E> {
         // The role changes under the lock, so that a watch reports every change after this check.
         let locked = partition.try_lock();
         let checked = match self.conditions.reads_followers {
@@ -142,6 +146,11 @@ impl<E: Env> PartitionQuery<'_, E> {
             Attempt::Read(request) => request,
             done => return done,
         };
+        if request.offset < locked.log().local_start_offset()
+            && request.offset >= locked.log().log_start_offset()
+        {
+            return Attempt::Done(self.read_remote(partition, locked, &request));
+        }
         let read = match self.conditions.reads_committed {
             true => locked
                 .log()
@@ -162,6 +171,46 @@ impl<E: Env> PartitionQuery<'_, E> {
                 Attempt::Done(failed_read(self.replicas, partition, &error))
             }
         }
+    }
+
+    /// Reads records that are only in the bucket, as far as they are downloaded.
+    fn read_remote(
+        &self,
+        partition: &Arc<Partition<E>>,
+        mut locked: Locked<'_, E>,
+        request: &ReadRequest,
+    ) -> PartitionRead<E> {
+        let unreadable =
+            PartitionRead { ends_wait: false, ..PartitionRead::failed(ErrorCode::KafkaStorageError) };
+        let Some(remote) = &self.replicas.remote else { return unreadable };
+        let log = locked.log();
+        let local_start = (remote.lineage(partition, log), log.local_start_offset());
+        let nothing = self.nothing([log.log_start_offset(), log.last_stable_offset(), log.high_watermark()]);
+        drop(locked);
+        match remote.read(partition, local_start, request) {
+            RemoteRead::Unreadable => unreadable,
+            RemoteRead::Pending => PartitionRead { ends_wait: false, is_downloading: true, ..nothing },
+            RemoteRead::Batches(batches, _) if batches.is_empty() => {
+                PartitionRead { ends_wait: false, ..nothing }
+            }
+            RemoteRead::Batches(batches, aborted) => PartitionRead {
+                aborted: self.conditions.reads_committed.then_some(aborted),
+                size_bytes: batches.len() as u64,
+                parts: vec![Part::Bytes(batches)],
+                ..nothing
+            },
+        }
+    }
+
+    /// Whether a follower must start at the end of the uploaded records, or is empty and saves copying by that.
+    fn skips_uploaded(&self, locked: &mut Locked<'_, E>, follower: NodeId) -> bool {
+        let Some(remote) = &self.replicas.remote else { return false };
+        let offset = Offset(self.fetch.fetch_offset);
+        offset < locked.log().local_start_offset()
+            || self.fetch.last_fetched_epoch < 0
+                && locked.log().uploaded().is_some_and(|uploaded| uploaded.is_owned && offset < uploaded.end)
+                && !locked.is_in_sync(follower)
+                && remote.is_healthy()
     }
 
     /// Whether a follower needs the response now, because its own consumers wait for the high watermark.
@@ -219,6 +268,9 @@ impl<E: Env> PartitionQuery<'_, E> {
         let limits = match conditions.follower {
             // A fetch offset outside this log gets an error from the read, and does not count as progress.
             Some(follower) if (offsets[0]..=upper_bound).contains(&offset) => {
+                if self.skips_uploaded(locked, follower.0) {
+                    return Attempt::Done(PartitionRead::failed(ErrorCode::OffsetMovedToTieredStorage));
+                }
                 let (limits, throttle) =
                     (self.admit_follower(locked, follower, upper_bound), &self.replicas.leader_throttle);
                 let throttled_until =

@@ -1,0 +1,145 @@
+//! Tiered storage: uploads to the bucket, reads from it, and its retention.
+//!
+//! Producers, replication and local reads never wait for this layer, and a node without a bucket does not have it. The
+//! rules are in `docs/decisions/0026-the-bucket-describes-itself.md`.
+
+mod agreement;
+mod blocks;
+mod cache;
+mod deleted_topics;
+mod deletion;
+mod error;
+mod head_writer;
+mod leader;
+mod lookup;
+mod ownership;
+mod reads;
+mod recovery;
+mod schedule;
+mod state;
+mod store;
+mod time_lookup;
+mod upload;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use controller::config::ConfigValue;
+use env::Env;
+use model::{LeaderEpoch, Uuid};
+use parking_lot::Mutex;
+use storage::{Log, ReadError};
+use tokio::sync::Semaphore;
+
+use crate::config::RemoteConfig;
+use crate::context::NodeContext;
+use crate::logs::{LogManager, LogOwner};
+use crate::raft::{MetadataCache, MetadataLog};
+use blocks::Blocks;
+use deletion::Garbage;
+use ownership::Ownership;
+use store::Store;
+
+pub use error::{RemoteError, RemoteErrorKind};
+pub(crate) use reads::RemoteRead;
+pub(crate) use state::RemoteState;
+pub use state::{RemoteStatus, RemoteView};
+pub(crate) use time_lookup::TimeQuery;
+
+/// What this layer needs of a partition.
+pub(crate) trait RemoteOwner<E: Env>: LogOwner<E> {
+    /// It is allocated at the first call.
+    fn remote(&self) -> &RemoteState;
+
+    /// The epoch in which this node leads.
+    fn led_epoch(&self) -> Option<LeaderEpoch>;
+
+    /// Makes the waiting fetches of consumers read again.
+    fn wake_consumers(&self);
+
+    /// Its folder in the bucket.
+    fn folder(&self) -> String {
+        remote::keys::partition(self.key().0, self.key().1)
+    }
+}
+
+/// A broker's use of its bucket.
+pub(crate) struct RemoteStorage<E: Env, P> {
+    node: Arc<NodeContext<E>>,
+    raft: Arc<MetadataLog<E>>,
+    metadata: Arc<MetadataCache>,
+    logs: Arc<LogManager<E, P>>,
+    config: RemoteConfig,
+    store: Store<E>,
+    ownership: Mutex<Ownership>,
+    blocks: Blocks,
+    /// Bounds the heads and footers that are in use outside the cache.
+    lookups: Semaphore,
+    upload_memory: Arc<Semaphore>,
+    garbage: Garbage,
+    /// The topics that have a folder in the bucket, or may have one.
+    stored_topics: Mutex<BTreeSet<Uuid>>,
+}
+
+impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
+    /// `None` without a bucket.
+    pub(crate) fn new(
+        node: &Arc<NodeContext<E>>,
+        raft: &Arc<MetadataLog<E>>,
+        metadata: &Arc<MetadataCache>,
+        logs: &Arc<LogManager<E, P>>,
+    ) -> Option<Arc<Self>> {
+        let config = node.config.remote.clone()?;
+        Some(Arc::new(Self {
+            node: Arc::clone(node),
+            raft: Arc::clone(raft),
+            metadata: Arc::clone(metadata),
+            logs: Arc::clone(logs),
+            store: Store::new(node, &config),
+            ownership: Mutex::default(),
+            blocks: Blocks::new(config.download_bytes()),
+            lookups: Semaphore::new(32),
+            upload_memory: Arc::new(Semaphore::new(config.upload_bytes())),
+            garbage: Garbage::default(),
+            stored_topics: Mutex::default(),
+            config,
+        }))
+    }
+
+    /// Starts the background tasks.
+    pub(crate) fn start(self: &Arc<Self>) {
+        self.node.spawn("remote-owner", Arc::clone(self).check_loop());
+        self.node.spawn("remote-schedule", Arc::clone(self).schedule_loop());
+        self.node.spawn("remote-delete", Arc::clone(self).delete_loop());
+        self.node.spawn("remote-topics", Arc::clone(self).deleted_topics_loop());
+    }
+
+    /// The bytes of downloads, uploads and cached indexes.
+    pub(crate) fn memory_used_bytes(&self) -> usize {
+        let uploads = self.config.upload_bytes() - self.upload_memory.available_permits();
+        self.blocks.used_bytes() + uploads + self.store.cache.used_bytes()
+    }
+
+    /// The current value of a broker key that is a positive number.
+    pub(crate) fn setting(&self, key: &str) -> u64 {
+        match self.node.configs(&self.metadata.image()).effective_broker(key) {
+            Some(ConfigValue::Int(number)) => number.unsigned_abs().into(),
+            Some(ConfigValue::Long(number)) => number.unsigned_abs(),
+            _ => unreachable!("{key} is a number with a default"),
+        }
+    }
+
+    /// Reports a failed read of the local log, which may start a repair.
+    fn read_failed(&self, partition: &P, error: &ReadError) -> RemoteError {
+        self.logs.failures.read_failed(partition.at(), error);
+        RemoteError::retry(error.to_string())
+    }
+}
+
+/// Runs `operation` under the log's lock, unless that is stalled.
+fn with_log<E: Env, R>(
+    partition: &impl LogOwner<E>,
+    operation: impl FnOnce(&mut Log<E>) -> R,
+) -> Result<R, RemoteError> {
+    partition.try_with(operation).ok_or_else(|| RemoteError::retry("its disk does not respond"))
+}

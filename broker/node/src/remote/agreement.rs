@@ -1,0 +1,114 @@
+//! Compares a replica's log with its head. Only what they agree on may be deleted locally.
+
+use std::ops::Range;
+
+use env::Env;
+use model::{Offset, TimestampMs};
+use remote::Head;
+use storage::{LeaderEpochs, Uploaded};
+
+use super::ownership::Role;
+use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage, with_log};
+
+/// A log at one moment.
+pub(super) struct LogShape {
+    pub(super) offsets: Range<Offset>,
+    pub(super) local_start: Offset,
+    pub(super) epochs: LeaderEpochs,
+    pub(super) generation: u64,
+}
+
+impl LogShape {
+    pub(super) fn of<E: Env>(partition: &impl RemoteOwner<E>) -> Result<Self, RemoteError> {
+        with_log(partition, |log| Self {
+            offsets: log.log_start_offset()..log.log_end_offset(),
+            local_start: log.local_start_offset(),
+            epochs: log.leader_epochs().clone(),
+            generation: log.generation(),
+        })
+    }
+
+    pub(super) fn divergence(&self, head: &Head) -> Option<Offset> {
+        head.divergence(&self.epochs, self.offsets.clone())
+    }
+}
+
+impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
+    /// Learns how much is uploaded, on a replica that does not upload.
+    pub(super) async fn follow(&self, partition: &P) -> Result<(), RemoteError> {
+        let generation = with_log(partition, |log| log.generation())?;
+        let Some(stored) = self.store.read_head(&partition.folder()).await? else { return Ok(()) };
+        let log = LogShape { generation, ..LogShape::of(partition)? };
+        match self.agreed_end(partition, &stored.head, &log).await? {
+            Some(end) => self.set_uploaded(partition, &stored.head, end, generation).await,
+            None => with_log(partition, |log| log.set_uploaded(None)),
+        }
+    }
+
+    /// The end of the last object that the log has too. `None` if its batch there differs although the epochs are equal,
+    /// as after volumes were restored.
+    pub(super) async fn agreed_end(
+        &self,
+        partition: &P,
+        head: &Head,
+        log: &LogShape,
+    ) -> Result<Option<Offset>, RemoteError> {
+        let divergence = log.divergence(head);
+        let last =
+            self.store.object_before(&partition.folder(), head, divergence.unwrap_or(head.end())).await?;
+        let Some(last) = last else {
+            return Ok(Some(divergence.map_or(head.log_start, |_| head.log_start.min(log.offsets.start))));
+        };
+        let (offset, failed) = (last.end.plus(-1), |error| self.read_failed(partition, &error));
+        let (_, header) = storage::locate(partition, offset).await.map_err(failed)?;
+        if offset < log.local_start
+            || header.is_none_or(|it| (it.next_offset(), it.crc) == (last.end, last.last_crc))
+        {
+            return Ok(Some(last.end));
+        }
+        // A corrupt batch is repaired instead.
+        storage::verify_again(partition, offset, 0).await.map_err(failed)?;
+        Ok(None)
+    }
+
+    /// Tells the log that it agrees with `head` up to `end`, unless it was truncated since `generation`.
+    pub(super) async fn set_uploaded(
+        &self,
+        partition: &P,
+        head: &Head,
+        end: Offset,
+        generation: u64,
+    ) -> Result<(), RemoteError> {
+        let (position, _) =
+            storage::locate(partition, end).await.map_err(|error| self.read_failed(partition, &error))?;
+        let retained_from =
+            head.entries().map(|entry| entry.retained_from).max().unwrap_or(TimestampMs::NONE);
+        let is_owned = self.role() == Role::Owner(head.writer.generation);
+        with_log(partition, |log| {
+            if log.generation() != generation {
+                return Err(RemoteError::retry("the log was truncated"));
+            }
+            log.set_uploaded(Some(Uploaded { end, position, retained_from, is_owned }));
+            // The checkpoint of the log start offset may be older than the head.
+            let limit = if is_owned { log.high_watermark() } else { log.local_start_offset() };
+            let _ = log.delete_records(Some(head.log_start.min(end).min(limit)));
+            Ok(())
+        })?
+    }
+
+    /// The error for offsets that are neither local nor in the bucket. Skipping them could hide a wrong URL, and would
+    /// delete them from the right bucket later.
+    pub(super) fn gap(&self, partition: &P, offsets: Range<Offset>) -> RemoteError {
+        let message = format!(
+            "offsets {} to {} of {} are neither on this broker nor in {}; correct the bucket's URL or restore {}, or \
+             accept the loss by deleting the records before offset {}",
+            offsets.start,
+            offsets.end.plus(-1),
+            partition.at(),
+            self.config.bucket,
+            partition.folder(),
+            offsets.end
+        );
+        RemoteError::new(RemoteErrorKind::Missing, message)
+    }
+}

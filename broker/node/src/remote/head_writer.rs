@@ -1,0 +1,246 @@
+//! A leader's changes to a head. Nothing counts until [`HeadWriter::commit`], and nothing is deleted before.
+
+use std::sync::Arc;
+
+use env::{Env, ObjectVersion, PutCondition};
+use model::{Offset, TimestampMs};
+use records::Batches;
+use remote::{EndState, Entry, Head, ObjectBuilder, Page, Resolution, Writer, containing};
+use tokio::sync::MutexGuard;
+
+use super::agreement::LogShape;
+use super::lookup::{StoredHead, head_key};
+use super::ownership::{Role, takeover_advice};
+use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage, with_log};
+
+pub(super) struct HeadWriter<'a, E: Env, P> {
+    pub(super) remote: &'a Arc<RemoteStorage<E, P>>,
+    pub(super) partition: &'a P,
+    pub(super) folder: String,
+    pub(super) writer: Writer,
+    /// With the changes so far.
+    pub(super) head: Head,
+    /// `None` if the bucket has no head yet.
+    pub(super) version: Option<ObjectVersion>,
+    /// The keys that the changes have made unused.
+    pub(super) unused: Vec<String>,
+    /// Whether the topic must be tiered for the changes to be right.
+    is_tiered: bool,
+    _exclusive: MutexGuard<'a, ()>,
+}
+
+impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
+    /// Reads the head, unless the cached one has the `known` random number.
+    pub(super) async fn open(
+        remote: &'a Arc<RemoteStorage<E, P>>,
+        partition: &'a P,
+        (writer, is_tiered): (Writer, bool),
+        known: Option<u64>,
+    ) -> Result<Self, RemoteError> {
+        let (_exclusive, folder) = (partition.remote().writing.lock().await, partition.folder());
+        let stored = match remote.store.cached_head(&folder).filter(|it| Some(it.head.random) == known) {
+            None => remote.store.read_head(&folder).await?,
+            cached => cached,
+        };
+        let log_start = with_log(partition, |log| log.log_start_offset())?;
+        let (head, version) = stored.map(|it| (it.head.clone(), it.version.clone())).unzip();
+        let head = head.unwrap_or_else(|| Head::empty(&partition.at().topic, writer, log_start));
+        let this = Self {
+            remote,
+            partition,
+            folder,
+            writer,
+            head,
+            version,
+            unused: Vec::new(),
+            is_tiered,
+            _exclusive,
+        };
+        if this.head.writer.generation > writer.generation {
+            remote.check(false).await?;
+        }
+        if this.head.writer > writer {
+            let Writer { generation, epoch } = this.head.writer;
+            return Err(this.conflict(&format!(
+                "was written by a later leader (generation {generation}, epoch {epoch})"
+            )));
+        }
+        Ok(this)
+    }
+
+    /// Fails unless the current metadata has this leadership.
+    pub(super) fn check_leadership(&self) -> Result<(), RemoteError> {
+        let (RemoteStorage { node, raft, .. }, at) = (&**self.remote, self.partition.at());
+        let leads = raft.current_image().is_some_and(|image| {
+            let topic = image.topic_by_id(self.partition.key().0);
+            let leadership =
+                topic.and_then(|it| it.partitions.get(&at.partition)).map(|it| (it.leader, it.leader_epoch));
+            leadership == Some((node.config.node_id, self.writer.epoch))
+                && node.configs(&image).is_tiered(&at.topic) == self.is_tiered
+        });
+        match leads && self.remote.role() == Role::Owner(self.writer.generation) {
+            true => Ok(()),
+            false => Err(RemoteError::retry("the leadership has ended, or the metadata is not current")),
+        }
+    }
+
+    fn conflict(&self, what: &str) -> RemoteError {
+        let message = format!(
+            "the copy of {} in {} {what}, as after a restore of older volumes; to keep the brokers' records and discard \
+             the differing ones in the bucket, {}",
+            self.partition.at(),
+            self.remote.config.bucket,
+            takeover_advice(self.head.writer.generation.max(self.writer.generation))
+        );
+        self.check_leadership().err().unwrap_or(RemoteError::new(RemoteErrorKind::Conflict, message))
+    }
+
+    /// Makes the head a prefix of the log. With `may_adopt`, returns whether the log must restart at its end instead.
+    pub(super) async fn reconcile(&mut self, log: &LogShape, may_adopt: bool) -> Result<bool, RemoteError> {
+        let mut cut = log.divergence(&self.head);
+        if let Some(offset) = cut {
+            let own = log.epochs.epoch_of(offset).filter(|_| !may_adopt || offset < log.offsets.end);
+            match self.head.resolve(self.writer, own, may_adopt) {
+                Resolution::Adopt => return Ok(true),
+                Resolution::Truncate => {}
+                Resolution::Conflict => {
+                    return Err(self.conflict(&format!("differs from offset {offset} on")));
+                }
+            }
+        }
+        if self.remote.agreed_end(self.partition, &self.head, log).await?.is_none() {
+            if self.head.writer.generation == self.writer.generation {
+                return Err(self.conflict("has other records in the same leader epoch"));
+            }
+            cut = Some(log.local_start);
+        }
+        let end = cut.unwrap_or(self.head.end()).max(log.offsets.start);
+        if end < log.local_start {
+            return Err(self.remote.gap(self.partition, end..log.local_start));
+        }
+        if let Some(offset) = cut {
+            tracing::warn!(partition = %self.partition.at(), from = self.head.end().0, to = offset.0,
+                "truncating a partition in the bucket, because its replicas have lost those records; the objects are kept \
+                 for ottla.remote.delete.delay.ms");
+            self.truncate(offset).await?;
+            self.commit().await?;
+        }
+        Ok(false)
+    }
+
+    /// Removes the batches that end after `offset`. Their objects stay for the deletion delay.
+    pub(super) async fn truncate(&mut self, offset: Offset) -> Result<(), RemoteError> {
+        let (store, folder, head) = (&self.remote.store, &self.folder, &self.head);
+        let last = store.object_before(folder, head, offset).await?;
+        let page = match last.and_then(|last| containing(&head.pages, last.start)) {
+            Some(page) => store.page(folder, page).await?.0.clone(),
+            None => Vec::new(),
+        };
+        let rest = match store
+            .object_at(folder, head, offset)
+            .await?
+            .filter(|it| it.start.max(head.log_start) < offset)
+        {
+            Some(entry) => self.shorten(&entry, last, offset).await?,
+            None => None,
+        };
+        let (epochs, now) = (head.epochs.clone(), self.remote.node.env.wall_clock());
+        self.head.truncate(offset, &page);
+        if let Some(entry) = rest {
+            self.head.push(entry, &epochs);
+        }
+        let delay_ms = i64::try_from(self.remote.config.delete_delay.as_millis()).unwrap_or(i64::MAX);
+        self.head.protected_until = TimestampMs(now.0.saturating_add(delay_ms));
+        Ok(())
+    }
+
+    /// Stores an object with the batches of `entry` that end by `end`, if there are any.
+    async fn shorten(
+        &self,
+        entry: &Entry,
+        previous: Option<Entry>,
+        end: Offset,
+    ) -> Result<Option<Entry>, RemoteError> {
+        let (store, env, folder) = (&self.remote.store, &self.remote.node.env, &self.folder);
+        let _memory = self.remote.reserve_upload(entry.data_bytes).await;
+        let state = match previous {
+            Some(previous) => store.end_state(folder, &previous).await?,
+            None => EndState::default(),
+        };
+        let (footer, start) = (store.footer(folder, entry).await?, entry.start.max(self.head.log_start));
+        let mut builder = ObjectBuilder::new(start, state, (self.writer, env.random_u64()), env.wall_clock());
+        for block in footer.blocks_from(start).iter().take_while(|block| block.offsets.start < end) {
+            let bytes = store.block(folder, entry, block).await?;
+            let size_before = |offset| -> usize {
+                let batches = Batches::new(&bytes).flatten();
+                batches.take_while(|it| it.header.last_offset() < offset).map(|it| it.bytes.len()).sum()
+            };
+            let kept = bytes.slice(size_before(start)..size_before(end));
+            if !kept.is_empty() {
+                let pushed = builder.push(kept, end, &footer.aborted, &self.head.epochs);
+                pushed.map_err(|reason| RemoteError::corrupt(&entry.data_key(folder), reason))?;
+            }
+        }
+        let Some(built) = builder.finish(i64::MAX) else { return Ok(None) };
+        store.put(&built.entry.data_key(folder), built.parts, PutCondition::Always).await?;
+        Ok(Some(built.entry))
+    }
+
+    /// Raises the head's log start offset towards `start`, by at most one page.
+    pub(super) async fn expire(&mut self, mut start: Offset) -> Result<(), RemoteError> {
+        let ends_page = self.head.pages.first().is_some_and(|page| page.end <= start);
+        let mut kept =
+            match self.remote.store.objects_around(&self.folder, &self.head, self.head.log_start).await {
+                // A sweep finds its objects.
+                Err(error) if error.kind == RemoteErrorKind::Missing && ends_page => Vec::new(),
+                objects => objects?,
+            };
+        let expired: Vec<Entry> = kept.drain(..kept.partition_point(|entry| entry.end <= start)).collect();
+        self.unused.extend(expired.iter().map(|entry| entry.data_key(&self.folder)));
+        match self.head.pages.first().copied() {
+            None => self.head.objects = kept,
+            Some(_) if expired.is_empty() && !ends_page => {}
+            Some(page) => {
+                self.unused.push(page.page_key(&self.folder));
+                start = start.min(page.end);
+                match kept.is_empty() {
+                    true => _ = self.head.pages.remove(0),
+                    false => self.head.pages[0] = self.put_page(Page(kept)).await?,
+                }
+            }
+        }
+        self.head.start_at(start);
+        Ok(())
+    }
+
+    async fn put_page(&self, page: Page) -> Result<Entry, RemoteError> {
+        let entry = page.entry(self.writer, self.remote.node.env.random_u64());
+        self.remote
+            .store
+            .put(&entry.page_key(&self.folder), vec![page.encode()], PutCondition::Always)
+            .await?;
+        Ok(entry)
+    }
+
+    /// Writes the head if nobody else has. After an error it must be read again, because the write may have happened.
+    pub(super) async fn commit(&mut self) -> Result<(), RemoteError> {
+        let (remote, key) = (self.remote, head_key(&self.folder));
+        while self.head.objects.len() > remote.config.page_entry_count {
+            let page = Page(self.head.objects.drain(..remote.config.page_entry_count).collect());
+            let entry = self.put_page(page).await?;
+            self.head.pages.push(entry);
+        }
+        self.check_leadership()?;
+        (self.head.writer, self.head.random) = (self.writer, remote.node.env.random_u64());
+        let bytes = self.head.encode().expect("a changed head is consistent");
+        let (size_bytes, condition) =
+            (bytes.len(), self.version.clone().map_or(PutCondition::IfAbsent, PutCondition::IfMatch));
+        mistakes::inject!(HeadIsWrittenUnconditionally => let condition = PutCondition::Always);
+        mistakes::inject!(ObjectsAreDeletedBeforeTheHeadWrite => remote.garbage.add(self.unused.drain(..)));
+        let version = remote.store.put(&key, vec![bytes], condition).await?;
+        self.version = Some(version.clone());
+        remote.store.cache.insert(&key, StoredHead { head: self.head.clone(), version }, size_bytes);
+        remote.garbage.add(self.unused.drain(..));
+        Ok(())
+    }
+}

@@ -1,0 +1,119 @@
+//! Replicas that lack records: new ones, leaders after a loss, and a failback's truncation.
+
+use client::{MirrorChange, MirrorMark};
+use model::{ProducerEpoch, ProducerId};
+use wire::WriteTxnMarkersRequest;
+use wire::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
+
+use super::*;
+
+fn of_producer(id: i64) -> BatchBuilder {
+    BatchBuilder::new().producer(ProducerId(id), ProducerEpoch(0), 0)
+}
+
+#[test]
+fn a_new_replica_copies_nothing_uploaded_and_knows_the_producers() {
+    with_cluster(async |cluster| {
+        cluster.configure(&[("local.retention.bytes", "-2")]).await;
+        cluster.append(of_producer(7), 0, cluster.env.wall_clock().0).await;
+        cluster.write(1..100).await;
+        cluster.until(async || cluster.offset(OffsetSpec::LatestTiered).await == Some(99)).await;
+        cluster.reassign(&[2]).await;
+        cluster.host(2).lose_power();
+        cluster.boot(2);
+        // A retry gets its first offset.
+        cluster.append(of_producer(7), 0, cluster.env.wall_clock().0).await;
+        assert_eq!(cluster.offset(OffsetSpec::EarliestLocal).await, Some(100));
+        assert_eq!(cluster.read().await, Vec::from_iter(0..100));
+    });
+}
+
+#[test]
+fn an_empty_disk_waits_for_the_bucket_and_gets_its_records_and_outcomes() {
+    with_cluster(async |cluster| {
+        cluster.write(0..20).await;
+        for id in 20..23 {
+            let (mut batch, mut request) = (of_producer(id).transactional(true), crate::produce());
+            batch.push(cluster.env.wall_clock(), None, Some(format!("{id:0100}").as_bytes()), &[]);
+            request.transactional_id = Some(id.to_string());
+            request.topic_data[0].partition_data[0].records = Some(wire::Records::Bytes(batch.build()));
+            assert_eq!(
+                cluster.request(&request, 9).await.responses[0].partition_responses[0].base_offset,
+                id
+            );
+        }
+        // The third stays open, so that these markers are not uploaded.
+        for (producer_id, transaction_result) in [(20, false), (21, true)] {
+            let topics = vec![WritableTxnMarkerTopic { name: TOPIC.into(), partition_indexes: vec![0] }];
+            let markers =
+                vec![WritableTxnMarker { producer_id, transaction_result, topics, ..Default::default() }];
+            cluster.request(&WriteTxnMarkersRequest { markers }, 1).await;
+        }
+        cluster.until(async || cluster.offset(OffsetSpec::LatestTiered).await == Some(21)).await;
+        cluster.host(1).kill();
+        cluster.host(1).lose_dirs(DIR.as_ref(), |name| name.starts_with(TOPIC));
+        cluster.bucket.set_mode(DOWN);
+        cluster.boot(1);
+        cluster.world.sleep(30 * SECOND).await;
+        assert_eq!(cluster.fetch(0).await.0, ErrorCode::NotLeaderOrFollower);
+        cluster.bucket.set_mode(BucketMode::Healthy);
+        cluster.write_remote(24..25).await;
+        assert_eq!(cluster.read().await, Vec::from_iter((0..20).chain([21, 24])));
+    });
+}
+
+#[test]
+fn an_unclean_election_keeps_what_was_uploaded() {
+    with_cluster(async |cluster| {
+        cluster.configure(&[("unclean.leader.election.enable", "true")]).await;
+        cluster.reassign(&[1, 2]).await;
+        cluster.write(0..10).await;
+        cluster.host(2).kill();
+        cluster.write_remote(10..60).await;
+        cluster.host(1).kill();
+        cluster.boot(2);
+        cluster.write_remote(60..70).await;
+        assert_eq!(cluster.read().await, Vec::from_iter(0..70));
+    });
+}
+
+#[test]
+fn a_failback_truncates_the_bucket_and_no_leader_brings_the_records_back() {
+    for (cut, local_bytes) in [(0, "0"), (5, "0"), (47, "0"), (99, "0"), (47, "-2")] {
+        with_cluster(async |cluster| {
+            cluster.reassign(&[1, 2]).await;
+            cluster.configure(&[("local.retention.bytes", local_bytes)]).await;
+            cluster.write(0..100).await;
+            cluster.world.sleep(5 * SECOND).await;
+            let id = cluster.client.topic(TOPIC).await.unwrap().id;
+            let change = |from: &str, to: &str| {
+                let [expected, mark] =
+                    [from, to].map(|link| MirrorMark { link: link.into(), info: String::new() });
+                MirrorChange { name: TOPIC.into(), id, expected, mark, partition_count: None }
+            };
+            let (client, cuts) = (&cluster.client, [(PartitionIndex(0), Offset(cut))].into());
+            client
+                .alter_mirror_topics(&[change("", "held")])
+                .await
+                .into_iter()
+                .for_each(|(_, it)| it.unwrap());
+            client
+                .truncate_mirror_topics(&[(change("held", "back"), cuts)])
+                .await
+                .into_iter()
+                .for_each(|(_, it)| it.unwrap());
+            cluster.until(async || cluster.head().unwrap().end() == Offset(cut)).await;
+            cluster.host(1).kill();
+            cluster.world.sleep(15 * SECOND).await;
+            assert_eq!(cluster.read().await, Vec::from_iter(0..cut));
+            client
+                .alter_mirror_topics(&[change("back", "")])
+                .await
+                .into_iter()
+                .for_each(|(_, it)| it.unwrap());
+            cluster.configure(&[("local.retention.bytes", "0")]).await;
+            cluster.write_remote(cut..cut + 10).await;
+            assert_eq!(cluster.read().await, Vec::from_iter(0..cut + 10));
+        });
+    }
+}

@@ -1,0 +1,87 @@
+//! Stores and clusters that must not destroy anything.
+
+use super::*;
+
+#[test]
+fn a_second_cluster_writes_only_after_a_takeover_and_keeps_the_first_ones_topics() {
+    with_cluster(async |first| {
+        first.write_remote(0..50).await;
+        first.world.sleep(5 * SECOND).await;
+        // It has the same cluster id, as a copy of the volumes would.
+        let (stored, mut second) =
+            (first.objects(""), Cluster::start(&first.world, "b", &first.bucket).await);
+        second.write(0..50).await;
+        first.world.sleep(45 * SECOND).await;
+        assert_eq!(second.offset(OffsetSpec::EarliestLocal).await, Some(0));
+        assert_eq!(first.objects(""), stored);
+
+        second.remote.takeover_generation = 2;
+        second.host(1).kill();
+        second.boot(1);
+        second.write_remote(50..60).await;
+        first.world.sleep(3 * SECOND).await;
+        first.write(50..80).await;
+        first.world.sleep(45 * SECOND).await;
+        assert!(stored.iter().all(|object| first.objects("").contains(object)));
+        assert_eq!(first.offset(OffsetSpec::EarliestLocal).await, Some(50));
+        assert_eq!((first.read().await.len(), second.read().await.len()), (80, 60));
+    });
+}
+
+#[test]
+fn a_store_that_ignores_conditions_gets_no_records() {
+    let world = World::new(1);
+    world.block_on(async {
+        let bucket = SimBucket::new(&world);
+        bucket.set_mode(BucketMode::IgnoresConditions);
+        let cluster = Cluster::start(&world, "a", &bucket).await;
+        cluster.write(0..50).await;
+        world.sleep(10 * SECOND).await;
+        assert_eq!(
+            (cluster.objects("").len(), cluster.offset(OffsetSpec::EarliestLocal).await),
+            (0, Some(0))
+        );
+    });
+}
+
+#[test]
+fn a_time_with_the_wrong_bucket_skips_and_deletes_nothing() {
+    with_cluster(async |cluster| {
+        cluster.write_remote(0..50).await;
+        cluster.remote.bucket = Arc::new(SimBucket::new(&cluster.world));
+        cluster.host(1).kill();
+        cluster.boot(1);
+        cluster.write(50..80).await;
+        cluster.world.sleep(30 * SECOND).await;
+        assert_eq!(cluster.fetch(0).await, (ErrorCode::KafkaStorageError, false));
+        cluster.remote.bucket = Arc::new(cluster.bucket.clone());
+        cluster.host(1).kill();
+        cluster.boot(1);
+        cluster.write_remote(80..81).await;
+        assert_eq!(cluster.read().await, Vec::from_iter(0..81));
+    });
+}
+
+#[test]
+fn a_head_with_other_records_in_the_same_epoch_stops_uploads_until_a_takeover() {
+    with_cluster(async |cluster| {
+        cluster.write_remote(0..50).await;
+        cluster.configure(&[("local.retention.bytes", "-2")]).await;
+        cluster.write(50..70).await;
+        cluster.until(async || cluster.head().unwrap().end() == Offset(70)).await;
+        cluster.host(1).kill();
+        let (key, mut head) = (cluster.objects("/head").remove(0).0, cluster.head().unwrap());
+        head.objects.last_mut().unwrap().last_crc ^= 1;
+        cluster.bucket.with_objects(|objects| objects.insert(key, head.encode().unwrap()));
+        cluster.boot(1);
+        cluster.write(70..80).await;
+        cluster.configure(&[("local.retention.bytes", "0")]).await;
+        cluster.world.sleep(30 * SECOND).await;
+        assert_eq!((cluster.head(), cluster.offset(OffsetSpec::EarliestLocal).await), (Some(head), Some(50)));
+        cluster.remote.takeover_generation = 2;
+        cluster.host(1).kill();
+        cluster.boot(1);
+        cluster.write_remote(80..81).await;
+        assert_eq!(cluster.read().await, Vec::from_iter(0..81));
+    });
+}

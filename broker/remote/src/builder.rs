@@ -1,0 +1,145 @@
+//! Builds a data object of unchanged batches, without copying them.
+
+use bytes::Bytes;
+use model::{Offset, TimestampMs};
+use storage::{AbortedTransaction, LeaderEpochs, ProducerState, TransactionMarker};
+
+use crate::codec::{FormatError, require};
+use crate::footer::scan;
+use crate::{Block, Entry, Footer, Writer};
+
+/// What the next object continues from.
+#[derive(Clone, Debug, Default)]
+pub struct EndState {
+    /// The batches before this offset are applied.
+    pub offset: Offset,
+    /// The producers there.
+    pub producers: ProducerState,
+    /// Includes the transactions that are open there and were aborted later.
+    pub aborted: Vec<AbortedTransaction>,
+}
+
+impl EndState {
+    /// The markers that a log has lost, if `producers` is its state. Only records below the last stable offset are
+    /// uploaded, so a transaction that began among them has ended.
+    pub fn lost_markers(&self, producers: &ProducerState) -> Vec<TransactionMarker> {
+        let markers = producers.entries().filter_map(|(producer_id, entry)| {
+            entry.transaction_first_offset.filter(|first| *first < self.offset)?;
+            let is_abort =
+                |it: &AbortedTransaction| it.producer_id == producer_id && it.last_offset >= self.offset;
+            Some(TransactionMarker {
+                producer_id,
+                producer_epoch: entry.epoch,
+                coordinator_epoch: entry.coordinator_epoch,
+                is_commit: !self.aborted.iter().any(is_abort),
+                has_bumped_epoch: false,
+            })
+        });
+        markers.collect()
+    }
+}
+
+/// An object in progress.
+pub struct ObjectBuilder {
+    entry: Entry,
+    parts: Vec<Bytes>,
+    blocks: Vec<Block>,
+    state: EndState,
+    now: TimestampMs,
+}
+
+/// An object to store.
+pub struct BuiltObject {
+    /// For the head.
+    pub entry: Entry,
+    /// Its content.
+    pub parts: Vec<Bytes>,
+    /// The state at its end.
+    pub state: EndState,
+}
+
+impl ObjectBuilder {
+    /// `state` is that at `start`, or at the end of the object that this one replaces.
+    pub fn new(start: Offset, state: EndState, (writer, random): (Writer, u64), now: TimestampMs) -> Self {
+        let entry = Entry {
+            start,
+            end: start,
+            writer,
+            random,
+            data_bytes: 0,
+            footer_bytes: 0,
+            snapshot_bytes: 0,
+            max_timestamp: TimestampMs::NONE,
+            retained_from: TimestampMs::NONE,
+            created: now,
+            last_crc: 0,
+        };
+        Self { entry, parts: Vec::new(), blocks: Vec::new(), state, now }
+    }
+
+    /// The offset after its batches.
+    pub fn end(&self) -> Offset {
+        self.entry.end
+    }
+
+    /// The size of its batches.
+    pub fn size_bytes(&self) -> u64 {
+        self.entry.data_bytes
+    }
+
+    /// Verifies the next batches, which end by `end`, and adds them as one block. After an error the builder is unusable.
+    pub fn push(
+        &mut self,
+        batches: Bytes,
+        end: Offset,
+        aborted: &[AbortedTransaction],
+        epochs: &LeaderEpochs,
+    ) -> Result<(), FormatError> {
+        let Self { entry, state, now, .. } = self;
+        let (before, mut max_timestamp) = (*entry, TimestampMs::NONE);
+        let crc = scan(&batches, |header, body| {
+            // The CRC covers neither the offset nor the epoch.
+            let follows = header.base_offset >= entry.end || entry.end == entry.start;
+            let is_in_range = header.base_offset < end && (entry.end..end).contains(&header.last_offset());
+            require(follows && is_in_range, "the offset of a batch is out of order")?;
+            epochs.verify(header).map_err(FormatError)?;
+            if header.last_offset() >= state.offset {
+                state.aborted.extend(state.producers.apply(header, body));
+            }
+            max_timestamp = max_timestamp.max(header.indexed_timestamp());
+            if header.has_unset_max_timestamp() {
+                entry.retained_from = *now;
+            }
+            (entry.end, entry.last_crc) = (header.next_offset(), header.crc);
+            Ok(())
+        })?;
+        state.producers.commit(entry.end);
+        state.aborted.extend(aborted);
+        entry.data_bytes += batches.len() as u64;
+        entry.max_timestamp = entry.max_timestamp.max(max_timestamp);
+        let (offsets, bytes) = (before.end..entry.end, before.data_bytes..entry.data_bytes);
+        self.blocks.push(Block { offsets, bytes, max_timestamp, crc });
+        self.parts.push(batches);
+        Ok(())
+    }
+
+    /// `None` if it has no new batch.
+    pub fn finish(self, producer_expiration_ms: i64) -> Option<BuiltObject> {
+        let Self { mut entry, mut parts, blocks, mut state, now } = self;
+        if entry.end <= state.offset.max(entry.start) {
+            return None;
+        }
+        state.offset = entry.end;
+        state.producers.remove_expired(now, producer_expiration_ms);
+        state.aborted.retain(|it| it.overlaps(&(entry.start..entry.end)));
+        state.aborted.sort_by_key(|it| (it.last_offset, it.first_offset));
+        state.aborted.dedup_by_key(|it| it.last_offset);
+        let footer = Footer { blocks, aborted: state.aborted.clone() }.encode(entry.random);
+        let snapshot = state.producers.to_snapshot();
+        (entry.footer_bytes, entry.snapshot_bytes) = (footer.len() as u32, snapshot.len() as u32);
+        entry.retained_from =
+            if entry.max_timestamp.0 < 0 { now } else { entry.retained_from.max(entry.max_timestamp) };
+        parts.extend([footer, snapshot]);
+        Some(BuiltObject { entry, parts, state })
+    }
+}

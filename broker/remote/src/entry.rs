@@ -1,0 +1,181 @@
+//! How a head names its objects: the newest directly, and older ones through pages.
+
+use std::ops::Range;
+
+use bytes::{Buf, BufMut, Bytes};
+use model::{LeaderEpoch, Offset, TimestampMs};
+
+use crate::codec::{self, FormatError, require};
+
+/// More than any page covers. It keeps sums from overflowing.
+const DATA_BYTES_MAX: u64 = 1 << 42;
+
+/// A leadership. A later one compares greater.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Writer {
+    /// The [`Owner`](crate::Owner)'s generation.
+    pub generation: u32,
+    /// The leader epoch.
+    pub epoch: LeaderEpoch,
+}
+
+/// A data object, or a page with the totals of its objects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Entry {
+    /// The first offset, which is the end of the previous entry. The log's first batch may begin before it.
+    pub start: Offset,
+    /// The offset after the last batch.
+    pub end: Offset,
+    /// Who wrote it.
+    pub writer: Writer,
+    /// Makes its name unique.
+    pub random: u64,
+    /// The size of the batches, with which a data object begins.
+    pub data_bytes: u64,
+    /// The size of the [`Footer`](crate::Footer) after them.
+    pub footer_bytes: u32,
+    /// The size of the producer snapshot after that.
+    pub snapshot_bytes: u32,
+    /// The largest timestamp.
+    pub max_timestamp: TimestampMs,
+    /// From when retention counts: the largest timestamp, or the upload if a batch's is unknown.
+    pub retained_from: TimestampMs,
+    /// When its first batch was first uploaded.
+    pub created: TimestampMs,
+    /// The CRC of the last batch.
+    pub last_crc: u32,
+}
+
+impl Writer {
+    pub(crate) fn put(&self, out: &mut Vec<u8>) {
+        out.put_u32(self.generation);
+        out.put_i32(self.epoch.0);
+    }
+
+    pub(crate) fn get(fields: &mut &[u8]) -> Result<Self, FormatError> {
+        Ok(Self { generation: fields.try_get_u32()?, epoch: LeaderEpoch(fields.try_get_i32()?) })
+    }
+}
+
+impl Entry {
+    /// The key of a data object in its partition's folder.
+    pub fn data_key(&self, folder: &str) -> String {
+        self.key(folder, "data")
+    }
+
+    /// The key of a page in its partition's folder.
+    pub fn page_key(&self, folder: &str) -> String {
+        self.key(folder, "page")
+    }
+
+    fn key(&self, folder: &str, suffix: &str) -> String {
+        let Self { start, writer: Writer { generation, epoch }, random, .. } = self;
+        format!("{folder}{:020}-{generation}-{}-{random:016x}.{suffix}", start.0, epoch.0)
+    }
+
+    /// Where a data object has its footer.
+    pub fn footer_range(&self) -> Range<u64> {
+        self.data_bytes..self.data_bytes + u64::from(self.footer_bytes)
+    }
+
+    /// Where a data object has the producer state at its end, in the format of Kafka's snapshot files.
+    pub fn snapshot_range(&self) -> Range<u64> {
+        let start = self.footer_range().end;
+        start..start + u64::from(self.snapshot_bytes)
+    }
+
+    pub(crate) fn put(&self, out: &mut Vec<u8>) {
+        out.put_i64(self.start.0);
+        out.put_i64(self.end.0);
+        self.writer.put(out);
+        out.put_u64(self.random);
+        out.put_u64(self.data_bytes);
+        out.put_u32(self.footer_bytes);
+        out.put_u32(self.snapshot_bytes);
+        [self.max_timestamp, self.retained_from, self.created].iter().for_each(|time| out.put_i64(time.0));
+        out.put_u32(self.last_crc);
+    }
+
+    pub(crate) fn get(fields: &mut &[u8]) -> Result<Self, FormatError> {
+        let entry = Self {
+            start: Offset(fields.try_get_i64()?),
+            end: Offset(fields.try_get_i64()?),
+            writer: Writer::get(fields)?,
+            random: fields.try_get_u64()?,
+            data_bytes: fields.try_get_u64()?,
+            footer_bytes: fields.try_get_u32()?,
+            snapshot_bytes: fields.try_get_u32()?,
+            max_timestamp: TimestampMs(fields.try_get_i64()?),
+            retained_from: TimestampMs(fields.try_get_i64()?),
+            created: TimestampMs(fields.try_get_i64()?),
+            last_crc: fields.try_get_u32()?,
+        };
+        let is_valid = (0..entry.end.0).contains(&entry.start.0) && entry.data_bytes <= DATA_BYTES_MAX;
+        require(is_valid, "an entry has invalid offsets or an invalid size").map(|()| entry)
+    }
+}
+
+/// The one of consecutive entries that has `offset`.
+pub fn containing(entries: &[Entry], offset: Offset) -> Option<&Entry> {
+    entries.get(entries.partition_point(|entry| entry.end <= offset)).filter(|entry| entry.start <= offset)
+}
+
+pub(crate) fn require_consecutive<'a>(
+    entries: impl Iterator<Item = &'a Entry> + Clone,
+) -> Result<(), FormatError> {
+    let mut pairs = entries.clone().zip(entries.skip(1));
+    require(pairs.all(|(one, next)| one.end == next.start), "its entries have a gap or overlap")
+}
+
+/// Consecutive data objects; at least one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Page(pub Vec<Entry>);
+
+impl Page {
+    /// The entry under which a head names this page.
+    pub fn entry(&self, writer: Writer, random: u64) -> Entry {
+        let first = Entry { writer, random, footer_bytes: 0, snapshot_bytes: 0, ..self.0[0] };
+        self.0[1..].iter().fold(first, |total, next| Entry {
+            end: next.end,
+            data_bytes: total.data_bytes + next.data_bytes,
+            max_timestamp: total.max_timestamp.max(next.max_timestamp),
+            retained_from: total.retained_from.max(next.retained_from),
+            last_crc: next.last_crc,
+            ..total
+        })
+    }
+
+    /// The stored form.
+    pub fn encode(&self) -> Bytes {
+        codec::encode(b"OTPA", |out| codec::put_list(out, &self.0, Entry::put))
+    }
+
+    /// Reads the page that `entry` names.
+    pub fn decode(bytes: &[u8], entry: &Entry) -> Result<Self, FormatError> {
+        let page = Self(codec::decode(b"OTPA", bytes, |fields| codec::get_list(fields, Entry::get))?);
+        require_consecutive(page.0.iter())?;
+        let is_named = !page.0.is_empty() && page.entry(entry.writer, entry.random) == *entry;
+        require(is_named, "it is not the page that the head describes").map(|()| page)
+    }
+}
+
+/// A topic's total retention at one moment.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Retention {
+    /// An object whose retention began before this time has expired.
+    pub expired_before: Option<TimestampMs>,
+    /// By how much the log exceeds `retention.bytes`.
+    pub excess_bytes: u64,
+}
+
+impl Retention {
+    /// The log start offset after it is applied to the log's oldest objects; `None` if it keeps the first.
+    pub fn log_start(mut self, oldest: &[Entry]) -> Option<Offset> {
+        let expired = oldest.iter().take_while(|entry| {
+            let is_excess = entry.data_bytes <= self.excess_bytes;
+            self.excess_bytes = self.excess_bytes.saturating_sub(entry.data_bytes);
+            is_excess || Some(entry.retained_from) < self.expired_before
+        });
+        expired.last().map(|entry| entry.end)
+    }
+}

@@ -1,0 +1,34 @@
+//! The names of objects. A folder ends with a slash.
+
+use model::{LeaderEpoch, Offset, Uuid};
+
+use crate::Writer;
+
+/// The [`Owner`](crate::Owner).
+pub const OWNER: &str = "owner";
+/// The folder of all topics.
+pub const TOPICS: &str = "topics/";
+/// The folder of the objects with which brokers test the store.
+pub const PROBES: &str = "probes/";
+/// The [`Head`](crate::Head), in a partition's folder.
+pub const HEAD: &str = "head";
+/// The [`DeletionMark`](crate::DeletionMark), in a topic's folder.
+pub const DELETED: &str = "deleted";
+
+/// A topic's folder.
+pub fn topic(id: Uuid) -> String {
+    format!("{TOPICS}{id}/")
+}
+
+/// A partition's folder.
+pub fn partition(topic_id: Uuid, index: i32) -> String {
+    format!("{TOPICS}{topic_id}/{index}/")
+}
+
+/// The first offset and the writer in the name of a data object or a page.
+pub fn parse_name(name: &str) -> Option<(Offset, Writer)> {
+    let stem = name.strip_suffix(".data").or(name.strip_suffix(".page"))?;
+    let [offset, generation, epoch, _] = stem.splitn(4, '-').collect::<Vec<_>>()[..] else { return None };
+    let writer = Writer { generation: generation.parse().ok()?, epoch: LeaderEpoch(epoch.parse().ok()?) };
+    Some((Offset(offset.parse().ok()?), writer))
+}

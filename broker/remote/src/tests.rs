@@ -1,0 +1,135 @@
+use bytes::Bytes;
+use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
+use records::BatchBuilder;
+use storage::{AbortedTransaction, LeaderEpochs};
+
+use super::*;
+
+const NOW: TimestampMs = TimestampMs(1000);
+
+fn writer(generation: u32, epoch: i32) -> Writer {
+    Writer { generation, epoch: LeaderEpoch(epoch) }
+}
+
+fn epochs(list: &[(i32, i64)]) -> LeaderEpochs {
+    let mut epochs = LeaderEpochs::default();
+    list.iter().for_each(|(epoch, start)| _ = epochs.assign(LeaderEpoch(*epoch), Offset(*start)));
+    epochs
+}
+
+/// One record of an open transaction, whose producer id and timestamp are its offset.
+fn batch(offset: i64) -> Bytes {
+    let mut builder =
+        BatchBuilder::new().producer(ProducerId(offset), ProducerEpoch(0), 0).transactional(true);
+    builder.push(TimestampMs(offset), None, Some(b"value"), &[]);
+    let mut bytes = builder.build().to_vec();
+    records::patch(&mut bytes, Offset(offset), LeaderEpoch(1));
+    bytes.into()
+}
+
+fn object(offsets: std::ops::Range<i64>, state: EndState, aborted: &[AbortedTransaction]) -> BuiltObject {
+    let mut builder = ObjectBuilder::new(Offset(offsets.start), state, (writer(1, 3), 7), NOW);
+    offsets
+        .for_each(|offset| builder.push(batch(offset), Offset(offset + 1), aborted, &epochs(&[])).unwrap());
+    builder.finish(i64::MAX).unwrap()
+}
+
+/// Offsets 10 to 40, in epochs 1 and 3.
+fn head() -> Head {
+    let mut head = Head::empty("orders", writer(1, 3), Offset(10));
+    for start in [10, 20, 30] {
+        head.push(
+            object(start..start + 10, EndState::default(), &[]).entry,
+            &epochs(&[(1, 0), (3, 25), (4, 40)]),
+        );
+    }
+    head
+}
+
+#[test]
+fn every_changed_or_missing_byte_is_detected() {
+    fn check(bytes: &[u8], is_accepted: impl Fn(&[u8]) -> bool) {
+        assert!(is_accepted(bytes));
+        for index in 0..bytes.len() {
+            let mut changed = bytes.to_vec();
+            changed[index] ^= 4;
+            assert!(!is_accepted(&changed) && !is_accepted(&bytes[..index]), "{index}");
+        }
+    }
+    let (BuiltObject { entry, parts, .. }, page) =
+        (object(5..7, EndState::default(), &[]), Page(head().objects));
+    assert_eq!(Head::decode(&head().encode().unwrap()), Ok(head()));
+    check(&head().encode().unwrap(), |bytes| Head::decode(bytes).is_ok());
+    check(&page.encode(), |bytes| Page::decode(bytes, &page.entry(writer(1, 1), 2)).is_ok());
+    check(&parts[2], |bytes| Footer::decode(bytes, &entry).is_ok());
+    let footer = Footer::decode(&parts[2], &entry).unwrap();
+    check(&parts[1], |bytes| footer.blocks[1].verify(bytes).is_ok());
+    assert!(Footer::decode(&parts[2], &Entry { random: 8, ..entry }).is_err());
+    assert_eq!(keys::parse_name(&entry.data_key("")), Some((Offset(5), writer(1, 3))));
+}
+
+#[test]
+fn the_outcome_of_an_open_transaction_is_carried_to_later_objects() {
+    let (first_offset, last_offset, last_stable_offset) = (Offset(1), Offset(9), Offset(2));
+    let abort =
+        AbortedTransaction { producer_id: ProducerId(1), first_offset, last_offset, last_stable_offset };
+    let state = object(2..3, object(1..2, EndState::default(), &[abort]).state, &[]).state;
+    let later = object(3..4, state.clone(), &[]).state.producers;
+    let outcomes: Vec<_> =
+        state.lost_markers(&later).iter().map(|it| (it.producer_id.0, it.is_commit)).collect();
+    assert_eq!(outcomes, [(1, false), (2, true)]);
+}
+
+#[test]
+fn a_log_diverges_where_it_ends_or_has_another_epoch() {
+    for (list, log, expected) in [
+        (&[(1, 0), (3, 25), (4, 40)][..], 0..50, None),
+        (&[(3, 33)], 33..40, None),
+        (&[(9, 45)], 45..50, None),
+        (&[(1, 0), (3, 25)], 0..39, Some(39)),
+        (&[(1, 0)], 0..50, Some(25)),
+        (&[(1, 0), (2, 22)], 0..50, Some(22)),
+        (&[(1, 0), (5, 4)], 0..50, Some(4)),
+        (&[], 0..0, Some(0)),
+    ] {
+        let found = head().divergence(&epochs(list), Offset(log.start)..Offset(log.end));
+        assert_eq!(found, expected.map(Offset), "{list:?} {log:?}");
+    }
+}
+
+#[test]
+fn only_a_later_leader_or_a_takeover_truncates_a_head() {
+    for (leader, own, may_adopt, expected) in [
+        (writer(1, 5), None, true, Resolution::Adopt),
+        (writer(1, 5), Some(2), true, Resolution::Adopt),
+        (writer(1, 5), Some(4), true, Resolution::Truncate),
+        (writer(1, 5), Some(2), false, Resolution::Conflict),
+        (writer(1, 3), None, true, Resolution::Conflict),
+        (writer(2, 2), Some(2), true, Resolution::Truncate),
+    ] {
+        assert_eq!(head().resolve(leader, own.map(LeaderEpoch), may_adopt), expected, "{leader:?} {own:?}");
+    }
+}
+
+#[test]
+fn retention_removes_only_a_prefix() {
+    let mut objects = head().objects;
+    let size = objects[0].data_bytes;
+    let by_size = |excess_bytes| Retention { excess_bytes, ..Default::default() }.log_start(&objects);
+    assert_eq!([size - 1, 2 * size + 1].map(by_size), [None, Some(Offset(30))]);
+    objects[1].retained_from = NOW;
+    assert_eq!(
+        Retention { expired_before: Some(NOW), excess_bytes: 0 }.log_start(&objects),
+        Some(Offset(20))
+    );
+}
+
+#[test]
+fn another_cluster_needs_a_higher_generation() {
+    let owner = |generation, name: &str| Owner { generation, cluster_id: "same".into(), name: name.into() };
+    assert_eq!(Owner::decode(&owner(3, "a").encode()), Ok(owner(3, "a")));
+    assert_eq!(owner(0, "a").claim(None), Claim::Writes(owner(1, "a")));
+    assert_eq!(owner(0, "a").claim(Some(owner(2, "a"))), Claim::Holds(2));
+    assert_eq!(owner(2, "b").claim(Some(owner(2, "a"))), Claim::OnlyReads(owner(2, "a")));
+    assert_eq!(owner(3, "b").claim(Some(owner(2, "a"))), Claim::Writes(owner(3, "b")));
+}

@@ -1,0 +1,234 @@
+//! An object store in memory, with faults. A write runs on the store's own host, so it may land after its sender has given
+//! up or crashed.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use env::{Bucket, BucketError, BucketErrorKind, BucketFuture, Env, Listing, ObjectVersion, PutCondition};
+use parking_lot::Mutex;
+
+use crate::{SimEnv, TraceHash, World};
+
+const LATENCY: Range<Duration> = Duration::from_millis(1)..Duration::from_millis(15);
+/// How late a delayed write lands.
+const LATE_WRITE_MAX: Duration = Duration::from_secs(8);
+/// Small, so that listings have several pages.
+const PAGE_COUNT: usize = 20;
+
+/// The content of a bucket.
+pub type Objects = BTreeMap<String, Bytes>;
+/// Sees each change: the objects after it, the key, and its former content.
+type Observer = Box<dyn Fn(&Objects, &str, Option<&Bytes>) + Send>;
+
+/// How the store behaves.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum BucketMode {
+    /// Every request succeeds.
+    #[default]
+    Healthy,
+    /// Some requests get a 503, a truncated or changed body, or no response, and some writes land late.
+    Unreliable,
+    /// Every request fails.
+    Fails(BucketErrorKind),
+    /// No request gets a response.
+    Hangs,
+    /// Every write succeeds, whatever its condition.
+    IgnoresConditions,
+}
+
+/// A simulated [`Bucket`]. Clones share it.
+#[derive(Clone)]
+pub struct SimBucket {
+    world: World,
+    env: SimEnv,
+    state: Arc<Mutex<State>>,
+}
+
+#[derive(Default)]
+struct State {
+    objects: Objects,
+    mode: BucketMode,
+    request_count: u64,
+    observer: Option<Observer>,
+}
+
+/// Like an ETag, it recurs with the content.
+fn version_of(content: &Bytes) -> ObjectVersion {
+    ObjectVersion(TraceHash::EMPTY.with(content).to_string())
+}
+
+fn failure(kind: BucketErrorKind) -> BucketError {
+    BucketError::new(kind, format!("simulated {kind:?}"))
+}
+
+impl SimBucket {
+    /// An empty and healthy one.
+    pub fn new(world: &World) -> Self {
+        Self { world: world.clone(), env: world.host("bucket").boot(), state: Arc::default() }
+    }
+
+    /// Applies to the requests that begin from now on.
+    pub fn set_mode(&self, mode: BucketMode) {
+        self.state.lock().mode = mode;
+    }
+
+    /// Reads or changes the objects, unseen by the observer.
+    pub fn with_objects<T>(&self, operation: impl FnOnce(&mut Objects) -> T) -> T {
+        operation(&mut self.state.lock().objects)
+    }
+
+    /// How many requests have begun.
+    pub fn request_count(&self) -> u64 {
+        self.state.lock().request_count
+    }
+
+    /// Calls `observer` after each change, with the objects, the key and its former content.
+    pub fn watch(&self, observer: impl Fn(&Objects, &str, Option<&Bytes>) + Send + 'static) {
+        self.state.lock().observer = Some(Box::new(observer));
+    }
+
+    fn strikes(&self) -> bool {
+        self.state.lock().mode == BucketMode::Unreliable && self.world.random(|rng| rng.one_in(12))
+    }
+
+    /// The way of a request or of a response.
+    async fn travel(&self) -> Result<(), BucketError> {
+        self.world.sleep(self.world.random(|rng| rng.duration(LATENCY))).await;
+        if self.strikes() { Err(failure(BucketErrorKind::Unavailable)) } else { Ok(()) }
+    }
+
+    async fn arrive(&self) -> Result<(), BucketError> {
+        self.state.lock().request_count += 1;
+        let mode = self.state.lock().mode;
+        self.travel().await?;
+        match mode {
+            BucketMode::Fails(kind) => Err(failure(kind)),
+            BucketMode::Hangs => std::future::pending().await,
+            _ => Ok(()),
+        }
+    }
+
+    /// Without content, it deletes.
+    async fn write(
+        &self,
+        key: &str,
+        content: Option<Bytes>,
+        condition: PutCondition,
+    ) -> Result<(), BucketError> {
+        self.arrive().await?;
+        if self.strikes() {
+            let (this, key) = (self.clone(), key.to_owned());
+            let delay = self.world.random(|rng| rng.duration(Duration::ZERO..LATE_WRITE_MAX));
+            self.env.spawn("late-write", async move {
+                this.env.sleep(delay).await;
+                let _ = this.apply(&key, content, &condition);
+            });
+            return std::future::pending().await;
+        }
+        let applied = self.apply(key, content, &condition);
+        self.travel().await.and(applied)
+    }
+
+    fn apply(&self, key: &str, content: Option<Bytes>, condition: &PutCondition) -> Result<(), BucketError> {
+        let State { objects, mode, observer, .. } = &mut *self.state.lock();
+        let holds = match condition {
+            PutCondition::Always => true,
+            PutCondition::IfAbsent => !objects.contains_key(key),
+            PutCondition::IfMatch(version) => objects.get(key).is_some_and(|it| version_of(it) == *version),
+        };
+        if !holds && *mode != BucketMode::IgnoresConditions {
+            return Err(failure(BucketErrorKind::ConditionFailed));
+        }
+        let before = match content {
+            Some(content) => objects.insert(key.to_owned(), content),
+            None => objects.remove(key),
+        };
+        observer.iter().for_each(|observer| observer(objects, key, before.as_ref()));
+        Ok(())
+    }
+
+    async fn read(&self, key: &str) -> Result<Bytes, BucketError> {
+        self.arrive().await?;
+        let found = self.with_objects(|objects| objects.get(key).cloned());
+        self.travel().await.and(found.ok_or_else(|| failure(BucketErrorKind::NotFound)))
+    }
+
+    fn as_received(&self, body: Bytes) -> Bytes {
+        if body.is_empty() || !self.strikes() {
+            return body;
+        }
+        let (mut body, (index, bit)) =
+            (body.to_vec(), self.world.random(|rng| (rng.below(body.len() as u64), rng.below(12))));
+        match bit {
+            ..8 => body[index as usize] ^= 1 << bit,
+            _ => body.truncate(index as usize),
+        }
+        body.into()
+    }
+}
+
+impl Bucket for SimBucket {
+    fn put<'a>(
+        &'a self,
+        key: &'a str,
+        parts: Vec<Bytes>,
+        condition: PutCondition,
+    ) -> BucketFuture<'a, ObjectVersion> {
+        let content = Bytes::from(parts.concat());
+        Box::pin(async move {
+            self.write(key, Some(content.clone()), condition).await.map(|()| version_of(&content))
+        })
+    }
+
+    fn get<'a>(&'a self, key: &'a str) -> BucketFuture<'a, (Bytes, ObjectVersion)> {
+        Box::pin(async {
+            self.read(key).await.map(|content| (self.as_received(content.clone()), version_of(&content)))
+        })
+    }
+
+    fn get_range<'a>(&'a self, key: &'a str, range: Range<u64>) -> BucketFuture<'a, Bytes> {
+        Box::pin(async move {
+            let content = self.read(key).await?;
+            let [start, end] = [range.start, range.end].map(|position| content.len().min(position as usize));
+            Ok(self.as_received(content.slice(start..end)))
+        })
+    }
+
+    fn list<'a>(&'a self, folder: &'a str, page: Option<&'a str>) -> BucketFuture<'a, Listing> {
+        Box::pin(async move {
+            self.arrive().await?;
+            let mut names: Vec<String> = self.with_objects(|objects| {
+                let inside =
+                    objects.range(folder.to_owned()..).map_while(|(key, _)| key.strip_prefix(folder));
+                let names = inside.filter_map(|path| path.split_inclusive('/').next());
+                names.filter(|name| Some(*name) > page).map(str::to_owned).collect()
+            });
+            names.dedup();
+            let next_page = (names.len() > PAGE_COUNT).then(|| names[PAGE_COUNT - 1].clone());
+            let (folders, objects): (Vec<_>, _) =
+                names.into_iter().take(PAGE_COUNT).partition(|name| name.ends_with('/'));
+            let folders = folders.iter().map(|name| name.trim_end_matches('/').to_owned()).collect();
+            self.travel().await.map(|()| Listing { objects, folders, next_page })
+        })
+    }
+
+    fn delete<'a>(&'a self, key: &'a str) -> BucketFuture<'a, ()> {
+        Box::pin(self.write(key, None, PutCondition::Always))
+    }
+}
+
+impl fmt::Display for SimBucket {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("sim://bucket")
+    }
+}
+
+impl fmt::Debug for SimBucket {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}

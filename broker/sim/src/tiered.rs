@@ -1,0 +1,121 @@
+//! Runs with a bucket. Their topics keep only the last seconds on the disks, so the usual readers check remote reads.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use env::{BucketErrorKind, Env};
+use node::{NodeConfig, RemoteConfig};
+use remote::keys;
+
+use crate::bucket::{BucketMode, Objects, SimBucket};
+use crate::invariants::{InvariantChecker, bucket as heads};
+use crate::plan::Plan;
+use crate::world::World;
+
+/// How long a healthy cluster may take to upload everything and remove all orphans.
+const SETTLE_LIMIT: Duration = Duration::from_secs(60);
+/// The store's faults end this much earlier than the others, because brokers back off after them.
+const RECOVERY_TIME: Duration = Duration::from_secs(6);
+
+/// A bucket whose changes the checker sees.
+pub(crate) fn bucket(world: &World, plan: &Plan, checker: &Arc<InvariantChecker>) -> SimBucket {
+    let (bucket, checker, allows_data_loss) =
+        (SimBucket::new(world), Arc::clone(checker), plan.allows_data_loss);
+    bucket.watch(move |objects, key, before| {
+        checker.heads.lock().check_change(objects, key, before, allows_data_loss)
+    });
+    bucket
+}
+
+/// Objects of a few KiB, and daily work every few seconds.
+pub(crate) fn configure(world: &World, bucket: &SimBucket, config: &mut NodeConfig) {
+    let draw = |range| world.random(|rng| rng.range(range));
+    config.static_config.insert("ottla.remote.url".to_owned(), bucket.to_string());
+    config.remote = Some(RemoteConfig {
+        delete_delay: Duration::ZERO,
+        memory_bytes: 16 << draw(10..17),
+        object_bytes_max: 1 << draw(11..18),
+        page_entry_count: draw(2..12) as usize,
+        request_timeout: Duration::from_secs(1),
+        check_interval: Duration::from_secs(5),
+        sweep_interval: Duration::from_secs(draw(3..15)),
+        ..RemoteConfig::new(Arc::new(bucket.clone()))
+    });
+}
+
+pub(crate) fn topic_configs(world: &World) -> Vec<(&'static str, &'static str)> {
+    let choose = |values: &[&'static str]| world.random(|rng| *rng.choose(values));
+    vec![
+        ("remote.storage.enable", "true"),
+        ("local.retention.bytes", choose(&["0", "1", "3000"])),
+        ("local.retention.ms", choose(&["-2", "1000", "5000"])),
+        ("ottla.remote.upload.interval.ms", choose(&["100", "1000", "4000"])),
+    ]
+}
+
+/// Lets the store fail now and then, independently of the other faults.
+pub(crate) fn start_faults(world: &World, bucket: &SimBucket, length: Duration) {
+    use BucketMode::{Fails, Hangs, Unreliable};
+    let (world, bucket, env) = (world.clone(), bucket.clone(), world.host("bucket").boot());
+    let end = world.now() + length.saturating_sub(RECOVERY_TIME);
+    env.spawn("bucket-faults", async move {
+        let pause = || {
+            let drawn = world.random(|rng| rng.duration(Duration::from_secs(1)..Duration::from_secs(8)));
+            world.sleep(drawn.min(end.saturating_since(world.now())))
+        };
+        while world.now() < end {
+            let modes = [Unreliable, Unreliable, Unreliable, Hangs, Fails(BucketErrorKind::Unavailable)];
+            bucket.set_mode(world.random(|rng| *rng.choose(&modes)));
+            pause().await;
+            bucket.set_mode(BucketMode::Healthy);
+            pause().await;
+        }
+    });
+}
+
+/// Waits until an idle cluster has uploaded all its records, and has left no orphans.
+pub(crate) async fn await_settled(
+    world: &World,
+    bucket: &SimBucket,
+    plan: &Plan,
+    checker: &InvariantChecker,
+) {
+    let deadline = world.now() + SETTLE_LIMIT;
+    while let Some(reason) = bucket.with_objects(|objects| unsettled(objects, plan, checker)) {
+        assert!(world.now() < deadline, "bucket: {reason}");
+        world.sleep(Duration::from_secs(1)).await;
+    }
+}
+
+fn unsettled(objects: &Objects, plan: &Plan, checker: &InvariantChecker) -> Option<String> {
+    let mut named = BTreeSet::new();
+    for (folder, bytes) in
+        objects.iter().filter_map(|(key, bytes)| Some((key.strip_suffix(keys::HEAD)?, bytes)))
+    {
+        let head = heads::decode(bytes);
+        let is_own = |at: &model::TopicPartition| {
+            at.topic == head.topic && folder.ends_with(&format!("/{}/", at.partition))
+        };
+        let committed = checker.partitions.lock().committed_count(is_own);
+        if head.end().0 != committed && !plan.allows_data_loss {
+            return Some(format!(
+                "{} in {folder} ends at {}, and its log at {committed}",
+                head.topic,
+                head.end()
+            ));
+        }
+        named.extend(heads::named_keys(objects, folder, &head));
+        // After a truncation, a clock that has jumped decides when they go.
+        named.extend(
+            objects.keys().filter(|key| head.protected_until.0 >= 0 && key.starts_with(folder)).cloned(),
+        );
+    }
+    let mut stored = objects.keys().filter(|key| key.starts_with(keys::TOPICS) && !key.ends_with(keys::HEAD));
+    match stored.find(|key| !named.contains(*key)) {
+        Some(orphan) => Some(format!("no head names {orphan}")),
+        None => {
+            (checker.heads.lock().early_deletion_count == 0).then(|| "no segment has left a disk".to_owned())
+        }
+    }
+}
