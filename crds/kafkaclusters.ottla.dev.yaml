@@ -1672,6 +1672,128 @@ spec:
                   message: 'the replication throttle must be at least 1Mi per second: is the unit missing, as in 50Mi?'
                   reason: FieldValueForbidden
                   rule: '!isQuantity(string(self.bytesPerSecond)) || quantity(string(self.bytesPerSecond)).compareTo(quantity(''1Mi'')) >= 0'
+              remoteStorage:
+                description: |-
+                  Enables tiered storage: the bucket for the records of topics with `remote.storage.enable`. A change triggers a
+                  rolling restart. An existing cluster also needs `ottla.remote.version: 1` in `features`.
+                properties:
+                  account:
+                    description: 'For `azure://`: the storage account.'
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                  ca:
+                    description: The CAs that verify the endpoint. Defaults to the public CAs.
+                    properties:
+                      key:
+                        description: Key in the Secret. Defaults to `ca.crt`.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      secretName:
+                        description: Name of the Secret.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                    required:
+                    - secretName
+                    type: object
+                    x-kubernetes-validations:
+                    - fieldPath: .secretName
+                      message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                      reason: FieldValueForbidden
+                      rule: self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                    - fieldPath: .key
+                      message: 'this is not a key of a Secret: use letters, digits, ''-'', ''_'' and ''.'', and do not start with ''.'''
+                      reason: FieldValueForbidden
+                      rule: '!has(self.key) || self.key.matches(''^[A-Za-z0-9_-][A-Za-z0-9._-]*$'')'
+                  credentials:
+                    description: How the brokers log in. Required, except for a directory.
+                    properties:
+                      secretName:
+                        description: |-
+                          For `secret`: a Secret with `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, with `credentials.json`, or with
+                          `AZURE_STORAGE_ACCOUNT_KEY`. A change of its content restarts no pod.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      type:
+                        default: secret
+                        description: |-
+                          Where they come from.
+                          secret: The Secret `secretName`.
+                          workload-identity: The cloud identity of the pods' ServiceAccount, whose annotations are in `spec.serviceAccount`.
+                          environment: The brokers' environment variables.
+                        enum:
+                        - secret
+                        - workload-identity
+                        - environment
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set either secretName, or the type workload-identity or environment
+                      reason: FieldValueForbidden
+                      rule: has(self.secretName) == (self.type == 'secret')
+                    - fieldPath: .secretName
+                      message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                      reason: FieldValueForbidden
+                      rule: '!has(self.secretName) || self.secretName.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                  endpoint:
+                    description: Address of a compatible store, such as `https://minio.example.com:9000`. Defaults to the provider's.
+                    maxLength: 512
+                    minLength: 1
+                    type: string
+                  movedFrom:
+                    description: |-
+                      Confirms that a changed `url`, `endpoint` or `account` has all objects of the previous location. Its value is
+                      that location, from `status.remoteLocation`.
+                    maxLength: 1200
+                    minLength: 1
+                    type: string
+                  region:
+                    description: 'For `s3://`: the bucket''s region. Defaults to `us-east-1`.'
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                  takeoverGeneration:
+                    description: |-
+                      Takes over a bucket whose generation is lower; its previous owner can then only read. The condition
+                      `RemoteStorageReady` names the value when one is needed.
+                    maximum: 1000000
+                    minimum: 1
+                    type: integer
+                  url:
+                    description: |-
+                      `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or `azure://CONTAINER/PREFIX`. Each cluster needs its own prefix.
+                      Under `ottla up` also `file:///DIRECTORY`, or `file:NAME` for `buckets/NAME` in the data directory.
+                    maxLength: 512
+                    minLength: 1
+                    type: string
+                required:
+                - url
+                type: object
+                x-kubernetes-validations:
+                - fieldPath: .url
+                  message: use s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or azure://CONTAINER/PREFIX, with letters, digits, '.', '_' and '-'; under 'ottla up' also file:NAME or file:///DIRECTORY
+                  reason: FieldValueForbidden
+                  rule: self.url.matches('^(s3|gs|azure):/(/[A-Za-z0-9_][A-Za-z0-9._-]*)+/?$') || self.url.matches('^file:([A-Za-z0-9_][A-Za-z0-9._-]*$|///[^/])')
+                - fieldPath: .endpoint
+                  message: use https://HOST:PORT or http://HOST:PORT, without credentials or a query
+                  reason: FieldValueForbidden
+                  rule: '!has(self.endpoint) || self.endpoint.matches(''^https?://[[A-Za-z0-9][][A-Za-z0-9._:/-]*$'')'
+                - fieldPath: .region
+                  message: only an s3:// URL takes a region, such as eu-west-1
+                  reason: FieldValueForbidden
+                  rule: '!has(self.region) || self.url.startsWith(''s3:'') && self.region.matches(''^[A-Za-z0-9][A-Za-z0-9_-]*$'')'
+                - message: an azure:// URL needs account, the name of the storage account in letters and digits; other URLs take none
+                  reason: FieldValueForbidden
+                  rule: has(self.account) == self.url.startsWith('azure:') && (!has(self.account) || self.account.matches('^[A-Za-z0-9]+$'))
+                - message: 'a bucket needs credentials: {secretName: NAME}, {type: workload-identity} or {type: environment}'
+                  reason: FieldValueForbidden
+                  rule: self.url.startsWith('file:') || has(self.credentials)
+                - message: 'a directory takes no endpoint, ca or credentials: remove them'
+                  reason: FieldValueForbidden
+                  rule: '!self.url.startsWith(''file:'') || !(has(self.endpoint) || has(self.ca) || has(self.credentials))'
               schemaRegistry:
                 description: |-
                   Runs a schema registry with Confluent's REST API. In a secured cluster it serves HTTPS, and with
@@ -2679,6 +2801,9 @@ spec:
                 required:
                 - of
                 type: object
+              remoteLocation:
+                description: Where the objects of tiered topics are, once the cluster has owned a bucket.
+                type: string
               schemaRegistry:
                 description: The schema registry, once it is deployed.
                 properties:

@@ -246,6 +246,29 @@ KafkaCompactionOverdue:
   series:
     'ottla_log_compaction_overdue_seconds{$broker0}': 3660+60x9 0+60x6
 
+KafkaRemoteUploadLag:
+- name: uploads have stopped
+  at: 37m
+  fires: '$cluster, topic="orders"'
+  series:
+    'ottla_remote_upload_lag_seconds{$broker0, topic="orders"}': 0+60x37
+- name: a quiet topic uploads every five minutes
+  at: 17m
+  series:
+    'ottla_remote_upload_lag_seconds{$broker0, topic="orders"}': 0+60x5 0+60x5 0+60x5
+
+KafkaRemoteStorageProblem:
+- name: one broker lacks a right
+  at: 6m
+  fires: '$cluster, reason="BucketAccessDenied"'
+  series:
+    'ottla_remote_problems{$broker0, reason="BucketAccessDenied"}': 1x6
+    'ottla_remote_problems{$broker1, reason="BucketAccessDenied"}': '0x6'
+- name: a short outage
+  at: 6m
+  series:
+    'ottla_remote_problems{$broker0, reason="BucketUnreachable"}': 0 1 1 1 0 0 0
+
 TooLargeConsumerGroupLag:
 - name: the group has stopped, and its coordinator is not the leader
   at: 17m

@@ -157,6 +157,23 @@ groups:
       description: 'A log of pod {{ $labels.namespace }}/{{ $labels.pod }} has been due for compaction for {{ $value | humanizeDuration }}.'
       runbook_url: docs/runbooks/alerts.md#kafkacompactionoverdue
 
+  - alert: KafkaRemoteUploadLag
+    # Six times the default of ottla.remote.upload.interval.ms.
+    expr: max by (namespace, kafka_cluster, topic) (ottla_remote_upload_lag_seconds{ottla_component="broker"}) > 1800
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: Records of a tiered topic are not uploaded.
+      description: 'Records of {{ $labels.topic }} in {{ $labels.namespace }}/{{ $labels.kafka_cluster }} have waited for {{ $value | humanizeDuration }}, and fill the disks.'
+      runbook_url: docs/runbooks/alerts.md#kafkaremoteuploadlag
+  - alert: KafkaRemoteStorageProblem
+    expr: max by (namespace, kafka_cluster, reason) (ottla_remote_problems{ottla_component="broker"}) > 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: Brokers cannot use their bucket.
+      description: 'The tiered storage of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} reports {{ $labels.reason }}.'
+      runbook_url: docs/runbooks/alerts.md#kafkaremotestorageproblem
 - name: ottla.topics
   rules:
   # A partition's leader reports its end, and a group's coordinator the committed offset.

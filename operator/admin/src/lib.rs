@@ -10,6 +10,7 @@ pub mod reset;
 pub mod risks;
 pub mod state_topics;
 pub mod summary;
+pub mod tiering;
 
 /// `1 partition`, `3 partitions`.
 pub fn counted(count: usize, noun: &str) -> String {

@@ -109,6 +109,7 @@ fn health<'a>(cluster: &'a Value, nodes: Option<&[Value]>) -> (&'static str, &'a
         items(&cluster["status"]["pools"]).iter().filter_map(|pool| pool["replicas"].as_u64()).sum();
     let lacks_pods = nodes
         .is_some_and(|nodes| (nodes.iter().filter(|node| node["ready"] == true).count() as u64) < wanted);
+    let bucket = condition(cluster, plan::cluster::REMOTE_STORAGE_READY);
     let (health, cause) = match () {
         () if ready["reason"] == "Stopped" => ("Stopped", ready),
         () if !available.is_null() && available["status"] != "True" => {
@@ -121,6 +122,7 @@ fn health<'a>(cluster: &'a Value, nodes: Option<&[Value]>) -> (&'static str, &'a
                            operator is running";
             return ("Degraded", "PodsNotReady", message);
         }
+        () if bucket["status"] == "False" => ("Degraded", bucket),
         () => ("Ready", ready),
     };
     (health, text(&cause["reason"]), text(&cause["message"]))

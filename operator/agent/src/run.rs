@@ -211,7 +211,7 @@ impl Run {
                 placement.initial_controllers.iter().any(|voter| voter.starts_with(&voter_prefix));
             let is_voter = is_initial && volume.number == 0;
             let voters = if is_voter { placement.initial_controllers.as_slice() } else { &[] };
-            volume.format(&expected.owner, voters).await?;
+            volume.format(&expected.owner, voters, configuration.spec.remote.is_some()).await?;
         }
         self.origin.record_image(&volumes);
         let http_port = placement.http_port;

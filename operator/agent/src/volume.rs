@@ -185,8 +185,13 @@ impl Volume {
     }
 
     /// Formats the empty directory for `owner`: as one of the `initial_controllers` of a new cluster or, if there are
-    /// none, as a node that joins later.
-    pub async fn format(&self, owner: &Owner, initial_controllers: &[String]) -> Result<(), Failure> {
+    /// none, as a node that joins later. A new cluster that `has_bucket` starts with tiered storage enabled.
+    pub async fn format(
+        &self,
+        owner: &Owner,
+        initial_controllers: &[String],
+        has_bucket: bool,
+    ) -> Result<(), Failure> {
         let parent = self.dir.parent().filter(|parent| parent.is_dir());
         let Some(parent) = parent else { return Err(self.failure("no volume is mounted there")) };
         let staging_dir = self.staging_dir();
@@ -199,6 +204,7 @@ impl Volume {
             [] => format.arg("--no-initial-controllers"),
             _ => format.arg(format!("--initial-controllers={}", initial_controllers.join(","))),
         };
+        format.args(has_bucket.then(|| format!("--feature={}=1", api::RemoteStorage::FEATURE)));
         self.run(format, &[0]).await?;
         // The rename can replace only an empty directory.
         fs::rename(&staging_dir, &self.dir)

@@ -14,6 +14,7 @@ mod kerberos;
 mod listener;
 mod listener_rules;
 mod log_level;
+mod remote_storage;
 mod rules;
 mod schema_registry;
 mod security;
@@ -24,6 +25,7 @@ pub(crate) use kerberos::NOT_A_SERVICE_NAME;
 pub use kerberos::{DEFAULT_SERVICE_NAME, DelegationTokens, KeytabSource};
 pub use listener::*;
 pub use log_level::LogLevel;
+pub use remote_storage::{BucketCredentials, BucketCredentialsType, RemoteStorage};
 pub use schema_registry::{RegistryIngress, RegistryService, SchemaRegistry, ServiceType};
 pub use storage::*;
 
@@ -63,6 +65,10 @@ pub struct KafkaClusterSpec {
     /// authentication or authorization it requires the login of a Kafka user.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schema_registry: Option<SchemaRegistry>,
+    /// Enables tiered storage: the bucket for the records of topics with `remote.storage.enable`. A change triggers a
+    /// rolling restart. An existing cluster also needs `ottla.remote.version: 1` in `features`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remote_storage: Option<Box<RemoteStorage>>,
     /// Enables rack awareness: sets each broker's `broker.rack` from a label of its Kubernetes node, and
     /// spreads the pods across those failure domains.
     #[serde(default, skip_serializing_if = "Option::is_none")]

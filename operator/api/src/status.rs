@@ -66,6 +66,9 @@ pub struct KafkaClusterStatus {
     /// Kafka feature levels, by feature name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub features: BTreeMap<String, FeatureStatus>,
+    /// Where the objects of tiered topics are, once the cluster has owned a bucket.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remote_location: Option<String>,
     /// Pending changes to the running cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<PlanStatus>,

@@ -30,6 +30,8 @@ pub enum Manifest {
     Secure,
     /// A Kerberos listener and delegation tokens; needs a keytab
     Kerberos,
+    /// Tiered storage, with a directory as the bucket
+    Tiered,
     /// One broker with a schema registry
     SchemaRegistry,
     /// A schema registry, and two schemas of which one uses the other
@@ -59,6 +61,7 @@ impl Manifest {
             Manifest::SeparateControllers => include_str!("../../../examples/separate-controllers.yaml"),
             Manifest::Secure => include_str!("../../../examples/secure.yaml"),
             Manifest::Kerberos => include_str!("../../../examples/kerberos.yaml"),
+            Manifest::Tiered => include_str!("../../../examples/tiered.yaml"),
             Manifest::SchemaRegistry => include_str!("../../../examples/schema-registry.yaml"),
             Manifest::Schemas => include_str!("../../../examples/schemas.yaml"),
             Manifest::Connect => include_str!("../../../examples/connect.yaml"),

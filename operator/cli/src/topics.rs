@@ -4,13 +4,15 @@ mod delete_records;
 pub mod internal;
 mod offsets;
 pub mod risks;
+mod tiered;
 
 use std::collections::BTreeMap;
 
+use admin::tiering::Tiering;
 use clap::{Args, Subcommand};
 use client::{
     AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, ConfigResourceType, CreateTopic,
-    DescribedPartition, DescribedTopic, NewPartitions,
+    DescribedPartition, DescribedTopic, NewPartitions, RemoteSelection,
 };
 use env::machine::Machine;
 use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
@@ -346,6 +348,12 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
     }
     let no_configs = BTreeMap::new();
     let configs_of = |topic: &DescribedTopic| configs.get(&topic.name).unwrap_or(&no_configs).clone();
+    let is_tiered = |topic: &DescribedTopic| configs.get(&topic.name).is_some_and(plan::topics::is_tiered);
+    let mut tiering = Tiering::default();
+    if topics.iter().any(is_tiered) {
+        client.refresh().await?;
+        tiering = Tiering::read(&client, RemoteSelection::Topics(&names)).await;
+    }
     match args.output.output {
         Format::Table | Format::Wide => {
             let heading = |topic: &DescribedTopic| {
@@ -361,7 +369,14 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
             };
             for (index, topic) in topics.iter().enumerate() {
                 output::write(&format!("{}{}", if index > 0 { "\n" } else { "" }, heading(topic)))?;
-                output::print(&partitions_view(topic), args.output)?;
+                let mut view = partitions_view(topic);
+                if is_tiered(topic) {
+                    output::write(&tiered::extend_table(&mut view, topic, &tiering))?;
+                }
+                output::print(&view, args.output)?;
+            }
+            if let Some(problem) = &tiering.problem {
+                note(&format!("warning: {}: {}", problem.reason, problem.message));
             }
             warn_of_unresponsive(&client).await;
         }
@@ -377,7 +392,10 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
                     "partitions": topic.partitions.iter().map(partition_json).collect::<Vec<_>>(),
                 }),
             };
-            let rows = topics.iter().map(row).collect();
+            let mut rows: Vec<Row> = topics.iter().map(row).collect();
+            for (row, topic) in rows.iter_mut().zip(&topics).filter(|(_, topic)| is_tiered(topic)) {
+                tiered::extend_json(&mut row.json, topic, &tiering);
+            }
             output::print(&View { kind: "Topic", columns: &[], wide_columns: &[], rows }, args.output)?;
         }
     }

@@ -41,6 +41,7 @@ pub struct Snapshot {
     /// Without their replicas, which are in `sizes`.
     pub log_dirs: BTreeMap<NodeId, Result<Vec<LogDir>>>,
     pub sizes: BTreeMap<TopicPartition, BTreeMap<NodeId, i64>>,
+    pub tiering: admin::tiering::Tiering,
     pub reassignments: Result<BTreeMap<TopicPartition, Reassignment>>,
     /// `min.insync.replicas` of the topics that have a replica out of sync.
     pub min_isr: BTreeMap<String, usize>,
@@ -110,6 +111,13 @@ impl Snapshot {
     /// Whether the request that only the active controller can answer got no response.
     pub fn lacks_controller(&self) -> bool {
         self.reassignments.as_ref().is_err_and(|error| error.kind == Kind::Unavailable)
+    }
+
+    /// The local and remote sizes and the upload lag of some partitions, if their topic is tiered.
+    pub fn tiered(&self, topic: &str, partitions: &[Partition]) -> Option<serde_json::Value> {
+        self.tiering
+            .has(topic)
+            .then(|| self.tiering.figures(topic, partitions.iter().map(|it| it.index)).to_json())
     }
 
     /// The size of a replica.

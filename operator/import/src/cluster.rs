@@ -23,6 +23,7 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, chec
     let pools = pools::convert(source, inventory.pools_of(source), context, rack["topologyKey"].as_str());
     let listeners = listeners::convert(&kafka, &pools.node_ids, context);
     note_identity(source, &listeners);
+    crate::tiered_storage::note(&kafka.get("tieredStorage"), source.name());
     client_certificates::note_cluster(source, inventory);
     note_disruption_budget(&kafka.get("template").get("podDisruptionBudget"));
     let is_before_kafka_4 = match kafka.get("version").peek().as_str() {

@@ -103,10 +103,13 @@ fn is_kept(field: &Field<'_>, scope: Scope, key: &str, value: &str, checks: &dyn
             "Ottla loads no Java classes, so clients can get other principals: check the names in the ACLs and in \
              superUsers",
         ),
-        "remote.storage.enable" if value.eq_ignore_ascii_case("true") => field.needs_edit(
-            "Ottla has no tiered storage, so the brokers keep all records: make their volumes large enough, or \
-             shorten the retention",
-        ),
+        "remote.storage.enable" if value.eq_ignore_ascii_case("true") => {
+            field.changed(
+                "the KafkaCluster needs spec.remoteStorage, and the records that Kafka has tiered move only with a \
+                 mirror link",
+            );
+            return true;
+        }
         _ => match checks.support(scope, key, value) {
             Support::Read if value.contains("${") => {
                 field.needs_edit("Ottla has no config providers: add the key with the value of this placeholder");

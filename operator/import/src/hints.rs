@@ -122,12 +122,6 @@ const FIELDS: &[(&str, Hint)] = &[
             "Ottla's PVCs have no selector: give those PersistentVolumes a StorageClass, and set storage.class",
         ),
     ),
-    (
-        "tieredStorage",
-        NeedsEdit(
-            "Ottla has no tiered storage, so the brokers keep all records: make their volumes large enough",
-        ),
-    ),
 ];
 
 pub(crate) fn for_field(path: &str, value: &Value) -> Hint {

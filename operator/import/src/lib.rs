@@ -19,6 +19,7 @@ mod mirror;
 mod pod;
 mod pools;
 mod selector;
+mod tiered_storage;
 mod topic;
 mod user;
 mod yaml;

@@ -25,7 +25,7 @@ use crate::ports::{HOST, Ports};
 use crate::resources::Resources;
 use crate::security::{self, Security};
 use crate::up::{Event, Ready, ReadyListener, ReadyNode, ReadyTopic, UpOptions, millis};
-use crate::{Network, UpError, features, registry, topics, users};
+use crate::{Network, UpError, features, registry, remote, topics, users};
 
 /// The bounds of the interval at which a starting broker is polled.
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(2);
@@ -87,7 +87,7 @@ impl LocalCluster {
         let cluster = &resources.cluster;
         let mut data_dir = DataDir::open(env, path, &cluster.metadata.name).await?;
         let pools = cluster.spec.pools.iter().map(|pool| (pool, node_spec(cluster, pool)));
-        let specs: Vec<NodeSpec> =
+        let mut specs: Vec<NodeSpec> =
             pools.clone().flat_map(|(pool, spec)| vec![spec; pool.replicas as usize]).collect();
         let ids = pools.flat_map(|(pool, _)| {
             (0..pool.replicas).map(|index| NodeId(pool.first_node_id + index.cast_signed()))
@@ -98,6 +98,10 @@ impl LocalCluster {
         for dir in &dirs {
             // A broker of an earlier run frees its ports when it releases the volume.
             dir.wait_until_unused(env).await?;
+        }
+        remote::prepare(&resources, &data_dir)?;
+        for bucket in specs.iter_mut().filter_map(|spec| spec.remote.as_mut()) {
+            remote::localize(bucket, &data_dir)?;
         }
         let ports = Ports::take(&resources, options.free_ports, held)?;
         let registry_port = registry::take_port(&resources, options.free_ports, held)?;
@@ -293,6 +297,7 @@ impl LocalCluster {
         }
         warnings.iter().flat_map(|warning| self.locate_warning(warning)).for_each(note);
         features::reconcile(&client, &self.resources, note).await?;
+        remote::check(&client, &self.resources, data_dir, note).await?;
         let links: Vec<_> = links.iter().filter_map(|link| link.with_target(self.name())).collect();
         let grants = (&self.resources.cluster.spec).into();
         let topics = topics::reconcile(

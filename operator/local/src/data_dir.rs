@@ -44,6 +44,9 @@ pub(crate) struct State {
     /// The topics that a manifest has declared.
     #[serde(default)]
     pub(crate) topics: BTreeSet<String>,
+    /// Where the objects of tiered topics are, once the cluster has owned a bucket.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) remote_location: Option<String>,
 }
 
 /// A data directory, locked exclusively by this process.
@@ -95,6 +98,7 @@ impl DataDir {
                 directory_ids: BTreeMap::new(),
                 formatted_nodes: BTreeSet::new(),
                 topics: BTreeSet::new(),
+                remote_location: None,
             },
             Err(error) => return Err(failed("read", &path.join(STATE_FILE), &error)),
         };
@@ -196,6 +200,12 @@ impl DataDir {
             return Ok(());
         }
         self.state.topics = topics;
+        self.save()
+    }
+
+    /// Records where the objects of tiered topics are.
+    pub(crate) fn record_remote_location(&mut self, location: Option<String>) -> Result<(), UpError> {
+        self.state.remote_location = location;
         self.save()
     }
 

@@ -21,6 +21,7 @@ mod links;
 mod network;
 mod ports;
 mod registry;
+mod remote;
 mod resources;
 mod schemas;
 mod security;

@@ -58,6 +58,8 @@ pub(crate) struct Resources {
     pub(crate) connects: Vec<crate::connect::Declared>,
     /// What its listeners take from the Secrets of the file, by their names.
     pub(crate) given: BTreeMap<String, Given>,
+    /// What its bucket takes from them.
+    pub(crate) bucket_files: crate::remote::Files,
 }
 
 /// A topic of the manifest.
@@ -171,6 +173,7 @@ impl Resources {
 
     fn reads_secrets(&self) -> bool {
         !self.given.is_empty()
+            || !self.bucket_files.is_empty()
             || self.users.values().any(|user| user.password_secret.is_some())
             || self.connects.iter().any(|connect| !connect.secrets.is_empty())
     }
@@ -189,7 +192,10 @@ impl Resources {
         };
         let given = security::given(&cluster, &place, secrets, jiff::Timestamp::now());
         let given = given.map_err(|error| errors.push(error)).unwrap_or_default();
+        let bucket_files = crate::remote::Files::of(&cluster, &place, secrets);
+        let bucket_files = bucket_files.map_err(|error| errors.push(error)).unwrap_or_default();
         let mut resources = Resources {
+            bucket_files,
             cluster,
             place,
             topics: BTreeMap::new(),

@@ -100,7 +100,7 @@ pub(crate) fn given(
 }
 
 /// The manifest's last Secret with this name that is not in another namespace.
-fn secret(cluster: &KafkaCluster, secrets: &[Place], name: &str) -> Option<Secret> {
+pub(crate) fn secret(cluster: &KafkaCluster, secrets: &[Place], name: &str) -> Option<Secret> {
     let secret = secrets.iter().rev().map(Place::to_json).find(|secret| {
         let namespaces = secret["metadata"]["namespace"].as_str().zip(cluster.metadata.namespace.as_deref());
         secret["metadata"]["name"] == name && namespaces.is_none_or(|(one, other)| one == other)

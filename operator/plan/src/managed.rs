@@ -86,6 +86,8 @@ pub struct Grants {
     pub is_stopped: bool,
     /// The number of brokers in the spec, which limits the replicas of a topic.
     pub broker_count: usize,
+    /// Whether topics can be tiered.
+    pub tiering: crate::topics::Tiering,
     /// The namespaces that may have topics; `*` stands for all.
     pub topic_namespaces: Vec<String>,
     /// The namespaces that may have users and topics with certain prefixes.
@@ -106,6 +108,7 @@ impl From<&KafkaClusterSpec> for Grants {
         Self {
             is_stopped: spec.state == ClusterState::Stopped,
             broker_count: broker_pools.map(|pool| pool.replicas as usize).sum(),
+            tiering: crate::topics::Tiering::of(spec, None),
             topic_namespaces: spec.topic_namespaces.clone(),
             user_namespaces: spec.user_namespaces.clone(),
             mirror_namespaces: spec.mirror_namespaces.clone(),

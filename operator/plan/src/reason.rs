@@ -294,6 +294,32 @@ reasons! {
         WaitingForAdoption,
     }
 
+    "Tiered storage" {
+        /// The credentials lack the right to read, write, list or delete objects.
+        BucketAccessDenied,
+        /// The store has no conditional writes, so nothing is uploaded. Use another store.
+        BucketIgnoresConditions,
+        /// The bucket does not exist. Create it, or correct `spec.remoteStorage.url`.
+        BucketNotFound,
+        /// This cluster only reads the bucket. Give it its own prefix, or [take the bucket
+        /// over](../operations/manage-a-bucket.md#take-over-a-bucket).
+        BucketOwnedByOtherCluster,
+        /// The store [does not respond](../concepts/tiered-storage.md#when-the-store-is-down), or responds with errors.
+        BucketUnreachable,
+        /// The credentials are missing, or the store rejects them.
+        InvalidBucketCredentials,
+        /// A partition's log contradicts the bucket, as after a restore of older volumes. Its uploads wait for [a
+        /// takeover](../operations/manage-a-bucket.md#take-over-a-bucket).
+        RemoteLogConflict,
+        /// An object is missing or corrupt. Restore it, and run `ottla remote verify`.
+        RemoteRecordsMissing,
+        /// The spec would [strand the records in the bucket](../operations/manage-a-bucket.md), so no pod gets it.
+        RemoteStorageInUse,
+        /// The cluster lacks `spec.remoteStorage`, or `ottla.remote.version: 1` in `spec.features`. A `KafkaTopic`
+        /// with `remote.storage.enable` waits with this reason.
+        RemoteStorageNotEnabled,
+    }
+
     "Topics" {
         /// The resource is deleted, and its topic or subject [will be shortly](../concepts/topics.md#deleting-topics).
         DeletionDelayed,

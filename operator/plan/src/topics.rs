@@ -7,6 +7,7 @@
 mod copy;
 mod resource;
 mod risks;
+mod tiering;
 
 use std::collections::BTreeMap;
 
@@ -16,6 +17,7 @@ use model::ErrorCode;
 pub use copy::CopyOf;
 pub use resource::{FINALIZER, KafkaTopic, LiveTopic, TopicAction, drifted, ready};
 pub use risks::{RISK_KEYS, Risk, risks};
+pub use tiering::{Tiering, is_tiered};
 
 /// The desired or actual state of a topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -136,6 +138,7 @@ pub fn changes(wanted: &Topic, live: &Topic) -> Result<Vec<Change>, Violation> {
         let message = format!("the topic has {has} partitions, which can grow but not shrink to {wants}");
         return Err(Violation { path: "spec.partitions".to_owned(), message });
     }
+    tiering::check_disabling(wanted, live)?;
     let mut changes = Vec::new();
     if wants > has {
         changes.push(Change::Grow { from: has, to: wants });

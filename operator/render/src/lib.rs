@@ -12,6 +12,7 @@ mod local_facts;
 mod node_spec;
 mod placement;
 mod registry;
+mod remote;
 mod security;
 mod server_properties;
 mod volume_report;
@@ -24,6 +25,7 @@ pub use node_spec::{
 };
 pub use placement::{ListenerPlacement, PLACEMENT_VERSION, Placement, PlacementError, Pod, volume_name};
 pub use registry::{REGISTRY_LISTENER, RegistryFacts, registry_properties};
+pub use remote::NodeRemote;
 pub use security::{
     Authorization, ListenerFile, ListenerPaths, ListenerSecurity, NodeSecurity, OAuth,
     admin_client_properties,

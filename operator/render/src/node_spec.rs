@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::{KafkaCluster, ListenerType, Pool, Role};
 use serde::{Deserialize, Serialize};
 
-use crate::NodeSecurity;
+use crate::{NodeRemote, NodeSecurity};
 
 /// The newest version that this crate writes and reads.
 ///
 /// A field that an older reader may ignore is added without a new version. A change that it must not ignore needs one.
-/// Version 2 added [`NodeSpec::security`], version 3 listeners that refuse TLS 1.2 or accept any audience, and version 4
-/// Kerberos and delegation tokens.
-pub const NODE_SPEC_VERSION: u32 = 4;
+/// Version 2 added [`NodeSpec::security`], version 3 listeners that refuse TLS 1.2 or accept any audience, version 4
+/// Kerberos and delegation tokens, and version 5 [`NodeSpec::remote`].
+pub const NODE_SPEC_VERSION: u32 = 5;
 
 /// The listener of the metadata quorum; no listener of a cluster has this name.
 pub const CONTROLLER_LISTENER: &str = "controller";
@@ -45,6 +45,9 @@ pub struct NodeSpec {
     /// TLS, authentication and authorization.
     #[serde(default, skip_serializing_if = "NodeSecurity::is_empty")]
     pub security: NodeSecurity,
+    /// The bucket of tiered storage.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remote: Option<NodeRemote>,
 }
 
 /// The role of a node.
@@ -81,8 +84,10 @@ impl NodeSpec {
         let inter_broker = internal.or(spec.listeners.first());
         let rack = spec.rack.as_ref().filter(|_| pool.roles.contains(&Role::Broker));
         let security = NodeSecurity::of(spec, pool.roles.contains(&Role::Broker));
+        let remote = NodeRemote::of(spec, pool.roles.contains(&Role::Broker));
         NodeSpec {
-            version: security.version(),
+            version: security.version().max(if remote.is_some() { 5 } else { 1 }),
+            remote,
             security,
             cluster_name: cluster.metadata.name.clone(),
             roles: pool.roles.iter().map(|role| NodeRole::from(*role)).collect(),
@@ -154,8 +159,8 @@ mod tests {
     fn a_newer_writer_may_add_fields_but_not_change_the_rest() {
         let more = JSON.replacen('{', r#"{"later":{"a":[1]},"#, 1);
         assert_eq!(NodeSpec::from_json(&more).unwrap(), NodeSpec::from_json(JSON).unwrap());
-        let newer = r#"{"version":5,"everything":"else"}"#;
-        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 5 })));
+        let newer = r#"{"version":6,"everything":"else"}"#;
+        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 6 })));
         for bad in ["", "{}", r#"{"version":1}"#, &JSON.replace("[\"broker\"]", "[\"witness\"]")] {
             assert!(matches!(NodeSpec::from_json(bad), Err(NodeSpecError::Malformed(_))), "{bad}");
         }

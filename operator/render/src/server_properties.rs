@@ -148,6 +148,7 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
         entries.extend(node_listeners.flat_map(|listener| mutual_tls_entries(listener, files)));
     }
     entries.extend(spec.security.entries(&facts.listener_paths));
+    entries.extend(spec.remote.iter().flat_map(crate::NodeRemote::entries));
     if spec.security.delegation_tokens {
         let key = facts.token_key.as_ref().ok_or(RenderError::NoTokenKey)?;
         entries.push((api::DelegationTokens::SECRET_KEY.to_owned(), key.expose().to_owned()));

@@ -48,7 +48,10 @@ pub fn without_data(prometheus: &Prometheus, dashboards: &[Value]) -> Result<Vec
                 None => problems.push(format!("{title}: {query} has no value")),
             }
         }
-        for panel in items(&dashboard["panels"]) {
+        // The stage `tiered-kubernetes` checks the metrics that need a bucket.
+        for panel in
+            items(&dashboard["panels"]).iter().filter(|it| !text(it, "/title").starts_with("Tiered storage:"))
+        {
             ensure!(!items(&panel["targets"]).is_empty(), "{title}: {} has no query", panel["title"]);
             for target in items(&panel["targets"]) {
                 let query = substitute(text(target, "/expr"), &variables);

@@ -43,6 +43,15 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("ottla.advertised.listeners.reload", "remove it"),
     ("ottla.authorizer.enforce", "use spec.authorization.enforce"),
     ("ottla.internal.listeners", "remove it"),
+    ("ottla.remote.owner", "remove it"),
+    ("ottla.remote.url", "use spec.remoteStorage.url"),
+    ("ottla.remote.endpoint", "use spec.remoteStorage.endpoint"),
+    ("ottla.remote.region", "use spec.remoteStorage.region"),
+    ("ottla.remote.azure.account", "use spec.remoteStorage.account"),
+    ("ottla.remote.truststore.location", "use spec.remoteStorage.ca"),
+    ("ottla.remote.credentials.location", "use spec.remoteStorage.credentials"),
+    ("ottla.remote.credentials.source", "use spec.remoteStorage.credentials"),
+    ("ottla.remote.takeover.generation", "use spec.remoteStorage.takeoverGeneration"),
 ];
 
 /// Config keys that Ottla derives from `spec.authorization`. Without it they are accepted and have no effect.

@@ -276,6 +276,7 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     listener_rules::check_listeners(cluster, violations);
     security_rules::check_spec(spec, violations);
     kerberos::check_spec(spec, violations);
+    super::remote_storage::check_spec(spec, violations);
     schema_registry::check_spec(spec, violations);
     found
 }

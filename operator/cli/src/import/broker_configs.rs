@@ -112,6 +112,8 @@ pub(super) fn of_topic(topic: &KafkaTopicSpec, cluster: Option<&KafkaCluster>) -
     });
     let mut file = cluster.map(|cluster| texts(&cluster.spec.config)).unwrap_or_default();
     file.retain(|name, value| invalid_value(name, value).is_none());
+    // The note on `remote.storage.enable` asks for a bucket.
+    file.insert(controller::REMOTE_URL_KEY.to_owned(), "s3://bucket".to_owned());
     let node = NodeConfigs { node: NodeId(0), file: &file, image: &Default::default() };
     let error = validate_topic_configs(&configs, &node).err();
     violations.extend(error.map(|message| Violation { path: "spec.config".to_owned(), message }));

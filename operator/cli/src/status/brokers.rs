@@ -12,10 +12,11 @@ use crate::output::counted;
 pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
     let cluster = client.describe_cluster().await?;
     let metadata = client.all_topics().await?;
-    let (quorum, reassignments, unresponsive) = tokio::join!(
+    let (quorum, reassignments, unresponsive, tiering) = tokio::join!(
         client.describe_quorum(),
         client.list_partition_reassignments(),
-        crate::nodes::unresponsive(client)
+        crate::nodes::unresponsive(client),
+        admin::tiering::Tiering::read(client, client::RemoteSelection::None)
     );
     let (mut count, mut offline, mut under_replicated) = (0, Vec::new(), Vec::new());
     for topic in metadata.topics.values() {
@@ -56,6 +57,10 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
             "Ready",
             format!("{}; all partitions are in sync", counted(cluster.brokers.len(), "active broker")),
         ),
+    };
+    let (health, reason, message) = match tiering.problem.as_ref().filter(|_| health == "Ready") {
+        Some(problem) => ("Degraded", problem.reason.as_str(), problem.message.clone()),
+        None => (health, reason, message),
     };
     let brokers = cluster.brokers.iter().map(|(broker, is_fenced)| {
         json!({

@@ -98,8 +98,12 @@ fn health(snapshot: &Snapshot, counts: &BTreeMap<Health, usize>) -> (&'static st
             "warning",
             format!("All partitions are in sync, with {} offline.", counted(offline_dirs, "disk")),
         ),
-        _ => {
-            ("good", format!("All partitions are in sync on {}.", counted(snapshot.brokers.len(), "broker")))
-        }
+        _ => match &snapshot.tiering.problem {
+            Some(problem) => ("warning", format!("Tiered storage has a problem: {}.", problem.message)),
+            None => (
+                "good",
+                format!("All partitions are in sync on {}.", counted(snapshot.brokers.len(), "broker")),
+            ),
+        },
     }
 }

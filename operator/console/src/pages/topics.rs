@@ -27,6 +27,7 @@ struct Summary<'a> {
     /// The offsets between the starts and the ends.
     records: Option<i64>,
     bytes: Option<i64>,
+    tiered: Option<Value>,
     rate: Option<f64>,
     /// The largest lag of a group, unless that of one is unknown.
     lag: Option<i64>,
@@ -65,6 +66,7 @@ fn summary<'a>(
             partitions.iter().map(|(at, _)| snapshot.ranges.get(at).map(|it| it.end.0 - it.start.0)),
         ),
         bytes: total(partitions.iter().map(|(at, it)| snapshot.size(at, it.leader))),
+        tiered: snapshot.tiered(&topic.name, &topic.partitions),
         rate: rates.get(&topic.name).copied(),
         lag: readers.get(topic.name.as_str()).and_then(|groups| groups.last()?.1.and(groups.first()?.1)),
         internal: admin::state_topics::contents(&topic.name),
@@ -86,6 +88,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
         "health" => topic.health.map(|health| health as i64),
         "records" => topic.records,
         "bytes" => topic.bytes,
+        "remote" => topic.tiered.as_ref().and_then(|it| it["remoteBytes"].as_i64()),
         "rate" => topic.rate.map(|rate| (rate * 1000.0) as i64),
         "lag" => topic.lag,
         _ => None,
@@ -100,6 +103,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
         row
     });
     page["groupsFailure"] = json!(snapshot.groups_failure());
+    page["hasTiered"] = json!(topics.iter().any(|topic| topic.tiered.is_some()));
     page["hidden"] = json!(hidden.len());
     page["ownersFailure"] = json!(owners.failure);
     Ok(page)
@@ -146,5 +150,6 @@ pub fn partition(snapshot: &Snapshot, at: &TopicPartition, partition: &Partition
         "start": range.map(|range| range.start.0),
         "end": range.map(|range| range.end.0),
         "bytes": snapshot.size(at, partition.leader),
+        "tiered": snapshot.tiered(&at.topic, std::slice::from_ref(partition)),
     })
 }

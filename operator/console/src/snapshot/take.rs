@@ -35,9 +35,20 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
         ClientError::Unsupported { .. } => Kind::Invalid.error(error.to_string()),
         error => needing("Describe on the cluster")(error),
     };
-    let (ranges, mut log_dirs, reassignments, min_isr, groups, may_describe, copies, mut unresponsive) = tokio::join!(
+    let (
+        ranges,
+        mut log_dirs,
+        tiering,
+        reassignments,
+        min_isr,
+        groups,
+        may_describe,
+        copies,
+        mut unresponsive,
+    ) = tokio::join!(
         ranges(client, &partitions, IsolationLevel::ReadUncommitted),
         log_dirs(client, &metadata),
+        admin::tiering::Tiering::read(client, client::RemoteSelection::All),
         within(client, "the reassignments", client.list_partition_reassignments(), describe),
         min_isr(client, &metadata),
         groups(client),
@@ -72,6 +83,7 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
         ranges,
         log_dirs,
         sizes,
+        tiering,
         reassignments,
         min_isr,
         groups,

@@ -1,9 +1,9 @@
 // One topic: its figures, and its tabs.
 
 import { h, listed } from "../lib/dom.js";
-import { bytes, number, short, UNKNOWN } from "../lib/format.js";
+import { bytes, duration, number, short, UNKNOWN } from "../lib/format.js";
 import { pagedTable, table } from "../lib/tables.js";
-import { badge, empty, facts, heading, healthBadge, missingGroups, muted, ownerName, riskNotices, tabs } from "../lib/widgets.js";
+import { badge, empty, facts, heading, healthBadge, missingGroups, muted, notice, ownerName, riskNotices, tabs } from "../lib/widgets.js";
 import { aclList } from "./access.js";
 import { configsTab } from "./configs.js";
 import { produceTab } from "./produce.js";
@@ -12,9 +12,10 @@ import { recordsTab } from "./records.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Figure } from "../lib/format.js" */
-/** @import { Page } from "../lib/tables.js" */
+/** @import { Column, Page } from "../lib/tables.js" */
 /** @import { View } from "../lib/view.js" */
 /** @import { Owner } from "../lib/widgets.js" */
+/** @typedef {{remoteBytes: Figure, uploadLagBytes: Figure, uploadLagSeconds: Figure, problem: string | null}} Tiered */
 /**
  * @typedef {object} Summary
  * @property {string} name
@@ -23,6 +24,7 @@ import { recordsTab } from "./records.js";
  * @property {string} health
  * @property {Figure} records
  * @property {Figure} bytes
+ * @property {Tiered | null} tiered
  * @property {Figure} rate
  * @property {Figure} lag
  * @property {string | null} internal What it holds.
@@ -41,10 +43,17 @@ import { recordsTab } from "./records.js";
  * @property {Figure} start
  * @property {Figure} end
  * @property {Figure} bytes
+ * @property {Tiered | null} tiered
  */
 /** @typedef {{partitions: Page<Partition>, groups: [string, Figure][], hasRegistry: boolean, isKubernetes: boolean}} Details */
 /** @typedef {{groupsFailure: string | null, ownersFailure: string | null, warnings: string[] | null}} Caveats */
 /** @typedef {Summary & Details & Caveats} Topic */
+
+/** @type {[string, (tiered: Tiered) => string][]} */
+const TIERED = [
+  ["Remote size", (it) => bytes(it.remoteBytes)],
+  ["Upload lag", (it) => bytes(it.uploadLagBytes) + (it.uploadLagSeconds ? ` (${duration(it.uploadLagSeconds)})` : "")],
+];
 
 /**
  * @param {View} view
@@ -52,6 +61,8 @@ import { recordsTab } from "./records.js";
  * @returns {Content}
  */
 function partitions(view, topic) {
+  /** @type {Column<Partition>[]} */
+  const remote = topic.tiered ? TIERED.map(([title, figure]) => ({ title, style: "number", cell: (it) => it.tiered && figure(it.tiered) })) : [];
   return pagedTable(
     view,
     [
@@ -62,7 +73,8 @@ function partitions(view, topic) {
       { title: "In sync", cell: (it) => listed(it.isr) },
       { title: "Start offset", style: "number", cell: (it) => number(it.start) },
       { title: "End offset", style: "number", cell: (it) => number(it.end) },
-      { title: "Size", style: "number", cell: (it) => bytes(it.bytes) },
+      { title: topic.tiered ? "Local size" : "Size", style: "number", cell: (it) => bytes(it.bytes) },
+      ...remote,
     ],
     topic.partitions,
     "partition",
@@ -104,7 +116,9 @@ const TABS = {
  * @param {Topic} topic
  * @returns {Content}
  */
-function summary(view, { owner, ...topic }) {
+function summary(view, { owner, tiered, ...topic }) {
+  /** @type {[string, Content][]} */
+  const remote = tiered ? TIERED.map(([label, figure]) => [label, figure(tiered)]) : [];
   const ownerText = owner && `${owner.kind} ${ownerName(owner)}`;
   const ownerLink = owner?.kind === "KafkaMirrorLink" ? view.link(ownerText, ["links"]) : ownerText;
   const element = facts([
@@ -112,7 +126,8 @@ function summary(view, { owner, ...topic }) {
     ["Partitions", number(topic.partitionCount)],
     ["Replicas", topic.replicas],
     ["Offsets", number(topic.records)],
-    ["Size", bytes(topic.bytes)],
+    [tiered ? "Local size" : "Size", bytes(topic.bytes)],
+    ...remote,
     ["Records/s", short(topic.rate)],
     ["Owner", ownerLink ?? (topic.internal ? "Internal" : topic.ownersFailure ? badge("warning", "Unknown", `The console ${topic.ownersFailure}`) : UNKNOWN)],
   ]);
@@ -139,7 +154,8 @@ export function topicPage(view, name) {
     // A tab with a form is built once.
     if (!isLive && !body.hasChildNodes()) body.append(h("div", { class: "stack" }, content(topic)));
     const links = tabs("Topic", Object.entries(TABS).map(([id, [title]]) => [view.link(title, ["topics", name, id]), id === own]));
-    return [summary(view, topic), riskNotices(topic.warnings ?? []), links, isLive && content(topic)];
+    const problem = topic.tiered?.problem && notice("warning", h("strong", {}, "Tiered storage: "), `${topic.tiered.problem}.`);
+    return [summary(view, topic), problem, riskNotices(topic.warnings ?? []), links, isLive && content(topic)];
   };
   return [
     heading([view.link("Topics", ["topics"]), " / ", name]),

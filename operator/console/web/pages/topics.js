@@ -13,13 +13,16 @@ import { topicPage } from "./topic.js";
 /** @import { View } from "../lib/view.js" */
 /** @import { Summary } from "./topic.js" */
 /** @typedef {Summary & {groups: string[], groupCount: number}} Row */
-/** @typedef {Page<Row> & {hidden: number, ownersFailure: string | null, groupsFailure: string | null}} Topics */
+/** @typedef {Page<Row> & {hidden: number, hasTiered: boolean, ownersFailure: string | null, groupsFailure: string | null}} Topics */
 
 /**
  * @param {View} view
+ * @param {boolean} hasTiered Whether any topic is tiered.
  * @returns {Column<Row>[]}
  */
-function columns(view) {
+function columns(view, hasTiered) {
+  /** @type {Column<Row>} */
+  const remote = { title: "Remote size", style: "number", sort: "remote", cell: ({ tiered }) => tiered && bytes(tiered.remoteBytes) };
   /** @type {(topic: Row) => Content} */
   const name = (topic) => [
     view.link(topic.name, ["topics", topic.name]),
@@ -37,7 +40,8 @@ function columns(view) {
     { title: "Partitions", style: "number", sort: "partitions", cell: (topic) => number(topic.partitionCount) },
     { title: "Replicas", style: "number minor", cell: (topic) => topic.replicas },
     { title: "Offsets", style: "number", sort: "records", cell: (topic) => number(topic.records) },
-    { title: "Size", style: "number", sort: "bytes", cell: (topic) => bytes(topic.bytes) },
+    { title: hasTiered ? "Local size" : "Size", style: "number", sort: "bytes", cell: (topic) => bytes(topic.bytes) },
+    ...(hasTiered ? [remote] : []),
     { title: "Records/s", style: "number", sort: "rate", cell: (topic) => short(topic.rate) },
     { title: "Lag", style: "number", sort: "lag", cell: (topic) => number(topic.lag) },
     { title: "Groups", style: "name minor", cell: groups },
@@ -57,7 +61,7 @@ function render(view, topics) {
     return empty("No topics yet, or none that your user may see", how, hidden);
   }
   const unlabelled = topics.ownersFailure && notice("warning", `Owners are not labelled: the console ${topics.ownersFailure}`);
-  return [unlabelled, missingGroups(topics.groupsFailure), pagedTable(view, columns(view), topics, "topic")];
+  return [unlabelled, missingGroups(topics.groupsFailure), pagedTable(view, columns(view, topics.hasTiered), topics, "topic")];
 }
 
 /**

@@ -67,7 +67,6 @@ fn lost_access_durability_or_scheduling_needs_an_edit() {
         (oauth("tlsTrustedCertificates: [{secretName: a}, {secretName: b}]"), "tlsTrustedCertificates[1]"),
         (storage("selector: {disk: fast}"), "selector"),
         (storage("overrides: [{broker: 0, class: a}]"), "overrides"),
-        (document("KafkaTopic", "t", "config: {remote.storage.enable: true}"), "storage.enable"),
         (connector("topic.filter.class: com.example.Filter"), "filter.class"),
         (connector("producer.override.sasl.mechanism: PLAIN"), "sasl.mechanism"),
         (connector("config.properties.exclude: retention.ms"), "properties.exclude"),
@@ -177,4 +176,24 @@ fn gssapi_is_converted_or_the_note_says_what_to_set() {
         let (outcome, message) = note_on(&input, field);
         assert!(outcome == Outcome::NeedsEdit && message.contains(says), "{field}: {message}");
     }
+}
+
+#[test]
+fn tiered_storage_names_its_bucket_but_no_secret_and_topics_keep_their_key() {
+    for (config, says) in [
+        (
+            "storage.s3.bucket.name: b, storage.s3.region: eu, storage.aws.secret.access.key: hunter2",
+            r#"region: "eu""#,
+        ),
+        ("storage.gcs.bucket.name: b", "gs://b/ottla/"),
+        ("storage.azure.container.name: b, storage.azure.endpoint.url: 'https://a?sig=hunter2'", "account:"),
+        ("", "s3://BUCKET/"),
+    ] {
+        let field =
+            format!("tieredStorage: {{type: custom, remoteStorageManager: {{config: {{{config}}}}}}}");
+        let (_, message) = note_on(&(kafka("", &field, "") + &nodes()), "tieredStorage");
+        assert!(message.contains(says) && !message.contains("hunter2"), "{message}");
+    }
+    let result = import(&document("KafkaTopic", "t", "config: {remote.storage.enable: true}"));
+    assert_eq!(resources(&result)[0]["spec"]["config"]["remote.storage.enable"], "true");
 }

@@ -18,6 +18,7 @@ pub(super) mod pods;
 pub(super) mod pools;
 pub(super) mod pvcs;
 pub(super) mod registry;
+pub(super) mod remote;
 pub(super) mod restart_request;
 pub(super) mod rollout;
 pub(super) mod stale;

@@ -10,7 +10,7 @@ use api::{ClusterState, KafkaClusterStatus, MovesStatus, PoolStatus};
 use super::build::listeners;
 use super::compare::Plan;
 use super::live::pods::{PodFailure, PodState, find, state, stuck_terminating};
-use super::live::{corrections, diagnosis, failed_volumes, health, image, rollout};
+use super::live::{corrections, diagnosis, failed_volumes, health, image, remote, rollout};
 use super::names::{Names, node_ids};
 use super::validate::configuration;
 use super::{Concern, Facts, Problem, balanced_brokers};
@@ -79,6 +79,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         ));
     }
     conditions.extend(listeners::keytabs_condition(facts));
+    conditions.extend(health::bucket_condition(facts));
     conditions.extend(registry::condition(facts));
     KafkaClusterStatus {
         observed_generation: facts.generation,
@@ -92,6 +93,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         pools,
         image: image::last_ready_image(facts),
         features: facts.features.as_ref().unwrap_or(&facts.status.features).clone(),
+        remote_location: remote::used_location(facts),
         plan: plan::plan_status(facts, plan, progress),
         // The reconciler fills this in, because it needs requests to the brokers.
         preview: None,

@@ -14,6 +14,7 @@ mod listeners;
 mod pod_templates;
 mod registry;
 mod registry_access;
+mod remote;
 mod restores;
 mod retention;
 mod rolls;

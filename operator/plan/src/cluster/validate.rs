@@ -4,6 +4,7 @@ pub(super) mod configuration;
 pub(super) mod conflicts;
 pub(super) mod known_keys;
 pub(super) mod pools;
+mod remote;
 pub(super) mod security;
 pub(super) mod templates;
 
@@ -24,7 +25,7 @@ pub(super) struct Valid {
     /// The problems of the settings that the brokers would get.
     pub(super) settings_problems: Vec<Problem>,
     pub(super) config: Config,
-    /// Whether new pods would have their files, and an image that knows their settings.
+    /// Whether new pods would have their files, their bucket, and an image that knows their settings.
     pub(super) can_start_pods: bool,
 }
 
@@ -41,6 +42,7 @@ pub(super) enum Config {
 pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
     let mut violations = AnyResource::KafkaCluster(facts.desired_cluster()).violations();
     violations.extend(crate::kerberos::rule_violations(&facts.cluster.spec));
+    violations.extend(remote::violation(facts));
     violations.extend(templates::of_pools(facts));
     violations.extend(templates::of_registry(facts));
     if !violations.is_empty() {
@@ -63,7 +65,9 @@ pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
     let mut settings_problems = Vec::from_iter(configuration::image_too_old(facts));
     let config = config(facts, &mut settings_problems);
     let (too_old, missing_files) = (security::running_image_too_old(facts), security::missing_files(facts));
-    let can_start_pods = too_old.is_none() && missing_files.is_none();
+    let stranding = remote::stranding(facts);
+    let can_start_pods = too_old.is_none() && missing_files.is_none() && stranding.is_none();
+    settings_problems.extend(stranding);
     settings_problems.extend(too_old.or_else(|| security::requested_image_too_old(facts)));
     settings_problems.extend(missing_files);
     Ok(Valid { identity, conflicts, identity_problems, settings_problems, config, can_start_pods })

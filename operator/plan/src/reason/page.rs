@@ -19,6 +19,8 @@ responds, enough in-sync replicas and disk space. An outage is reported after 10
 | `StorageHealthy` | clusters | `False` while a PersistentVolumeClaim (PVC) is nearly full or full. |
 | `ReplicasSpread` | clusters | `False` while replicas or voters share a Kubernetes node. Only a warning. \
 |
+| `RemoteStorageReady` | clusters | Present with a bucket; `True` when every broker can use it. It does not \
+affect `Ready`. |
 | `KeytabsComplete` | clusters | Present with a Kerberos listener; `True` when its keytab has a key for \
 every advertised host. |
 | `SchemaRegistryReady` | clusters | Present while the schema registry is enabled; `True` when all its pods \

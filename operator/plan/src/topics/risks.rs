@@ -4,11 +4,13 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use super::tiering::{COPY_DISABLE, DELETE_ON_DISABLE, ENABLE, is_tiered, is_true};
+
 const MIN_ISR: &str = "min.insync.replicas";
 const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
 
 /// The configs that [`risks`] reads.
-pub const RISK_KEYS: [&str; 2] = [MIN_ISR, UNCLEAN_ELECTION];
+pub const RISK_KEYS: [&str; 5] = [MIN_ISR, UNCLEAN_ELECTION, ENABLE, COPY_DISABLE, DELETE_ON_DISABLE];
 
 /// A risky setting. Prints as its consequence and its remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,6 +36,10 @@ pub enum Risk {
     },
     /// A replica outside the ISR may become the leader.
     UncleanElection,
+    /// Turning tiered storage off deletes records.
+    DeletesRemoteRecords,
+    /// A tiered topic uploads nothing.
+    NoUploads,
 }
 
 /// The risks of a topic with `replicas` replicas among `broker_count` brokers. `configs` has the effective values, with
@@ -47,8 +53,13 @@ pub fn risks(replicas: usize, broker_count: usize, configs: &BTreeMap<String, St
         2.. if min_isr >= replicas => Some(Risk::NoSpareReplica { min_isr, replicas, broker_count }),
         _ => None,
     };
-    let is_unclean = value(UNCLEAN_ELECTION).is_some_and(|value| value.eq_ignore_ascii_case("true"));
-    replication.into_iter().chain(is_unclean.then_some(Risk::UncleanElection)).collect()
+    let all = [
+        replication,
+        is_true(configs, UNCLEAN_ELECTION).then_some(Risk::UncleanElection),
+        is_true(configs, DELETE_ON_DISABLE).then_some(Risk::DeletesRemoteRecords),
+        (is_tiered(configs) && is_true(configs, COPY_DISABLE)).then_some(Risk::NoUploads),
+    ];
+    all.into_iter().flatten().collect()
 }
 
 impl fmt::Display for Risk {
@@ -75,6 +86,16 @@ impl fmt::Display for Risk {
                 f,
                 "{MIN_ISR} is {min_isr} but the replication factor is 1, so a write is acknowledged with only one \
                  copy: add brokers and replicas"
+            ),
+            Risk::DeletesRemoteRecords => write!(
+                f,
+                "{DELETE_ON_DISABLE} is true, so {ENABLE}=false deletes the records that are only in the bucket: \
+                 set it only for that change"
+            ),
+            Risk::NoUploads => write!(
+                f,
+                "{COPY_DISABLE} is true, so new records stay on the disks for their whole retention: check that the \
+                 volumes have the space"
             ),
             Risk::UncleanElection => write!(
                 f,

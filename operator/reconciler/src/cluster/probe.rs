@@ -4,11 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use client::{Client, ClientConfig, ConfigResource, LogDir, Metadata};
+use client::{Client, ClientConfig, ConfigResource, LogDir, Metadata, RemoteSelection};
 use env::Env;
 use futures::future::join_all;
 use model::{NodeId, TopicPartition};
-use plan::cluster::{DiskSpace, Probe, ProbedPartition, Target};
+use plan::cluster::{DiskSpace, Probe, ProbedBucket, ProbedPartition, Target};
 
 /// How long the nodes have to respond, and then one broker to report the partitions.
 const STEP_TIMEOUT: Duration = Duration::from_secs(4);
@@ -23,6 +23,7 @@ struct Responses {
     has_responded: bool,
     voters: Option<BTreeSet<i32>>,
     volumes: Option<Vec<Option<DiskSpace>>>,
+    bucket: Option<ProbedBucket>,
 }
 
 /// Probes `targets` within twice [`STEP_TIMEOUT`]. Returns the connections for the next probe too.
@@ -50,6 +51,7 @@ pub(super) async fn probe<E: Env>(
             false => probe.unresponsive.insert(target.node_id),
         };
         probe.volumes.extend(responses.volumes.map(|volumes| (target.node_id, volumes)));
+        probe.buckets.extend(responses.bucket.map(|bucket| (target.node_id, bucket)));
         // A broker that does not reach the active controller has stale metadata.
         if informed.is_none() && responses.voters.is_some() {
             probe.voters = responses.voters;
@@ -95,6 +97,16 @@ async fn ask<E: Env>(client: &Client<E>, target: &Target, responses: &mut Respon
     responses.voters = quorum.map(|quorum| quorum.voters.iter().map(|voter| voter.id.0).collect());
     let dirs = client.describe_log_dir_space(NodeId(target.node_id)).await.ok();
     responses.volumes = dirs.map(|dirs| dirs.iter().map(space).collect());
+    if target.has_bucket {
+        responses.bucket = bucket(client, NodeId(target.node_id)).await;
+    }
+}
+
+async fn bucket<E: Env>(client: &Client<E>, broker: NodeId) -> Option<ProbedBucket> {
+    let described = client.describe_remote_storage(broker, RemoteSelection::None).await.ok()?;
+    let bucket = described.report()?.bucket.clone().filter(|bucket| bucket.is_checked)?;
+    let problem = bucket.problem.or(bucket.first_partition_problem).map(|it| (it.reason, it.message));
+    Some(ProbedBucket { has_owner: bucket.generation.is_some(), problem })
 }
 
 fn space(dir: &LogDir) -> Option<DiskSpace> {

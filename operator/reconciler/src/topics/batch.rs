@@ -27,11 +27,12 @@ pub(super) struct Task {
     event: Option<ResourceEvent>,
 }
 
-/// How many brokers are ready, and how many the cluster's spec has.
+/// How many brokers are ready, how many the cluster's spec has, and whether they can tier topics.
 #[derive(Clone, Copy, Default)]
 struct Brokers {
     ready: usize,
     desired: usize,
+    tiering: topics::Tiering,
 }
 
 /// Deletes topics, and releases the resources of those that no longer exist.
@@ -131,8 +132,11 @@ pub(super) async fn reconcile<E: Env>(
     }
     // From the metadata that the batch started with: a broker that registers after a rejection must not make it look
     // permanent.
-    let brokers =
-        Brokers { ready: client.metadata().brokers.len(), desired: batch.cluster.grants.broker_count };
+    let brokers = Brokers {
+        ready: client.metadata().brokers.len(),
+        desired: batch.cluster.grants.broker_count,
+        tiering: batch.cluster.grants.tiering,
+    };
     let tasks = validate(client, tasks, brokers, reports).await;
     let tasks = add_finalizers(context, tasks, reports).await;
     let tasks = execute(client, tasks, brokers, reports).await;
@@ -314,7 +318,11 @@ fn leaderless(resource: Arc<Resource>, observed: Option<LiveTopic>) -> Report {
 fn failed(resource: Arc<Resource>, failure: Failure, brokers: Brokers) -> Report {
     match failure {
         Failure::Refused(violation) => {
-            let verdict = resource.object.refused(&violation, brokers.ready, brokers.desired);
+            let spec = &resource.object.spec;
+            let verdict = brokers
+                .tiering
+                .refusal(&spec.into(), &spec.cluster)
+                .unwrap_or_else(|| resource.object.refused(&violation, brokers.ready, brokers.desired));
             let requeue =
                 if verdict.health == Health::Stalled { Requeue::Refused } else { Requeue::InProgress };
             Report::with_verdict(resource, verdict, requeue)

@@ -24,7 +24,15 @@ const FENCE_SECONDS_MAX: i32 = i32::MAX;
 /// The template of the pool's StatefulSet.
 pub(in crate::cluster) fn pod_template(facts: &Facts, pool: &Pool, placement: &Placement) -> PodTemplateSpec {
     let (cluster, image) = (&facts.cluster, facts.image());
-    let node_spec = NodeSpec::of_pool(cluster, pool);
+    let mut node_spec = NodeSpec::of_pool(cluster, pool);
+    let mut labels = pod_labels(cluster, pool);
+    if let Some(remote) = &mut node_spec.remote {
+        remote.owner.clone_from(&facts.uid);
+        // Azure's webhook gives a token only to pods with this label.
+        if remote.storage.has_workload_identity() && remote.storage.account.is_some() {
+            labels.insert("azure.workload.identity/use".to_owned(), "true".to_owned());
+        }
+    }
     let request = BrokerRequest {
         image: Some(image.clone()),
         resources: Some(resources(pool.resources.as_ref())),
@@ -43,11 +51,7 @@ pub(in crate::cluster) fn pod_template(facts: &Facts, pool: &Pool, placement: &P
         None if has_rack => RACK_SECONDS_MAX,
         None => START_SECONDS_MAX,
     };
-    let metadata = ObjectMeta {
-        labels: Some(pod_labels(cluster, pool)),
-        annotations: Some(annotations),
-        ..Default::default()
-    };
+    let metadata = ObjectMeta { labels: Some(labels), annotations: Some(annotations), ..Default::default() };
     let mut pod =
         PodTemplateSpec { metadata: Some(metadata), spec: Some(pod_spec(facts, pool, start_seconds_max)) };
     pod_settings::apply(facts, pool, placement, &mut pod);

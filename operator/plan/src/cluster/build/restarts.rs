@@ -49,6 +49,8 @@ pub enum RestartReason {
     Authorization,
     /// Delegation tokens are enabled or disabled.
     DelegationTokens,
+    /// The bucket, or how the brokers log in to it.
+    RemoteStorage,
     /// A key that the broker reads only when it starts, or that is removed.
     Configuration {
         /// The key.
@@ -84,6 +86,7 @@ impl fmt::Display for RestartReason {
             RestartReason::Authorization => f.write_str("authorization"),
             RestartReason::DelegationTokens => f.write_str("delegation tokens"),
             RestartReason::Configuration { key } => write!(f, "config {key}"),
+            RestartReason::RemoteStorage => f.write_str("remote storage"),
             RestartReason::Pools => f.write_str("pools"),
             RestartReason::Rack => f.write_str("rack"),
             RestartReason::Resources => f.write_str("resources"),
@@ -293,6 +296,9 @@ pub(in crate::cluster) fn reasons(
         // A changed list of controllers needs no restart, because the initial controllers are never removed.
         if (&running.roles, replicas(&running)) != (&wanted.roles, replicas(&wanted)) {
             reasons.push(RestartReason::Pools);
+        }
+        if running.remote != wanted.remote {
+            reasons.push(RestartReason::RemoteStorage);
         }
         if running.rack != wanted.rack {
             reasons.push(RestartReason::Rack);

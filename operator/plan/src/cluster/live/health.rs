@@ -5,6 +5,7 @@
 //! [`Probe`], so that probes can continue between reconciliations without a request to the API server.
 
 mod availability;
+mod bucket;
 mod space;
 mod spread;
 
@@ -16,6 +17,7 @@ use k8s_openapi::api::core::v1::Pod;
 use model::TopicPartition;
 use render::Address;
 
+use super::configuration::running_spec;
 use super::pods;
 use crate::cluster::Facts;
 use crate::cluster::names::{CLUSTER, CONTROLLER_PORT, Names, REPLICATION_PORT, node_ids};
@@ -23,6 +25,8 @@ use crate::object::{ObjectExt, PodExt, TypedObject};
 use crate::{Health, Kind, ObjectId, Reason, conditions};
 
 pub use availability::Outage;
+pub(in crate::cluster) use bucket::bucket_condition;
+pub use bucket::{ProbedBucket, REMOTE_STORAGE_READY};
 pub use space::expansions;
 pub(in crate::cluster) use space::full_volumes;
 
@@ -50,6 +54,8 @@ pub struct Probe {
     pub partitions: Option<Vec<ProbedPartition>>,
     /// The disk space of each broker's volumes, in their order; `None` for a volume whose space is unknown.
     pub volumes: BTreeMap<i32, Vec<Option<DiskSpace>>>,
+    /// The brokers that have checked their bucket.
+    pub buckets: BTreeMap<i32, ProbedBucket>,
 }
 
 impl Probe {
@@ -105,6 +111,8 @@ struct Node {
     is_broker: bool,
     is_ready: bool,
     volumes: Vec<space::Volume>,
+    /// The location of the bucket that its pod was created with.
+    bucket: Option<String>,
 }
 
 /// A node to probe.
@@ -116,6 +124,8 @@ pub struct Target {
     pub address: String,
     /// Whether it has the broker role.
     pub is_broker: bool,
+    /// Whether it was started with a bucket.
+    pub has_bucket: bool,
 }
 
 /// The status, reason and message of a condition. A message has no figure that changes by itself, so that an idle
@@ -161,6 +171,7 @@ pub struct Assessment {
     /// Whether the outage has lasted longer than a failover takes.
     is_confirmed: bool,
     space: space::Report,
+    pub(super) bucket: bucket::Report,
     /// `None` if the probe does not tell.
     spread: Option<Finding>,
     /// The pods of the responding brokers that have a replica outside its ISR.
@@ -178,7 +189,12 @@ impl Topology {
     /// The nodes whose processes Kubernetes reports as running.
     pub fn targets(&self) -> Vec<Target> {
         let target = |(id, node): (&i32, &Node)| {
-            Some(Target { node_id: *id, address: node.address.clone()?, is_broker: node.is_broker })
+            Some(Target {
+                node_id: *id,
+                address: node.address.clone()?,
+                is_broker: node.is_broker,
+                has_bucket: node.bucket.is_some(),
+            })
         };
         self.nodes.iter().filter_map(target).collect()
     }
@@ -202,6 +218,7 @@ impl Topology {
             outage,
             space,
             spread: spread::assess(self, probe),
+            bucket: bucket::report(self, probe),
             lagging: behind
                 .filter(|id| probe.responding.contains(id))
                 .filter_map(|id| Some(&self.nodes.get(&id)?.pod))
@@ -232,6 +249,7 @@ impl Node {
             is_broker,
             is_ready: pod.is_some_and(pods::is_ready),
             volumes: space::volumes(facts, pool, id),
+            bucket: running_spec(facts, &name).and_then(|spec| Some(spec.remote?.storage.location())),
             pod: name,
         }
     }
@@ -317,14 +335,16 @@ pub(in crate::cluster) fn lags(facts: &Facts, pod: &str) -> bool {
 }
 
 /// The conditions of a new status that deserve a `Warning` event: a volume that fills, replicas that begin to share a
-/// Kubernetes node, the start of an outage, and config keys that have no effect.
+/// Kubernetes node, the start of an outage, a problem of the bucket, and config keys that have no effect.
 pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a Condition> {
     let is_new = |now: &&Condition| {
         let was = before.iter().find(|was| was.kind == now.kind);
         match now.kind.as_str() {
             // The message names the PVCs.
             STORAGE_HEALTHY => now.status == "False" && was.is_none_or(|was| was.message != now.message),
-            REPLICAS_SPREAD => now.status == "False" && was.is_none_or(|was| was.reason != now.reason),
+            REPLICAS_SPREAD | REMOTE_STORAGE_READY => {
+                now.status == "False" && was.is_none_or(|was| was.reason != now.reason)
+            }
             // A stop or the restart of the only broker is planned.
             AVAILABLE => {
                 now.status != "True"

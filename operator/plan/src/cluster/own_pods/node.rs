@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{
     PodSecurityContext, PodSpec, Probe, ResourceRequirements, SecretVolumeSource, Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
-use render::{ListenerFile, ListenerPaths, NodeSecurity, NodeSpec, TokenKey, volume_name};
+use render::{ListenerFile, ListenerPaths, NodeRemote, NodeSecurity, NodeSpec, TokenKey, volume_name};
 
 use crate::cluster::Facts;
 use crate::cluster::live::certificates::{KEYSTORE, TRUSTSTORE};
@@ -31,7 +31,11 @@ const STOP_SECONDS_MAX: i64 = 60;
 pub(in crate::cluster) fn pod_spec(facts: &Facts, pool: &Pool, start_seconds_max: i32) -> PodSpec {
     let (cluster, image) = (&facts.cluster, facts.image());
     let (mut agent, mut broker) = (agent(pool, &image, start_seconds_max), broker(cluster, pool, &image));
-    let mut volumes = volumes(cluster, NodeSpec::of_pool(cluster, pool).rack.is_some());
+    let node_spec = NodeSpec::of_pool(cluster, pool);
+    let mut volumes = volumes(cluster, node_spec.rack.is_some());
+    if let Some(remote) = &node_spec.remote {
+        add_bucket(remote, &mut volumes, &mut broker);
+    }
     if cluster.spec.is_secured() && pool.roles.contains(&Role::Broker) {
         add_security(cluster, &mut volumes, &mut agent, &mut broker);
     } else if cluster.spec.has_delegation_tokens() {
@@ -170,6 +174,29 @@ fn add_security(
         broker.volume_mounts.get_or_insert_default().push(mount);
     }
     broker.env = Some(vec![variable("OTTLA_COMMAND_CONFIG", "/run/ottla/client.properties")]);
+}
+
+/// Mounts the Secrets of the bucket. They are optional: without them a broker starts, and reports the problem.
+fn add_bucket(
+    NodeRemote { storage, dir, .. }: &NodeRemote,
+    volumes: &mut Vec<Volume>,
+    broker: &mut Container,
+) {
+    let credentials = storage.secret_name().map(|name| (NodeRemote::CREDENTIALS, name, None));
+    let ca = storage.ca.as_ref().map(|ca| {
+        let key = ca.key.as_deref().unwrap_or(NodeRemote::CA_FILE).into();
+        (
+            NodeRemote::CA,
+            ca.secret_name.as_str(),
+            Some(vec![KeyToPath { key, path: NodeRemote::CA_FILE.into(), mode: None }]),
+        )
+    });
+    for (part, secret, items) in credentials.into_iter().chain(ca) {
+        let name = format!("remote-{part}");
+        let source = SecretVolumeSource { items, optional: Some(true), ..secret_source(secret.to_owned()) };
+        volumes.push(Volume { secret: Some(source), ..volume(&name) });
+        broker.volume_mounts.get_or_insert_default().push(mount(&name, &format!("{dir}/{part}")));
+    }
 }
 
 fn data_mounts(pool: &Pool) -> Vec<VolumeMount> {

@@ -119,6 +119,8 @@ pub fn facts_for_users(facts: &Facts, statuses: &[ListenerStatus]) -> ClusterFac
 /// The grants of the spec. The name of a removed super user stays reserved until no pod has it.
 pub fn grants(facts: &Facts) -> Grants {
     let mut grants = Grants::from(&facts.cluster.spec);
+    grants.tiering =
+        crate::topics::Tiering::of(&facts.cluster.spec, crate::cluster::live::remote::level(facts));
     let running =
         pods::all(facts).filter_map(|(_, pod)| NodeSpec::from_json(pod.annotation(NODE_SPEC)?).ok());
     for name in running.filter_map(|spec| spec.security.authorization).flat_map(|it| it.super_users) {

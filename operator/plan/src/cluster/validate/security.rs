@@ -23,7 +23,13 @@ struct Feature {
 }
 
 const ENABLED_PROTOCOLS: &str = "ssl.enabled.protocols";
-const FEATURES: [Feature; 6] = [
+const FEATURES: [Feature; 7] = [
+    Feature {
+        name: "remoteStorage",
+        is_used: |spec| spec.remote_storage.is_some(),
+        is_supported: |configs| configs.effective_keys.contains("log.local.retention.ms"),
+        refusal: Some(["node spec version 5", "is newer than"]),
+    },
     Feature {
         name: "tls, authentication and authorization",
         is_used: KafkaClusterSpec::is_secured,

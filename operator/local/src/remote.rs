@@ -1,0 +1,204 @@
+//! The bucket of a cluster on this machine: a directory, or a store whose Secrets are in the manifest.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use std::time::{Duration, UNIX_EPOCH};
+
+use api::{FileError, KafkaCluster, Place, RemoteStorage};
+use client::{Client, RemoteSelection};
+use env::{Env, machine::Machine};
+use plan::topics::Tiering;
+use render::NodeRemote;
+
+use crate::UpError;
+use crate::data_dir::DataDir;
+use crate::resources::Resources;
+use crate::security::{failed, secret, write_private};
+
+/// The directory of the [`Files`], in the data directory.
+const FILES_DIR: &str = "bucket-secrets";
+/// The keys of a Secret that a broker reads.
+const CREDENTIAL_KEYS: [&str; 5] = [
+    "AWS_ACCESS_KEY_ID",
+    "AWS_SECRET_ACCESS_KEY",
+    "AWS_SESSION_TOKEN",
+    "AZURE_STORAGE_ACCOUNT_KEY",
+    "credentials.json",
+];
+/// How long the start waits for a broker's first check of the bucket.
+const CHECK_TIME_MAX: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// What the bucket takes from the Secrets of the manifest, by directory and file name.
+#[derive(Default)]
+pub(crate) struct Files(BTreeMap<(&'static str, &'static str), Vec<u8>>);
+
+impl std::fmt::Debug for Files {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_list().entries(self.0.keys()).finish()
+    }
+}
+
+impl Files {
+    pub(crate) fn of(cluster: &KafkaCluster, place: &Place, secrets: &[Place]) -> Result<Self, FileError> {
+        let mut files = BTreeMap::new();
+        let Some(storage) = &cluster.spec.remote_storage else { return Ok(Self(files)) };
+        let mut take = |field: &'static str, name: &str, keys: &[(&str, &'static str)]| {
+            let error = |reason: &str| {
+                place.error_at(
+                    &format!("spec.remoteStorage.{field}.secretName"),
+                    format!("cannot use Secret '{name}': {reason}"),
+                )
+            };
+            let mut data =
+                secret(cluster, secrets, name).ok_or_else(|| error("it is not in this file: add it"))?.data;
+            if !keys.iter().any(|(key, _)| data.contains_key(*key)) {
+                let keys: Vec<&str> = keys.iter().map(|(key, _)| *key).collect();
+                return Err(error(&format!("it has no key {}", keys.join(" or "))));
+            }
+            files.extend(keys.iter().filter_map(|(key, file)| Some(((field, *file), data.remove(*key)?))));
+            Ok(())
+        };
+        if let Some(name) = storage.secret_name() {
+            take(NodeRemote::CREDENTIALS, name, &CREDENTIAL_KEYS.map(|key| (key, key)))?;
+        }
+        if let Some(ca) = &storage.ca {
+            take(
+                NodeRemote::CA,
+                &ca.secret_name,
+                &[(ca.key.as_deref().unwrap_or(NodeRemote::CA_FILE), NodeRemote::CA_FILE)],
+            )?;
+        }
+        Ok(Self(files))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+/// Refuses a manifest that would strand the records in the bucket, and writes the bucket's files.
+pub(crate) fn prepare(resources: &Resources, data_dir: &DataDir) -> Result<(), UpError> {
+    let refusal = data_dir.state.remote_location.as_ref().and_then(|used| match &resources.cluster.spec.remote_storage {
+        Some(storage) => storage.unconfirmed_move(used),
+        None => Some(format!(
+            "the cluster has tiered storage in {used}: restore this field; to remove it, first disable tiered storage \
+             on every topic, then run once with {}: 0 in spec.features",
+            RemoteStorage::FEATURE
+        )),
+    });
+    if let Some(message) = refusal {
+        return Err(resources.place.error_at("spec.remoteStorage", message).into());
+    }
+    let root = data_dir.path().join(FILES_DIR);
+    if root.exists() {
+        fs::remove_dir_all(&root).map_err(|error| failed("remove", &root, &error))?;
+    }
+    for ((dir, name), content) in &resources.bucket_files.0 {
+        let dir = root.join(dir);
+        fs::create_dir_all(&dir).map_err(|error| failed("create", &dir, &error))?;
+        write_private(&dir.join(name), content)?;
+    }
+    Ok(())
+}
+
+/// Gives a node the paths of this machine, and the bucket's owner.
+pub(crate) fn localize(remote: &mut NodeRemote, data_dir: &DataDir) -> Result<(), UpError> {
+    let path = data_dir.path();
+    remote.dir = path.join(FILES_DIR).display().to_string();
+    // A copy of the data directory has its own copy of a bucket inside it.
+    let is_inside = remote.storage.directory().is_some_and(|dir| Path::new(dir).is_relative());
+    remote.owner = match is_inside {
+        true => "ottla-up".to_owned(),
+        false => identity(path).map_err(|error| failed("read", path, &error))?,
+    };
+    if let Some(dir) = remote.storage.directory().map(|dir| path.join("buckets").join(dir)) {
+        // One that was in use may be on a volume that is not mounted. The brokers report it.
+        if data_dir.state.remote_location.is_none() {
+            fs::create_dir_all(&dir).map_err(|error| failed("create", &dir, &error))?;
+        }
+        remote.storage.url = format!("file://{}", dir.display());
+    }
+    Ok(())
+}
+
+/// A directory's path and, where the file system has it, the time of its creation. A copy differs in one of them.
+fn identity(dir: &Path) -> std::io::Result<String> {
+    let created = fs::metadata(dir)?.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+    Ok(format!("{}@{}", dir.canonicalize()?.display(), created.unwrap_or_default().as_micros()))
+}
+
+/// Notes a problem of the bucket, and records its location once the cluster owns it. Fails if a topic of the manifest
+/// cannot be tiered.
+pub(crate) async fn check(
+    client: &Client<Machine>,
+    resources: &Resources,
+    data_dir: &mut DataDir,
+    note: impl Fn(String),
+) -> Result<(), UpError> {
+    let (cluster, mut level) = (&resources.cluster, 0);
+    if let Some(storage) = &cluster.spec.remote_storage {
+        let warn = |message: &str| {
+            note(format!("warning: {}", resources.place.error_at("spec.remoteStorage", message)))
+        };
+        let wanted = cluster.spec.features.get(RemoteStorage::FEATURE).map(|level| *level > 0);
+        let (env, deadline) = (client.env(), client.env().now() + CHECK_TIME_MAX);
+        let (is_enabled, bucket) = loop {
+            let described = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
+            let described = described.into_iter().next().map(|(_, outcome)| outcome).transpose()?;
+            let report = described.as_ref().and_then(|it| it.report());
+            let is_enabled = report.is_some_and(|it| it.is_enabled);
+            let bucket = report.and_then(|it| it.bucket.clone()).filter(|it| {
+                it.is_checked && (it.problem.is_some() || it.generation.is_some() || !is_enabled)
+            });
+            // The broker may not know of a changed level yet.
+            if (bucket.is_some() && wanted.is_none_or(|wanted| wanted == is_enabled)) || env.now() >= deadline
+            {
+                break (is_enabled, bucket);
+            }
+            env.sleep(POLL_INTERVAL).await;
+        };
+        match bucket.map(|it| it.problem.or(it.first_partition_problem)) {
+            None => warn("the store has not responded yet; 'ottla remote status' shows its state"),
+            Some(Some(problem)) => warn(&format!("{}: {}", problem.reason, problem.message)),
+            Some(None) if is_enabled => data_dir.record_remote_location(Some(storage.location()))?,
+            Some(None) => warn(&format!(
+                "no topic can be tiered without {}: 1 in spec.features",
+                RemoteStorage::FEATURE
+            )),
+        }
+        if !is_enabled {
+            data_dir.record_remote_location(None)?;
+        }
+        level = is_enabled.into();
+    }
+    let tiering = Tiering::of(&cluster.spec, Some(level));
+    let refusal = resources.topics.values().find_map(|topic| {
+        let verdict = tiering.refusal(&topic.desired, &cluster.metadata.name)?;
+        Some(topic.place.error_at("spec.config.remote.storage.enable", verdict.message))
+    });
+    refusal.map_or(Ok(()), |error| Err(error.into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_known_keys_of_a_secret_become_files() {
+        let cluster = include_str!("../../../examples/tiered.yaml")
+            .replace("file:records", "s3://records\n    credentials: {secretName: keys}");
+        let parse = |name: &str, data: &str| {
+            let secret = format!(
+                "{{apiVersion: v1, kind: Secret, metadata: {{name: {name}}}, stringData: {{{data}}}}}"
+            );
+            Resources::parse("a.yaml", &format!("{cluster}---\n{secret}\n")).map(|it| it.bucket_files)
+        };
+        let files = parse("keys", "AWS_ACCESS_KEY_ID: hunter2, ../a: b").unwrap();
+        assert_eq!(format!("{files:?}"), r#"[("credentials", "AWS_ACCESS_KEY_ID")]"#);
+        for (name, says) in [("keys", "no key AWS_ACCESS_KEY_ID"), ("other", "not in this file")] {
+            assert!(parse(name, "a: b").unwrap_err()[0].to_string().contains(says));
+        }
+    }
+}
