@@ -28,6 +28,7 @@ mod report;
 mod security;
 mod switches;
 mod targets;
+mod tiered;
 mod transactions;
 mod validation;
 mod workers;

@@ -10,8 +10,8 @@ use super::replication::{self, Batches};
 use super::report::Metric;
 use super::{
     Reading, Scale, cluster, connections, events, first_start, isolation, logs, mirror, nearest_replica,
-    offsets, partitions, rebalances, registry, security, switches, transactions, validation, warm_broker,
-    workers,
+    offsets, partitions, rebalances, registry, security, switches, tiered, transactions, validation,
+    warm_broker, workers,
 };
 use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
@@ -271,6 +271,36 @@ pub const CASES: &[Case] = &[
         name: "nearest-replica",
         about: "Three brokers with the rack-aware replica selector: the time from sending one record with `acks=all` until a waiting consumer has it, from the leader and from a follower. 50 records a second at most.",
         run: nearest_replica::latency,
+    },
+    Case {
+        number: "36",
+        name: "tiered-produce",
+        about: "One broker: the load of case 2 into a topic that is not tiered, and into a tiered one until it is uploaded. Apache Kafka has segments of 16 MiB, and keeps the last of each partition.",
+        run: tiered::produce,
+    },
+    Case {
+        number: "36a",
+        name: "tiered-read",
+        about: "One broker: a consumer reads 1 GB that is only in the store, in 1 MiB fetches. The baseline downloads the same objects in unsigned ranges of 1 MiB on eight connections. A proxy adds the delay.",
+        run: tiered::reads::one_partition,
+    },
+    Case {
+        number: "36b",
+        name: "tiered-partitions",
+        about: "One broker: a consumer reads 500 partitions of 2 MB that are only in the store. Ottla sizes its pools for a memory limit of 64 MiB.",
+        run: tiered::reads::many_partitions,
+    },
+    Case {
+        number: "36c",
+        name: "tiered-replica",
+        about: "Two brokers: a partition gets a second replica. The tiered one keeps 256 MiB on the disk, in segments of 64 MiB. Apache Kafka has `follower.fetch.last.tiered.offset.enable`.",
+        run: tiered::replica,
+    },
+    Case {
+        number: "36d",
+        name: "tiered-outage",
+        about: "One broker: a producer writes 500 batches of 16 KiB a second to a tiered topic, for 20 seconds while MinIO runs and for a minute while it is stopped.",
+        run: tiered::outage,
     },
 ];
 

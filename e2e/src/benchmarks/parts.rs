@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 use super::cases::{CASES, Case};
 
 /// Each part takes at most 20 minutes on two cores.
-const PARTS: [(&str, &[&str]); 6] = [
+const PARTS: [(&str, &[&str]); 7] = [
     ("part-kubernetes", &["replicas-small-batches-tls", "replicas-tls"]),
     ("part-replication", &["replicas", "replicas-small-batches", "failover", "failover-default-timeouts"]),
     ("part-latency", &["latency", "cold-reader", "stalled-write", "nearest-replica", "transactions"]),
@@ -34,6 +34,10 @@ const PARTS: [(&str, &[&str]); 6] = [
             "many-idle-partitions",
             "rebalances",
         ],
+    ),
+    (
+        "part-tiered",
+        &["tiered-produce", "tiered-read", "tiered-partitions", "tiered-replica", "tiered-outage"],
     ),
     (
         "part-rest",

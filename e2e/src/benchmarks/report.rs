@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::cases::Case;
 use super::targets::TARGETS;
-use super::targets::Target::{AtLeastKafka, Is, TimesKafka};
+use super::targets::Target::{AtLeast, AtLeastKafka, Is, TimesKafka};
 use super::{Scale, rebalances, transactions, validation};
 use crate::harness::broker::Kind;
 
@@ -105,9 +105,10 @@ impl Row {
     fn cells(&self) -> String {
         let Metric { name, unit } = self.metric;
         let target = TARGETS.iter().find(|(case, metric, _)| *case == self.case && *metric == name);
-        let is_minimum = matches!(target, Some((_, _, AtLeastKafka(_))));
+        let is_minimum = matches!(target, Some((_, _, AtLeast(_) | AtLeastKafka(_))));
         let (target, bound) = match target {
             Some((_, _, Is(most))) => (format!("≤ {most}"), Some(*most)),
+            Some((_, _, AtLeast(least))) => (format!("≥ {least}"), Some(*least)),
             Some((_, _, TimesKafka(factor))) => {
                 (format!("≤ {factor}x"), median(&self.kafka).map(|theirs| theirs * factor))
             }

@@ -2,7 +2,7 @@
 
 use super::{
     connections, events, isolation, logs, mirror, nearest_replica, rebalances, registry, replication,
-    switches, transactions,
+    switches, tiered, transactions,
 };
 
 /// The bound for one of Ottla's figures.
@@ -10,13 +10,15 @@ use super::{
 pub enum Target {
     /// At most an absolute value.
     Is(f64),
+    /// At least an absolute value.
+    AtLeast(f64),
     /// At most a multiple of Apache Kafka's figure in the same run.
     TimesKafka(f64),
     /// At least a multiple of Apache Kafka's figure in the same run.
     AtLeastKafka(f64),
 }
 
-use Target::{AtLeastKafka, Is, TimesKafka};
+use Target::{AtLeast, AtLeastKafka, Is, TimesKafka};
 
 /// The targets, by case number and metric name.
 pub const TARGETS: &[(&str, &str, Target)] = &[
@@ -88,4 +90,10 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("32", registry::MEMORY, Is(128.0)),
     ("32", registry::LOOKUP_RATIO, Is(1.5)),
     ("35", nearest_replica::EXTRA, Is(5.0)),
+    ("36", tiered::EXTRA_CPU, Is(25.0)),
+    ("36a", tiered::reads::SHARE[0], AtLeast(70.0)),
+    ("36a", tiered::reads::SHARE[1], AtLeast(70.0)),
+    ("36b", tiered::reads::MEMORY, Is(64.0)),
+    ("36c", tiered::REPLICA, Is(5.0)),
+    ("36d", tiered::P99_RATIO, Is(1.0)),
 ];

@@ -250,24 +250,42 @@ impl Probe {
 
     /// Fetch v4 from one partition without waiting.
     pub fn fetch(&mut self, topic: &str, partition: i32, offset: i64, bytes_max: i32) -> Result<Fetched> {
-        let response = self.request(1, 4, &fetch_body(topic, partition, offset, bytes_max))?;
+        let mut partitions = self.fetch_with(&fetch_body(topic, partition, offset, bytes_max))?;
+        ensure!(partitions.len() == 1, "the response has {} partitions, expected 1", partitions.len());
+        Ok(partitions.remove(0).1)
+    }
+
+    /// Fetch v4 from partitions at their offsets, with the Java consumer's limits.
+    pub fn poll_many(&mut self, topic: &str, positions: &[(i32, i64)]) -> Result<Vec<(i32, Fetched)>> {
+        let mut body = Body::default();
+        // no replica, max wait, min bytes, max bytes
+        [-1, 500, 1, 50 << 20].into_iter().for_each(|value| body.i32(value));
+        body.i8(0); // read uncommitted
+        body.i32(1);
+        body.string(topic);
+        body.i32(positions.len().try_into()?);
+        for (partition, offset) in positions {
+            body.i32(*partition);
+            body.i64(*offset);
+            body.i32(1 << 20);
+        }
+        self.fetch_with(&body.0)
+    }
+
+    fn fetch_with(&mut self, body: &[u8]) -> Result<Vec<(i32, Fetched)>> {
+        let response = self.request(1, 4, body)?;
         let mut read = Reader(&response);
         read.i32()?; // throttle
-        let mut partitions = read
-            .array(|read| {
-                read.string()?;
-                read.array(|read| {
-                    read.i32()?;
-                    let error = read.i16()?;
-                    let high_watermark = read.i64()?;
-                    read.i64()?; // last stable offset
-                    read.array(|read| Ok((read.i64()?, read.i64()?)))?;
-                    Ok(Fetched { error, high_watermark, records: read.bytes()? })
-                })
-            })?
-            .concat();
-        ensure!(partitions.len() == 1, "the response has {} partitions, expected 1", partitions.len());
-        Ok(partitions.remove(0))
+        let topics = read.array(|read| {
+            read.string()?;
+            read.array(|read| {
+                let (partition, error, high_watermark) = (read.i32()?, read.i16()?, read.i64()?);
+                read.i64()?; // last stable offset
+                read.array(|read| Ok((read.i64()?, read.i64()?)))?;
+                Ok((partition, Fetched { error, high_watermark, records: read.bytes()? }))
+            })
+        })?;
+        Ok(topics.into_iter().flatten().collect())
     }
 
     /// Fetch v11, which a follower serves too: the records of partition 0 from `offset`, after waiting for up to 500 ms.

@@ -96,14 +96,14 @@ pub fn run(context: &Context) -> Result<Tally> {
 fn keytab_is_completed(lab: &Lab, kdc: &Kdc) -> Result<()> {
     lab.apply(MANIFEST)?;
     lab.wait(CLUSTER, "jsonpath={.status.nodes}=2/2")?;
-    has_reason(lab, CLUSTER, "KeytabsComplete", "SecretNotFound")?;
+    lab.wait_reason(CLUSTER, "KeytabsComplete", "SecretNotFound")?;
     let (before, needed) = (containers(lab)?, principals(lab, "servicePrincipals")?);
     let names: Vec<&str> = needed.iter().map(String::as_str).collect();
     ensure!(names.contains(&"kafka/main-bootstrap.kafka.svc@EXAMPLE.TEST"), "the status lists {names:?}");
     names.iter().try_for_each(|name| kdc.add_principal(name, &[]))?;
 
     give(lab, "brokers", &kdc.keytab(&names[..1])?)?;
-    has_reason(lab, CLUSTER, "KeytabsComplete", "MissingPrincipals")?;
+    lab.wait_reason(CLUSTER, "KeytabsComplete", "MissingPrincipals")?;
     lab.wait_ready(CLUSTER)?;
     let missing = principals(lab, "missingPrincipals")?;
     ensure!(missing == names[1..], "of {names:?} the status misses {missing:?}");
@@ -140,7 +140,7 @@ fn link_copies(lab: &Lab, kdc: &Kdc) -> Result<()> {
         "spec": {"source": source, "target": {"cluster": "standby"}, "mode": "OffsetPreserving"},
     });
     lab.apply(&link.to_string())?;
-    has_reason(lab, LINK, "Ready", "SourceAuthenticationFailed")?;
+    lab.wait_reason(LINK, "Ready", "SourceAuthenticationFailed")?;
     give(lab, "link", &kdc.keytab(&["mirror"])?)?;
     lab.wait_ready(LINK)?;
     eventually("the copy", || {
@@ -175,7 +175,7 @@ fn token_logs_in(lab: &Lab, kdc: &Kdc) -> Result<()> {
 fn corrupt_keytab(lab: &Lab, kdc: &Kdc) -> Result<()> {
     let before = containers(lab)?;
     give(lab, "brokers", &kdc.config())?;
-    has_reason(lab, CLUSTER, "KeytabsComplete", "InvalidKeytab")?;
+    lab.wait_reason(CLUSTER, "KeytabsComplete", "InvalidKeytab")?;
     ensure!(containers(lab)? == before, "a broker was restarted");
     lab.kubectl(&["delete", "pod/main-brokers-0"])?;
     let login = kdc.client_properties(USER)?;
@@ -187,13 +187,6 @@ fn give(lab: &Lab, name: &str, keytab: &Path) -> Result<()> {
     let metadata = json!({"name": name, "labels": {"ottla.dev/mirror-credentials": "true"}});
     let data = json!({"keytab": BASE64_STANDARD.encode(std::fs::read(keytab)?)});
     lab.apply(&json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data}).to_string())
-}
-
-fn has_reason(lab: &Lab, resource: &str, condition: &str, reason: &str) -> Result<()> {
-    lab.wait(
-        resource,
-        &format!("jsonpath={{.status.conditions[?(@.type==\"{condition}\")].reason}}={reason}"),
-    )
 }
 
 /// A list in the statuses of all listeners.

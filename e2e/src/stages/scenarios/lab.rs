@@ -88,6 +88,14 @@ impl<'a> Lab<'a> {
         self.wait(resource, "condition=Ready")
     }
 
+    /// Waits until a condition of a resource has a reason.
+    pub fn wait_reason(&self, resource: &str, condition: &str, reason: &str) -> Result<()> {
+        self.wait(
+            resource,
+            &format!("jsonpath={{.status.conditions[?(@.type==\"{condition}\")].reason}}={reason}"),
+        )
+    }
+
     pub fn wait(&self, resource: &str, condition: &str) -> Result<()> {
         let (condition, limit) = (format!("--for={condition}"), format!("--timeout={}s", LIMIT.as_secs()));
         self.kubectl(&["wait", resource, &condition, &limit]).map(drop).with_context(|| self.describe())
