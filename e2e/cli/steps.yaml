@@ -512,11 +512,11 @@
   args: places --group late --exit-at-end --timeout 60s
   shows: [the records from offset 3 were deleted before they were read]
 
-- name: "configs: Kafka's brackets, a key without an effect, and a risk"
+- name: "configs: Kafka's brackets, and a risk"
   tool: configs set
   args: topic places cleanup.policy=[compact],local.retention.ms=1000 unclean.leader.election.enable=true
-  shows: [local.retention.ms has no effect, unclean.leader.election.enable is true]
-  hides: [cleanup.policy has no effect]
+  shows: [unclean.leader.election.enable is true]
+  hides: [has no effect]
 
 - name: "delete-records: a dry run refuses a compacted topic"
   tool: topics delete-records

@@ -16,6 +16,7 @@ mod privileged_users;
 mod quorum;
 mod quotas;
 mod reassignments;
+mod remote;
 mod topics;
 mod transactions;
 mod users;
@@ -35,6 +36,7 @@ pub use privileged_users::PrivilegedUsers;
 pub use quorum::{ControllerListener, Quorum, QuorumReplica};
 pub use quotas::QuotaEntity;
 pub use reassignments::Reassignment;
+pub use remote::{BucketState, RemoteProblem, RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage};
 pub use topics::{CreateTopic, CreatedTopic, DescribedPartition, DescribedTopic, NewPartitions};
 pub use transactions::{
     ActiveProducer, DescribedTransaction, HangingTransaction, ListedTransaction, TransactionFilter,

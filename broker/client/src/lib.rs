@@ -25,12 +25,13 @@ mod producer;
 mod retry;
 
 pub use admin::{
-    ActiveProducer, AlterConfig, AlterConfigOp, ConfigEntry, ConfigResource, ConfigResourceType,
+    ActiveProducer, AlterConfig, AlterConfigOp, BucketState, ConfigEntry, ConfigResource, ConfigResourceType,
     ConfigSource, ControllerListener, CreateTopic, CreatedTopic, DelegationToken, DescribedCluster,
     DescribedGroup, DescribedMember, DescribedPartition, DescribedTopic, DescribedTransaction, ElectionType,
     Feature, HangingTransaction, ListedGroup, ListedOffset, ListedTransaction, LogDir, LogDirReplica,
     MirrorChange, MirrorMark, MirrorTopic, NewPartitions, OffsetCommit, OffsetSpec, PrivilegedUsers, Quorum,
-    QuorumReplica, QuotaEntity, Reassignment, ScramChange, ScramCredentials, TransactionFilter, UpgradeType,
+    QuorumReplica, QuotaEntity, Reassignment, RemoteProblem, RemoteReplica, RemoteReport, RemoteSelection,
+    RemoteStorage, ScramChange, ScramCredentials, TransactionFilter, UpgradeType,
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,

@@ -53,7 +53,7 @@ impl Controller {
         let request = BrokerRegistrationRequest {
             broker_id: id,
             incarnation_id: Uuid([id as u8; 16]),
-            features: supported_features().into_iter().map(feature).collect(),
+            features: supported_features(false).into_iter().map(feature).collect(),
             log_dirs: vec![Uuid([100 + id as u8; 16])],
             ..BrokerRegistrationRequest::default()
         };

@@ -21,7 +21,7 @@ use crate::config::{
 };
 use crate::decision::outcome_fields;
 use crate::eligible_leaders::{ISR_MIN, isr_min_changed};
-use crate::{ApiError, Context, Decision, VersionedRecord};
+use crate::{ApiError, Context, Decision, VersionedRecord, tiering};
 
 /// Shortest and longest push interval of a client metrics subscription, in milliseconds.
 const CLIENT_METRICS_INTERVAL_MS: std::ops::RangeInclusive<i64> = 100..=3_600_000;
@@ -243,6 +243,9 @@ fn alter(
         current.keys().filter(|name| !changes.contains_key(*name)).for_each(|name| push(name, None));
     }
     validate(context, resource, &new)?;
+    if resource.kind == ConfigResourceType::Broker {
+        tiering::check_default_change(&records, &context.configs()).map_err(invalid_request)?;
+    }
     if context.has_elr() {
         let is_isr_min = |(record, _): &VersionedRecord| matches!(record, MetadataRecord::Config(record) if record.name == ISR_MIN);
         if records.iter().any(is_isr_min) {
@@ -296,6 +299,7 @@ fn validate(
             validate_topic_name(name)
                 .map_err(|error| ApiError::new(ErrorCode::InvalidTopicException, error.to_string()))?;
             validate_topic_configs(configs, &context.configs()).map_err(invalid_config)?;
+            tiering::check_topic_change(name, configs, &context.configs()).map_err(invalid_config)?;
             if context.image.topic(name).is_none() {
                 let message = format!("topic '{name}' does not exist");
                 return Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, message));

@@ -27,7 +27,8 @@ pub use support::{
     topic_key_has_effect,
 };
 pub use tables::{BROKER_SECURITY_KEYS, broker_keys, client_metrics_keys, group_keys, topic_keys};
-pub use topic_rules::{tiered_topics, validate_topic_configs, validate_topic_default};
+pub(crate) use topic_rules::validate_tiered_topic;
+pub use topic_rules::{topics_tiered_by_kafka, validate_topic_configs, validate_topic_default};
 
 /// A topic's key by name.
 pub fn topic_key(name: &str) -> Option<&'static ConfigKey> {

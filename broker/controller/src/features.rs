@@ -12,7 +12,7 @@ use wire::update_features_response::UpdatableFeatureResult;
 use wire::{FeatureLevelRecord, UpdateFeaturesRequest, UpdateFeaturesResponse};
 
 use crate::eligible_leaders::{ELR_FEATURE, ELR_METADATA_VERSION, elr_safety_records};
-use crate::{ApiError, Context, Decision, VersionedRecord};
+use crate::{ApiError, Context, Decision, REMOTE_FEATURE, REMOTE_URL_KEY, VersionedRecord, tiering};
 
 /// The quorum's feature. Its level is stored in the quorum's control records, not in the metadata.
 pub const KRAFT_VERSION_FEATURE: &str = "kraft.version";
@@ -33,9 +33,9 @@ const UNSAFE_DOWNGRADE: i8 = 3;
 const METADATA_FORMAT_CHANGES: [i16; 3] = [17, 23, 30];
 
 /// The supported range of every feature, as advertised in registrations and ApiVersions.
-pub fn supported_features() -> BTreeMap<&'static str, FeatureRange> {
+pub fn supported_features(has_bucket: bool) -> BTreeMap<&'static str, FeatureRange> {
     let up_to = |max| FeatureRange { min: 0, max };
-    BTreeMap::from([
+    let mut features = BTreeMap::from([
         (ELR_FEATURE, up_to(1)),
         ("group.version", up_to(1)),
         (KRAFT_VERSION_FEATURE, up_to(1)),
@@ -43,12 +43,14 @@ pub fn supported_features() -> BTreeMap<&'static str, FeatureRange> {
         ("share.version", up_to(1)),
         ("streams.version", up_to(1)),
         (TRANSACTION_FEATURE, up_to(2)),
-    ])
+    ]);
+    features.extend(has_bucket.then_some((REMOTE_FEATURE, up_to(1))));
+    features
 }
 
 /// A cluster has finalized a level that this version does not support.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the cluster has {feature} at level {level}; this version supports levels {} to {}", .supported.min, .supported.max)]
+#[error("the cluster has {feature} at level {level}; {}", self.explanation())]
 pub struct UnsupportedFeature {
     /// The feature.
     pub feature: String,
@@ -58,13 +60,25 @@ pub struct UnsupportedFeature {
     pub supported: FeatureRange,
 }
 
+impl UnsupportedFeature {
+    fn explanation(&self) -> String {
+        if self.feature == REMOTE_FEATURE && self.level == 1 {
+            return format!(
+                "it uses tiered storage, but this node has no bucket. Set {REMOTE_URL_KEY} as on the other nodes. The key \
+                 can be removed after: ottla features downgrade {REMOTE_FEATURE}=0"
+            );
+        }
+        format!("this version supports levels {} to {}", self.supported.min, self.supported.max)
+    }
+}
+
 /// Checks that this version supports the finalized levels. Call it before a node opens or joins a cluster, and whenever a
 /// level changes.
 ///
 /// # Errors
 /// The first feature that is not supported, by name.
-pub fn check_finalized_features(image: &MetadataImage) -> Result<(), UnsupportedFeature> {
-    let supported = supported_features();
+pub fn check_finalized_features(image: &MetadataImage, has_bucket: bool) -> Result<(), UnsupportedFeature> {
+    let supported = supported_features(has_bucket);
     for (feature, level) in &image.features.levels {
         let range = supported.get(feature.as_str()).copied().unwrap_or(FeatureRange { min: 0, max: 0 });
         if !range.contains(*level) {
@@ -184,8 +198,12 @@ fn update_feature(
     if level < 0 {
         return reject("a level cannot be negative".into());
     }
-    match supported_features().get(feature) {
-        None => return reject(format!("controller {} does not support this feature", context.node)),
+    let remedy = match feature {
+        REMOTE_FEATURE => "; every node must run Ottla 0.3.0 or later with a bucket (ottla.remote.url)",
+        _ => "",
+    };
+    match supported_features(context.configs().has_bucket()).get(feature) {
+        None => return reject(format!("controller {} does not support this feature{remedy}", context.node)),
         Some(range) if !range.contains(level) => {
             let (min, max) = (range.min, range.max);
             return reject(format!(
@@ -202,7 +220,7 @@ fn update_feature(
         let range = features.get(feature).copied().unwrap_or(FeatureRange { min: 0, max: 0 });
         if !range.contains(level) {
             return reject(format!(
-                "{role} {id} supports levels {} to {}, not {level}",
+                "{role} {id} supports levels {} to {}, not {level}{remedy}",
                 range.min, range.max
             ));
         }
@@ -230,6 +248,11 @@ fn update_feature(
     }
     if level > current && UNIMPLEMENTED_FEATURES.contains(&feature) {
         return reject("this version of Ottla does not implement the feature; leave it at level 0".into());
+    }
+    if feature == REMOTE_FEATURE
+        && let Err(reason) = tiering::check_level_change(&context.configs(), level)
+    {
+        return reject(reason);
     }
     let mut records = Vec::new();
     if feature == ELR_FEATURE && level > 0 {

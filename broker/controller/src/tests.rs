@@ -12,6 +12,7 @@ mod periodic_elections;
 mod placement;
 mod random;
 mod reassignments;
+mod tiering;
 mod topics;
 
 use std::collections::BTreeMap;
@@ -186,7 +187,7 @@ fn registration(id: i32, incarnation: u8) -> BrokerRegistrationRequest {
     let mut directory = [9; 16];
     directory[0] = id as u8;
     let mirror = (MIRROR_FEATURE, image::FeatureRange { min: 0, max: MIRROR_FEATURE_LEVEL });
-    let features = supported_features().into_iter().chain([mirror]).map(|(name, range)| Feature {
+    let features = supported_features(true).into_iter().chain([mirror]).map(|(name, range)| Feature {
         name: name.to_owned(),
         min_supported_version: range.min,
         max_supported_version: range.max,

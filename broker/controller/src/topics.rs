@@ -147,6 +147,7 @@ fn create_topic(
     let mark = MirrorMark { link: part(MIRROR_LINK_CONFIG), info: part(MIRROR_INFO_CONFIG) };
     check_mark(context, &topic.name, MirrorMark::default(), mark)?;
     validate_topic_configs(&configs, &context.configs())
+        .and_then(|()| crate::tiering::check_topic_change(&topic.name, &configs, &context.configs()))
         .map_err(|message| ApiError::new(ErrorCode::InvalidConfig, message))?;
     let partitions = replicas_of_new_topic(context, topic, random)?;
 

@@ -9,7 +9,11 @@ pub(crate) const BYTES_MAX: usize = 4 << 20;
 /// How often files are read again. Kubernetes takes about a minute to update a mounted Secret.
 pub(crate) const RELOAD_INTERVAL: Duration = Duration::from_secs(5);
 
-pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
+/// Reads a file of at most 4 MiB.
+///
+/// # Errors
+/// Each names the file.
+pub fn read(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let read =
         std::fs::File::open(path).and_then(|file| file.take(BYTES_MAX as u64 + 1).read_to_end(&mut bytes));

@@ -20,6 +20,7 @@ mod tokens;
 
 pub use client_properties::ClientProperties;
 pub use endpoint::Endpoint;
+pub use file::read as read_small_file;
 pub use jaas_file::JaasFile;
 pub use jwks::JwksSettings;
 pub use kerberos::{KerberosSettings, ListenerKeytab};

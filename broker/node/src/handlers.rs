@@ -35,6 +35,7 @@ mod privileged_users;
 mod produce;
 mod quorum;
 mod reassignments;
+mod remote_storage;
 mod reply;
 mod response_size;
 mod router;

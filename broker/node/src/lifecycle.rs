@@ -69,8 +69,8 @@ pub enum StartError {
     ShareGroupsInUse,
     /// The node would announce its first local offsets, and Apache Kafka would delete the tiered records before them.
     #[error(
-        "Ottla does not support tiered storage, and serving these topics with remote.storage.enable=true could delete \
-         their remote records: {}. Start Apache Kafka on this node again, and copy the cluster with a mirror link; see \
+        "Ottla cannot read Apache Kafka's tiered storage, and serving these topics with remote.storage.enable=true could \
+         delete their remote records: {}. Start Apache Kafka on this node again, and copy the cluster with a mirror link; see \
          docs/migrate/with-a-link.md",
         some_of(.0)
     )]
@@ -210,12 +210,14 @@ impl<E: Env> Node<E> {
         }
         self.raft.caught_up().await;
         self.logs.unopened.idle().await;
-        let tiered = controller::config::tiered_topics(&self.context.configs(&self.metadata.image()));
+        let tiered =
+            controller::config::topics_tiered_by_kafka(&self.context.configs(&self.metadata.image()));
         if !tiered.is_empty() {
             return Err(StartError::TieredTopics(tiered));
         }
         // The cluster that this node joins may have other feature levels than its own log had.
-        check_finalized_features(&self.metadata.image())?;
+        check_finalized_features(&self.metadata.image(), self.context.config.remote.is_some())?;
+        config_remarks::log_unused_bucket(&self.context.configs(&self.metadata.image()));
         if controller::would_strand_share_groups(&self.metadata.image(), self.context.config.node_id) {
             return Err(StartError::ShareGroupsInUse);
         }

@@ -365,6 +365,11 @@ impl Quorum {
         })
     }
 
+    /// Makes the next tick take a snapshot, unless the newest one has all that is committed.
+    pub fn request_snapshot(&mut self) {
+        self.snapshot.request();
+    }
+
     /// Processes one event.
     ///
     /// # Errors

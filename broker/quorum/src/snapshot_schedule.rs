@@ -51,7 +51,12 @@ impl SnapshotSchedule {
     }
 
     pub(crate) fn committed(&mut self) {
-        self.bytes += std::mem::take(&mut self.bytes_uncommitted);
+        self.bytes = self.bytes.saturating_add(std::mem::take(&mut self.bytes_uncommitted));
+    }
+
+    /// Makes the next snapshot due now.
+    pub(crate) fn request(&mut self) {
+        self.bytes = self.policy.record_bytes_max;
     }
 
     fn covers(&self, offset: Offset) -> bool {

@@ -21,6 +21,7 @@ mod keys;
 mod listeners;
 mod memory;
 mod quorum_keys;
+mod remote;
 mod security;
 #[cfg(test)]
 mod tests;
@@ -113,6 +114,7 @@ impl Settings {
         let memory = MemoryBudget::read(&entries, cgroup_bytes)?;
         entries.defaults = memory.map(|budget| budget.defaults(&entries)).unwrap_or_default();
         entries.reject_unsupported()?;
+        let remote = remote::read(&entries, memory, &mut remarks)?;
         let node_id = node_properties::node_id(properties)?;
         let http_listener = match entries.own_text(keys::HTTP_LISTENER) {
             "" => None,
@@ -127,6 +129,7 @@ impl Settings {
         let listeners = listeners::read(&entries, only_role, listeners::local_host_name)?;
         let (config, security) = security::read(&entries, &listeners, &mut remarks)?;
         let mut node = node_config(&entries, node_id, only_role, listeners, config, memory)?;
+        node.remote = remote;
         if entries.is_given("queued.max.request.bytes") && !entries.has_default("queued.max.request.bytes") {
             node.memory.arriving_request_bytes =
                 node.memory.arriving_request_bytes.min(node.request_memory_bytes / 4);
@@ -225,6 +228,7 @@ fn node_config(
         cluster: quorum_keys::cluster(entries)?,
         security,
         memory: memory::node_limits(entries, budget),
+        remote: None,
         loggers: node::Loggers::default(),
     })
 }

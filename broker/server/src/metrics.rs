@@ -19,6 +19,7 @@ use ::process::metrics::Text;
 
 mod log_dirs;
 mod process;
+mod remote;
 mod request_times;
 #[cfg(test)]
 mod tests;
@@ -85,6 +86,7 @@ pub fn render(sources: &Sources<'_>) -> String {
     partitions(&mut text, view);
     logs(&mut text, view, metrics);
     log_dirs::write(&mut text, view);
+    remote::write(&mut text, view, &metrics.remote);
     controller(&mut text, view, metrics);
     requests(&mut text, metrics, recent);
     network(&mut text, view, metrics, workers);

@@ -182,8 +182,10 @@ fn page() -> String {
     }
     page.push_str("\n## Configs that have no effect in this version\n\nBroker configs:\n\n");
     list(&mut page, keys.iter().filter(|key| !has_effect(key) && !is_unsupported(key)).copied());
-    page.push_str("\nTopic configs:\n\n");
-    list(&mut page, topic_keys().filter(|key| !key.internal && !topic_key_has_effect(key)));
+    assert!(
+        topic_keys().all(|key| key.internal || topic_key_has_effect(key)),
+        "list the topic configs without an effect"
+    );
     page.push_str(EXIT_CODES);
     page
 }

@@ -111,6 +111,8 @@ mod describe_producers_request;
 mod describe_producers_response;
 mod describe_quorum_request;
 mod describe_quorum_response;
+mod describe_remote_storage_request;
+mod describe_remote_storage_response;
 mod describe_share_group_offsets_request;
 mod describe_share_group_offsets_response;
 mod describe_topic_partitions_request;
@@ -395,6 +397,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::DescribeProducersResponse>(Kind::Response),
     MessageType::of::<wire::DescribeQuorumRequest>(Kind::Request(55)),
     MessageType::of::<wire::DescribeQuorumResponse>(Kind::Response),
+    MessageType::of::<wire::DescribeRemoteStorageRequest>(Kind::Request(20004)),
+    MessageType::of::<wire::DescribeRemoteStorageResponse>(Kind::Response),
     MessageType::of::<wire::DescribeShareGroupOffsetsRequest>(Kind::Request(90)),
     MessageType::of::<wire::DescribeShareGroupOffsetsResponse>(Kind::Response),
     MessageType::of::<wire::DescribeTopicPartitionsRequest>(Kind::Request(75)),

@@ -21,7 +21,7 @@ pub const PROGRAMS: [(&str, &str); 6] = [
 ];
 
 /// A release has each program as a file of its own, so its `ottla` does not contain them again.
-pub const RELEASE_FEATURES: &str = "ottla-cli/commands,ottla-mirror/program";
+pub const RELEASE_FEATURES: &str = "ottla-cli/commands,ottla-mirror/program,ottla-server/cloud";
 
 /// How programs are built. The profiles are defined in the workspace's `Cargo.toml`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -13,7 +13,7 @@ use super::producer::{NAMED_PRODUCE_VERSION, produce_request, produce_results};
 use super::routing::by_topic;
 use super::{FetchPosition, IdempotentProducer};
 use crate::client::{Outcomes, Route};
-use crate::{Client, ClientError, FetchedPartition, IsolationLevel};
+use crate::{Client, ClientError, FetchedPartition, IsolationLevel, OffsetSpec};
 
 /// A transaction that is neither committed nor aborted in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,8 +87,8 @@ impl<E: Env> Client<E> {
         only("Fetch", partition, self.fetch_each(isolation, &offsets).await)
     }
 
-    /// Fetches from each partition once, without waiting. A leader returns about 4 MiB, so partitions with records can
-    /// be returned without any, except for its first.
+    /// Fetches from each partition once, without waiting for new records. A leader returns about 4 MiB, and only what it
+    /// has downloaded from tiered storage, so partitions with records can be returned without any, but not all of them.
     pub async fn fetch_each(
         &self,
         isolation: IsolationLevel,
@@ -148,10 +148,45 @@ impl<E: Env> Client<E> {
                         outcomes.push((key, fetched));
                     }
                 }
+                self.retry_pending_downloads(isolation, &mut outcomes).await;
                 Ok(outcomes)
             },
         )
         .await
+    }
+
+    /// Makes a response retriable that is empty because its records are in tiered storage. Callers would take it for a gap.
+    async fn retry_pending_downloads(
+        &self,
+        isolation: IsolationLevel,
+        outcomes: &mut Outcomes<TopicPartition, FetchedPartition>,
+    ) {
+        let mut starts = BTreeMap::new();
+        for (key, outcome) in &*outcomes {
+            let Ok(fetched) = outcome else { continue };
+            let end = if isolation == IsolationLevel::ReadCommitted {
+                fetched.last_stable_offset
+            } else {
+                fetched.high_watermark
+            };
+            if !fetched.bytes.is_empty() {
+                return;
+            } else if fetched.first_offset < end {
+                starts.insert(key.clone(), OffsetSpec::EarliestLocal);
+            }
+        }
+        let mut starts = BTreeMap::from_iter(Box::pin(self.list_offsets(&starts, isolation)).await);
+        for (key, outcome) in outcomes {
+            *outcome = match (starts.remove(key), &*outcome) {
+                (Some(Err(error)), _) if !matches!(error, ClientError::Unsupported { .. }) => Err(error),
+                (Some(Ok(start)), Ok(fetched)) if Some(fetched.first_offset) < start.offset => {
+                    Err(ClientError::NotAvailable(format!(
+                        "the records of {key} have not arrived from tiered storage"
+                    )))
+                }
+                _ => continue,
+            };
+        }
     }
 
     /// Lists the open transactions of a partition. Kafka supports this from version 3.0.

@@ -175,8 +175,32 @@ impl<'a> NodeConfigs<'a> {
         resources.iter().find_map(|resource| key.parse(self.dynamic(resource, name)?).ok())
     }
 
-    /// Whether Apache Kafka keeps records of this topic in tiered storage.
+    /// Whether this node has a bucket.
+    pub fn has_bucket(&self) -> bool {
+        self.file.get(crate::REMOTE_URL_KEY).is_some_and(|url| !url.is_empty())
+    }
+
+    /// Whether the cluster's topics may be tiered.
+    pub fn is_tiering_enabled(&self) -> bool {
+        self.image.features.level(crate::REMOTE_FEATURE) > 0
+    }
+
+    /// Whether this topic keeps records in the cluster's bucket.
     pub fn is_tiered(&self, topic: &str) -> bool {
+        self.is_tiering_enabled() && self.has_remote_storage(topic)
+    }
+
+    /// Whether Apache Kafka keeps records of this topic in its own tiered storage.
+    pub fn is_tiered_by_kafka(&self, topic: &str) -> bool {
+        !self.is_tiering_enabled() && self.has_remote_storage(topic)
+    }
+
+    /// Whether a key is listed only when it is set.
+    fn is_hidden(&self, key: &ConfigKey) -> bool {
+        key.internal && !(key.name.starts_with("ottla.remote.") && self.has_bucket())
+    }
+
+    pub(crate) fn has_remote_storage(&self, topic: &str) -> bool {
         let enabled = self.dynamic(&ConfigResource::topic(topic), "remote.storage.enable");
         enabled.is_some_and(|text| text.trim().eq_ignore_ascii_case("true"))
     }
@@ -242,7 +266,7 @@ impl<'a> NodeConfigs<'a> {
     pub fn created_topic(&self, own: &BTreeMap<String, String>) -> Vec<ConfigEntry> {
         let entry = |key: &ConfigKey| {
             let set = own.get(key.name).map(|value| (value.clone(), ConfigSource::Topic));
-            if key.internal && set.is_none() {
+            if self.is_hidden(key) && set.is_none() {
                 return None;
             }
             let (value, source) = match set.or_else(|| self.inherited(key)) {
@@ -289,7 +313,7 @@ impl<'a> NodeConfigs<'a> {
     ) -> Vec<ConfigEntry> {
         let entry = |key: &'static ConfigKey| {
             let own = own(key.name);
-            if key.internal && own.is_none() {
+            if self.is_hidden(key) && own.is_none() {
                 return None;
             }
             let mut synonyms = match key.synonyms.first() {
@@ -319,8 +343,10 @@ impl<'a> NodeConfigs<'a> {
 
     /// This node's entries for DescribeConfigs, by name: every listed key, and what was set without being in the table.
     pub fn describe_broker(&self) -> Vec<ConfigEntry> {
-        let mut names: std::collections::BTreeSet<&str> =
-            broker_keys().filter(|key| !key.internal && !is_dynamic_only(key)).map(|key| key.name).collect();
+        let mut names: std::collections::BTreeSet<&str> = broker_keys()
+            .filter(|key| !self.is_hidden(key) && !is_dynamic_only(key))
+            .map(|key| key.name)
+            .collect();
         names.extend(self.file.keys().map(String::as_str));
         for resource in [ConfigResource::broker(self.node), ConfigResource::cluster_default()] {
             names.extend(

@@ -14,16 +14,10 @@ const NOT_YET: &[&str] = &[
     "controller.quorum.append.linger.ms",
     "initial.broker.registration.timeout.ms",
     "log.cleaner.io.buffer.size",
-    "log.local.retention.bytes",
-    "log.local.retention.ms",
     "num.io.threads",
     "num.network.threads",
     "queued.max.requests",
 ];
-
-/// Topic keys without an effect, among those that have no broker-level default.
-const TOPICS_NOT_YET: &[&str] =
-    &["remote.log.copy.disable", "remote.log.delete.on.disable", "remote.storage.enable"];
 
 /// Whether a broker key has an effect in this version.
 pub fn has_effect(key: &ConfigKey) -> bool {
@@ -34,7 +28,7 @@ pub fn has_effect(key: &ConfigKey) -> bool {
 pub fn topic_key_has_effect(key: &ConfigKey) -> bool {
     let defaults: Vec<_> = key.synonyms.iter().filter_map(|(name, _)| broker_key(name)).collect();
     match defaults.is_empty() {
-        true => key.has_effect() && !TOPICS_NOT_YET.contains(&key.name),
+        true => key.has_effect(),
         false => defaults.into_iter().any(has_effect),
     }
 }
@@ -56,6 +50,10 @@ const APPLIED_LIVE: &[&str] = &[
     "num.replica.fetchers",
     crate::LOG_LEVEL_KEY,
     "producer.id.expiration.ms",
+    "remote.fetch.max.wait.ms",
+    "remote.list.offsets.request.timeout.ms",
+    "remote.log.manager.copy.max.bytes.per.second",
+    "remote.log.manager.fetch.max.bytes.per.second",
     "replica.alter.log.dirs.io.max.bytes.per.second",
     "transaction.partition.verification.enable",
 ];

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use super::effective::scaled;
-use super::{ConfigKey, NodeConfigs, topic_key, topic_keys};
+use super::{ConfigKey, EffectiveConfig, NodeConfigs, topic_key, topic_keys};
 
 /// Validates a topic's complete dynamic configuration together with the node's defaults. The mirror mark has its own
 /// rules.
 ///
 /// # Errors
-/// A message for the client, to be sent with INVALID_CONFIG. Unknown keys are rejected, and so is tiered storage, which
-/// is not implemented.
+/// A message for the client, to be sent with INVALID_CONFIG. Unknown keys are rejected, and so is tiered storage on a
+/// node without a bucket.
 pub fn validate_topic_configs(
     configs: &BTreeMap<String, String>,
     node: &NodeConfigs<'_>,
@@ -22,9 +22,11 @@ pub fn validate_topic_configs(
     }
     let effective = node.effective_topic(|name| configs.get(name).map(String::as_str));
     if effective.boolean("remote.storage.enable") {
-        return Err(
-            "tiered storage is not available on this cluster, so remote.storage.enable cannot be true".into(),
-        );
+        if !node.has_bucket() {
+            return Err("tiered storage is not available on this cluster, so remote.storage.enable cannot be true; give it a \
+                 bucket with spec.remoteStorage, or with ottla.remote.url on every node".into());
+        }
+        validate_tiered_topic(&effective)?;
     }
     let (min, max) = (effective.long("min.compaction.lag.ms"), effective.long("max.compaction.lag.ms"));
     if min > max {
@@ -33,10 +35,37 @@ pub fn validate_topic_configs(
     Ok(())
 }
 
-/// The topics with `remote.storage.enable`, which only Apache Kafka can have set.
-pub fn tiered_topics(configs: &NodeConfigs<'_>) -> Vec<String> {
+/// The rules between the values of a tiered topic.
+pub(crate) fn validate_tiered_topic(topic: &EffectiveConfig) -> Result<(), String> {
+    /// A local retention that equals the total one.
+    const AS_TOTAL: i64 = -2;
+    if topic.list("cleanup.policy").iter().any(|policy| policy == "compact") {
+        return Err(
+            "remote.storage.enable cannot be true for a compacted topic; set cleanup.policy=delete".into()
+        );
+    }
+    for (local_key, total_key) in
+        [("local.retention.bytes", "retention.bytes"), ("local.retention.ms", "retention.ms")]
+    {
+        let (local, total) = (topic.long(local_key), topic.long(total_key));
+        if total >= 0 && (local == -1 || local > total) {
+            let local = if local == -1 { "-1, no limit".to_owned() } else { local.to_string() };
+            return Err(format!("{local_key} ({local}) must not be more than {total_key} ({total})"));
+        }
+        if topic.boolean("remote.log.copy.disable") && local != AS_TOTAL && local != total {
+            return Err(format!(
+                "with remote.log.copy.disable=true new records stay on the disks, so {local_key} ({local}) must be -2 or \
+                 equal to {total_key} ({total})"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// The topics whose remote records only Apache Kafka can read.
+pub fn topics_tiered_by_kafka(configs: &NodeConfigs<'_>) -> Vec<String> {
     let names = configs.image.topics.by_name.keys();
-    names.filter(|name| configs.is_tiered(name)).map(ToString::to_string).collect()
+    names.filter(|name| configs.is_tiered_by_kafka(name)).map(ToString::to_string).collect()
 }
 
 /// Validates a broker value that is the default of a topic key: converted to that key's unit, topics must accept it. Any

@@ -426,9 +426,9 @@ fn feature_levels_change_only_within_the_supported_ranges() {
 #[test]
 fn an_unsupported_finalized_level_is_reported() {
     let mut world = World::new();
-    assert_eq!(check_finalized_features(&world.image), Ok(()));
+    assert_eq!(check_finalized_features(&world.image, false), Ok(()));
     world.image.features.levels.insert("transaction.version".into(), 3);
-    let error = check_finalized_features(&world.image).unwrap_err();
+    let error = check_finalized_features(&world.image, false).unwrap_err();
     let supported = FeatureRange { min: 0, max: 2 };
     assert_eq!(error, UnsupportedFeature { feature: "transaction.version".into(), level: 3, supported });
     assert_eq!(
@@ -437,5 +437,5 @@ fn an_unsupported_finalized_level_is_reported() {
     );
     world.image.features.levels.clear();
     world.image.features.levels.insert(METADATA_VERSION_FEATURE.into(), 16);
-    assert_eq!(check_finalized_features(&world.image).unwrap_err().level, 16);
+    assert_eq!(check_finalized_features(&world.image, false).unwrap_err().level, 16);
 }

@@ -34,7 +34,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: ApiVersionsRequest) -
     let kraft_version = Some(call.raft().kraft_version()).filter(|level| *level > 0);
     let finalized = image.features.levels.iter().map(|(name, level)| (name.as_str(), *level));
     let finalized = finalized.chain(kraft_version.map(|level| (KRAFT_VERSION_FEATURE, level)));
-    let supported = supported_features()
+    let supported = supported_features(call.node().config.remote.is_some())
         .into_iter()
         .filter(|(_, range)| call.version() >= ZERO_MINIMUM_VERSION || range.min > 0);
     ApiVersionsResponse {

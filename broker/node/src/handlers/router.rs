@@ -156,6 +156,7 @@ impl<E: Env> BrokerParts<E> {
             }
             ApiKey::TxnOffsetCommit => respond_with(coordinators, call, body, h::txn_offset_commit::handle),
             ApiKey::DescribeProducers => respond_with(replicas, call, body, h::describe_producers::handle),
+            ApiKey::DescribeRemoteStorage => respond_with(replicas, call, body, h::remote_storage::describe),
             ApiKey::DescribeLogDirs => respond_with(&replicas.logs, call, body, h::log_dirs::describe),
             ApiKey::AlterReplicaLogDirs => {
                 respond_with(&replicas.logs, call, body, h::log_dirs::alter_replicas)

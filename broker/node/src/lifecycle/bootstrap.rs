@@ -21,6 +21,7 @@ pub(super) struct Bootstrap {
     disabled: Vec<String>,
     /// Whether the node may be a voter while its log is empty.
     may_start_cluster: bool,
+    has_bucket: bool,
 }
 
 impl Bootstrap {
@@ -31,8 +32,14 @@ impl Bootstrap {
         config: &NodeConfig,
         log_dir: &LogDir<E>,
     ) -> Result<Self, FileError> {
+        let has_bucket = config.remote.is_some();
         if !config.has_role(ListenerRole::Controller) {
-            return Ok(Self { records: Vec::new(), disabled: Vec::new(), may_start_cluster: false });
+            return Ok(Self {
+                records: Vec::new(),
+                disabled: Vec::new(),
+                may_start_cluster: false,
+                has_bucket,
+            });
         }
         let mut records: Records = match read_bootstrap(env, log_dir.path()).await? {
             Some(records) => records.into_iter().map(|record| (record, 0)).collect(),
@@ -51,17 +58,17 @@ impl Bootstrap {
         // The first voters of a dynamic quorum are in a snapshot that formatting writes.
         let may_start_cluster = config.static_voters.contains_key(&config.node_id)
             || !list_snapshots(env, &metadata_partition_dir(log_dir.path())).await?.is_empty();
-        Ok(Self { records, disabled, may_start_cluster })
+        Ok(Self { records, disabled, may_start_cluster, has_bucket })
     }
 
     /// Refuses unsupported levels, whether they are in the log or this node may write them into an empty one.
     pub(super) fn check(&self, image: &MetadataImage) -> Result<(), StartError> {
         if image.features.metadata_version().is_some() || !self.may_start_cluster {
-            return Ok(check_finalized_features(image)?);
+            return Ok(check_finalized_features(image, self.has_bucket)?);
         }
         let mut image = image.clone();
         self.records.iter().for_each(|(record, _)| image.apply(record));
-        check_finalized_features(&image)?;
+        check_finalized_features(&image, self.has_bucket)?;
         if !self.disabled.is_empty() {
             tracing::warn!(
                 features = self.disabled.join(","),

@@ -1,20 +1,33 @@
-//! Logs the dynamic configs that are stored, but that this broker does not act on.
+//! Logs the configs that are set, but that this broker does not act on.
 
 use std::collections::BTreeSet;
 
 use controller::config::{NodeConfigs, broker_key_of_name, is_ignored};
 use image::{ConfigResourceType, MetadataDelta};
 
+/// Says what remains to be done in a cluster that got its bucket later.
+pub(super) fn log_unused_bucket(configs: &NodeConfigs<'_>) {
+    if configs.has_bucket() && !configs.is_tiering_enabled() {
+        tracing::warn!(
+            "tiered storage is not enabled in this cluster yet; once every node has the bucket, run: {}",
+            controller::ENABLE_REMOTE_COMMAND
+        );
+    }
+}
+
 /// Logs the keys that have been set between two images.
 pub(super) fn log(before: &NodeConfigs<'_>, now: &NodeConfigs<'_>, delta: &MetadataDelta) {
     let mut ignored = BTreeSet::new();
     for resource in &delta.configs {
         let (kind, name) = (resource.kind, &resource.name);
-        if kind == ConfigResourceType::Topic && now.is_tiered(name) && !before.is_tiered(name) {
+        if kind == ConfigResourceType::Topic
+            && now.is_tiered_by_kafka(name)
+            && !before.is_tiered_by_kafka(name)
+        {
             tracing::error!(
                 topic = name,
-                "tiered storage was enabled for a topic, which Ottla does not support; this broker neither leads nor follows \
-                 it, and will not start again. Delete the topic, or disable its tiered storage on an Apache Kafka controller"
+                "Apache Kafka's tiered storage, which Ottla cannot read, was enabled; this broker neither leads nor follows \
+                 the topic, and will not start again. Delete it, or disable its tiered storage on an Apache Kafka controller"
             );
         }
         let (earlier, is_broker) = (before.image.config(resource), kind == ConfigResourceType::Broker);

@@ -15,6 +15,7 @@ use crate::coordinators::{GroupPositions, Groups};
 use crate::metrics::{Metrics, TrafficCounts};
 use crate::network::MemoryPoolView;
 use crate::raft::QuorumState;
+use crate::remote::{RemoteStatus, RemoteView};
 
 /// How long after `transaction.max.timeout.ms` an open transaction counts as late (KIP-664).
 const LATE_TRANSACTION_GRACE_MS: i64 = 5 * 60 * 1000;
@@ -83,6 +84,8 @@ pub struct LogDirView {
 pub struct NodeView {
     /// The logs, in order.
     pub partitions: Vec<PartitionView>,
+    /// The bucket and the tiered replicas; `None` unless the node is a broker with a bucket.
+    pub remote: Option<(RemoteStatus, Vec<(TopicPartition, RemoteView)>)>,
     /// The log directories, in order.
     pub log_dirs: Vec<LogDirView>,
     /// The name and partition count of each topic in the cluster.
@@ -253,7 +256,23 @@ impl<E: Env> Node<E> {
         let transactions =
             self.broker.as_ref().map(|broker| broker.coordinators.transactions.counts()).unwrap_or_default();
         let now = self.context.env.wall_clock();
+        let remote = self.broker.as_ref().and_then(|broker| broker.replicas.remote.as_ref());
+        let remote_pool =
+            remote.zip(self.context.config.remote.as_ref()).map(|(remote, config)| MemoryPoolView {
+                name: "remote",
+                bytes_max: config.memory_bytes,
+                used_bytes: remote.memory_used_bytes(),
+                // A fetch waits for its download, never for the pool.
+                waiting_count: 0,
+            });
         NodeView {
+            remote: remote.map(|remote| {
+                let replicas = self.logs.table.all().into_iter();
+                (
+                    remote.status(),
+                    replicas.filter_map(|it| remote.view(&it).map(|view| (it.at.clone(), view))).collect(),
+                )
+            }),
             transactions,
             oldest_transaction_age_ms: transactions
                 .oldest_start
@@ -272,7 +291,7 @@ impl<E: Env> Node<E> {
                 .as_ref()
                 .map_or(0, |broker| broker.replicas.fetch_sessions.len()),
             request_memory_free_bytes: self.server.free_request_memory_bytes(),
-            memory_pools: self.server.memory_pools(),
+            memory_pools: self.server.memory_pools().into_iter().chain(remote_pool).collect(),
             open_file_count: self.logs.open_file_count(),
             open_file_count_max: self.logs.open_file_count_max(),
             file_lock_wait_count: self.logs.file_lock_wait_count(),

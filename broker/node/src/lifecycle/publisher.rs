@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use controller::config::{ConfigValue, tiered_topics};
+use controller::config::{ConfigValue, topics_tiered_by_kafka};
 use env::Env;
 use image::{MetadataDelta, MetadataImage, TopicChange};
 
@@ -54,7 +54,7 @@ impl<E: Env> Publisher<E> {
         raft.run(move |image, applying| {
             let (publisher, shutdown_state) = (Arc::clone(&publisher), shutdown_state.take());
             // The start fails on this image, and no log is opened.
-            if shutdown_state.is_some() && !tiered_topics(&publisher.node.configs(&image)).is_empty() {
+            if shutdown_state.is_some() && publisher.lacks_remote_records(&image) {
                 publisher.set_image(&image);
                 is_refused = true;
             }
@@ -65,6 +65,13 @@ impl<E: Env> Publisher<E> {
             }
         })
         .await;
+    }
+
+    /// Whether the cluster may have records in a store that this node cannot read.
+    fn lacks_remote_records(&self, image: &MetadataImage) -> bool {
+        let configs = self.node.configs(image);
+        configs.is_tiering_enabled() && self.node.config.remote.is_none()
+            || !topics_tiered_by_kafka(&configs).is_empty()
     }
 
     /// When this returns, requests see `image`. It never waits for a partition.

@@ -66,10 +66,12 @@ impl<E: Env> Membership<E> {
                     security_protocol: listener.security_protocol,
                 }
             }),
-            features: features(|name, min, max| controller_registration_request::Feature {
-                name,
-                min_supported_version: min,
-                max_supported_version: max,
+            features: features(self.node.config.remote.is_some(), |name, min, max| {
+                controller_registration_request::Feature {
+                    name,
+                    min_supported_version: min,
+                    max_supported_version: max,
+                }
             }),
         }
     }
@@ -179,10 +181,12 @@ impl<E: Env> Membership<E> {
             cluster_id: self.node.cluster_id().to_owned(),
             incarnation_id: self.node.incarnation_id,
             listeners,
-            features: features(|name, min, max| broker_registration_request::Feature {
-                name,
-                min_supported_version: min,
-                max_supported_version: max,
+            features: features(self.node.config.remote.is_some(), |name, min, max| {
+                broker_registration_request::Feature {
+                    name,
+                    min_supported_version: min,
+                    max_supported_version: max,
+                }
             }),
             rack: self.node.config.rack.clone(),
             log_dirs,
@@ -353,8 +357,8 @@ fn from_active<T>(error_code: i16, response: T) -> Result<T, RecordError> {
     }
 }
 
-fn features<T>(make: impl Fn(String, i16, i16) -> T) -> Vec<T> {
-    supported_features()
+fn features<T>(has_bucket: bool, make: impl Fn(String, i16, i16) -> T) -> Vec<T> {
+    supported_features(has_bucket)
         .into_iter()
         .map(|(name, range)| make(name.to_owned(), range.min, range.max))
         .chain([make(controller::MIRROR_FEATURE.to_owned(), 0, controller::MIRROR_FEATURE_LEVEL)])

@@ -207,6 +207,7 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::AlterMirrorTopics,
     ApiKey::MirrorAppend,
     ApiKey::DescribeAccess,
+    ApiKey::DescribeRemoteStorage,
 ];
 
 /// Whether ApiVersions names this API on such a listener.

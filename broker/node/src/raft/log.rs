@@ -119,6 +119,8 @@ struct State<E: Env> {
     committed: (Offset, Arc<MetadataImage>),
     /// The timestamp of the newest record, for snapshot headers. A snapshot may end slightly earlier.
     last_append_time: TimestampMs,
+    /// The end of a record that [needs a snapshot](replay::needs_snapshot) once it is committed.
+    snapshot_due_at: Option<Offset>,
     failure: Option<MetadataLogError>,
     /// Whether an append has failed for lack of disk space or file descriptors since the last report to the quorum.
     is_append_blocked: bool,
@@ -359,7 +361,12 @@ impl<E: Env> State<E> {
 
     /// Applies newly appended records to the speculative image, and queues that image for their commit.
     fn apply_speculatively<'a>(&mut self, records: impl IntoIterator<Item = &'a MetadataRecord>) {
-        records.into_iter().for_each(|record| self.speculative.apply(record));
+        for record in records {
+            self.speculative.apply(record);
+            if replay::needs_snapshot(record) {
+                self.snapshot_due_at = Some(self.log.log_end_offset());
+            }
+        }
         let (end, image) = (self.log.log_end_offset(), self.speculative.clone());
         self.pending.push(end, image);
     }

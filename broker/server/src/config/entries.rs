@@ -144,14 +144,7 @@ impl<'a> Entries<'a> {
         for (name, what) in UNSUPPORTED {
             let is_given = self.properties.get(*name).is_some_and(|entry| !entry.value.is_empty());
             if is_given && !self.has_default(name) {
-                let remedy = match *name {
-                    "remote.log.storage.system.enable" => {
-                        "if a topic has remote.storage.enable=true, keep Apache Kafka on this node and copy the cluster with \
-                         a mirror link (docs/migrate/with-a-link.md), and otherwise set this key to false"
-                    }
-                    _ => "remove this key",
-                };
-                return Err(self.error(name, format!("{name}: {what} not supported; {remedy}")));
+                return Err(self.error(name, format!("{name}: {what} not supported; remove this key")));
             }
         }
         Ok(())

@@ -15,6 +15,10 @@ pub(super) const LOG_CHECK_BYTES: &str = "ottla.log.check.max.bytes.per.second";
 pub(super) const LOG_DIR_RESERVE: &str = "ottla.log.dir.reserved.bytes";
 pub(super) const PRODUCE_VALIDATION: &str = "ottla.produce.validation";
 pub(super) const MEMORY_LIMIT: &str = "ottla.memory.limit.bytes";
+pub(super) const REMOTE_OWNER: &str = "ottla.remote.owner";
+pub(super) const REMOTE_TAKEOVER: &str = "ottla.remote.takeover.generation";
+pub(super) const REMOTE_DELETE_DELAY: &str = "ottla.remote.delete.delay.ms";
+pub(super) const REMOTE_MEMORY: &str = "ottla.remote.memory.bytes";
 pub(super) const SUPER_USERS: &str = "super.users";
 pub(super) const ALLOW_WITHOUT_ACLS: &str = "allow.everyone.if.no.acl.found";
 pub(super) const ENFORCE: &str = "ottla.authorizer.enforce";
@@ -102,6 +106,83 @@ pub const OWN_KEYS: &[OwnKey] = &[
         default: "",
         doc: "The [memory limit](../concepts/memory.md) from which the broker derives the sizes of its pools. If empty, the limit \
               of its cgroup; -1 for none.",
+    },
+    OwnKey {
+        name: bucket::URL,
+        is_per_listener: false,
+        default: "",
+        doc: "The bucket of tiered storage, on every node: `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX`, \
+              `azure://CONTAINER/PREFIX`, or `file:///DIR` for an existing directory that all brokers share. A \
+              node that is only a controller never uses it, and needs none of the other keys.",
+    },
+    OwnKey {
+        name: bucket::ENDPOINT,
+        is_per_listener: false,
+        default: "",
+        doc: "URL of a store other than the provider's own. Requests have the bucket in their path.",
+    },
+    OwnKey {
+        name: bucket::REGION,
+        is_per_listener: false,
+        default: "",
+        doc: "Region of an S3 bucket. If empty, `AWS_REGION` unless the credentials are from a file, or else \
+              `us-east-1`.",
+    },
+    OwnKey {
+        name: bucket::AZURE_ACCOUNT,
+        is_per_listener: false,
+        default: "",
+        doc: "Storage account of an Azure container.",
+    },
+    OwnKey {
+        name: bucket::TRUSTSTORE,
+        is_per_listener: false,
+        default: "",
+        doc: "PEM file with the CAs of the store, reloaded when it changes. By default, the system's or else \
+              Mozilla's root certificates.",
+    },
+    OwnKey {
+        name: bucket::CREDENTIALS_SOURCE,
+        is_per_listener: false,
+        default: "file",
+        doc: "`file`; `environment` for variables of the names below, or `GOOGLE_APPLICATION_CREDENTIALS`; or \
+              `workload-identity` for IRSA, EKS Pod Identity, and the workload identities of GKE and AKS. No other \
+              source is tried.",
+    },
+    OwnKey {
+        name: bucket::CREDENTIALS,
+        is_per_listener: false,
+        default: "",
+        doc: "A directory with a file for each name, or one file of `NAME=value` lines, reloaded when it changes. \
+              S3 needs `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`, and Azure \
+              `AZURE_STORAGE_ACCOUNT_KEY`. Google needs a service account's key, as the file or as \
+              `credentials.json` in the directory.",
+    },
+    OwnKey {
+        name: REMOTE_OWNER,
+        is_per_listener: false,
+        default: "",
+        doc: "Distinguishes clusters with the same id, such as copies of volumes. Only the cluster whose id and \
+              owner the bucket records writes to it.",
+    },
+    OwnKey {
+        name: REMOTE_TAKEOVER,
+        is_per_listener: false,
+        default: "0",
+        doc: "The cluster takes over a bucket whose generation is lower, and the former owner stops writing.",
+    },
+    OwnKey {
+        name: REMOTE_DELETE_DELAY,
+        is_per_listener: false,
+        default: "86400000",
+        doc: "How long the objects of a deleted topic or a truncated partition stay in the bucket.",
+    },
+    OwnKey {
+        name: REMOTE_MEMORY,
+        is_per_listener: false,
+        default: "",
+        doc: "Memory for uploads, downloads and their indexes, from 2 MiB to 2 GiB. If empty, 1/16 of the memory \
+              limit up to 512 MiB, or 128 MiB without a limit.",
     },
     OwnKey {
         name: SUPER_USERS,
@@ -208,7 +289,6 @@ pub const UNSUPPORTED: &[(&str, &str)] = &[
     ("client.quota.callback.class", "quota callbacks are"),
     ("config.providers", "config providers are"),
     ("create.topic.policy.class.name", "policies are"),
-    ("remote.log.storage.system.enable", "tiered storage is"),
 ];
 
 /// The prefixes of keys that are safe to ignore: they tune features whose requests the broker rejects anyway.

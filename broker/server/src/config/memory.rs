@@ -10,7 +10,7 @@ use node::{MemoryConfig, NodeConfig, REQUEST_MEMORY_BYTES_DEFAULT};
 use storage::LogMemory;
 
 use super::entries::Entries;
-use super::keys::MEMORY_LIMIT;
+use super::keys::{MEMORY_LIMIT, REMOTE_MEMORY};
 use super::{ConfigError, Remark};
 
 pub(super) const REQUEST_POOL: &str = "queued.max.request.bytes";
@@ -96,6 +96,11 @@ impl MemoryBudget {
         self.share(16) / LogMemory::SCAN_BYTES
     }
 
+    /// The pool of tiered storage, which is taken from the share of connections.
+    pub(super) fn remote_bytes(self) -> usize {
+        self.share(16).min(512 << 20)
+    }
+
     /// The defaults that are lower than Kafka's under this limit.
     pub(super) fn defaults(self, entries: &Entries<'_>) -> BTreeMap<&'static str, String> {
         let positive = |key| usize::try_from(entries.long(key)).ok().filter(|number| *number > 0);
@@ -103,7 +108,8 @@ impl MemoryBudget {
         let batch_bytes = positive("message.max.bytes").unwrap_or(0) + REQUEST_OVERHEAD_BYTES;
         let request_bytes = self.share(8).max(batch_bytes).min(positive(REQUEST_POOL).unwrap_or(usize::MAX));
         let connection_count = if self.share(1) < AMPLE_LIMIT_BYTES {
-            self.share(4) / self.connection_bytes()
+            let remote_bytes = if entries.own_text(bucket::URL).is_empty() { 0 } else { self.remote_bytes() };
+            (self.share(4) - remote_bytes) / self.connection_bytes()
         } else {
             usize::MAX
         };
@@ -140,6 +146,7 @@ impl MemoryBudget {
             // The responses of two leaders, in buffers that grow by doubling.
             node.memory.replica_response_bytes_max * 4,
             node.memory.arriving_request_bytes,
+            node.remote.as_ref().map_or(0, |remote| remote.memory_bytes),
             node.memory.fetch_session_bytes,
             node.memory.node_request_bytes,
             node.memory.login_request_bytes,
@@ -149,8 +156,15 @@ impl MemoryBudget {
             self.scan_count() * LogMemory::SCAN_BYTES,
         ];
         let needed = pools.into_iter().fold(0, usize::saturating_add);
-        let keys =
-            [REQUEST_POOL, REQUEST_SIZE, "message.max.bytes", CONNECTIONS, OFFSET_MAP, REPLICA_RESPONSE];
+        let keys = [
+            REQUEST_POOL,
+            REQUEST_SIZE,
+            "message.max.bytes",
+            CONNECTIONS,
+            OFFSET_MAP,
+            REPLICA_RESPONSE,
+            REMOTE_MEMORY,
+        ];
         let is_cause = |key: &&str| match *key {
             "message.max.bytes" => entries.long(key) as usize + REQUEST_OVERHEAD_BYTES > self.share(8),
             _ => entries.is_given(key),
@@ -213,6 +227,19 @@ mod tests {
             &crate::properties::read(text.as_bytes()).unwrap(),
             limit_mib.map(|mib| mib << 20),
         )
+    }
+
+    #[test]
+    fn the_pool_of_a_bucket_fits_into_the_limit() {
+        const BUCKET: &str = "ottla.remote.url=file:///bucket\nremote.log.storage.system.enable=true\n";
+        for (limit_mib, pool_mib) in [(Some(32), 2), (Some(1024), 64), (Some(65_536), 512), (None, 128)] {
+            let settings = read(limit_mib, BUCKET).unwrap();
+            assert_eq!(settings.node.remote.unwrap().memory_bytes, pool_mib * MIB);
+            assert_eq!(settings.remarks, read(limit_mib, "").unwrap().remarks);
+        }
+        let remarks = read(Some(64), &format!("{BUCKET}{REMOTE_MEMORY}=60000000")).unwrap().remarks;
+        assert!(format!("{remarks:?}").contains(REMOTE_MEMORY));
+        assert!(read(None, &format!("{BUCKET}{REMOTE_MEMORY}=1000")).is_err());
     }
 
     /// The request pool, the largest request, the offset map and the connections.

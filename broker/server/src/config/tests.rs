@@ -205,9 +205,9 @@ fn unsupported_settings_are_rejected() {
     );
     assert_rejected(
         "remote.log.storage.system.enable=TRUE",
-        "line 5: remote.log.storage.system.enable: tiered storage is not supported; if a topic has \
+        "line 5: remote.log.storage.system.enable: Apache Kafka's tiered storage is not supported; if a topic has \
          remote.storage.enable=true, keep Apache Kafka on this node and copy the cluster with a mirror link \
-         (docs/migrate/with-a-link.md), and otherwise set this key to false",
+         (docs/migrate/with-a-link.md), and otherwise set ottla.remote.url, or this key to false",
     );
     assert_rejected(
         "log.dirs=/a,/a/b",

@@ -119,6 +119,7 @@ fn view() -> NodeView {
         last_caught_up: TimestampMs(5),
     };
     NodeView {
+        remote: None,
         partitions: vec![
             partition("orders", 0, 100),
             PartitionView {

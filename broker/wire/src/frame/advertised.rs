@@ -128,6 +128,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::AlterMirrorTopics, Some((0, 1)), Some((0, 1))),
     (ApiKey::MirrorAppend, Some((0, 0)), None),
     (ApiKey::DescribeAccess, Some((0, 0)), None),
+    (ApiKey::DescribeRemoteStorage, Some((0, 0)), None),
 ];
 
 #[cfg(test)]

@@ -96,4 +96,5 @@ crate::api_key::api_keys! {
     20001 AlterMirrorTopics 0..=1 Some(0);
     20002 MirrorAppend 0..=0 Some(0);
     20003 DescribeAccess 0..=0 Some(0);
+    20004 DescribeRemoteStorage 0..=0 Some(0);
 }

@@ -119,6 +119,13 @@ on_cluster!(AlterReplicaLogDirsRequest: Alter => |request, error| {
     wire::AlterReplicaLogDirsResponse { results: results.collect(), ..Default::default() }
 });
 
+/// DESCRIBE on the cluster for the bucket, and on a topic for its replicas. The handler checks both, before it fills a page.
+impl RequiredRights for wire::DescribeRemoteStorageRequest {
+    fn authorize(&mut self, _: &Access) -> Verdict<Self::Response> {
+        Verdict::Allow
+    }
+}
+
 impl RequiredRights for wire::DescribeLogDirsRequest {
     fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
         require(access, Describe, |error| {

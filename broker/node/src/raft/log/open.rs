@@ -239,6 +239,7 @@ impl<E: Env> OpenMetadataLog<E> {
             activation_end: Offset(0),
             appended: None,
             speculative: replayed.image,
+            snapshot_due_at: replayed.snapshot_due_at,
             pending,
             committed: (base_end, Arc::new(base)),
             last_append_time: replayed.last_append_time,

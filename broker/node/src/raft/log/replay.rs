@@ -24,6 +24,8 @@ pub(super) struct Replayed {
     pub(super) voters: Option<VoterHistory>,
     /// Whether the voters are in the log or a later snapshot than the one that formatting writes.
     pub(super) voters_are_recorded: bool,
+    /// The end of the last record that [needs a snapshot](needs_snapshot).
+    pub(super) snapshot_due_at: Option<Offset>,
     pub(super) last_append_time: TimestampMs,
 }
 
@@ -42,6 +44,7 @@ impl Replayed {
             image: MetadataImage::default(),
             voters: None,
             voters_are_recorded: false,
+            snapshot_due_at: None,
             last_append_time: TimestampMs::NONE,
         }
     }
@@ -88,7 +91,11 @@ impl Replayed {
                 let batch = batch.map_err(|error| record_error(next, error))?;
                 if batch.header.next_offset() > start {
                     next = batch.header.next_offset();
-                    self.add(read_batch(&bytes.slice_ref(batch.bytes), start)?);
+                    let content = read_batch(&bytes.slice_ref(batch.bytes), start)?;
+                    if content.records.iter().any(needs_snapshot) {
+                        self.snapshot_due_at = Some(next);
+                    }
+                    self.add(content);
                 }
             }
         }
@@ -105,6 +112,11 @@ impl Replayed {
             self.voters_are_recorded = true;
         }
     }
+}
+
+/// Whether it switches tiered storage off. Apache Kafka cannot replay the record that switched it on.
+pub(super) fn needs_snapshot(record: &MetadataRecord) -> bool {
+    matches!(record, MetadataRecord::FeatureLevel(it) if it.name == controller::REMOTE_FEATURE && it.feature_level == 0)
 }
 
 /// Decodes a batch's records from offset `start` on.

@@ -317,6 +317,10 @@ impl<E: Env> Driver<E> {
                 if state.take_committed(offset) {
                     log.env.expose(&state.committed);
                     let end = state.committed.0;
+                    if state.snapshot_due_at.take_if(|due| *due <= end).is_some() {
+                        state.quorum.request_snapshot();
+                        log.work.notify_one();
+                    }
                     drop(state);
                     log.committed.send_replace(end);
                     self.commits.send_replace(());

@@ -1,0 +1,215 @@
+//! HTTP/1.1 on reused connections, with the broker's TLS. It follows no redirect and uses no proxy. The kernel sizes the
+//! buffers of its sockets.
+
+use std::net::ToSocketAddrs;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use credentials::{ReloadingTls, TlsSettings};
+use env::machine::{ClientAuth, Tls, TlsPolicy};
+use env::{BucketError, WHOLE_OBJECT_BYTES_MAX};
+use http_body_util::{BodyExt, Full};
+use hyper::body::{Body, Incoming};
+use hyper::client::conn::http1::{Builder, SendRequest};
+use hyper::header::{HOST, HeaderValue, RANGE, USER_AGENT};
+use hyper::{Method, Response, Uri};
+use hyper_util::rt::TokioIo;
+use object_store::client::{
+    HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpRequestBody, HttpResponse,
+    HttpResponseBody, HttpService,
+};
+use parking_lot::Mutex;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+use tokio::task::JoinHandle;
+
+use super::error::{Refusal, root_cause, unavailable};
+use crate::blocking;
+
+/// For each address of a host.
+const CONNECT_LIMIT: Duration = Duration::from_secs(5);
+/// S3 closes a connection that is idle for 20 seconds.
+const IDLE_MAX: Duration = Duration::from_secs(15);
+const BUFFER_BYTES_MAX: usize = 128 << 10;
+const ERROR_BYTES_MAX: u64 = 256 << 10;
+const AGENT: &str = concat!("ottla/", env!("CARGO_PKG_VERSION"));
+
+type BoxError = Box<dyn std::error::Error + Send + Sync>;
+
+#[derive(Clone, Debug)]
+pub(super) struct Http {
+    /// The store's scheme, host and port. Any other is a service for credentials.
+    origin: String,
+    tls: Option<Arc<Tls>>,
+    /// Connections to the store; at most as many as there were concurrent requests.
+    idle: Arc<Mutex<Vec<(Instant, Connection)>>>,
+}
+
+#[derive(Debug)]
+struct Connection {
+    sender: SendRequest<HttpRequestBody>,
+    task: JoinHandle<hyper::Result<()>>,
+}
+
+/// An abandoned upload frees its memory even if the store never reads it.
+impl Drop for Connection {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+fn trusting(truststore: Option<PathBuf>) -> Result<Arc<Tls>, String> {
+    let policy = TlsPolicy { client_auth: ClientAuth::None, checks_names: true };
+    Ok(ReloadingTls::open(TlsSettings::from_files(None, truststore, policy))?.tls())
+}
+
+impl Http {
+    pub(super) fn new(endpoint: &url::Url, truststore: Option<PathBuf>) -> Result<Self, BucketError> {
+        let tls = (endpoint.scheme() == "https").then(|| trusting(truststore)).transpose();
+        let tls =
+            tls.map_err(|reason| unavailable(reason.replace("ssl.truststore.location", crate::TRUSTSTORE)))?;
+        Ok(Self { origin: endpoint.origin().ascii_serialization(), tls, idle: Arc::default() })
+    }
+
+    fn take_idle(&self) -> Option<Connection> {
+        let mut idle = self.idle.lock();
+        idle.retain(|(since, connection)| since.elapsed() < IDLE_MAX && !connection.sender.is_closed());
+        idle.pop().map(|(_, connection)| connection)
+    }
+
+    async fn send(
+        &self,
+        request: HttpRequest,
+        uri: &Uri,
+        is_store: bool,
+    ) -> Result<(Connection, Response<Incoming>), BoxError> {
+        if let Some(mut connection) = is_store.then(|| self.take_idle()).flatten()
+            && connection.sender.ready().await.is_ok()
+        {
+            // The store may have closed it just now. A write that was sent may have happened, and is not repeated.
+            match connection.sender.send_request(request.clone()).await {
+                Ok(response) => return Ok((connection, response)),
+                Err(error) if request.method() == Method::PUT && !error.is_canceled() => {
+                    return Err(error.into());
+                }
+                Err(_) => {}
+            }
+        }
+        let tls = if is_store {
+            self.tls.clone()
+        } else {
+            (uri.scheme_str() == Some("https")).then(|| trusting(None)).transpose()?
+        };
+        let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
+        let stream =
+            connect(host.to_owned(), uri.port_u16().unwrap_or(if tls.is_some() { 443 } else { 80 })).await?;
+        let mut connection = match tls {
+            Some(tls) => handshake(tls.wrap(host, stream).await?).await?,
+            None => handshake(stream).await?,
+        };
+        let response = connection.sender.send_request(request).await?;
+        Ok((connection, response))
+    }
+
+    async fn exchange(
+        &self,
+        mut request: HttpRequest,
+        is_store: bool,
+    ) -> Result<Response<Vec<u8>>, BoxError> {
+        let (uri, is_write) = (request.uri().clone(), request.method() == Method::PUT);
+        let bytes_max = range_bytes(&request).unwrap_or(WHOLE_OBJECT_BYTES_MAX);
+        *request.uri_mut() = uri
+            .query()
+            .map_or_else(|| uri.path().parse(), |query| format!("{}?{query}", uri.path()).parse())?;
+        request.headers_mut().entry(HOST).or_insert(authority(&uri).parse()?);
+        request.headers_mut().entry(USER_AGENT).or_insert(HeaderValue::from_static(AGENT));
+        let (connection, response) = self.send(request, &uri, is_store).await?;
+        let (parts, body) = response.into_parts();
+        let body = collect(body, if parts.status.is_success() { bytes_max } else { ERROR_BYTES_MAX }).await?;
+        // A write may be refused before its body is read.
+        if is_store && (parts.status.is_success() || !is_write) {
+            self.idle.lock().push((Instant::now(), connection));
+        }
+        Ok(Response::from_parts(parts, body))
+    }
+}
+
+fn authority(uri: &Uri) -> &str {
+    uri.authority().and_then(|it| it.as_str().rsplit('@').next()).unwrap_or_default()
+}
+
+fn range_bytes(request: &HttpRequest) -> Option<u64> {
+    let (first, last) =
+        request.headers().get(RANGE)?.to_str().ok()?.strip_prefix("bytes=")?.split_once('-')?;
+    last.parse::<u64>().ok()?.checked_sub(first.parse().ok()?)?.checked_add(1)
+}
+
+async fn connect(host: String, port: u16) -> Result<TcpStream, BoxError> {
+    let mut failure = BoxError::from("its name has no address");
+    for address in blocking::run(move || (host, port).to_socket_addrs()).await?? {
+        failure = match tokio::time::timeout(CONNECT_LIMIT, TcpStream::connect(address)).await {
+            Ok(Ok(stream)) => return Ok(stream.set_nodelay(true).map(|()| stream)?),
+            Ok(Err(error)) => error.into(),
+            Err(_) => format!("no connection within {CONNECT_LIMIT:?}").into(),
+        };
+    }
+    Err(failure)
+}
+
+async fn handshake(
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+) -> hyper::Result<Connection> {
+    let (sender, connection) =
+        Builder::new().writev(true).max_buf_size(BUFFER_BYTES_MAX).handshake(TokioIo::new(stream)).await?;
+    Ok(Connection { sender, task: tokio::spawn(connection) })
+}
+
+/// One buffer of the body's size, which is what the caller has reserved.
+async fn collect(mut body: Incoming, bytes_max: u64) -> Result<Vec<u8>, BoxError> {
+    let mut bytes = Vec::new();
+    bytes.try_reserve_exact(body.size_hint().lower().min(bytes_max) as usize)?;
+    while let Some(frame) = body.frame().await {
+        let data = frame?.into_data().unwrap_or_default();
+        if (bytes.len() + data.len()) as u64 > bytes_max {
+            return Err(format!("the response is longer than the expected {bytes_max} bytes").into());
+        }
+        bytes.extend_from_slice(&data);
+    }
+    Ok(bytes)
+}
+
+#[async_trait::async_trait]
+impl HttpService for Http {
+    async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        let origin =
+            format!("{}://{}", request.uri().scheme_str().unwrap_or_default(), authority(request.uri()));
+        let is_store = origin.eq_ignore_ascii_case(&self.origin);
+        let failed = |error: BoxError| {
+            HttpError::new(
+                HttpErrorKind::Unknown,
+                unavailable(format_args!("{origin}: {}", root_cause(&*error))),
+            )
+        };
+        let (parts, body) = self.exchange(request, is_store).await.map_err(failed)?.into_parts();
+        if parts.status.is_success() {
+            return Ok(Response::from_parts(
+                parts,
+                HttpResponseBody::new(Full::from(body).map_err(|never| match never {})),
+            ));
+        }
+        let body = String::from_utf8_lossy(&body);
+        let refusal = if is_store {
+            Refusal::of_store(&parts, &body)
+        } else {
+            Refusal::of_identity(&origin, parts.status, &body)
+        };
+        Err(HttpError::new(HttpErrorKind::Unknown, refusal))
+    }
+}
+
+impl HttpConnector for Http {
+    fn connect(&self, _: &object_store::ClientOptions) -> object_store::Result<HttpClient> {
+        Ok(HttpClient::new(self.clone()))
+    }
+}

@@ -1,0 +1,146 @@
+//! A provider's client, for one set of credentials.
+
+use std::error::Error;
+use std::sync::Arc;
+
+use env::{BucketError, BucketErrorKind};
+use object_store::aws::AmazonS3Builder;
+use object_store::azure::{AzureAuthorizer, AzureCredentialProvider, MicrosoftAzureBuilder};
+use object_store::client::{HttpRequestBody, HttpService};
+use object_store::gcp::GoogleCloudStorageBuilder;
+use object_store::list::PaginatedListStore;
+use object_store::path::Path;
+use object_store::{ObjectStore, ObjectStoreExt, RetryConfig};
+use url::Url;
+
+use super::error::{self, unavailable};
+use super::http::Http;
+use super::secrets::{GOOGLE_KEY, Secrets};
+use super::settings::{Provider, Settings, Source};
+use crate::AZURE_ACCOUNT;
+
+pub(super) trait Objects: ObjectStore + PaginatedListStore {}
+
+impl<T: ObjectStore + PaginatedListStore> Objects for T {}
+
+pub(super) struct Store {
+    pub(super) objects: Arc<dyn Objects>,
+    pub(super) secrets: Secrets,
+    endpoint: Url,
+    http: Http,
+    azure_credentials: Option<AzureCredentialProvider>,
+}
+
+impl Store {
+    pub(super) fn new(settings: &Settings, secrets: Secrets) -> Result<Self, BucketError> {
+        let Settings { provider, bucket, .. } = settings;
+        let region = settings.region.as_deref().or(secrets.region.as_deref()).unwrap_or("us-east-1");
+        let account = settings.account.as_deref().unwrap_or_default();
+        // Amazon's certificates cover only one label before its domain.
+        let is_bucket_in_host = settings.endpoint.is_none()
+            && !bucket.contains(|it: char| it == '.' || it == '_' || it.is_ascii_uppercase());
+        let endpoint = match (&settings.endpoint, provider) {
+            (_, Provider::Azure) if account.is_empty() => {
+                return Err(BucketError::new(
+                    BucketErrorKind::NoBucket,
+                    format!("its storage account is unknown; set {AZURE_ACCOUNT}"),
+                ));
+            }
+            (Some(endpoint), _) => endpoint.clone(),
+            (None, Provider::S3) if is_bucket_in_host => {
+                format!("https://{bucket}.s3.{region}.amazonaws.com")
+            }
+            (None, Provider::S3) => format!("https://s3.{region}.amazonaws.com"),
+            (None, Provider::Google) => "https://storage.googleapis.com".to_owned(),
+            (None, Provider::Azure) => format!("https://{account}.blob.core.windows.net"),
+        };
+        let url = Url::parse(&endpoint).map_err(unavailable)?;
+        let http = Http::new(&url, settings.truststore.clone())?;
+        let retry = RetryConfig { max_retries: 0, ..RetryConfig::default() };
+        // The library's own messages may quote a key.
+        let invalid = |message: &str| BucketError::new(BucketErrorKind::InvalidCredentials, message);
+        let mut azure_credentials = None;
+        let objects: Arc<dyn Objects> = match provider {
+            Provider::S3 => {
+                let mut builder = AmazonS3Builder::new()
+                    .with_bucket_name(bucket)
+                    .with_region(region)
+                    .with_endpoint(endpoint)
+                    .with_virtual_hosted_style_request(is_bucket_in_host)
+                    .with_unsigned_payload(true)
+                    .with_disable_bulk_delete(true);
+                for (name, value) in &secrets.values {
+                    builder = builder.with_config(name.to_lowercase().parse().map_err(unavailable)?, value);
+                }
+                Arc::new(
+                    builder
+                        .with_retry(retry)
+                        .with_http_connector(http.clone())
+                        .build()
+                        .map_err(|_| invalid("the credentials are incomplete"))?,
+                )
+            }
+            Provider::Google => {
+                let mut builder = GoogleCloudStorageBuilder::new()
+                    .with_bucket_name(bucket)
+                    .with_base_url(&endpoint)
+                    .with_disable_bulk_delete(true);
+                if settings.source != Source::WorkloadIdentity {
+                    builder = builder.with_service_account_key(&secrets.values[GOOGLE_KEY]);
+                }
+                Arc::new(
+                    builder
+                        .with_retry(retry)
+                        .with_http_connector(http.clone())
+                        .build()
+                        .map_err(|_| invalid("the credentials are not the JSON key of a service account"))?,
+                )
+            }
+            Provider::Azure => {
+                let kind = if settings.source == Source::WorkloadIdentity {
+                    "workload_identity"
+                } else {
+                    "access_key"
+                };
+                let mut builder = MicrosoftAzureBuilder::new()
+                    .with_container_name(bucket)
+                    .with_account(account)
+                    .with_endpoint(endpoint)
+                    .with_credential_type(kind);
+                for (name, value) in &secrets.values {
+                    builder = builder.with_config(name.to_lowercase().parse().map_err(unavailable)?, value);
+                }
+                let azure = builder
+                    .with_retry(retry)
+                    .with_http_connector(http.clone())
+                    .build()
+                    .map_err(|_| invalid("AZURE_STORAGE_ACCOUNT_KEY is not in base64"))?;
+                azure_credentials = Some(Arc::clone(azure.credentials()));
+                Arc::new(azure)
+            }
+        };
+        Ok(Self { objects, secrets, endpoint: url, http, azure_credentials })
+    }
+
+    pub(super) fn explain(&self, error: &(dyn Error + 'static)) -> BucketError {
+        let BucketError { kind, message } = error::classify(error);
+        BucketError::new(kind, error::one_line(&self.secrets.hide_in(message)))
+    }
+
+    pub(super) async fn delete(&self, settings: &Settings, path: &Path) -> Result<(), BucketError> {
+        let Some((credentials, account)) = self.azure_credentials.as_ref().zip(settings.account.as_ref())
+        else {
+            return self.objects.delete(path).await.map_err(|error| self.explain(&error));
+        };
+        // The library deletes Azure's blobs only in batches, which hide the cause of a failure in their body.
+        let mut url = self.endpoint.clone();
+        url.set_path(&format!("{}/{}/{path}", self.endpoint.path().trim_end_matches('/'), settings.bucket));
+        let mut request =
+            hyper::Request::delete(url.as_str()).body(HttpRequestBody::empty()).map_err(unavailable)?;
+        let credential = credentials.get_credential().await.map_err(|error| self.explain(&error))?;
+        AzureAuthorizer::new(&credential, account)
+            .try_authorize(&mut request)
+            .map_err(|error| self.explain(&error))?;
+        self.http.call(request).await.map(drop).map_err(|error| self.explain(&error))
+    }
+}

@@ -1,0 +1,88 @@
+//! DescribeRemoteStorage: this broker's bucket, and its replicas of tiered topics. It sends no request to the bucket.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use env::Env;
+use model::TopicPartition;
+use security::acl::Operation::Describe;
+use security::acl::ResourceType::Topic;
+use wire::describe_remote_storage_response::DescribedRemoteReplica;
+use wire::{DescribeRemoteStorageRequest, DescribeRemoteStorageResponse};
+
+use super::Call;
+use crate::remote::{RemoteError, RemoteView};
+use crate::replicas::ReplicaManager;
+
+const PAGE_REPLICA_COUNT_MAX: usize = 1000;
+const DETAIL_BYTES_MAX: usize = 1000;
+
+pub(crate) async fn describe<E: Env>(
+    replicas: Arc<ReplicaManager<E>>,
+    call: Call<E>,
+    request: DescribeRemoteStorageRequest,
+) -> DescribeRemoteStorageResponse {
+    let mut response = DescribeRemoteStorageResponse::default();
+    let Some(remote) = &replicas.remote else { return response };
+    response.has_bucket = true;
+    response.is_enabled = call.node().configs(&call.image()).is_tiering_enabled();
+    let access = call.access();
+    let is_first_page = request.first_topic.is_empty();
+    let with_bucket = is_first_page && access.as_ref().is_none_or(|access| access.has_on_cluster(Describe));
+    if with_bucket {
+        let status = remote.status();
+        (response.url, response.is_checked) = (Some(status.url), status.is_checked);
+        response.generation = status.generation.map_or(-1, i64::from);
+        (response.reason, response.detail) = fields(status.problem.as_ref());
+    }
+    let topics: Option<BTreeSet<_>> = request.topics.as_ref().map(|topics| topics.iter().collect());
+    for partition in replicas.logs.table.all() {
+        let at = &partition.at;
+        let is_visible = || access.as_ref().is_none_or(|access| access.reveals(Describe, Topic, &at.topic));
+        let is_listed = !response.has_more
+            && (&at.topic, at.partition.0) >= (&request.first_topic, request.first_partition)
+            && topics.as_ref().is_none_or(|topics| topics.contains(&at.topic))
+            && is_visible();
+        let Some(view) = (is_listed || with_bucket).then(|| remote.view(&partition)).flatten() else {
+            continue;
+        };
+        if with_bucket && view.problem.is_some() {
+            response.partition_problem_count += 1;
+            if response.partition_reason.is_empty() && is_visible() {
+                let (reason, detail) = fields(view.problem.as_ref());
+                (response.partition_reason, response.partition_detail) =
+                    (reason, format!("partition {at}: {detail}"));
+            }
+        }
+        if is_listed && response.replicas.len() == PAGE_REPLICA_COUNT_MAX {
+            response.has_more = true;
+        } else if is_listed {
+            response.replicas.push(replica(at, &view));
+        }
+    }
+    response
+}
+
+fn replica(at: &TopicPartition, view: &RemoteView) -> DescribedRemoteReplica {
+    let (reason, detail) = fields(view.problem.as_ref());
+    DescribedRemoteReplica {
+        topic: at.topic.clone(),
+        partition: at.partition.0,
+        is_leader: view.is_leader,
+        log_start_offset: view.log_start_offset.0,
+        local_start_offset: view.local_start_offset.0,
+        local_bytes: view.local_bytes as i64,
+        uploaded_end_offset: view.uploaded_end.map_or(-1, |end| end.0),
+        remote_bytes: view.remote_bytes.map_or(-1, |bytes| bytes as i64),
+        lag_bytes: view.lag_bytes as i64,
+        lag_ms: view.lag.as_millis() as i64,
+        reason,
+        detail,
+    }
+}
+
+/// The reason and the message, which are empty without a problem.
+fn fields(problem: Option<&RemoteError>) -> (String, String) {
+    let Some(RemoteError { kind, message, .. }) = problem else { return Default::default() };
+    (kind.name().to_owned(), message[..message.floor_char_boundary(DETAIL_BYTES_MAX)].to_owned())
+}

@@ -1,0 +1,70 @@
+//! The keys of tiered storage.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use node::RemoteConfig;
+
+use super::entries::Entries;
+use super::keys::{OWN_KEYS, REMOTE_DELETE_DELAY, REMOTE_MEMORY, REMOTE_OWNER, REMOTE_TAKEOVER};
+use super::{ConfigError, MemoryBudget, Remark};
+
+const KAFKAS_SWITCH: &str = "remote.log.storage.system.enable";
+const MEMORY_BYTES: RangeInclusive<u64> = 2 << 20..=2 << 30;
+/// Ten years.
+const DELETE_DELAY_MS_MAX: u64 = 3650 * 86_400_000;
+
+/// `None` without a bucket.
+pub(super) fn read(
+    entries: &Entries<'_>,
+    budget: Option<MemoryBudget>,
+    remarks: &mut Vec<Remark>,
+) -> Result<Option<RemoteConfig>, ConfigError> {
+    let opened = bucket::open(&|key| entries.given_text(key));
+    let Some(bucket) =
+        opened.map_err(|error| entries.error(error.key, format!("{} {}", error.key, error.reason)))?
+    else {
+        return check_without_bucket(entries, remarks).map(|()| None);
+    };
+    let number = |key, range: RangeInclusive<u64>| {
+        let value = entries.own_text(key);
+        let message =
+            || format!("{key} must be a number from {} to {}, not '{value}'", range.start(), range.end());
+        value
+            .parse()
+            .ok()
+            .filter(|number| range.contains(number))
+            .ok_or_else(|| entries.error(key, message()))
+    };
+    let defaults = RemoteConfig::new(bucket);
+    Ok(Some(RemoteConfig {
+        owner: entries.own_text(REMOTE_OWNER).to_owned(),
+        takeover_generation: number(REMOTE_TAKEOVER, 0..=u32::MAX.into())? as u32,
+        delete_delay: Duration::from_millis(number(REMOTE_DELETE_DELAY, 0..=DELETE_DELAY_MS_MAX)?),
+        memory_bytes: match entries.own_text(REMOTE_MEMORY) {
+            "" => budget.map_or(defaults.memory_bytes, MemoryBudget::remote_bytes),
+            _ => number(REMOTE_MEMORY, MEMORY_BYTES)? as usize,
+        },
+        ..defaults
+    }))
+}
+
+fn check_without_bucket(entries: &Entries<'_>, remarks: &mut Vec<Remark>) -> Result<(), ConfigError> {
+    if entries.boolean(KAFKAS_SWITCH) {
+        let message = format!(
+            "{KAFKAS_SWITCH}: Apache Kafka's tiered storage is not supported; if a topic has remote.storage.enable=true, keep \
+             Apache Kafka on this node and copy the cluster with a mirror link (docs/migrate/with-a-link.md), and otherwise \
+             set ottla.remote.url, or this key to false"
+        );
+        return Err(entries.error(KAFKAS_SWITCH, message));
+    }
+    let ignored = OWN_KEYS
+        .iter()
+        .filter(|key| key.name.starts_with("ottla.remote.") && entries.own_text(key.name) != key.default);
+    remarks.extend(
+        ignored.map(|key| {
+            Remark::Warning(format!("{} is ignored because {} is not set", key.name, bucket::URL))
+        }),
+    );
+    Ok(())
+}

@@ -1,0 +1,82 @@
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
+
+use crate::view_code::*;
+use wire::describe_remote_storage_response::*;
+
+impl Json for DescribeRemoteStorageResponse {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("throttleTimeMs".to_owned(), self.throttle_time_ms.json(version));
+        object.insert("hasBucket".to_owned(), self.has_bucket.json(version));
+        object.insert("isEnabled".to_owned(), self.is_enabled.json(version));
+        object.insert("url".to_owned(), self.url.json(version));
+        object.insert("isChecked".to_owned(), self.is_checked.json(version));
+        object.insert("generation".to_owned(), self.generation.json(version));
+        object.insert("reason".to_owned(), self.reason.json(version));
+        object.insert("detail".to_owned(), self.detail.json(version));
+        object.insert("partitionProblemCount".to_owned(), self.partition_problem_count.json(version));
+        object.insert("partitionReason".to_owned(), self.partition_reason.json(version));
+        object.insert("partitionDetail".to_owned(), self.partition_detail.json(version));
+        object.insert("hasMore".to_owned(), self.has_more.json(version));
+        object.insert("replicas".to_owned(), self.replicas.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for DescribeRemoteStorageResponse {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            throttle_time_ms: Sample::sample(random, version),
+            has_bucket: Sample::sample(random, version),
+            is_enabled: Sample::sample(random, version),
+            url: Sample::sample(random, version),
+            is_checked: Sample::sample(random, version),
+            generation: Sample::sample(random, version),
+            reason: Sample::sample(random, version),
+            detail: Sample::sample(random, version),
+            partition_problem_count: Sample::sample(random, version),
+            partition_reason: Sample::sample(random, version),
+            partition_detail: Sample::sample(random, version),
+            has_more: Sample::sample(random, version),
+            replicas: Sample::sample(random, version),
+        }
+    }
+}
+
+impl Json for DescribedRemoteReplica {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("topic".to_owned(), self.topic.json(version));
+        object.insert("partition".to_owned(), self.partition.json(version));
+        object.insert("isLeader".to_owned(), self.is_leader.json(version));
+        object.insert("logStartOffset".to_owned(), self.log_start_offset.json(version));
+        object.insert("localStartOffset".to_owned(), self.local_start_offset.json(version));
+        object.insert("localBytes".to_owned(), self.local_bytes.json(version));
+        object.insert("uploadedEndOffset".to_owned(), self.uploaded_end_offset.json(version));
+        object.insert("remoteBytes".to_owned(), self.remote_bytes.json(version));
+        object.insert("lagBytes".to_owned(), self.lag_bytes.json(version));
+        object.insert("lagMs".to_owned(), self.lag_ms.json(version));
+        object.insert("reason".to_owned(), self.reason.json(version));
+        object.insert("detail".to_owned(), self.detail.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for DescribedRemoteReplica {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            topic: Sample::sample(random, version),
+            partition: Sample::sample(random, version),
+            is_leader: Sample::sample(random, version),
+            log_start_offset: Sample::sample(random, version),
+            local_start_offset: Sample::sample(random, version),
+            local_bytes: Sample::sample(random, version),
+            uploaded_end_offset: Sample::sample(random, version),
+            remote_bytes: Sample::sample(random, version),
+            lag_bytes: Sample::sample(random, version),
+            lag_ms: Sample::sample(random, version),
+            reason: Sample::sample(random, version),
+            detail: Sample::sample(random, version),
+        }
+    }
+}
