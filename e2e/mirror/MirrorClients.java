@@ -74,6 +74,8 @@ public class MirrorClients {
                 return read(bootstrap, topic, request.path("isolation").asText()).stream().map(MirrorClients::describe).toList();
             case "ends":
                 return ends(bootstrap, topic, request.path("isolation").asText());
+            case "lookup":
+                return lookup(bootstrap, new TopicPartition(topic, 0), request.path("time").asLong());
             case "commit":
                 OffsetAndMetadata offset = new OffsetAndMetadata(request.path("offset").asLong(), "from the source");
                 return admin(bootstrap).alterConsumerGroupOffsets(group, Map.of(new TopicPartition(topic, 0), offset)).all().get();
@@ -177,6 +179,15 @@ public class MirrorClients {
         ListOffsetsOptions options = new ListOffsetsOptions(IsolationLevel.valueOf(isolation.toUpperCase(Locale.ROOT)));
         var ends = admin(bootstrap).listOffsets(latest, options).all().get();
         return partitions.stream().map(partition -> ends.get(partition).offset()).toList();
+    }
+
+    /** The offset, timestamp and leader epoch that ListOffsets returns for a time, or for one of its negative codes. */
+    private static List<Number> lookup(String bootstrap, TopicPartition partition, long time) throws Exception {
+        List<OffsetSpec> codes = List.of(OffsetSpec.latest(), OffsetSpec.earliest(), OffsetSpec.maxTimestamp(),
+                OffsetSpec.earliestLocal(), OffsetSpec.latestTiered(), OffsetSpec.earliestPendingUpload());
+        OffsetSpec spec = time < 0 ? codes.get((int) (-1 - time)) : OffsetSpec.forTimestamp(time);
+        var found = admin(bootstrap).listOffsets(Map.of(partition, spec)).partitionResult(partition).get();
+        return List.of(found.offset(), found.timestamp(), found.leaderEpoch().orElse(-1));
     }
 
     /** All records of a topic, by partition and offset. */

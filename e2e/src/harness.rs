@@ -20,6 +20,7 @@ pub mod kdc;
 pub mod kubernetes;
 pub mod listeners;
 pub mod memory_cgroup;
+pub mod minio;
 pub mod mirror;
 pub mod need;
 pub mod oci;

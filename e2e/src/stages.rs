@@ -80,6 +80,8 @@ mod slow_disks;
 mod storage_oracle;
 mod streams;
 mod test;
+mod tiered;
+mod tiered_kubernetes;
 mod tools_oracle;
 mod topics;
 mod up;

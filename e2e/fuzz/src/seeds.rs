@@ -47,6 +47,37 @@ pub fn requests() {
     });
 }
 
+/// Separates the parts of an input of `remote_objects`.
+pub const REMOTE_SEPARATOR: &[u8] = b"||||";
+
+/// The objects of a bucket, without their checksums.
+pub fn remote_objects() {
+    let Some(dir) = folder() else { return };
+    let (writer, now) = (remote::Writer { generation: 1, epoch: LeaderEpoch(0) }, TimestampMs(1));
+    let (mut batch, mut epochs) = (BatchBuilder::new(), LeaderEpochs::default());
+    batch.push(now, None, Some(b"value"), &[]);
+    let mut builder = remote::ObjectBuilder::new(Offset(0), Default::default(), (writer, 7), now);
+    builder.push(batch.build(), Offset(1), &[], &epochs).expect("the batch is valid");
+    let remote::BuiltObject { entry, parts, .. } = builder.finish(1).expect("it has a batch");
+    epochs.assign(writer.epoch, Offset(0));
+    let (mut head, page) = (remote::Head::empty("t", writer, Offset(0)), remote::Page(vec![entry]));
+    head.push(entry, &epochs);
+    let objects = vec![remote::Entry { start: Offset(1), end: Offset(2), ..entry }];
+    let paged = remote::Head { pages: vec![page.entry(writer, 8)], objects, ..head.clone() };
+    let [head, paged] = [head, paged].map(|head| head.encode().expect("it has no gap"));
+    let owner = remote::Owner { generation: 1, cluster_id: "c".to_owned(), name: "n".to_owned() };
+    let mark = remote::DeletionMark { generation: 1, time: now };
+    for (name, framed) in [
+        ("footer", vec![head, parts[1].clone()]),
+        ("page", vec![paged, page.encode()]),
+        ("owner", vec![owner.encode()]),
+        ("mark", vec![mark.encode()]),
+    ] {
+        let all: Vec<&[u8]> = framed.iter().map(|it| &it[..it.len() - 4]).chain([&*parts[0]]).collect();
+        write(&dir, name, &all.join(REMOTE_SEPARATOR));
+    }
+}
+
 /// The files of `kafka-reassign-partitions`, in UTF-8 and UTF-16.
 pub fn cli_input() {
     let Some(dir) = folder() else { return };

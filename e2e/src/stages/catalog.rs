@@ -51,6 +51,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("compat-franz-go", 90, "franz-go's own tests", &[Go, Root], super::compat_franz_go::run),
     Stage::extra("compat-kafka-tools", 45, "Apache Kafka's command line tools", &[Java], super::compat_kafka_tools::run),
     Stage::gate("failover", 16, "kill -9 of a leader among three nodes, under Kafka's Java clients", &[Java, Root], super::failover::run),
+    Stage::gate("tiered", 28, "tiered storage on MinIO: reads, a new replica, an outage; with --full also a directory and Azurite (Node.js)", &[Java, Curl, Micromamba], super::tiered::run),
     Stage::gate("slow-disks", 18, "stalled writes delay only their partitions, and cause no election", &[Root], super::slow_disks::run),
     Stage::extra("cluster", 380, "three nodes under kills, partitions, power cuts and bad disks; mixed with Apache Kafka", &[Java, Root], super::cluster::run),
     Stage::extra("streams", 90, "a Kafka Streams word count stays exact while its instances and the brokers are killed", &[Java, Root], super::streams::run),
@@ -73,6 +74,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("operations", 600, "the commands of docs/operations, under load", &[Kubernetes], super::operations::run),
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
     Stage::extra("kerberos-kubernetes", 300, "Kerberos on Kubernetes: keytabs and their status, users, tokens, a link", &[Kubernetes, Kerberos], super::kerberos_kubernetes::run),
+    Stage::extra("tiered-kubernetes", 420, "tiered storage on Kubernetes: the bucket's status, held changes, an outage, a takeover", &[Kubernetes, Curl, Micromamba], super::tiered_kubernetes::run),
     Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
     Stage::extra("registry-kubernetes", 120, "the schema registry of a secured cluster on Kubernetes: users' Secrets, a killed pod, removal", &[Kubernetes], super::registry_kubernetes::run),
     Stage::extra("connect-kubernetes", 720, "KafkaConnect with Debezium and PostgreSQL: kills, new passwords, broken plugins", &[Kubernetes, Java, Python, Curl, Lua], super::connect_kubernetes::run),
@@ -89,7 +91,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("restores", 360, "clusters restored from backups of their objects or volumes", &[Kubernetes], super::restores::run),
     Stage::extra("full-disks", 120, "brokers whose disks fill up, and their recovery", &[Root, Python], super::full_disks::run),
     Stage::extra("memory-limits", 120, "a broker in a cgroup of 64 MiB, 128 MiB and 1 GiB, under load", &[Root], super::memory_limits::run),
-    Stage::extra("bench-smoke", 180, "every benchmark runs", &[Java, Cmake, Kubernetes], super::bench_smoke::run),
+    Stage::extra("bench-smoke", 180, "every benchmark runs", &[Java, Cmake, Kubernetes, Curl, Micromamba], super::bench_smoke::run),
 ];
 
 #[cfg(test)]

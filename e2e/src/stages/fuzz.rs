@@ -11,7 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{process, programs};
 
-const TARGETS: [&str; 18] = [
+const TARGETS: [&str; 19] = [
     "requests",
     "responses",
     "record_batches",
@@ -22,6 +22,7 @@ const TARGETS: [&str; 18] = [
     "topic_pattern",
     "transaction_log",
     "storage_files",
+    "remote_objects",
     "properties",
     "manifests",
     "authentication",

@@ -120,7 +120,12 @@ async fn update(env: Machine, args: Update, direction: UpgradeType) -> Outcome {
         args.levels.into_iter().map(|(name, level)| (name, (level, direction))).collect();
     let problem = |(name, (to, _)): (&String, &(i16, UpgradeType))| {
         let Some(from) = current.get(name).map(|feature| feature.finalized) else {
-            return Some(Failure::new(format!("there is no feature {name}"), DESCRIBE));
+            let hint = if name == controller::REMOTE_FEATURE {
+                "; first give every node a bucket (ottla.remote.url)"
+            } else {
+                ""
+            };
+            return Some(Failure::new(format!("there is no feature {name}{hint}"), DESCRIBE));
         };
         let verb = match direction {
             UpgradeType::Upgrade if *to < from => "downgrade",

@@ -56,6 +56,8 @@ mod status;
 mod storage_command;
 #[cfg(feature = "schemas")]
 mod subjects;
+#[cfg(feature = "remote")]
+mod tiered;
 mod time;
 mod tokens;
 mod topics;
@@ -132,6 +134,9 @@ enum Command {
     #[command(subcommand)]
     #[cfg(feature = "connectors")]
     Connectors(connectors::Connectors),
+    #[command(subcommand)]
+    #[cfg(feature = "remote")]
+    Remote(tiered::Remote),
     #[command(subcommand)]
     Storage(storage_command::Storage),
     #[cfg(feature = "dump-log")]
@@ -218,6 +223,8 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Mirror(command) => mirror::run(env, command).await,
         #[cfg(feature = "connectors")]
         Command::Connectors(command) => connectors::run(command).await,
+        #[cfg(feature = "remote")]
+        Command::Remote(command) => tiered::run(env, command).await,
         Command::Storage(command) => storage_command::run(env, command).await,
         #[cfg(feature = "dump-log")]
         Command::DumpLog(command) => dump_log::run(env, command).await,

@@ -8,11 +8,12 @@ use crate::failure::Failure;
 pub const INSTALL: &str = "cargo install --locked --profile local --path operator/cli";
 
 /// Whether this build has each feature, and the words of the command line that need it.
-const FEATURES: [(bool, &[&str]); 5] = [
+const FEATURES: [(bool, &[&str]); 6] = [
     (cfg!(feature = "connectors"), &["connectors"]),
     (cfg!(feature = "console"), &["console"]),
     (cfg!(feature = "dump-log"), &["dump-log"]),
     (cfg!(feature = "import"), &["import"]),
+    (cfg!(feature = "remote"), &["remote"]),
     (
         cfg!(feature = "schemas"),
         &[

@@ -116,8 +116,8 @@ mod tests {
     fn keys_without_an_effect_are_recognized() {
         for (kind, name, reason) in [
             (Topic, "retention.ms", None),
-            (Topic, "local.retention.ms", Some("only stored")),
-            (Topic, "remote.log.copy.disable", Some("only stored")),
+            (Topic, "local.retention.ms", None),
+            (Topic, "remote.log.copy.disable", None),
             (Broker, "log.retention.ms", None),
             (Broker, "num.replica.fetchers", None),
             (Broker, "num.io.threads", Some("only stored")),

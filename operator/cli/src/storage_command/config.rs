@@ -60,6 +60,14 @@ impl Config {
         directories.check_supported(&self.properties, roles).err().map(|error| self.failure(&error).message)
     }
 
+    pub fn value(&self, key: &str) -> Option<String> {
+        self.properties.get(key).map(|entry| entry.value.clone())
+    }
+
+    pub(super) fn has_bucket(&self) -> bool {
+        self.value(controller::REMOTE_URL_KEY).is_some_and(|url| !url.is_empty())
+    }
+
     pub(super) fn has_static_voters(&self) -> bool {
         !node_properties::list(&self.properties, "controller.quorum.voters").is_empty()
     }

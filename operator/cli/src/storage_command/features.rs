@@ -16,11 +16,12 @@ pub const ELR_ALLOWED_FROM: i16 = 23;
 const ELR_DEFAULT_FROM: i16 = 26;
 
 /// The features and their supported levels.
-const FEATURES: [(&str, RangeInclusive<i16>); 7] = [
+const FEATURES: [(&str, RangeInclusive<i16>); 8] = [
     (ELR, 0..=1),
     (GROUP_VERSION, 0..=1),
     (KRAFT_VERSION, 0..=1),
     (METADATA_VERSION, 17..=METADATA_VERSION_DEFAULT),
+    (controller::REMOTE_FEATURE, 0..=1),
     ("share.version", 0..=0),
     ("streams.version", 0..=0),
     (TRANSACTION_VERSION, 0..=2),

@@ -82,13 +82,16 @@ pub async fn apply(env: &Machine, args: FormatArgs) -> Result<(Format, Vec<PathB
     let roles = config.roles()?;
     let directories = config.directories(&args.log_dir)?;
     let cluster_id = cluster_id(env, args.cluster_id, &directories.all).await?;
+    // A level that was typed comes later, and wins.
+    let tiering = config.has_bucket().then(|| (controller::REMOTE_FEATURE.to_owned(), 1));
+    let features: Vec<_> = tiering.into_iter().chain(args.feature).collect();
     let format = Format {
         cluster_id,
         node_id,
         log_dirs: directories.all.clone(),
         metadata_log_dir: directories.all[0].clone(),
         controllers: args.quorum.initial_controllers(&config, node_id, roles)?,
-        feature_levels: features::levels(args.release_version, &args.feature, config.has_static_voters())
+        feature_levels: features::levels(args.release_version, &features, config.has_static_voters())
             .map_err(usage)?,
         ignore_formatted: args.ignore_formatted,
     };

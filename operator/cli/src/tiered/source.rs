@@ -1,0 +1,225 @@
+//! The bucket that a command reads, and the topics in it. Nothing is written to it.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clap::Args;
+use env::{Bucket, BucketError, BucketErrorKind, BucketFuture, Listing};
+use model::Uuid;
+use remote::{FormatError, Head, keys};
+
+use crate::failure::Failure;
+use crate::storage_command::config::Config;
+
+const REQUEST_LIMIT: Duration = Duration::from_secs(120);
+const BACKOFFS_MS: [u64; 4] = [100, 300, 1000, 3000];
+const HELP: &str = "ottla remote verify --help";
+
+/// The options that name a bucket.
+#[derive(Debug, Args)]
+pub(super) struct SourceArgs {
+    /// A broker's server.properties, whose keys the options below override
+    #[arg(short, long, value_name = "FILE", required_unless_present = "url")]
+    config: Option<PathBuf>,
+    /// s3://BUCKET/PREFIX, gs://BUCKET/PREFIX, azure://CONTAINER/PREFIX or file:///DIR
+    #[arg(long)]
+    url: Option<String>,
+    /// The address of a store other than the provider's own
+    #[arg(long, value_name = "URL")]
+    endpoint: Option<String>,
+    /// The region of an S3 bucket
+    #[arg(long)]
+    region: Option<String>,
+    /// The storage account of an Azure container
+    #[arg(long, value_name = "NAME")]
+    azure_account: Option<String>,
+    /// A PEM file with the CAs of the endpoint
+    #[arg(long, value_name = "FILE")]
+    truststore: Option<String>,
+    /// A file with lines such as AWS_ACCESS_KEY_ID=..., or a directory with a file for each name
+    #[arg(long, value_name = "PATH")]
+    credentials: Option<String>,
+    /// Where credentials come from [default: the configuration's, else file with --credentials, else environment]
+    #[arg(long, value_name = "SOURCE", value_parser = ["file", "environment", "workload-identity"])]
+    credentials_source: Option<String>,
+}
+
+/// An open bucket.
+pub(super) struct Source(pub(super) Arc<dyn Bucket>);
+
+/// A topic's folder.
+pub(super) struct StoredTopic {
+    pub(super) id: Uuid,
+    /// `None` if no head can be read.
+    pub(super) name: Option<String>,
+    pub(super) is_deleted: bool,
+    pub(super) partitions: Vec<i32>,
+}
+
+/// An object that is missing or corrupt.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Damage {
+    pub(super) key: String,
+    /// `None` if it is missing.
+    pub(super) corruption: Option<FormatError>,
+}
+
+/// The outer error is a failed request, which says nothing about the object.
+pub(super) type Checked<T> = Result<Result<T, Damage>, Failure>;
+
+impl fmt::Display for Damage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.corruption {
+            None => write!(f, "the object {} is missing", self.key),
+            Some(reason) => write!(f, "the object {} is corrupt: {reason}", self.key),
+        }
+    }
+}
+
+/// The outcome of decoding the object `key`, if it exists.
+pub(super) fn checked<T>(key: &str, decoded: Option<Result<T, FormatError>>) -> Result<T, Damage> {
+    decoded
+        .map_or(Err(None), |it| it.map_err(Some))
+        .map_err(|corruption| Damage { key: key.to_owned(), corruption })
+}
+
+impl SourceArgs {
+    pub(super) fn open(&self) -> Result<Source, Failure> {
+        let config = Config::read(self.config.as_deref())?;
+        let implied =
+            self.credentials.as_ref().map(|_| "file").or(self.config.is_none().then_some("environment"));
+        let source = self.credentials_source.clone().or(implied.map(str::to_owned));
+        let options = [
+            (bucket::URL, "--url", &self.url),
+            (bucket::ENDPOINT, "--endpoint", &self.endpoint),
+            (bucket::REGION, "--region", &self.region),
+            (bucket::AZURE_ACCOUNT, "--azure-account", &self.azure_account),
+            (bucket::TRUSTSTORE, "--truststore", &self.truststore),
+            (bucket::CREDENTIALS, "--credentials", &self.credentials),
+            (bucket::CREDENTIALS_SOURCE, "--credentials-source", &source),
+        ];
+        let typed = |key: &str| options.iter().find(|(name, _, value)| *name == key && value.is_some());
+        let opened =
+            bucket::open(&|key| typed(key).map_or_else(|| config.value(key), |option| option.2.clone()));
+        let opened = opened.map_err(|error| {
+            Failure::usage(
+                format!("{} {}", typed(error.key).map_or(error.key, |option| option.1), error.reason),
+                HELP,
+            )
+        })?;
+        opened
+            .map(Source)
+            .ok_or_else(|| Failure::usage(format!("neither --url nor {} names a bucket", bucket::URL), HELP))
+    }
+}
+
+impl Source {
+    /// Sends a request, and again while the store is unavailable; `None` if the object does not exist.
+    pub(super) async fn request<'a, T>(
+        &self,
+        key: &str,
+        send: impl Fn() -> BucketFuture<'a, T>,
+    ) -> Result<Option<T>, Failure> {
+        let mut backoffs = BACKOFFS_MS.into_iter();
+        loop {
+            let error = match tokio::time::timeout(REQUEST_LIMIT, send()).await {
+                Ok(Ok(value)) => return Ok(Some(value)),
+                Ok(Err(error)) => error,
+                Err(_) => BucketError::new(
+                    BucketErrorKind::Unavailable,
+                    format!("no response within {REQUEST_LIMIT:?}"),
+                ),
+            };
+            match (error.kind, backoffs.next()) {
+                (BucketErrorKind::NotFound, _) => return Ok(None),
+                (BucketErrorKind::Unavailable, Some(ms)) => {
+                    tokio::time::sleep(Duration::from_millis(ms)).await
+                }
+                _ => return Err(Failure::new(format!("cannot read {key} in {}: {error}", self.0), HELP)),
+            }
+        }
+    }
+
+    pub(super) async fn get<T>(
+        &self,
+        key: &str,
+        decode: impl FnOnce(&[u8]) -> Result<T, FormatError>,
+    ) -> Checked<T> {
+        Ok(checked(key, self.request(key, || self.0.get(key)).await?.map(|(bytes, _)| decode(&bytes))))
+    }
+
+    pub(super) async fn head(&self, folder: &str) -> Checked<Head> {
+        // The topic's name becomes part of a path.
+        let decode = |bytes: &[u8]| {
+            let head = Head::decode(bytes)?;
+            model::validate_topic_name(&head.topic).map_err(|error| FormatError(error.to_string()))?;
+            Ok(head)
+        };
+        self.get(&format!("{folder}{}", keys::HEAD), decode).await
+    }
+
+    pub(super) async fn list(&self, folder: &str) -> Result<Listing, Failure> {
+        let mut all = Listing::default();
+        loop {
+            let page = self
+                .request(folder, || self.0.list(folder, all.next_page.as_deref()))
+                .await?
+                .unwrap_or_default();
+            all.objects.extend(page.objects);
+            all.folders.extend(page.folders);
+            all.next_page = page.next_page;
+            if all.next_page.is_none() {
+                return Ok(all);
+            }
+        }
+    }
+
+    /// The topics with these names or ids, or else all, by name.
+    pub(super) async fn topics(&self, selected: &[String]) -> Result<Vec<StoredTopic>, Failure> {
+        let mut topics = Vec::new();
+        for id in self.list(keys::TOPICS).await?.folders.iter().filter_map(|name| name.parse().ok()) {
+            topics.push(self.topic(id).await?);
+        }
+        if let Some(name) = selected.iter().find(|name| !topics.iter().any(|topic| topic.is(name))) {
+            return Err(Failure::new(
+                format!("{} has no topic {name}; 'ottla remote verify' without a topic lists all", self.0),
+                "",
+            ));
+        }
+        topics.retain(|topic| selected.is_empty() || selected.iter().any(|name| topic.is(name)));
+        topics.sort_by_key(|topic| (topic.name.clone(), topic.id));
+        Ok(topics)
+    }
+
+    async fn topic(&self, id: Uuid) -> Result<StoredTopic, Failure> {
+        let listing = self.list(&keys::topic(id)).await?;
+        let mut partitions: Vec<i32> = listing.folders.iter().filter_map(|name| name.parse().ok()).collect();
+        partitions.sort_unstable();
+        let mut name = None;
+        for index in &partitions {
+            if let Ok(head) = self.head(&keys::partition(id, *index)).await? {
+                name = Some(head.topic);
+                break;
+            }
+        }
+        Ok(StoredTopic {
+            id,
+            name,
+            is_deleted: listing.objects.iter().any(|name| name == keys::DELETED),
+            partitions,
+        })
+    }
+}
+
+impl StoredTopic {
+    fn is(&self, name_or_id: &str) -> bool {
+        self.name.as_deref() == Some(name_or_id) || self.id.to_string() == name_or_id
+    }
+
+    /// Its name, or else its id.
+    pub(super) fn label(&self) -> String {
+        self.name.clone().unwrap_or_else(|| self.id.to_string())
+    }
+}

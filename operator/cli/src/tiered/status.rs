@@ -1,0 +1,224 @@
+//! `ottla remote status`: the bucket as each broker sees it, or the partitions of tiered topics.
+
+use std::collections::BTreeMap;
+
+use clap::Args;
+use client::{Client, ClientError, RemoteProblem, RemoteReplica, RemoteSelection, RemoteStorage};
+use env::machine::Machine;
+use model::{NodeId, TopicPartition};
+use serde_json::json;
+
+use crate::connect::Connect;
+use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::output::{self, OutputArgs, Row, View, join};
+use crate::size::format_bytes;
+
+const READY: &str = "Ready";
+
+type Responses = [(NodeId, Result<RemoteStorage, ClientError>)];
+
+/// Show each broker's access to the bucket, or the partitions of tiered topics. Exits with 3 unless all are ready.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla remote status
+  ottla remote status orders -o json")]
+pub struct Status {
+    #[command(flatten)]
+    connect: Connect,
+    #[command(flatten)]
+    output: OutputArgs,
+    /// Show the partitions of these topics
+    #[arg(value_name = "TOPIC")]
+    topics: Vec<String>,
+}
+
+pub(super) async fn run(env: Machine, args: Status) -> Outcome {
+    let client = args.connect.client(env)?;
+    let view = if args.topics.is_empty() {
+        let responses = client.describe_remote_storage_of_all(RemoteSelection::All).await?;
+        let columns = &["BROKER", "STATE", "BUCKET", "GENERATION", "LEADERS", "REMOTE", "LAG"];
+        View {
+            kind: "RemoteBroker",
+            columns,
+            wide_columns: &[],
+            rows: responses.iter().map(|(id, it)| broker_row(*id, it)).collect(),
+        }
+    } else {
+        let responses = client.describe_remote_storage_of_all(RemoteSelection::Topics(&args.topics)).await?;
+        let columns = &[
+            "PARTITION",
+            "STATE",
+            "LEADER",
+            "START",
+            "LOCAL-START",
+            "UPLOADED-END",
+            "LOCAL",
+            "REMOTE",
+            "LAG",
+        ];
+        View {
+            kind: "RemotePartition",
+            columns,
+            wide_columns: &["LAG-SECONDS"],
+            rows: partition_rows(&client, &args.topics, &responses).await?,
+        }
+    };
+    output::print(&view, args.output)?;
+    let subject = if args.topics.is_empty() { "broker" } else { "partition" };
+    let problems: Vec<_> =
+        view.rows.iter().filter_map(|row| Some((&row.name, row.json["message"].as_str()?))).collect();
+    problems.iter().for_each(|(name, message)| note(&format!("{subject} {name}: {message}")));
+    Ok(if problems.is_empty() { 0 } else { DIFFERENT })
+}
+
+fn problem(reason: &str, message: impl ToString) -> Option<RemoteProblem> {
+    Some(RemoteProblem { reason: reason.to_owned(), message: message.to_string() })
+}
+
+fn state_and_message(problem: Option<RemoteProblem>) -> (String, Option<String>) {
+    problem.map_or((READY.to_owned(), None), |it| (it.reason, Some(it.message)))
+}
+
+fn size(bytes: Option<u64>) -> String {
+    format_bytes(bytes.map(|bytes| bytes as i64))
+}
+
+fn broker_problem(response: &Result<RemoteStorage, ClientError>) -> Option<RemoteProblem> {
+    let report = match response {
+        Err(error) => return problem("Unknown", error),
+        Ok(RemoteStorage::Unsupported) => {
+            return problem("Unsupported", "it is Apache Kafka, or Ottla before 0.3.0");
+        }
+        Ok(RemoteStorage::NoBucket) => {
+            return problem(
+                "NoBucket",
+                "it has no bucket; set spec.remoteStorage, or ottla.remote.url on every node",
+            );
+        }
+        Ok(RemoteStorage::Bucket(report)) => report,
+    };
+    let Some(bucket) = &report.bucket else {
+        return problem("Unknown", "the state of its bucket needs the right Describe on the cluster");
+    };
+    match bucket.problem.as_ref().or(bucket.first_partition_problem.as_ref()) {
+        Some(found) => Some(found.clone()),
+        None if !bucket.is_checked => problem("Unknown", "its first check of the bucket has not ended"),
+        None if bucket.partition_problem_count > 0 => {
+            problem("Unknown", "a topic on which you lack the right Describe has a problem")
+        }
+        None if !report.is_enabled => problem(
+            "NotEnabled",
+            format_args!("once every node has the bucket, run: {}", controller::ENABLE_REMOTE_COMMAND),
+        ),
+        None => None,
+    }
+}
+
+fn broker_row(id: NodeId, response: &Result<RemoteStorage, ClientError>) -> Row {
+    let report = response.as_ref().ok().and_then(RemoteStorage::report);
+    let bucket = report.and_then(|report| report.bucket.as_ref());
+    let sum = |value: fn(&RemoteReplica) -> Option<u64>| -> Option<u64> {
+        report?.replicas.iter().filter(|it| it.is_leader).map(value).sum()
+    };
+    let (leaders, remote, lag) = (sum(|_| Some(1)), sum(|it| it.remote_bytes), sum(|it| Some(it.lag_bytes)));
+    let (url, generation) = (bucket.map(|it| &it.url), bucket.and_then(|it| it.generation));
+    let (state, message) = state_and_message(broker_problem(response));
+    Row {
+        name: id.to_string(),
+        json: json!({
+            "broker": id.0,
+            "state": state,
+            "message": message,
+            "url": url,
+            "generation": generation,
+            "leaders": leaders,
+            "remoteBytes": remote,
+            "lagBytes": lag,
+            "partitionProblems": bucket.map(|it| it.partition_problem_count),
+        }),
+        cells: vec![
+            id.to_string(),
+            state,
+            join(url),
+            join(generation),
+            join(leaders),
+            size(remote),
+            size(lag),
+        ],
+    }
+}
+
+async fn partition_rows(
+    client: &Client<Machine>,
+    topics: &[String],
+    responses: &Responses,
+) -> Result<Vec<Row>, Failure> {
+    let mut leaders = BTreeMap::new();
+    for (id, report) in responses.iter().filter_map(|(id, it)| Some((*id, it.as_ref().ok()?.report()?))) {
+        let of_bucket = report.bucket.as_ref().and_then(|bucket| bucket.problem.as_ref());
+        leaders.extend(
+            report.replicas.iter().filter(|it| it.is_leader).map(|it| (&it.partition, (id, it, of_bucket))),
+        );
+    }
+    let mut rows = Vec::new();
+    for (name, topic) in client.describe_topics(topics).await {
+        for partition in topic?.partitions {
+            let at = TopicPartition::new(&name, partition.index);
+            rows.push(match leaders.get(&at) {
+                Some((id, replica, of_bucket)) => {
+                    partition_row(&at, Some((*id, replica)), of_bucket.or(replica.problem.as_ref()).cloned())
+                }
+                None => partition_row(
+                    &at,
+                    None,
+                    problem(
+                        "Unknown",
+                        "no leader reports it; it is offline, or lacks remote.storage.enable=true",
+                    ),
+                ),
+            });
+        }
+    }
+    Ok(rows)
+}
+
+fn partition_row(
+    at: &TopicPartition,
+    leader: Option<(NodeId, &RemoteReplica)>,
+    problem: Option<RemoteProblem>,
+) -> Row {
+    let ((leader, replica), (state, message)) = (leader.unzip(), state_and_message(problem));
+    let (start, local_start) = replica.map(|it| (it.log_start_offset.0, it.local_start_offset.0)).unzip();
+    let uploaded_end = replica.and_then(|it| it.uploaded_end).map(|end| end.0);
+    let (local, remote) = (replica.map(|it| it.local_bytes), replica.and_then(|it| it.remote_bytes));
+    let (lag, lag_seconds) = replica.map(|it| (it.lag_bytes, it.lag.as_secs())).unzip();
+    Row {
+        name: at.to_string(),
+        json: json!({
+            "topic": at.topic,
+            "partition": at.partition.0,
+            "state": state,
+            "message": message,
+            "leader": leader.map(|id| id.0),
+            "logStartOffset": start,
+            "localStartOffset": local_start,
+            "uploadedEndOffset": uploaded_end,
+            "localBytes": local,
+            "remoteBytes": remote,
+            "lagBytes": lag,
+            "lagSeconds": lag_seconds,
+        }),
+        cells: vec![
+            at.to_string(),
+            state,
+            join(leader),
+            join(start),
+            join(local_start),
+            join(uploaded_end),
+            size(local),
+            size(remote),
+            size(lag),
+            join(lag_seconds),
+        ],
+    }
+}

@@ -1,0 +1,161 @@
+//! `ottla remote verify`: reads every byte that the heads name.
+
+use std::time::Duration;
+
+use clap::Args;
+use futures::{StreamExt, TryStreamExt};
+use remote::{Owner, keys};
+use serde_json::json;
+
+use super::source::{Damage, Source, SourceArgs, StoredTopic};
+use super::walk::Walk;
+use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::output::{self, OutputArgs, Row, View, join};
+use crate::size::format_bytes;
+
+/// Each holds one object in memory.
+const CONCURRENT_PARTITION_COUNT: usize = 4;
+/// How long a head may be absent beside objects, while a leader writes the first of them or deletes all.
+const HEAD_WAIT: Duration = Duration::from_secs(2);
+
+/// Download a bucket's records and verify their checksums, without a broker. Exits with 3 if an object is missing or corrupt.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "The cluster may be running. Orphans are objects that no head names, such as uploads in progress; the brokers
+delete the others.
+
+Examples:
+  ottla remote verify --config server.properties
+  ottla remote verify orders --url s3://records/prod --region eu-west-1 -o json"
+)]
+pub struct Verify {
+    #[command(flatten)]
+    source: SourceArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+    /// The names or ids of topics [default: all]
+    #[arg(value_name = "TOPIC")]
+    topics: Vec<String>,
+}
+
+#[derive(Default)]
+struct Findings {
+    offsets: Option<(i64, i64)>,
+    object_count: u64,
+    size_bytes: u64,
+    /// Unknown if the head or a page is damaged.
+    orphan_count: Option<usize>,
+    damage: Vec<Damage>,
+}
+
+pub(super) async fn run(args: Verify) -> Outcome {
+    let source = &args.source.open()?;
+    let topics = source.topics(&args.topics).await?;
+    let owner = source.get(keys::OWNER, Owner::decode).await?;
+    match &owner {
+        Ok(owner) => note(&format!(
+            "{} belongs to cluster {}, in generation {}",
+            source.0,
+            owner.cluster_id.escape_debug(),
+            owner.generation
+        )),
+        Err(Damage { corruption: None, .. }) if topics.is_empty() => {
+            return Err(Failure::new(
+                format!("no cluster has written to {}; check the URL and its prefix", source.0),
+                "ottla remote status",
+            ));
+        }
+        Err(damage) => note(&damage.to_string()),
+    }
+    let partitions: Vec<_> =
+        topics.iter().flat_map(|topic| topic.partitions.iter().map(move |index| (topic, *index))).collect();
+    let checks: Vec<_> =
+        partitions.iter().map(|(topic, index)| check(source, keys::partition(topic.id, *index))).collect();
+    let findings: Vec<Findings> =
+        futures::stream::iter(checks).buffered(CONCURRENT_PARTITION_COUNT).try_collect().await?;
+    let rows =
+        partitions.iter().zip(&findings).map(|((topic, index), found)| row(topic, *index, found)).collect();
+    let columns = &["PARTITION", "STATE", "START", "END", "OBJECTS", "SIZE", "ORPHANS"];
+    output::print(
+        &View { kind: "RemoteVerification", columns, wide_columns: &["TOPIC-ID"], rows },
+        args.output,
+    )?;
+    let mut is_intact = owner.is_ok();
+    // The brokers may be removing a deleted topic.
+    for ((topic, index), found) in partitions
+        .iter()
+        .zip(&findings)
+        .filter(|((topic, _), _)| !topic.is_deleted || !args.topics.is_empty())
+    {
+        found
+            .damage
+            .iter()
+            .for_each(|damage| note(&format!("partition {}-{index}: {damage}", topic.label())));
+        is_intact &= found.damage.is_empty();
+    }
+    Ok(if is_intact { 0 } else { DIFFERENT })
+}
+
+async fn check(source: &Source, folder: String) -> Result<Findings, Failure> {
+    let (mut listed, mut head) = (source.list(&folder).await?.objects, source.head(&folder).await?);
+    if head.is_err() {
+        tokio::time::sleep(HEAD_WAIT).await;
+        (listed, head) = (source.list(&folder).await?.objects, source.head(&folder).await?);
+    }
+    let mut walk = match head {
+        Ok(head) => Walk::new(source, &folder, head),
+        Err(_) if listed.is_empty() => return Ok(Findings::default()),
+        Err(damage) => return Ok(Findings { damage: vec![damage], ..Findings::default() }),
+    };
+    let mut found = Findings {
+        offsets: Some((walk.head.log_start.0, walk.head.end().0)),
+        size_bytes: walk.head.size_bytes(),
+        ..Findings::default()
+    };
+    while let Some(outcome) = walk.next().await? {
+        found.object_count += 1;
+        found.damage.extend(outcome.err());
+    }
+    let orphans =
+        listed.iter().filter(|name| *name != keys::HEAD && !walk.named.contains(&format!("{folder}{name}")));
+    found.orphan_count = found.damage.iter().all(|it| walk.named.contains(&it.key)).then(|| orphans.count());
+    Ok(found)
+}
+
+fn row(topic: &StoredTopic, index: i32, found: &Findings) -> Row {
+    let state = match (topic.is_deleted, found.damage.is_empty()) {
+        (true, _) => "Deleted",
+        (false, true) => "Intact",
+        (false, false) => "Corrupt",
+    };
+    let (name, (start, end)) = (format!("{}-{index}", topic.label()), found.offsets.unzip());
+    let (objects, size_bytes) =
+        (found.orphan_count.map(|_| found.object_count), start.map(|_| found.size_bytes as i64));
+    let problem =
+        |it: &Damage| json!({"key": it.key, "missing": it.corruption.is_none(), "message": it.to_string()});
+    Row {
+        cells: vec![
+            name.clone(),
+            state.to_owned(),
+            join(start),
+            join(end),
+            join(objects),
+            format_bytes(size_bytes),
+            join(found.orphan_count),
+            topic.id.to_string(),
+        ],
+        json: json!({
+            "topic": topic.name,
+            "topicId": topic.id.to_string(),
+            "partition": index,
+            "state": state,
+            "startOffset": start,
+            "endOffset": end,
+            "objects": objects,
+            "sizeBytes": size_bytes,
+            "orphans": found.orphan_count,
+            "problems": found.damage.iter().map(problem).collect::<Vec<_>>(),
+        }),
+        name,
+    }
+}

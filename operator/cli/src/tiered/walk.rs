@@ -1,0 +1,120 @@
+//! Downloads and verifies the objects of a partition in order, while its leader may replace and delete them.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use model::Offset;
+use records::Batches;
+use remote::{EndState, Entry, Footer, FormatError, Head, Page, containing};
+use storage::ProducerState;
+
+use super::source::{Checked, Damage, Source, checked};
+use crate::failure::Failure;
+
+/// A verified data object.
+pub(super) struct Object {
+    pub(super) entry: Entry,
+    pub(super) batches: Bytes,
+    pub(super) end: EndState,
+}
+
+pub(super) struct Walk<'a> {
+    source: &'a Source,
+    folder: &'a str,
+    /// The newest that was read.
+    pub(super) head: Head,
+    /// The keys of the objects and pages so far.
+    pub(super) named: BTreeSet<String>,
+    page: Option<(Entry, Page)>,
+    next: Offset,
+    /// Later uploads are left out, so that the walk ends.
+    until: Offset,
+}
+
+impl<'a> Walk<'a> {
+    pub(super) fn new(source: &'a Source, folder: &'a str, head: Head) -> Self {
+        Self {
+            source,
+            folder,
+            named: BTreeSet::new(),
+            page: None,
+            next: head.log_start,
+            until: head.end(),
+            head,
+        }
+    }
+
+    /// The next object. It may overlap the one before, or skip what retention has deleted meanwhile. Damage counts once it
+    /// is found again after the head was read anew.
+    pub(super) async fn next(&mut self) -> Result<Option<Result<Object, Damage>>, Failure> {
+        let mut suspect = None;
+        loop {
+            self.next = self.next.max(self.head.log_start);
+            if self.next >= self.until.min(self.head.end()) {
+                return Ok(None);
+            }
+            let (end, outcome) = match self.entry().await? {
+                Ok(entry) => (entry.end, self.download(entry).await?),
+                Err(damage) => {
+                    (containing(&self.head.pages, self.next).map_or(self.until, |page| page.end), Err(damage))
+                }
+            };
+            match outcome {
+                Err(damage) if suspect.as_ref() != Some(&damage.key) => suspect = Some(damage.key),
+                outcome => {
+                    self.next = end;
+                    return Ok(Some(outcome));
+                }
+            }
+            if let Ok(head) = self.source.head(self.folder).await? {
+                self.head = head;
+            }
+        }
+    }
+
+    async fn entry(&mut self) -> Checked<Entry> {
+        match containing(&self.head.pages, self.next) {
+            None => self.page = None,
+            Some(entry) if self.page.as_ref().is_some_and(|(loaded, _)| loaded == entry) => {}
+            Some(entry) => {
+                let key = entry.page_key(self.folder);
+                match self.source.get(&key, |bytes| Page::decode(bytes, entry)).await? {
+                    Ok(page) => self.page = Some((*entry, page)),
+                    Err(damage) => return Ok(Err(damage)),
+                }
+                self.named.insert(key);
+            }
+        }
+        let entries = self.page.as_ref().map_or(&self.head.objects, |(_, page)| &page.0);
+        Ok(Ok(*containing(entries, self.next).expect("a head and its pages have no gap")))
+    }
+
+    async fn download(&mut self, entry: Entry) -> Checked<Object> {
+        let key = entry.data_key(self.folder);
+        self.named.insert(key.clone());
+        // One more byte shows whether it is too long.
+        let bytes = self
+            .source
+            .request(&key, || self.source.0.get_range(&key, 0..entry.snapshot_range().end + 1))
+            .await?;
+        Ok(checked(&key, bytes.map(|bytes| decode(&bytes, entry))))
+    }
+}
+
+fn decode(bytes: &Bytes, entry: Entry) -> Result<Object, FormatError> {
+    let size_bytes = entry.snapshot_range().end;
+    if bytes.len() as u64 != size_bytes {
+        return Err(FormatError(format!("its size is not the {size_bytes} bytes that the head describes")));
+    }
+    let part = |range: std::ops::Range<u64>| bytes.slice(range.start as usize..range.end as usize);
+    let footer = Footer::decode(&part(entry.footer_range()), &entry)?;
+    footer.blocks.iter().try_for_each(|block| block.verify(&part(block.bytes.clone())))?;
+    let batches = part(0..entry.data_bytes);
+    let last = Batches::new(&batches).map_while(Result::ok).last();
+    if last.map(|it| (it.header.next_offset(), it.header.crc)) != Some((entry.end, entry.last_crc)) {
+        return Err(FormatError("its last batch is not the one that the head describes".to_owned()));
+    }
+    let producers = ProducerState::from_snapshot(&part(entry.snapshot_range()))
+        .map_err(|error| FormatError(format!("its producer snapshot is invalid: {error}")))?;
+    Ok(Object { entry, batches, end: EndState { offset: entry.end, producers, aborted: footer.aborted } })
+}
