@@ -74,6 +74,9 @@ public class MirrorClients {
                 return read(bootstrap, topic, request.path("isolation").asText()).stream().map(MirrorClients::describe).toList();
             case "ends":
                 return ends(bootstrap, topic, request.path("isolation").asText());
+            case "close":
+                closeAll();
+                return null;
             case "lookup":
                 return lookup(bootstrap, new TopicPartition(topic, 0), request.path("time").asLong());
             case "commit":
@@ -94,6 +97,13 @@ public class MirrorClients {
             default:
                 throw new IllegalArgumentException("unknown command in " + request);
         }
+    }
+
+    /** Closes the cached clients, which would otherwise reach the next cluster that gets the same port. */
+    private static void closeAll() {
+        transactional.values().forEach(producer -> producer.close(Duration.ZERO));
+        admins.values().forEach(admin -> admin.close(Duration.ZERO));
+        List.of(transactional, open, admins).forEach(Map::clear);
     }
 
     private static Map<String, Object> settings(String bootstrap) {

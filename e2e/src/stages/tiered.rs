@@ -45,7 +45,8 @@ pub fn run(context: &Context) -> Result<Tally> {
                 store: &mut store,
                 prefix: format!("test/case {index}"),
             };
-            checks.check(format_args!("{name}: {what}"), scenario(&mut lab));
+            let outcome = scenario(&mut lab).and(clients.call("close", "", serde_json::json!({})));
+            checks.check(format_args!("{name}: {what}"), outcome);
         }
     };
     let minio = Store::Minio(Minio::start(context)?);

@@ -64,11 +64,18 @@ fn trusting(truststore: Option<PathBuf>) -> Result<Arc<Tls>, String> {
     Ok(ReloadingTls::open(TlsSettings::from_files(None, truststore, policy))?.tls())
 }
 
+/// The advice in a TLS error names the keys of Kafka's clients.
+fn with_own_keys(error: impl ToString) -> String {
+    error
+        .to_string()
+        .replace("ssl.truststore.location", crate::TRUSTSTORE)
+        .replace("security.protocol", "the endpoint's scheme")
+}
+
 impl Http {
     pub(super) fn new(endpoint: &url::Url, truststore: Option<PathBuf>) -> Result<Self, BucketError> {
         let tls = (endpoint.scheme() == "https").then(|| trusting(truststore)).transpose();
-        let tls =
-            tls.map_err(|reason| unavailable(reason.replace("ssl.truststore.location", crate::TRUSTSTORE)))?;
+        let tls = tls.map_err(|reason| unavailable(with_own_keys(reason)))?;
         Ok(Self { origin: endpoint.origin().ascii_serialization(), tls, idle: Arc::default() })
     }
 
@@ -105,7 +112,7 @@ impl Http {
         let stream =
             connect(host.to_owned(), uri.port_u16().unwrap_or(if tls.is_some() { 443 } else { 80 })).await?;
         let mut connection = match tls {
-            Some(tls) => handshake(tls.wrap(host, stream).await?).await?,
+            Some(tls) => handshake(tls.wrap(host, stream).await.map_err(with_own_keys)?).await?,
             None => handshake(stream).await?,
         };
         let response = connection.sender.send_request(request).await?;

@@ -98,7 +98,9 @@ pub(super) async fn run(env: Machine, args: Export) -> Outcome {
     }
     let columns = &["DIRECTORY", "START", "END", "SEGMENTS", "SIZE"];
     output::print(&View { kind: "RemoteExport", columns, wide_columns: &[], rows }, args.output)?;
-    note("records that were not uploaded yet are not included");
+    note(
+        "records that were not uploaded yet are not included, and a partition that never had an upload has no directory",
+    );
     Ok(0)
 }
 
