@@ -295,6 +295,8 @@ impl LocalCluster {
         for node in &self.nodes {
             warnings.extend(child::start_warnings(env, &node.dir.log(), deadline).await);
         }
+        // `remote::check` reports the level as it is after the manifest was applied.
+        warnings.retain(|warning| !warning.contains(api::RemoteStorage::FEATURE));
         warnings.iter().flat_map(|warning| self.locate_warning(warning)).for_each(note);
         features::reconcile(&client, &self.resources, note).await?;
         remote::check(&client, &self.resources, data_dir, note).await?;

@@ -138,3 +138,14 @@ fn a_changed_workload_identity_restarts_the_brokers() {
         assert_eq!(world.reconcile().restarts.len(), count);
     }
 }
+
+#[test]
+fn keys_that_brokers_report_only_when_set_can_be_added() {
+    for (key, count) in
+        [("ottla.remote.delete.delay.ms", 1), ("ottla.memory.limit.bytes", 1), ("ottla.remote.typo", 0)]
+    {
+        let mut world = running(BUCKET, 1);
+        world.set_config(key, Some("100000000"));
+        assert_eq!(world.reconcile().restarts.len(), count, "{key}");
+    }
+}

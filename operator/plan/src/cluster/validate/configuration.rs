@@ -38,7 +38,8 @@ pub(in crate::cluster) fn refused(facts: &Facts) -> BTreeMap<String, String> {
     // The brokers of the first release accept the ignored keys, but report them only if they are set.
     let is_ignored = |key: &str| spec.ignored_config_keys().any(|ignored| ignored == key);
     for (key, value) in spec.config.iter().filter(|(key, _)| !is_ignored(key)) {
-        let kind = configs.known_keys.get(key).copied();
+        let kind =
+            configs.known_keys.get(key).copied().or_else(|| known_keys::unreported(facts, key).map(Some));
         if let Some(error) =
             error(kind, value).filter(|_| kind.is_some() || !has_prefix(key, &PLUGIN_PREFIXES))
         {

@@ -24,6 +24,13 @@ pub(in crate::cluster) fn refused(facts: &Facts) -> BTreeMap<String, String> {
     .collect()
 }
 
+/// The type of one of Ottla's own keys, which a broker reports only once it is set, if the image is known to have it.
+pub(in crate::cluster) fn unreported(facts: &Facts, key: &str) -> Option<ConfigType> {
+    let is_own = key.starts_with("ottla.") && facts.image() == facts.operator_image;
+    let is_of_bucket = key.starts_with("ottla.remote.") && facts.cluster.spec.remote_storage.is_some();
+    kind(key).filter(|_| is_own || is_of_bucket)
+}
+
 /// The type of a key, which may have the prefixes of a listener and of a SASL mechanism; `None` for an unknown key.
 fn kind(key: &str) -> Option<ConfigType> {
     let prefixed = key.strip_prefix("listener.name.").into_iter();
