@@ -99,10 +99,22 @@ pub(super) fn damage(lab: &mut Lab<'_>) -> Result<()> {
         "{}",
         refused.text()
     );
+    let first_offset = |index: usize| data[index][..20].parse::<i64>();
+    for (option, field, offset) in
+        [("to", "endOffset", first_offset(1)?), ("from", "startOffset", first_offset(data.len() - 1)?)]
+    {
+        let words = format!(
+            "remote export orders -c server.properties --to {option} --{option}-offset {offset} -o json"
+        );
+        let exported = first_item(&lab.run(&volume, &words)?.success("export")?)?;
+        ensure!(exported[field] == offset && exported["sizeBytes"] != 0, "{exported}");
+    }
     for name in [names.iter().find(|name| name.ends_with(".page")).context("there is no page")?, "head"] {
         flip(name, 9)?;
         expect(&[name], None)?;
     }
+    let refused = lab.run(&volume, "remote export orders -c server.properties --to out")?;
+    ensure!(refused.stderr.contains("head is corrupt"), "{}", refused.text());
     Ok(())
 }
 

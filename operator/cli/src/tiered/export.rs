@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use env::Env;
 use env::machine::Machine;
-use model::{LeaderEpoch, Uuid};
+use model::{LeaderEpoch, Offset, Uuid};
 use remote::{EndState, keys};
 use serde_json::json;
 
@@ -43,6 +43,12 @@ pub struct Export {
     /// Only this partition; may be repeated
     #[arg(short, long)]
     partition: Vec<i32>,
+    /// Leave out the records before this offset
+    #[arg(long, value_name = "OFFSET", value_parser = clap::value_parser!(i64).range(0..))]
+    from_offset: Option<i64>,
+    /// Leave out the objects that start at or after this offset; the one before them is exported whole
+    #[arg(long, value_name = "OFFSET", value_parser = clap::value_parser!(i64).range(0..))]
+    to_offset: Option<i64>,
     /// The id of the new topic that gets the directories; the leader epochs become 0
     #[arg(long, value_name = "ID", allow_hyphen_values = true)]
     as_topic_id: Option<Uuid>,
@@ -58,6 +64,12 @@ fn segment_bytes(text: &str) -> Result<u64, String> {
 }
 
 pub(super) async fn run(env: Machine, args: Export) -> Outcome {
+    if args.from_offset.zip(args.to_offset).is_some_and(|(from, to)| from >= to) {
+        return Err(Failure::usage(
+            "--from-offset must be less than --to-offset",
+            "ottla remote export --help",
+        ));
+    }
     let source = args.source.open()?;
     let topic = select(source.topics(std::slice::from_ref(&args.topic)).await?, &args)?;
     let name = |index: i32| format!("{}-{index}", topic.label());
@@ -112,7 +124,8 @@ fn select(mut topics: Vec<StoredTopic>, args: &Export) -> Result<StoredTopic, Fa
     let [mut topic] = <[StoredTopic; 1]>::try_from(topics).map_err(|topics| {
         Failure::new(
             format!(
-                "several topics were named {}; name one by its id: {}",
+                "several topics were named {}; name one by its id: {}. 'ottla remote verify' shows their offsets, and marks \
+                 a deleted one after about a minute",
                 args.topic,
                 join(topics.iter().map(|it| it.id))
             ),
@@ -191,11 +204,21 @@ impl Export {
             Failure::new(format!("{damage}; restore it, or export the other partitions with --partition"), "")
         };
         let mut walk = Walk::new(source, folder, source.head(folder).await?.map_err(damaged)?);
-        let (until, truncation) = (walk.head.end(), walk.head.protected_until);
-        let mut end = EndState { offset: walk.head.log_start, ..EndState::default() };
+        walk.next = walk.next.max(Offset(self.from_offset.unwrap_or(0))).min(walk.until);
+        walk.until = walk.until.min(Offset(self.to_offset.unwrap_or(i64::MAX)));
+        let (until, truncation) = (walk.until, walk.head.protected_until);
+        let mut end = EndState { offset: walk.next, ..EndState::default() };
         let mut segments =
             Segments::new(dir, end.offset, self.segment_bytes, self.as_topic_id.map(|_| LeaderEpoch(0)));
-        while let Some(object) = walk.next().await?.transpose().map_err(damaged)? {
+        while let Some(object) = walk.next().await? {
+            let (before, after) = (end.offset.0, walk.next.0);
+            let object = object.map_err(|damage| {
+                let around = format!("--to-offset {before}, and those after it with --from-offset {after}");
+                Failure::new(
+                    format!("{damage}; restore it, or export the records before it with {around}"),
+                    "",
+                )
+            })?;
             if object.entry.start > end.offset || walk.head.protected_until > truncation {
                 return Ok(None);
             }

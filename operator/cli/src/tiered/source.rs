@@ -183,6 +183,15 @@ impl Source {
             topics.push(self.topic(id).await?);
         }
         if let Some(name) = selected.iter().find(|name| !topics.iter().any(|topic| topic.is(name))) {
+            if let Some((id, index)) = topics
+                .iter()
+                .filter(|it| it.name.is_none())
+                .find_map(|it| Some((it.id, *it.partitions.first()?)))
+                && let Err(damage) = self.head(&keys::partition(id, index)).await?
+            {
+                let message = format!("no readable head names the topic {name}, but {damage}; restore it");
+                return Err(Failure::new(message, ""));
+            }
             return Err(Failure::new(
                 format!("{} has no topic {name}; 'ottla remote verify' without a topic lists all", self.0),
                 "",

@@ -187,6 +187,9 @@ fn partition_row(
     leader: Option<(NodeId, &RemoteReplica)>,
     problem: Option<RemoteProblem>,
 ) -> Row {
+    let is_unknown = leader.is_some_and(|(_, replica)| replica.uploaded_end.is_none());
+    let problem =
+        problem.or(self::problem("Unknown", "its leader has not read the bucket yet").filter(|_| is_unknown));
     let ((leader, replica), (state, message)) = (leader.unzip(), state_and_message(problem));
     let (start, local_start) = replica.map(|it| (it.log_start_offset.0, it.local_start_offset.0)).unzip();
     let uploaded_end = replica.and_then(|it| it.uploaded_end).map(|end| end.0);

@@ -75,11 +75,8 @@ pub(super) async fn run(args: Verify) -> Outcome {
         futures::stream::iter(checks).buffered(CONCURRENT_PARTITION_COUNT).try_collect().await?;
     let rows =
         partitions.iter().zip(&findings).map(|((topic, index), found)| row(topic, *index, found)).collect();
-    let columns = &["PARTITION", "STATE", "START", "END", "OBJECTS", "SIZE", "ORPHANS"];
-    output::print(
-        &View { kind: "RemoteVerification", columns, wide_columns: &["TOPIC-ID"], rows },
-        args.output,
-    )?;
+    let columns = &["PARTITION", "STATE", "START", "END", "OBJECTS", "SIZE", "ORPHANS", "TOPIC-ID"];
+    output::print(&View { kind: "RemoteVerification", columns, wide_columns: &[], rows }, args.output)?;
     let mut is_intact = owner.is_ok();
     // The brokers may be removing a deleted topic.
     for ((topic, index), found) in partitions

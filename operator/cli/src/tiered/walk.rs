@@ -26,9 +26,10 @@ pub(super) struct Walk<'a> {
     /// The keys of the objects and pages so far.
     pub(super) named: BTreeSet<String>,
     page: Option<(Entry, Page)>,
-    next: Offset,
+    /// The offset after the last object, whether that was intact or not.
+    pub(super) next: Offset,
     /// Later uploads are left out, so that the walk ends.
-    until: Offset,
+    pub(super) until: Offset,
 }
 
 impl<'a> Walk<'a> {
