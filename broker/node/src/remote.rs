@@ -8,6 +8,7 @@ mod blocks;
 mod cache;
 mod deleted_topics;
 mod deletion;
+mod downloads;
 mod error;
 mod head_writer;
 mod leader;
@@ -77,7 +78,7 @@ pub(crate) struct RemoteStorage<E: Env, P> {
     lookups: Semaphore,
     upload_memory: Arc<Semaphore>,
     garbage: Garbage,
-    /// The topics that have a folder in the bucket, or may have one.
+    /// This cluster's topics that may have a folder in the bucket, until they are deleted and it is marked.
     stored_topics: Mutex<BTreeSet<Uuid>>,
 }
 
@@ -111,7 +112,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         self.node.spawn("remote-owner", Arc::clone(self).check_loop());
         self.node.spawn("remote-schedule", Arc::clone(self).schedule_loop());
         self.node.spawn("remote-delete", Arc::clone(self).delete_loop());
-        self.node.spawn("remote-topics", Arc::clone(self).deleted_topics_loop());
+        self.node.spawn("remote-mark", Arc::clone(self).mark_loop());
+        self.node.spawn("remote-remove", Arc::clone(self).removal_loop());
     }
 
     /// The bytes of downloads, uploads and cached indexes.

@@ -15,6 +15,14 @@ pub const HEAD: &str = "head";
 /// The [`DeletionMark`](crate::DeletionMark), in a topic's folder.
 pub const DELETED: &str = "deleted";
 
+/// How the name of a [`conflict`] begins.
+pub const CONFLICT: &str = "conflict-";
+
+/// An object whose existence says that a leader found the head with this random number to contradict its log.
+pub fn conflict(folder: &str, head_random: u64) -> String {
+    format!("{folder}{CONFLICT}{head_random:016x}")
+}
+
 /// A topic's folder.
 pub fn topic(id: Uuid) -> String {
     format!("{TOPICS}{id}/")

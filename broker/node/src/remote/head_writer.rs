@@ -5,13 +5,16 @@ use std::sync::Arc;
 use env::{Env, ObjectVersion, PutCondition};
 use model::{Offset, TimestampMs};
 use records::Batches;
-use remote::{EndState, Entry, Head, ObjectBuilder, Page, Resolution, Writer, containing};
+use remote::{EndState, Entry, Head, ObjectBuilder, Page, Resolution, Writer, containing, keys};
 use tokio::sync::MutexGuard;
 
 use super::agreement::LogShape;
 use super::lookup::{StoredHead, head_key};
 use super::ownership::{Role, takeover_advice};
 use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage, with_log};
+
+/// After this many failed visits, a former leader would have learned of its successor.
+const LASTING_FAILURE_COUNT: u32 = 6;
 
 pub(super) struct HeadWriter<'a, E: Env, P> {
     pub(super) remote: &'a Arc<RemoteStorage<E, P>>,
@@ -61,9 +64,9 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
         }
         if this.head.writer > writer {
             let Writer { generation, epoch } = this.head.writer;
-            return Err(this.conflict(&format!(
-                "was written by a later leader (generation {generation}, epoch {epoch})"
-            )));
+            let what = format!("was written by a later leader (generation {generation}, epoch {epoch})");
+            let lasts = partition.remote().progress.lock().failures.count >= LASTING_FAILURE_COUNT;
+            return Err(if lasts { this.store_conflict(&what).await } else { this.conflict(&what) });
         }
         Ok(this)
     }
@@ -95,25 +98,39 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
         self.check_leadership().err().unwrap_or(RemoteError::new(RemoteErrorKind::Conflict, message))
     }
 
+    /// Like [`HeadWriter::conflict`], and makes it outlast this leadership.
+    async fn store_conflict(&self, what: &str) -> RemoteError {
+        let (error, key) = (self.conflict(what), keys::conflict(&self.folder, self.head.random));
+        if error.kind != RemoteErrorKind::Conflict {
+            return error;
+        }
+        let stored =
+            self.remote.store.put(&key, vec![error.message.clone().into()], PutCondition::IfAbsent).await;
+        stored.err().filter(|failure| failure.kind != RemoteErrorKind::Retry).unwrap_or(error)
+    }
+
     /// Makes the head a prefix of the log. With `may_adopt`, returns whether the log must restart at its end instead.
     pub(super) async fn reconcile(&mut self, log: &LogShape, may_adopt: bool) -> Result<bool, RemoteError> {
-        let mut cut = log.divergence(&self.head);
-        if let Some(offset) = cut {
+        let (divergence, is_takeover) =
+            (log.divergence(&self.head), self.head.writer.generation < self.writer.generation);
+        if let Some(offset) = divergence {
             let own = log.epochs.epoch_of(offset).filter(|_| !may_adopt || offset < log.offsets.end);
+            let key = keys::conflict(&self.folder, self.head.random);
+            // The log has been served since, so a later leader decides no differently.
+            let is_known = self.remote.store.get(&key, |_| Ok::<_, String>(())).await?.is_some();
             match self.head.resolve(self.writer, own, may_adopt) {
-                Resolution::Adopt => return Ok(true),
-                Resolution::Truncate => {}
-                Resolution::Conflict => {
-                    return Err(self.conflict(&format!("differs from offset {offset} on")));
-                }
+                Resolution::Adopt if !is_known || log.epochs.latest().is_none() => return Ok(true),
+                Resolution::Truncate if !is_known => {}
+                _ if is_takeover => {}
+                _ => return Err(self.store_conflict(&format!("differs from offset {offset} on")).await),
             }
         }
-        if self.remote.agreed_end(self.partition, &self.head, log).await?.is_none() {
-            if self.head.writer.generation == self.writer.generation {
-                return Err(self.conflict("has other records in the same leader epoch"));
-            }
-            cut = Some(log.local_start);
-        }
+        let cut = match self.remote.agreed_end(self.partition, &self.head, log).await? {
+            // Equal epochs do not prove the rest, which is uploaded again.
+            Some(agreed) => divergence.map(|offset| offset.min(agreed.max(log.local_start))),
+            None if is_takeover => Some(log.local_start),
+            None => return Err(self.store_conflict("has other records in the same leader epoch").await),
+        };
         let end = cut.unwrap_or(self.head.end()).max(log.offsets.start);
         if end < log.local_start {
             return Err(self.remote.gap(self.partition, end..log.local_start));

@@ -140,11 +140,13 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         self.partition.remote().progress.lock().sweep.page = None;
         let listing = remote.store.list(&self.folder, sweep.page.as_deref()).await?;
         for name in &listing.objects {
+            let (folder, key) = (&self.folder, format!("{}{name}", self.folder));
+            // The head agrees with the log by now.
+            self.unused.extend(name.starts_with(keys::CONFLICT).then(|| key.clone()));
             let Some((offset, _)) = keys::parse_name(name).filter(|(_, writer)| *writer <= self.writer)
             else {
                 continue;
             };
-            let (folder, key) = (&self.folder, format!("{}{name}", self.folder));
             let is_named = containing(&self.head.pages, offset)
                 .is_some_and(|page| page.page_key(folder) == key)
                 || remote

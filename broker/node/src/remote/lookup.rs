@@ -8,8 +8,8 @@ use model::Offset;
 use remote::{Block, EndState, Entry, Footer, Head, Page, containing, keys};
 use storage::ProducerState;
 
-use super::RemoteError;
 use super::store::Store;
+use super::{RemoteError, RemoteErrorKind};
 
 /// A head as it was read or written.
 pub(super) struct StoredHead {
@@ -29,7 +29,12 @@ impl<E: Env> Store<E> {
 
     pub(super) async fn read_head(&self, folder: &str) -> Result<Option<Arc<StoredHead>>, RemoteError> {
         let key = head_key(folder);
-        let found = self.get(&key, Head::decode).await?;
+        let found = self.get(&key, Head::decode).await.map_err(|mut error| {
+            if error.kind == RemoteErrorKind::Missing {
+                error.message += "; or delete it, which gives up the partition's records in the bucket";
+            }
+            error
+        })?;
         self.cache.remove(&key);
         Ok(found.map(|(head, version, size_bytes)| {
             self.cache.insert(&key, StoredHead { head, version }, size_bytes)

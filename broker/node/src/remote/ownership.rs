@@ -125,7 +125,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 self.set_role(Role::Reader(generation));
                 let message = format!(
                     "{} belongs to cluster {cluster_id} with the owner {name:?}, so this cluster only reads it; give \
-                     each cluster its own prefix or, if the other one is gone, {}",
+                     each cluster its own prefix or, if the other one is gone, {}. That discards the bucket's records \
+                     that these brokers do not know",
                     self.config.bucket,
                     takeover_advice(generation)
                 );

@@ -11,7 +11,7 @@ use storage::RemoteHistory;
 use super::agreement::LogShape;
 use super::head_writer::HeadWriter;
 use super::ownership::Role;
-use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage};
+use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage, with_log};
 
 /// What a leader must do before it accepts writes.
 #[derive(Default)]
@@ -64,24 +64,44 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     ) -> Result<Recovery, RemoteError> {
         let outcome = match self.role() {
             Role::Owner(generation) => self.claim_as(partition, Writer { generation, epoch }, cut).await,
-            Role::Reader(_) if cut.is_none() => Ok(Recovery::default()),
+            Role::Reader(_) if cut.is_none() => self.read_only_recovery(partition, epoch).await,
             _ => Err(self
                 .status()
                 .problem
                 .unwrap_or_else(|| RemoteError::retry("the bucket is not checked yet"))),
         };
+        let has_log = with_log(partition, |log| log.leader_epochs().latest().is_some())?;
         let failures = &mut partition.remote().progress.lock().claim_failures;
         let new = failures.record(outcome.as_ref().map(drop).map_err(Clone::clone));
-        if let Some(error) = new.filter(|error| error.kind != RemoteErrorKind::Conflict) {
-            tracing::warn!(partition = %partition.at(), %error,
-                "a partition is offline until its leader has read the bucket, which may have records that it lacks");
-        }
-        match outcome {
-            // Waiting longer cannot help. The uploads report it, and destroy nothing.
-            Err(error) if error.kind == RemoteErrorKind::Conflict && failures.problem.is_some() => {
-                Ok(Recovery::default())
+        // Waiting longer cannot help. The uploads report the cause, and destroy nothing.
+        let is_final = |error: &RemoteError| {
+            error.kind == RemoteErrorKind::Conflict || error.kind == RemoteErrorKind::Missing && has_log
+        };
+        match new {
+            Some(error) if !is_final(&error) => tracing::warn!(partition = %partition.at(), %error,
+                "a partition is offline until its leader has read the bucket, which may have records that it lacks"),
+            None if failures.problem.is_some() && outcome.as_ref().is_err_and(is_final) => {
+                return Ok(Recovery::default());
             }
-            outcome => outcome,
+            _ => {}
+        }
+        outcome
+    }
+
+    /// In another cluster's bucket, only an empty log continues after the head. From offset 0, it would replace the whole
+    /// history at a takeover.
+    async fn read_only_recovery(&self, partition: &P, epoch: LeaderEpoch) -> Result<Recovery, RemoteError> {
+        if with_log(partition, |log| log.leader_epochs().latest().is_some())? {
+            return Ok(Recovery::default());
+        }
+        match self.store.read_head(&partition.folder()).await? {
+            None => Ok(Recovery::default()),
+            Some(stored) if stored.head.epochs.latest() < Some(epoch) => {
+                self.recovery(partition, &stored.head, true).await
+            }
+            Some(_) => {
+                Err(self.status().problem.unwrap_or_else(|| RemoteError::retry("the owner has changed")))
+            }
         }
     }
 
@@ -110,12 +130,16 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         }
         let adopts = head.reconcile(&log, true).await?;
         head.commit().await?;
-        let end = match head.head.objects.last() {
-            Some(last) => self.store.end_state(&head.folder, last).await?,
-            None => EndState { offset: head.head.end(), ..EndState::default() },
+        self.recovery(partition, &head.head, adopts).await
+    }
+
+    async fn recovery(&self, partition: &P, head: &Head, adopts: bool) -> Result<Recovery, RemoteError> {
+        let has_transactions = with_log(partition, |log| log.producers().first_unstable_offset().is_some())?;
+        let Some(last) = head.objects.last().filter(|_| adopts || has_transactions) else {
+            let empty = EndState { offset: head.end(), ..EndState::default() };
+            return Ok(Recovery { adopted: adopts.then(|| history(head, &empty)), ..Recovery::default() });
         };
-        let adopted = adopts.then(|| history(&head.head, &end));
-        // Without an object, nothing is known about any transaction.
-        Ok(Recovery { adopted, end: if head.head.objects.is_empty() { EndState::default() } else { end } })
+        let end = self.store.end_state(&partition.folder(), last).await?;
+        Ok(Recovery { adopted: adopts.then(|| history(head, &end)), end })
     }
 }

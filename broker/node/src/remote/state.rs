@@ -27,7 +27,7 @@ pub struct RemoteStatus {
 /// A replica of a tiered partition.
 #[derive(Clone, Debug)]
 pub struct RemoteView {
-    /// Only the leader knows the remote size and the lag.
+    /// Whether it leads, or is elected and waits for the bucket. Only the leader knows the remote size and the lag.
     pub is_leader: bool,
     /// The first offset of the log.
     pub log_start_offset: Offset,
@@ -160,7 +160,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             let unreadable =
                 progress.unreadable.as_ref().filter(|(offset, _)| *offset >= log.log_start_offset());
             Some(RemoteView {
-                is_leader,
+                is_leader: is_leader || progress.claim_failures.count > 0,
                 log_start_offset: log.log_start_offset(),
                 local_start_offset: log.local_start_offset(),
                 local_bytes: log.size_bytes(),

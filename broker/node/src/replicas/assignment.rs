@@ -263,6 +263,12 @@ impl<E: Env> Assigner<E> {
                 replicas.isr.changes.add(partition.key());
                 self.listener.on_elected(partition);
             }
+            if leads
+                && replicas.remote.is_some()
+                && registration.leader_recovery_state == image::LEADER_RECOVERING
+            {
+                replicas.log_comparison.due.notify_one();
+            }
             return leads;
         }
         if [NodeId::NONE, own_id].contains(&leader) {

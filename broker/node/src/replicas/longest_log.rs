@@ -23,6 +23,7 @@ use super::peers::connect;
 use super::remote_recovery::RemoteRecovery;
 use super::{ANY_REPLICA, LATEST, Logs};
 use crate::context::NodeContext;
+use crate::logs::LogOwner;
 use crate::raft::{ControllerChannel, MetadataCache};
 
 /// The timeout of a request for another broker's log end offsets, and the backoff before a retry.
@@ -70,10 +71,17 @@ impl<E: Env> LogComparison<E> {
             let mut warn_at = self.node.env.now() + WARNING_INTERVAL;
             loop {
                 let others = self.compare_logs().await;
-                if others.is_empty() {
+                if others.is_empty()
+                    && self
+                        .metadata
+                        .image()
+                        .topics
+                        .partitions()
+                        .all(|(topic, index, it)| !self.has_read_bucket((topic, index, it)))
+                {
                     break;
                 }
-                if self.node.env.now() >= warn_at {
+                if self.node.env.now() >= warn_at && !others.is_empty() {
                     warn_at = self.node.env.now() + WARNING_INTERVAL;
                     tracing::warn!(brokers = ?others,
                         "partitions are offline after all their replicas crashed; waiting for these brokers to report their log end \
@@ -115,7 +123,9 @@ impl<E: Env> LogComparison<E> {
             {
                 return None;
             }
-            tracing::info!(partition = %own.at, broker = leader.0, %end, "found the longest log after all replicas crashed");
+            if partition.is_comparing_logs() {
+                tracing::info!(partition = %own.at, broker = leader.0, %end, "found the longest log after all replicas crashed");
+            }
             let broker_epoch = image.cluster.brokers.get(&leader)?.epoch.0;
             Some(PartitionData {
                 partition_index: index.0,
@@ -128,7 +138,9 @@ impl<E: Env> LogComparison<E> {
             })
         };
         let topics = image.topics.by_id.values().map(|topic| {
-            let waiting = topic.partitions.iter().filter(|(_, partition)| self.must_compare(partition));
+            let waiting = topic.partitions.iter().filter(|(index, partition)| {
+                self.must_compare(partition) || self.has_read_bucket((topic, **index, partition))
+            });
             let partitions = waiting.filter_map(|(index, partition)| elect_longest(topic, *index, partition));
             TopicData { topic_id: topic.id, partitions: partitions.collect() }
         });
@@ -143,6 +155,18 @@ impl<E: Env> LogComparison<E> {
             }
         }
         others
+    }
+
+    /// Whether a tiered partition serves here and still counts as recovering, so that each restart would wait for the bucket.
+    fn has_read_bucket(
+        &self,
+        (topic, index, partition): (&TopicImage, PartitionIndex, &PartitionRegistration),
+    ) -> bool {
+        partition.leader_recovery_state == LEADER_RECOVERING
+            && self.logs.table.by_id(topic.id, index.0).is_some_and(|own| {
+                own.leader_epoch() == Some(partition.leader_epoch)
+                    && own.try_with(|log| log.config().tiering.is_some()) == Some(true)
+            })
     }
 
     fn must_compare(&self, partition: &PartitionRegistration) -> bool {

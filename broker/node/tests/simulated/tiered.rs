@@ -22,7 +22,7 @@ use remote::Head;
 use sim::{BucketMode, Host, SimBucket, SimEnv, World};
 use storage::{ControllerEndpoint, Format, InitialControllers};
 
-use super::{DIR, TOPIC, start_with};
+use super::{DIR, TOPIC};
 
 const SECOND: Duration = Duration::from_secs(1);
 const CONTROLLER: i32 = 0;
@@ -34,6 +34,8 @@ struct Cluster {
     bucket: SimBucket,
     remote: RemoteConfig,
     env: SimEnv,
+    /// Stops broker 1 cleanly.
+    stop: Arc<tokio::sync::Notify>,
     client: Client<SimEnv>,
 }
 
@@ -66,7 +68,15 @@ impl Cluster {
         };
         let (env, bootstrap) = (world.host("client").boot(), vec![format!("{name}-1:9092,{name}-2:9092")]);
         let client = Client::new(env.clone(), ClientConfig { bootstrap, ..Default::default() }).unwrap();
-        let cluster = Self { world: world.clone(), name, bucket: bucket.clone(), remote, env, client };
+        let cluster = Self {
+            world: world.clone(),
+            name,
+            bucket: bucket.clone(),
+            remote,
+            env,
+            client,
+            stop: Arc::default(),
+        };
         for node in 0..3 {
             let endpoint =
                 ControllerEndpoint { listener: "CONTROLLER".into(), host: format!("{name}-0"), port: 9093 };
@@ -115,7 +125,21 @@ impl Cluster {
         let keys =
             [("ottla.remote.url", "sim://bucket"), ("transaction.partition.verification.enable", "false")];
         config.static_config.extend(keys.map(|(key, value)| (key.to_owned(), value.to_owned())));
-        start_with(&self.host(node), config);
+        let stop = if node == 1 { Arc::clone(&self.stop) } else { Arc::default() };
+        self.host(node).start(|env| async move {
+            let node = ottla_node::Node::start(env, config).await.unwrap();
+            tokio::select! {
+                biased;
+                () = stop.notified() => assert!(node.stop().await),
+                reason = node.failed() => panic!("{reason}"),
+            }
+        });
+    }
+
+    async fn restart(&self) {
+        self.stop.notify_one();
+        self.world.sleep(5 * SECOND).await;
+        self.boot(1);
     }
 
     async fn create(&self, name: &str, partition_count: usize) {

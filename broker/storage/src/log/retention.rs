@@ -108,7 +108,7 @@ impl<E: Env> Log<E> {
         if self.config.cleanup_policy.delete {
             let retention_ms = self.config.retention_ms.filter(|_| self.has_remote_part_expired(now));
             count = count.max(self.count_beyond_size(self.config.retention_bytes)).max(self.count_expired(
-                retention_ms,
+                (retention_ms, false),
                 now,
                 pages,
             )?);
@@ -124,6 +124,7 @@ impl<E: Env> Log<E> {
         let retention_ms =
             local_ms.or(self.config.retention_ms).filter(|_| self.config.cleanup_policy.delete)?;
         self.is_removable(0).then(|| match self.segments[0].known_largest_timestamp() {
+            Some(largest) if local_ms.is_some() && largest > self.env.wall_clock().0 => TimestampMs(0),
             Some(largest @ 0..) => TimestampMs(largest.saturating_add(retention_ms)),
             _ => TimestampMs(0),
         })
@@ -186,7 +187,7 @@ impl<E: Env> Log<E> {
 
     pub(super) fn count_expired(
         &mut self,
-        limit_ms: Option<i64>,
+        (limit_ms, is_local): (Option<i64>, bool),
         now: TimestampMs,
         pages: &Pages,
     ) -> Result<usize, ReadError> {
@@ -198,6 +199,8 @@ impl<E: Env> Log<E> {
             let segment = &mut self.segments[index];
             let is_retained = |timestamp: i64| now.0.saturating_sub(timestamp) <= retention_ms;
             let largest = segment.largest(&self.location, pages)?.timestamp;
+            // A timestamp in the future must not keep uploaded segments on the disk.
+            let largest = if is_local && largest > now.0 { -1 } else { largest };
             if largest >= 0 && is_retained(largest) {
                 return Ok(index);
             }

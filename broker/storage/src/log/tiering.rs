@@ -111,7 +111,7 @@ impl<E: Env> Log<E> {
         };
         let count = match self.space().is_low() {
             true => (0..self.segments.len()).take_while(|index| self.is_removable(*index)).count(),
-            false => (self.count_expired(tiering.local_retention_ms, now, pages)?)
+            false => (self.count_expired((tiering.local_retention_ms, true), now, pages)?)
                 .max(self.count_beyond_size(tiering.local_retention_bytes)),
         };
         self.local_retention_end = count.checked_sub(1).map_or(Offset(0), |last| self.end_of(last));

@@ -195,8 +195,8 @@ impl<E: Env> PartitionQuery<'_, E> {
             }
             RemoteRead::Batches(batches, aborted) => PartitionRead {
                 aborted: self.conditions.reads_committed.then_some(aborted),
-                size_bytes: batches.len() as u64,
-                parts: vec![Part::Bytes(batches)],
+                size_bytes: batches.iter().map(|it| it.len() as u64).sum(),
+                parts: batches.into_iter().map(Part::Bytes).collect(),
                 ..nothing
             },
         }

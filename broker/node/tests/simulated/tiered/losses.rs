@@ -117,3 +117,21 @@ fn a_failback_truncates_the_bucket_and_no_leader_brings_the_records_back() {
         });
     }
 }
+
+#[test]
+fn only_the_start_after_a_crash_needs_the_store_and_a_corrupt_object_does_not_prevent_it() {
+    for suffix in [".data", "/head"] {
+        with_cluster(async |cluster| {
+            cluster.write_remote(0..20).await;
+            cluster.host(1).kill();
+            let emptied = cluster.objects(suffix).into_iter().map(|(key, _)| (key, Bytes::new()));
+            cluster.bucket.with_objects(|objects| objects.extend(emptied));
+            cluster.boot(1);
+            cluster.write(20..21).await;
+            cluster.world.sleep(SECOND).await;
+            cluster.bucket.set_mode(DOWN);
+            cluster.restart().await;
+            cluster.write(21..22).await;
+        });
+    }
+}

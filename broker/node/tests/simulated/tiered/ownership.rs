@@ -85,3 +85,61 @@ fn a_head_with_other_records_in_the_same_epoch_stops_uploads_until_a_takeover() 
         assert_eq!(cluster.read().await, Vec::from_iter(0..81));
     });
 }
+
+#[test]
+fn clusters_with_one_identity_keep_each_others_topics() {
+    with_cluster(async |first| {
+        first.write_remote(0..50).await;
+        let mut second = Cluster::start(&first.world, "b", &first.bucket).await;
+        second.remote.owner = "a".into();
+        second.restart().await;
+        second.write_remote(0..20).await;
+        first.world.sleep(60 * SECOND).await;
+        assert_eq!((first.read().await.len(), second.read().await.len()), (50, 20));
+    });
+}
+
+#[test]
+fn a_conflict_outlasts_its_leader_and_a_takeover_keeps_no_unproven_batch() {
+    with_cluster(async |cluster| {
+        cluster.write_remote(0..50).await;
+        cluster.configure(&[("local.retention.bytes", "-2")]).await;
+        cluster.write(50..53).await;
+        cluster.until(async || cluster.head().unwrap().end() == Offset(53)).await;
+        // As if the lost volumes had uploaded other and more records in this epoch, in an object that must not be used.
+        let (key, mut head) = (cluster.objects("/head").remove(0).0, cluster.head().unwrap());
+        let last = head.objects.last_mut().unwrap();
+        (last.end, last.random, head.random) = (Offset(90), 1, 1);
+        cluster.bucket.with_objects(|objects| objects.insert(key, head.encode().unwrap()));
+        cluster.write(53..54).await;
+        cluster.world.sleep(5 * SECOND).await;
+        cluster.restart().await;
+        cluster.write(54..55).await;
+        cluster.host(1).kill();
+        cluster.boot(1);
+        cluster.write(55..56).await;
+        cluster.configure(&[("local.retention.bytes", "0")]).await;
+        cluster.world.sleep(10 * SECOND).await;
+        assert_eq!(cluster.head(), Some(head));
+        cluster.remote.takeover_generation = 2;
+        cluster.restart().await;
+        cluster.write_remote(56..57).await;
+        assert_eq!(cluster.read().await, Vec::from_iter(0..57));
+    });
+}
+
+#[test]
+fn an_empty_disk_of_another_owner_continues_after_the_bucket() {
+    with_cluster(async |cluster| {
+        cluster.write_remote(0..50).await;
+        cluster.host(1).kill();
+        cluster.host(1).lose_dirs(DIR.as_ref(), |name| name.starts_with(TOPIC));
+        cluster.remote.owner = "new".into();
+        cluster.boot(1);
+        cluster.write(50..51).await;
+        cluster.remote.takeover_generation = 2;
+        cluster.restart().await;
+        cluster.write_remote(51..52).await;
+        assert_eq!(cluster.read().await, Vec::from_iter(0..52));
+    });
+}

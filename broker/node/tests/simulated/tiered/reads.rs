@@ -61,6 +61,21 @@ fn an_outage_delays_only_remote_reads_and_sends_nobody_past_a_record() {
 }
 
 #[test]
+fn a_fetch_gets_all_blocks_that_were_read_ahead() {
+    with_cluster(async |cluster| {
+        cluster.write_remote(0..100).await;
+        let (mut offset, mut counts) = (Offset(0), Vec::new());
+        while offset < Offset(100) {
+            let next = cluster.client.fetch_batches(&partition(), offset).await.unwrap().next_offset;
+            counts.push(next.0 - std::mem::replace(&mut offset, next).0);
+            cluster.world.sleep(SECOND / 2).await;
+        }
+        // A block has three records, and an object twelve.
+        assert!(counts[0] <= 3 && counts.iter().any(|count| *count > 12), "{counts:?}");
+    });
+}
+
+#[test]
 fn a_missing_or_corrupt_object_is_an_error_until_it_is_restored() {
     with_cluster(async |cluster| {
         cluster.write_remote(0..50).await;

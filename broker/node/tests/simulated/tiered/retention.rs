@@ -55,6 +55,8 @@ fn a_topic_that_is_deleted_during_an_outage_goes_after_the_delay() {
         cluster.write_remote(0..300).await;
         cluster.bucket.set_mode(DOWN);
         cluster.client.delete_topics(&[TOPIC.to_owned()]).await;
+        cluster.world.sleep(3 * SECOND).await;
+        cluster.restart().await;
         cluster.world.sleep(40 * SECOND).await;
         cluster.bucket.set_mode(BucketMode::Healthy);
         cluster.world.sleep(25 * SECOND).await;
@@ -87,5 +89,14 @@ fn copying_can_be_frozen_disabled_and_enabled_again() {
         cluster.configure(&again).await;
         cluster.write_remote(100..101).await;
         assert_eq!(cluster.read().await, Vec::from_iter(50..101));
+    });
+}
+
+#[test]
+fn a_timestamp_in_the_future_does_not_keep_a_segment_local() {
+    with_cluster(async |cluster| {
+        cluster.configure(&[("local.retention.bytes", "-2"), ("local.retention.ms", "5000")]).await;
+        cluster.append(BatchBuilder::new(), 0, cluster.env.wall_clock().0 + 3_000_000).await;
+        cluster.write_remote(1..2).await;
     });
 }
