@@ -298,8 +298,13 @@ impl LocalCluster {
         // `remote::check` reports the level as it is after the manifest was applied.
         warnings.retain(|warning| !warning.contains(api::RemoteStorage::FEATURE));
         warnings.iter().flat_map(|warning| self.locate_warning(warning)).for_each(note);
-        features::reconcile(&client, &self.resources, note).await?;
-        remote::check(&client, &self.resources, data_dir, note).await?;
+        // Tiered storage is enabled before the topics that use it, and disabled after them.
+        let disables_tiering =
+            self.resources.cluster.spec.features.get(api::RemoteStorage::FEATURE) == Some(&0);
+        if !disables_tiering {
+            features::reconcile(&client, &self.resources, note).await?;
+            remote::check(&client, &self.resources, data_dir, note).await?;
+        }
         let links: Vec<_> = links.iter().filter_map(|link| link.with_target(self.name())).collect();
         let grants = (&self.resources.cluster.spec).into();
         let topics = topics::reconcile(
@@ -311,6 +316,10 @@ impl LocalCluster {
         )
         .await?;
         data_dir.record_topics(topics)?;
+        if disables_tiering {
+            features::reconcile(&client, &self.resources, note).await?;
+            remote::check(&client, &self.resources, data_dir, note).await?;
+        }
         let context = users::Context {
             client: &client,
             facts: self.facts_for_users(),

@@ -84,7 +84,7 @@ pub(crate) fn prepare(resources: &Resources, data_dir: &DataDir) -> Result<(), U
         Some(storage) => storage.unconfirmed_move(used),
         None => Some(format!(
             "the cluster has tiered storage in {used}: restore this field; to remove it, first disable tiered storage \
-             on every topic, then run once with {}: 0 in spec.features",
+             on every topic, and run once with {}: 0 in spec.features",
             RemoteStorage::FEATURE
         )),
     });
