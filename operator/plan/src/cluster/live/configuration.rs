@@ -13,7 +13,7 @@ use crate::object::ObjectExt;
 
 /// Keys that brokers accept dynamically, but apply only at startup (docs/reference/configuration.md). That includes
 /// the keys for which it is true of brokers up to 0.2.0, which this operator also runs.
-pub(in crate::cluster) const LATE_KEYS: [&str; 28] = [
+pub(in crate::cluster) const LATE_KEYS: [&str; 30] = [
     "group.consumer.assignment.interval.ms",
     "listener.security.protocol.map",
     "listeners",
@@ -27,6 +27,8 @@ pub(in crate::cluster) const LATE_KEYS: [&str; 28] = [
     "num.recovery.threads.per.data.dir",
     "sasl.enabled.mechanisms",
     "sasl.jaas.config",
+    "sasl.kerberos.principal.to.local.rules",
+    "sasl.kerberos.service.name",
     "sasl.mechanism.inter.broker.protocol",
     "ssl.cipher.suites",
     "ssl.client.auth",

@@ -40,6 +40,7 @@ fn healthy() -> Probe {
         voters: Some([0, 1, 2].into()),
         partitions: Some(vec![orders]),
         volumes: (0..3).map(|id| (id, space(10))).collect(),
+        buckets: Default::default(),
     }
 }
 
