@@ -44,6 +44,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         drop(table);
         let (this, partition) = (Arc::clone(self), Arc::clone(partition));
         self.node.spawn("remote-lookup", async move {
+            let mut next_object = None;
             let started_count = match this.locate(&partition, position.1).await {
                 Ok(located) => {
                     let count = this.start_downloads(&partition, position, &located, ahead);
@@ -52,6 +53,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                     let is_remote = partition.try_with(|log| next < log.local_start_offset()) == Some(true);
                     if left.is_some() && is_remote && count == located.footer.blocks_from(position.1).len() {
                         this.start_lookup(&partition, (position.0, next), left);
+                    } else if ahead.is_some() && is_remote && position.1 == located.entry.start {
+                        next_object = Some(next);
                     }
                     count
                 }
@@ -63,6 +66,10 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             this.blocks.table.lock().lookups.remove(&position);
             if started_count == 0 {
                 partition.wake_consumers();
+            }
+            // Caches its index, so that the downloads do not pause there. The lookup for a fetch reports a failure.
+            if let Some(offset) = next_object.filter(|_| started_count > 0) {
+                let _ = this.locate(&partition, offset).await;
             }
         });
     }
