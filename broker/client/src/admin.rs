@@ -4,6 +4,7 @@
 //! retriable error are retried, so a retry does not repeat a change that was reported as successful.
 
 mod acls;
+mod backup;
 mod cluster;
 mod configs;
 mod delegation_tokens;
@@ -12,6 +13,7 @@ mod features;
 mod groups;
 mod mirror;
 mod offsets;
+mod owners;
 mod privileged_users;
 mod quorum;
 mod quotas;
@@ -21,6 +23,7 @@ mod topics;
 mod transactions;
 mod users;
 
+pub use backup::{BackupState, NamedPoint, Recovery, RestoreState};
 pub use cluster::{DescribedCluster, LogDir, LogDirReplica};
 pub use configs::{
     AlterConfig, AlterConfigOp, ConfigEntry, ConfigResource, ConfigResourceType, ConfigSource,

@@ -25,13 +25,14 @@ mod producer;
 mod retry;
 
 pub use admin::{
-    ActiveProducer, AlterConfig, AlterConfigOp, BucketState, ConfigEntry, ConfigResource, ConfigResourceType,
-    ConfigSource, ControllerListener, CreateTopic, CreatedTopic, DelegationToken, DescribedCluster,
-    DescribedGroup, DescribedMember, DescribedPartition, DescribedTopic, DescribedTransaction, ElectionType,
-    Feature, HangingTransaction, ListedGroup, ListedOffset, ListedTransaction, LogDir, LogDirReplica,
-    MirrorChange, MirrorMark, MirrorTopic, NewPartitions, OffsetCommit, OffsetSpec, PrivilegedUsers, Quorum,
-    QuorumReplica, QuotaEntity, Reassignment, RemoteProblem, RemoteReplica, RemoteReport, RemoteSelection,
-    RemoteStorage, ScramChange, ScramCredentials, TransactionFilter, UpgradeType,
+    ActiveProducer, AlterConfig, AlterConfigOp, BackupState, BucketState, ConfigEntry, ConfigResource,
+    ConfigResourceType, ConfigSource, ControllerListener, CreateTopic, CreatedTopic, DelegationToken,
+    DescribedCluster, DescribedGroup, DescribedMember, DescribedPartition, DescribedTopic,
+    DescribedTransaction, ElectionType, Feature, HangingTransaction, ListedGroup, ListedOffset,
+    ListedTransaction, LogDir, LogDirReplica, MirrorChange, MirrorMark, MirrorTopic, NamedPoint,
+    NewPartitions, OffsetCommit, OffsetSpec, PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity,
+    Reassignment, Recovery, RemoteProblem, RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage,
+    RestoreState, ScramChange, ScramCredentials, TransactionFilter, UpgradeType,
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,

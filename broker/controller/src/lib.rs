@@ -12,6 +12,7 @@ mod acls;
 mod activation;
 mod alter_configs;
 mod alter_partition;
+mod backup;
 mod brokers;
 mod client_quotas;
 pub mod config;
@@ -30,6 +31,8 @@ mod periodic_elections;
 mod placement;
 mod producer_ids;
 mod reassignments;
+mod resource_owners;
+mod restore;
 mod scram;
 mod tiering;
 mod topics;
@@ -41,6 +44,7 @@ pub use acls::{
 pub use activation::{bootstrap_records, decide_activation, no_op_record};
 pub use alter_configs::{decide_alter_configs, decide_incremental_alter_configs, local_alter_config_result};
 pub use alter_partition::decide_alter_partition;
+pub use backup::{BACKUP_KEY, restored_record, saved_records};
 pub use brokers::{
     decide_broker_heartbeat, decide_fence_stale_brokers, decide_register_broker, decide_register_controller,
     decide_unregister_broker,
@@ -66,6 +70,8 @@ pub use partitions::decide_create_partitions;
 pub use periodic_elections::PeriodicElections;
 pub use producer_ids::{PRODUCER_ID_BLOCK_LEN, decide_allocate_producer_ids};
 pub use reassignments::{decide_alter_partition_reassignments, list_partition_reassignments};
+pub use resource_owners::{decide_alter_resource_owners, describe_resource_owners};
+pub use restore::{RESTORING, decide_alter_backup_state, restore_bootstrap_records};
 pub use scram::{
     decide_alter_scram_credentials, describe_scram_credentials, failed_scram_alteration,
     failed_scram_description,

@@ -3,6 +3,7 @@
 
 mod alter_configs;
 mod alter_partition;
+mod backup;
 mod delegation_tokens;
 mod directories;
 mod eligible_leaders;

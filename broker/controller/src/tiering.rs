@@ -19,6 +19,12 @@ pub const ENABLE_REMOTE_COMMAND: &str = "ottla features upgrade ottla.remote.ver
 
 /// Why the feature cannot change to `level`. The level decides whose remote records a topic has.
 pub(crate) fn check_level_change(configs: &NodeConfigs<'_>, level: i16) -> Result<(), String> {
+    if level == 0 && configs.image.is_restoring() {
+        return Err(crate::RESTORING.to_owned());
+    }
+    if level == 0 && configs.has_backup() {
+        return Err(format!("the cluster is backed up; first set {}=false", crate::BACKUP_KEY));
+    }
     let mut enabled = configs.image.topics.by_name.keys().filter(|name| configs.has_remote_storage(name));
     let Some(first) = enabled.next() else { return Ok(()) };
     let topics = match enabled.count() {

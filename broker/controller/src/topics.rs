@@ -43,6 +43,8 @@ pub fn decide_create_topics(
         let outcome = if too_many {
             let message = format!("more than {PARTITIONS_PER_REQUEST_MAX} partitions in one request");
             Err(ApiError::new(ErrorCode::PolicyViolation, message))
+        } else if context.image.is_restoring() && !model::is_internal_topic(&topic.name) {
+            Err(ApiError::new(ErrorCode::PolicyViolation, crate::RESTORING))
         } else if count[topic.name.as_str()] > 1 {
             if !reported_duplicates.insert(topic.name.as_str()) {
                 continue;

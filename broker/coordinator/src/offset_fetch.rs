@@ -118,6 +118,17 @@ fn partition_offset(partition_index: i32, committed: &CommittedOffset) -> Offset
 }
 
 impl GroupCoordinator {
+    /// For a backup: the committed offsets of existing topics after a group, topic and partition, in that order.
+    pub fn offsets_after<'a>(
+        &'a self,
+        last: (&'a str, &'a str, i32),
+        topics: &'a dyn TopicLookup,
+    ) -> impl Iterator<Item = ((&'a str, &'a str, i32), &'a crate::offsets::CommittedOffset)> {
+        self.offsets()
+            .after(last)
+            .filter(|((_, topic, _), offset)| topics.by_name(topic).is_ok_and(|it| offset.is_of(it.id)))
+    }
+
     /// The offsets of one group. An unknown group or a partition without an offset is not an error: the offset is -1.
     ///
     /// The result reflects every accepted decision, so it must wait for the commit as [`crate::PendingReplies`] do. The

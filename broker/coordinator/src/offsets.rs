@@ -81,6 +81,19 @@ impl Offsets {
         self.committed.iter()
     }
 
+    /// The offsets after a group, topic and partition, in that order.
+    pub(crate) fn after<'a>(
+        &'a self,
+        last: (&'a str, &'a str, i32),
+    ) -> impl Iterator<Item = ((&'a str, &'a str, i32), &'a CommittedOffset)> {
+        let groups = self.committed.range(Arc::<str>::from(last.0)..);
+        let topics = groups
+            .flat_map(|(group, topics)| topics.iter().map(move |(topic, all)| (&**group, &**topic, all)));
+        let offsets = topics
+            .flat_map(|(group, topic, all)| all.iter().map(move |(index, it)| ((group, topic, *index), it)));
+        offsets.skip_while(move |(key, _)| *key <= last)
+    }
+
     /// The offsets in open transactions: group, topic, partition.
     pub(crate) fn pending(&self) -> impl Iterator<Item = (&Arc<str>, &Arc<str>, i32)> {
         self.pending.values().flat_map(OrdMap::keys).map(|(group_id, topic, index)| (group_id, topic, *index))

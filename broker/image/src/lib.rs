@@ -7,6 +7,7 @@
 //! Every record type is stored, even for unsupported features, so that a snapshot of an image loses nothing.
 
 mod apply;
+mod backup;
 mod cluster;
 mod configs;
 mod delta;
@@ -17,6 +18,7 @@ mod snapshot;
 mod topics;
 mod versions;
 
+pub use backup::{BackupKey, RestorePhase};
 pub use cluster::{BrokerRegistration, ClusterImage, ControllerRegistration, Endpoint, FeatureRange};
 pub use configs::{ClientQuotaEntity, ConfigResource, ConfigResourceType};
 pub use delta::{MetadataDelta, TopicChange, TopicDelta};

@@ -185,6 +185,12 @@ mistakes! {
         RemoteReadsOmitAborts
         /// A replica that starts at the end of the uploaded records has no producer state.
         NewReplicaForgetsProducers
+        /// The backup of a compacted log is continued although the cleaner has passed its end.
+        CompactedBatchesAreAppendedToTheBackup
+        /// A recovery point is complete before its records are uploaded.
+        PointDoesNotAwaitUploads
+        /// A recovery point saves the group offsets after the ends of the partitions.
+        OffsetsAreSavedLast
     }
     Coordinator {
         /// Offset commits are accepted from members of an old generation and from removed members.

@@ -11,6 +11,21 @@ pub struct TimestampMs(pub i64);
 impl TimestampMs {
     /// "No timestamp".
     pub const NONE: TimestampMs = TimestampMs(-1);
+
+    /// The year, and the month and the day from 1.
+    pub fn utc_date(self) -> (i64, i64, i64) {
+        // Years are counted from March, so that the leap day is a year's last, in eras of 400 years from the year 0.
+        let shifted = self.0.div_euclid(86_400_000) + 719_468;
+        let (era, day_of_era) = (shifted.div_euclid(146_097), shifted.rem_euclid(146_097));
+        let year_of_era =
+            (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
+        let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
+        let month_from_march = (5 * day_of_year + 2) / 153;
+        let day = day_of_year - (153 * month_from_march + 2) / 5 + 1;
+        let month = (month_from_march + 2) % 12;
+        let year = era * 400 + year_of_era + i64::from(month < 2);
+        (year, month + 1, day)
+    }
 }
 
 impl fmt::Display for TimestampMs {

@@ -17,7 +17,7 @@ pub use peer_domain::PeerDomain;
 pub(crate) use self::dynamic::DynamicConfig;
 pub use self::logging::Loggers;
 pub use self::memory::MemoryConfig;
-pub use self::remote::RemoteConfig;
+pub use self::remote::{RemoteConfig, RestoreConfig};
 pub use self::security::{ClientTrust, ListenerSecurity, QuotaWindows, SecurityConfig};
 
 /// The address of a controller listener.

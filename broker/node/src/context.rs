@@ -62,6 +62,11 @@ impl<E: Env> NodeContext<E> {
         NodeConfigs { node: self.config.node_id, file: &self.config.static_config, image }
     }
 
+    /// Whether clients must wait for a restore. Without a bucket it costs no lookup.
+    pub(crate) fn is_restoring(&self, image: &MetadataImage) -> bool {
+        self.config.remote.is_some() && image.is_restoring()
+    }
+
     /// Whether `image` has the broker registration of this process, and not that of an earlier one.
     pub(crate) fn is_registered_in(&self, image: &MetadataImage) -> bool {
         let registration = image.cluster.brokers.get(&self.config.node_id);

@@ -6,6 +6,7 @@ mod lag;
 mod markers;
 mod producer_ids;
 mod runtime;
+mod topics;
 mod transactional_offsets;
 mod transactions;
 mod verification;
@@ -19,9 +20,11 @@ use crate::replicas::{LeadershipListener, Partition, ReplicaManager};
 use lag::LagReader;
 use producer_ids::ProducerIds;
 
+pub(crate) use brokers::BrokerConnections;
 pub(crate) use groups::{Caller, Groups, ImageTopics, OFFSETS_TOPIC, TopicFilter};
 pub use lag::GroupPositions;
 pub(crate) use markers::write_markers;
+pub(crate) use topics::{offsets_topic, transactions_topic};
 pub(crate) use transactions::{TRANSACTIONS_TOPIC, TransactionPartitions, Transactions};
 pub(crate) use verification::{Admission, TransactionalWrite};
 

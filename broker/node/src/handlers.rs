@@ -4,6 +4,7 @@
 
 mod api_versions;
 mod authorization;
+mod backup;
 mod brokers;
 mod call;
 mod cluster;

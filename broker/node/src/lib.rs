@@ -7,6 +7,7 @@
 //! | `lifecycle` | [`Node`] | start, registration, heartbeats and shutdown; builds and connects the other parts |
 //! | `handlers` | `Router` | one handler for each API, and the rights that it requires |
 //! | `network` | `SocketServer` | listeners, connections, SASL, dispatch and throttling |
+//! | `backup` | `Backup` | recovery points, and the restore from one |
 //! | `coordinators` | `Coordinators` | the coordinator runtime, groups and producer ids |
 //! | `replicas` | `ReplicaManager` | partitions, fetchers, ISR updates, truncation, fetches and repair |
 //! | `remote` | `RemoteStorage` | tiered storage: uploads, downloads and the retention of the bucket |
@@ -15,6 +16,7 @@
 //!
 //! Invariant: this crate holds no rule that a deciding crate could hold.
 
+mod backup;
 mod config;
 mod context;
 mod coordinators;
@@ -30,7 +32,7 @@ mod replicas;
 pub use config::{
     ClientTrust, ClusterConfig, ControllerAddress, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole,
     ListenerSecurity, Loggers, MemoryConfig, NodeConfig, PeerDomain, QuotaWindows,
-    REQUEST_MEMORY_BYTES_DEFAULT, RemoteConfig, SecurityConfig, SecurityProtocol,
+    REQUEST_MEMORY_BYTES_DEFAULT, RemoteConfig, RestoreConfig, SecurityConfig, SecurityProtocol,
 };
 pub use coordinators::GroupPositions;
 pub use lifecycle::{ClusterView, LogDirView, Node, NodeView, PartitionView, RecordFailure, StartError};

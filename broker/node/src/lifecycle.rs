@@ -237,6 +237,7 @@ impl<E: Env> Node<E> {
         self.logs.start(Arc::clone(&self.raft), Arc::clone(&self.controller));
         broker.replicas.start();
         broker.coordinators.start();
+        broker.backup.iter().for_each(|backup| backup.start());
         self.context.spawn_reserved("heartbeat", Arc::clone(&self.membership).heartbeat_loop());
         self.context.spawn_periodic("retry", RETRY_INTERVAL, &broker.replicas, |replicas| async move {
             replicas.truncations.retry().await;

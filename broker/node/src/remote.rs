@@ -1,4 +1,4 @@
-//! Tiered storage: uploads to the bucket, reads from it, and its retention.
+//! The bucket of tiered storage and backups: uploads, reads, and retention.
 //!
 //! Producers, replication and local reads never wait for this layer, and a node without a bucket does not have it. The
 //! rules are in `docs/decisions/0026-the-bucket-describes-itself.md`.
@@ -14,9 +14,13 @@ mod head_writer;
 mod leader;
 mod lookup;
 mod ownership;
+mod points;
 mod reads;
+mod recopy;
 mod recovery;
+mod refill;
 mod schedule;
+mod shorten;
 mod state;
 mod store;
 mod time_lookup;
@@ -43,6 +47,7 @@ use store::Store;
 
 pub use error::{RemoteError, RemoteErrorKind};
 pub(crate) use reads::RemoteRead;
+pub(crate) use recovery::{Adoption, Recovery};
 pub(crate) use state::RemoteState;
 pub use state::{RemoteStatus, RemoteView};
 pub(crate) use time_lookup::TimeQuery;

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use model::{Offset, TimestampMs};
+use records::BatchHeader;
 use storage::{AbortedTransaction, LeaderEpochs, ProducerState, TransactionMarker};
 
 use crate::codec::{FormatError, require};
@@ -39,6 +40,13 @@ impl EndState {
     }
 }
 
+/// Whether the first batch at or after `offset` is not as it was appended there.
+pub fn shows_compaction(header: &BatchHeader, offset: Offset) -> bool {
+    header.base_offset > offset
+        || header.record_count <= header.last_offset_delta
+        || header.delete_horizon().is_some()
+}
+
 /// An object in progress.
 pub struct ObjectBuilder {
     entry: Entry,
@@ -46,6 +54,7 @@ pub struct ObjectBuilder {
     blocks: Vec<Block>,
     state: EndState,
     now: TimestampMs,
+    is_compacted: bool,
 }
 
 /// An object to store.
@@ -74,12 +83,17 @@ impl ObjectBuilder {
             created: now,
             last_crc: 0,
         };
-        Self { entry, parts: Vec::new(), blocks: Vec::new(), state, now }
+        Self { entry, parts: Vec::new(), blocks: Vec::new(), state, now, is_compacted: false }
     }
 
     /// The offset after its batches.
     pub fn end(&self) -> Offset {
         self.entry.end
+    }
+
+    /// Whether the log cleaner may have removed or changed something among its batches.
+    pub fn is_compacted(&self) -> bool {
+        self.is_compacted
     }
 
     /// The size of its batches.
@@ -95,7 +109,7 @@ impl ObjectBuilder {
         aborted: &[AbortedTransaction],
         epochs: &LeaderEpochs,
     ) -> Result<(), FormatError> {
-        let Self { entry, state, now, .. } = self;
+        let Self { entry, state, now, is_compacted, .. } = self;
         let (before, mut max_timestamp) = (*entry, TimestampMs::NONE);
         let crc = scan(&batches, |header, body| {
             // The CRC covers neither the offset nor the epoch.
@@ -110,6 +124,7 @@ impl ObjectBuilder {
             if header.has_unset_max_timestamp() {
                 entry.retained_from = *now;
             }
+            *is_compacted |= shows_compaction(header, entry.end);
             (entry.end, entry.last_crc) = (header.next_offset(), header.crc);
             Ok(())
         })?;
@@ -125,7 +140,7 @@ impl ObjectBuilder {
 
     /// `None` if it has no new batch.
     pub fn finish(self, producer_expiration_ms: i64) -> Option<BuiltObject> {
-        let Self { mut entry, mut parts, blocks, mut state, now } = self;
+        let Self { mut entry, mut parts, blocks, mut state, now, .. } = self;
         if entry.end <= state.offset.max(entry.start) {
             return None;
         }

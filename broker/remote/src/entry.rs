@@ -42,7 +42,7 @@ pub struct Entry {
     pub retained_from: TimestampMs,
     /// When its first batch was first uploaded.
     pub created: TimestampMs,
-    /// The CRC of the last batch.
+    /// The CRC of the last batch; 0 after compaction, which differs between replicas.
     pub last_crc: u32,
 }
 

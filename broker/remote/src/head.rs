@@ -34,7 +34,7 @@ pub struct Head {
 /// What a leader does if its log lacks records of the head.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Resolution {
-    /// It restarts its log at the head's end.
+    /// It restarts its log at the head's end, or downloads the records if the topic is not tiered.
     Adopt,
     /// It truncates the head.
     Truncate,

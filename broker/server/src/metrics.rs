@@ -17,6 +17,7 @@ use wire::ApiKey;
 
 use ::process::metrics::Text;
 
+mod backup;
 mod log_dirs;
 mod process;
 mod remote;
@@ -87,6 +88,7 @@ pub fn render(sources: &Sources<'_>) -> String {
     logs(&mut text, view, metrics);
     log_dirs::write(&mut text, view);
     remote::write(&mut text, view, &metrics.remote);
+    backup::write(&mut text, view);
     controller(&mut text, view, metrics);
     requests(&mut text, metrics, recent);
     network(&mut text, view, metrics, workers);

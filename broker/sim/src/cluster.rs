@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use env::{Disk, Env};
 use model::{NodeId, Uuid};
-use node::{Node, NodeConfig};
+use node::{Node, NodeConfig, RestoreConfig};
 use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
 
 use crate::agreement::Agreement;
@@ -16,7 +16,7 @@ use crate::history::History;
 use crate::invariants::InvariantChecker;
 use crate::plan::Plan;
 use crate::sim_env::SimEnv;
-use crate::{Host, World};
+use crate::{Host, Objects, World};
 
 pub(crate) const PORT: u16 = 9092;
 pub(crate) const CONTROLLER_PORT: u16 = 9093;
@@ -68,8 +68,15 @@ pub(crate) struct Member {
 }
 
 impl Cluster {
-    /// Formats the hosts' disks and starts the nodes, which all report to `agreement`.
-    pub(crate) async fn start(world: &World, plan: &Plan, history: &History, agreement: &Agreement) -> Self {
+    /// Formats the hosts' disks and starts the nodes, which all report to `agreement`. With `restore`, the bucket has
+    /// these objects.
+    pub(crate) async fn start(
+        world: &World,
+        plan: &Plan,
+        history: &History,
+        agreement: &Agreement,
+        restore: Option<(&Objects, RestoreConfig)>,
+    ) -> Self {
         let members = plan.nodes().map(|id| Member {
             id,
             host: world.host(&host_name(id)),
@@ -87,6 +94,12 @@ impl Cluster {
             bucket: plan.is_tiered.then(|| crate::tiered::bucket(world, plan, &agreement.checker)),
             is_healed: Arc::default(),
         };
+        if let Some((bucket, (objects, _))) = cluster.bucket.as_ref().zip(restore.as_ref()) {
+            bucket.with_objects(|stored| stored.clone_from(objects));
+            objects
+                .keys()
+                .for_each(|key| agreement.checker.heads.lock().check_change(objects, key, None, false));
+        }
         for (index, member) in cluster.members.iter().enumerate() {
             if plan.has_drifting_clocks {
                 let drift = world.random(|rng| rng.below(2 * DRIFT_MAX as u64) as i32 - DRIFT_MAX);
@@ -97,6 +110,9 @@ impl Cluster {
             agreement.checker.watch(member.id, &member.host);
             let mut config = plan.node_config(world, member.id);
             cluster.bucket.iter().for_each(|bucket| crate::tiered::configure(world, bucket, &mut config));
+            if let Some(remote) = &mut config.remote {
+                remote.restore = restore.as_ref().map(|(_, config)| config.clone());
+            }
             cluster.supervise(index, config, history.clone());
         }
         cluster

@@ -38,6 +38,9 @@ impl InvariantChecker {
             if let Some(log) = state.downcast_ref::<Log<SimEnv>>() {
                 if log.config().tiering.is_some() {
                     checker.heads.lock().check_log(node, process, log);
+                    if !checker.partitions.lock().allows_data_loss {
+                        checker.heads.lock().check_producers(node, process, log);
+                    }
                 }
                 match log.dir().as_os_str() == metadata_dir.as_os_str() {
                     true => checker.voters.lock().check_log(node, log),

@@ -41,6 +41,8 @@ mod plan;
 mod planted;
 #[cfg(feature = "node")]
 mod replicas;
+#[cfg(feature = "node")]
+mod restore;
 mod rng;
 #[cfg(feature = "node")]
 mod run;

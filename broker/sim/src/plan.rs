@@ -118,6 +118,8 @@ pub struct Plan {
     pub(crate) is_secured: bool,
     /// Whether the topics that are not compacted are tiered.
     pub is_tiered: bool,
+    /// Whether the cluster is backed up too, and restored at the end.
+    pub has_backup: bool,
     /// The log directories of each node.
     pub(crate) log_dirs: &'static [&'static str],
     /// The request memory for clients and that for nodes, if it is so small that requests wait for it all the time.
@@ -201,8 +203,24 @@ impl Plan {
             has_static_voters: rng.one_in(5),
             is_secured: rng.one_in(4),
             is_tiered: false,
+            has_backup: false,
             pool_bytes: *rng.choose(&POOL_BYTES),
             cluster,
+        }
+    }
+
+    /// The plan of a cluster that is restored from this one's bucket, with any number of brokers.
+    pub(crate) fn restored(&self, rng: &mut Rng) -> Self {
+        let brokers_count = *rng.choose(&BROKERS_COUNTS);
+        Self {
+            brokers_count,
+            dedicated_controllers_count: i32::from(rng.one_in(4)),
+            replicas_count: self.replicas_count.min(brokers_count as i16),
+            has_drifting_clocks: false,
+            has_backup: rng.one_in(2),
+            // A download may start over. The comparison afterwards finds a loss.
+            allows_data_loss: true,
+            ..self.clone()
         }
     }
 
@@ -264,6 +282,10 @@ impl Plan {
         ]);
         if self.flush == Flush::EveryRecord {
             static_config.insert("log.flush.interval.messages".to_owned(), "1".to_owned());
+        }
+        if self.has_backup {
+            static_config.insert("ottla.remote.backup.enable".to_owned(), "true".to_owned());
+            static_config.insert("ottla.remote.upload.interval.ms".to_owned(), "1500".to_owned());
         }
         if self.has_unclean_elections {
             static_config.insert("unclean.leader.election.enable".to_owned(), "true".to_owned());

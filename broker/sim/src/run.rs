@@ -3,7 +3,7 @@
 //! The steps are: draw a plan; format and start the nodes; run the clients while injecting faults; end the faults, and
 //! require that all replicas get in sync and every workload makes progress; stop the clients; read everything;
 //! check that background work finishes; do a rolling restart, and read everything again; stop the nodes and compare their
-//! disks. A violated invariant panics.
+//! disks; with a backup, destroy the disks and restore. A violated invariant panics.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,14 +20,15 @@ use crate::history::History;
 use crate::plan::{Plan, Workload};
 use crate::planted::Planted;
 use crate::replicas;
+use crate::restore::Disaster;
 use crate::tiered;
 use crate::trace::TraceHash;
 use crate::workload::{
-    LEDGER_DELETE_RETENTION, Reassignments, SharedTopic, Table, Topics, Transactions, WorkloadContext,
-    await_empty_group, change_topics, change_voters, check_group_offsets, check_progress, check_rebalances,
-    check_sequence_gap_is_rejected, commit_and_peek, consume_in_group, delete_old_records, drain, move_logs,
-    poll_log_offsets, read_replicas, reassign_replicas, relax_isr_min, tail_partitions, write_idempotent,
-    write_plain,
+    LEDGER_DELETE_RETENTION, Original, Reassignments, SharedTopic, Table, Topics, Transactions,
+    WorkloadContext, await_empty_group, change_topics, change_voters, check_group_offsets, check_progress,
+    check_rebalances, check_sequence_gap_is_rejected, commit_and_peek, consume_in_group, delete_old_records,
+    drain, move_logs, poll_log_offsets, read_replicas, reassign_replicas, relax_isr_min, tail_partitions,
+    write_idempotent, write_plain,
 };
 
 /// How long faults are injected.
@@ -53,8 +54,10 @@ const FAULTS_MIN: u64 = 5;
 
 /// One in this many seeds has a bucket.
 const TIERED_ONE_IN: u64 = 5;
+/// One in this many of those has no backup.
+const WITHOUT_BACKUP_ONE_IN: u64 = 3;
 
-const GROUP: &str = "readers";
+pub(crate) const GROUP: &str = "readers";
 const QUIET_GROUP: &str = "pair";
 
 /// The name of the compacted topic.
@@ -110,6 +113,7 @@ pub fn run_in(
     world.limit_time(RUN_LIMIT);
     let mut plan = world.random(|rng| Plan::draw(rng, brokers_count, workload));
     plan.is_tiered = is_tiered || planted.is_none() && world.seed() % TIERED_ONE_IN == TIERED_ONE_IN - 1;
+    plan.has_backup = plan.is_tiered && !world.seed().is_multiple_of(WITHOUT_BACKUP_ONE_IN);
     tracing::info!(?plan, "starting a run");
     if plan.buggifies {
         world.buggify();
@@ -123,7 +127,7 @@ pub fn run_in(
     let agreement = Agreement::new(&plan);
     let context = WorkloadContext::new(clients.boot(), history.clone(), agreement.clone(), &plan, planted);
     let rate = world.block_on(async {
-        let cluster = Cluster::start(world, &plan, &history, &agreement).await;
+        let cluster = Cluster::start(world, &plan, &history, &agreement, None).await;
         if let Err(reason) = cluster.in_sync(START_LIMIT).await {
             panic!("healthy nodes failed to start: {reason}");
         }
@@ -189,6 +193,7 @@ pub fn run_in(
             context.env.spawn("read-replicas", async { read.await.unwrap_or_default() });
         };
         cluster.bucket.iter().for_each(|bucket| tiered::start_faults(world, bucket, length));
+        let disaster = plan.has_backup.then(|| Disaster::schedule(world, &cluster, &history, length));
         inject_faults(world, &cluster, &clients, &plan, length, read_damaged).await;
         let healed = world.now();
         tracing::info!(at = ?healed.since_origin(), "all faults have ended");
@@ -196,7 +201,7 @@ pub fn run_in(
             panic!("not in sync {SYNC_LIMIT:?} after the last fault: {reason}");
         }
         if let Some(transactions) = &transactions {
-            transactions.check_recovery().await;
+            transactions.check_recovery(plan.is_tiered).await;
         }
         await_progress(world, &history, healed).await;
         check_sequence_gap_is_rejected(&context, 30, &events).await;
@@ -229,8 +234,15 @@ pub fn run_in(
         if checks_reads {
             read_everything(&context, &shared, &expected).await;
         }
+        let original = match disaster.is_some() && checks_reads {
+            true => Some(Original::read(&context, &shared, &expected.tables, transactions.as_ref()).await),
+            false => None,
+        };
         cluster.stop().await;
         replicas::compare(&cluster, &plan, &history).await;
+        if let Some(disaster) = disaster {
+            disaster.restore(world, &cluster, &plan, original).await;
+        }
         rate
     });
     let report = RunReport {

@@ -11,6 +11,7 @@ use remote::keys;
 use crate::bucket::{BucketMode, Objects, SimBucket};
 use crate::invariants::{InvariantChecker, bucket as heads};
 use crate::plan::Plan;
+use crate::workload::TRANSIENT_TOPIC_PREFIX;
 use crate::world::World;
 
 /// How long a healthy cluster may take to upload everything and remove all orphans.
@@ -89,11 +90,16 @@ pub(crate) async fn await_settled(
 }
 
 fn unsettled(objects: &Objects, plan: &Plan, checker: &InvariantChecker) -> Option<String> {
-    let mut named = BTreeSet::new();
+    let (mut named, mut folders) = (BTreeSet::new(), Vec::new());
     for (folder, bytes) in
         objects.iter().filter_map(|(key, bytes)| Some((key.strip_suffix(keys::HEAD)?, bytes)))
     {
         let head = heads::decode(bytes);
+        // When a deleted topic goes depends on clocks that have jumped.
+        if head.topic.starts_with(TRANSIENT_TOPIC_PREFIX) {
+            continue;
+        }
+        folders.push(folder);
         let is_own = |at: &model::TopicPartition| {
             at.topic == head.topic && folder.ends_with(&format!("/{}/", at.partition))
         };
@@ -111,7 +117,10 @@ fn unsettled(objects: &Objects, plan: &Plan, checker: &InvariantChecker) -> Opti
             objects.keys().filter(|key| head.protected_until.0 >= 0 && key.starts_with(folder)).cloned(),
         );
     }
-    let mut stored = objects.keys().filter(|key| key.starts_with(keys::TOPICS) && !key.ends_with(keys::HEAD));
+    folders.extend((!plan.has_backup).then_some(keys::TOPICS));
+    let mut stored = objects
+        .keys()
+        .filter(|key| folders.iter().any(|it| key.starts_with(it)) && !key.ends_with(keys::HEAD));
     match stored.find(|key| !named.contains(*key)) {
         Some(orphan) => Some(format!("no head names {orphan}")),
         None => {

@@ -100,6 +100,8 @@ pub struct LogConfig {
     pub mirror_link: Option<std::sync::Arc<str>>,
     /// `None` unless the log may start before its first segment.
     pub tiering: Option<Tiering>,
+    /// With `ottla.remote.backup.enable`, the topic's `ottla.remote.upload.interval.ms`.
+    pub backup_interval: Option<std::time::Duration>,
 }
 
 impl LogConfig {
@@ -147,6 +149,7 @@ impl Default for LogConfig {
             memory: LogMemory::default(),
             mirror_link: None,
             tiering: None,
+            backup_interval: None,
         }
     }
 }

@@ -8,6 +8,7 @@
 //! schedules flushes, retention and the removal of files.
 
 mod append;
+mod backup;
 mod cleaning;
 mod corruption;
 mod creation;
@@ -123,6 +124,7 @@ pub struct Log<E: Env> {
     uploaded: Option<Box<Uploaded>>,
     /// Where the segments ended that exceeded the local retention when it was last applied.
     local_retention_end: Offset,
+    backup: backup::BackupState,
 }
 
 /// What a flush has to write besides batches.
@@ -207,7 +209,8 @@ impl<E: Env> Log<E> {
     pub fn set_config(&mut self, config: Arc<LogConfig>) {
         self.config = config;
         if self.config.tiering.is_none() {
-            (self.uploaded, self.local_retention_end) = (None, Offset(0));
+            self.set_uploaded(self.uploaded());
+            self.local_retention_end = Offset(0);
             self.move_log_start(self.segments[0].base.min(self.high_watermark));
         }
     }

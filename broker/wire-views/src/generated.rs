@@ -13,6 +13,8 @@ mod add_raft_voter_request;
 mod add_raft_voter_response;
 mod allocate_producer_ids_request;
 mod allocate_producer_ids_response;
+mod alter_backup_state_request;
+mod alter_backup_state_response;
 mod alter_client_quotas_request;
 mod alter_client_quotas_response;
 mod alter_configs_request;
@@ -25,6 +27,8 @@ mod alter_partition_request;
 mod alter_partition_response;
 mod alter_replica_log_dirs_request;
 mod alter_replica_log_dirs_response;
+mod alter_resource_owners_request;
+mod alter_resource_owners_response;
 mod alter_share_group_offsets_request;
 mod alter_share_group_offsets_response;
 mod alter_user_scram_credentials_request;
@@ -41,6 +45,8 @@ mod broker_heartbeat_response;
 mod broker_registration_change_record;
 mod broker_registration_request;
 mod broker_registration_response;
+mod check_backup_partitions_request;
+mod check_backup_partitions_response;
 mod clear_elr_record;
 mod client_quota_record;
 mod config_record;
@@ -67,6 +73,8 @@ mod consumer_protocol_subscription;
 mod control_record_type_schema;
 mod controller_registration_request;
 mod controller_registration_response;
+mod copy_group_offsets_request;
+mod copy_group_offsets_response;
 mod create_acls_request;
 mod create_acls_response;
 mod create_delegation_token_request;
@@ -113,6 +121,8 @@ mod describe_quorum_request;
 mod describe_quorum_response;
 mod describe_remote_storage_request;
 mod describe_remote_storage_response;
+mod describe_resource_owners_request;
+mod describe_resource_owners_response;
 mod describe_share_group_offsets_request;
 mod describe_share_group_offsets_response;
 mod describe_topic_partitions_request;
@@ -299,6 +309,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::AddRaftVoterResponse>(Kind::Response),
     MessageType::of::<wire::AllocateProducerIdsRequest>(Kind::Request(67)),
     MessageType::of::<wire::AllocateProducerIdsResponse>(Kind::Response),
+    MessageType::of::<wire::AlterBackupStateRequest>(Kind::Request(20005)),
+    MessageType::of::<wire::AlterBackupStateResponse>(Kind::Response),
     MessageType::of::<wire::AlterClientQuotasRequest>(Kind::Request(49)),
     MessageType::of::<wire::AlterClientQuotasResponse>(Kind::Response),
     MessageType::of::<wire::AlterConfigsRequest>(Kind::Request(33)),
@@ -311,6 +323,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::AlterPartitionResponse>(Kind::Response),
     MessageType::of::<wire::AlterReplicaLogDirsRequest>(Kind::Request(34)),
     MessageType::of::<wire::AlterReplicaLogDirsResponse>(Kind::Response),
+    MessageType::of::<wire::AlterResourceOwnersRequest>(Kind::Request(20009)),
+    MessageType::of::<wire::AlterResourceOwnersResponse>(Kind::Response),
     MessageType::of::<wire::AlterShareGroupOffsetsRequest>(Kind::Request(91)),
     MessageType::of::<wire::AlterShareGroupOffsetsResponse>(Kind::Response),
     MessageType::of::<wire::AlterUserScramCredentialsRequest>(Kind::Request(51)),
@@ -327,6 +341,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::BrokerRegistrationChangeRecord>(Kind::Metadata(17)),
     MessageType::of::<wire::BrokerRegistrationRequest>(Kind::Request(62)),
     MessageType::of::<wire::BrokerRegistrationResponse>(Kind::Response),
+    MessageType::of::<wire::CheckBackupPartitionsRequest>(Kind::Request(20006)),
+    MessageType::of::<wire::CheckBackupPartitionsResponse>(Kind::Response),
     MessageType::of::<wire::ClearElrRecord>(Kind::Metadata(28)),
     MessageType::of::<wire::ClientQuotaRecord>(Kind::Metadata(14)),
     MessageType::of::<wire::ConfigRecord>(Kind::Metadata(4)),
@@ -353,6 +369,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::ControlRecordTypeSchema>(Kind::Data),
     MessageType::of::<wire::ControllerRegistrationRequest>(Kind::Request(70)),
     MessageType::of::<wire::ControllerRegistrationResponse>(Kind::Response),
+    MessageType::of::<wire::CopyGroupOffsetsRequest>(Kind::Request(20007)),
+    MessageType::of::<wire::CopyGroupOffsetsResponse>(Kind::Response),
     MessageType::of::<wire::CreateAclsRequest>(Kind::Request(30)),
     MessageType::of::<wire::CreateAclsResponse>(Kind::Response),
     MessageType::of::<wire::CreateDelegationTokenRequest>(Kind::Request(38)),
@@ -399,6 +417,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::DescribeQuorumResponse>(Kind::Response),
     MessageType::of::<wire::DescribeRemoteStorageRequest>(Kind::Request(20004)),
     MessageType::of::<wire::DescribeRemoteStorageResponse>(Kind::Response),
+    MessageType::of::<wire::DescribeResourceOwnersRequest>(Kind::Request(20008)),
+    MessageType::of::<wire::DescribeResourceOwnersResponse>(Kind::Response),
     MessageType::of::<wire::DescribeShareGroupOffsetsRequest>(Kind::Request(90)),
     MessageType::of::<wire::DescribeShareGroupOffsetsResponse>(Kind::Response),
     MessageType::of::<wire::DescribeTopicPartitionsRequest>(Kind::Request(75)),

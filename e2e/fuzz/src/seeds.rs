@@ -49,6 +49,8 @@ pub fn requests() {
 
 /// Separates the parts of an input of `remote_objects`.
 pub const REMOTE_SEPARATOR: &[u8] = b"||||";
+/// The name of its recovery point.
+pub const POINT_NAME: &str = "20270131T120000Z-0123456789ab";
 
 /// The objects of a bucket, without their checksums.
 pub fn remote_objects() {
@@ -67,7 +69,32 @@ pub fn remote_objects() {
     let [head, paged] = [head, paged].map(|head| head.encode().expect("it has no gap"));
     let owner = remote::Owner { generation: 1, cluster_id: "c".to_owned(), name: "n".to_owned() };
     let mark = remote::DeletionMark { generation: 1, time: now };
+    let mut point = remote::RecoveryPoint::new(POINT_NAME.to_owned(), now, 1, "c".to_owned());
+    let (offset, epoch, text) = (Offset(1), writer.epoch, || "t".to_owned());
+    let ends = vec![remote::PointEnd { offset, epoch }];
+    let (_, topics) = point.add_part(&[remote::PointTopic {
+        name: text(),
+        id: model::Uuid([1; 16]),
+        replication_factor: 1,
+        is_tiered: true,
+        ends,
+    }]);
+    let (_, metadata) = point.add_part(&[remote::SavedRecord(text().into())]);
+    let (_, offsets) = point.add_part(&[remote::GroupOffset {
+        group: text(),
+        topic: text(),
+        partition: 0,
+        offset,
+        epoch,
+        metadata: text(),
+    }]);
+    write(&dir, "name", POINT_NAME.as_bytes());
+    write(&dir, "time", b"2027-01-31T12:00:01Z");
     for (name, framed) in [
+        ("ends", vec![head.clone(), topics.clone()]),
+        ("topics", vec![point.encode(), topics]),
+        ("metadata", vec![point.encode(), metadata]),
+        ("offsets", vec![point.encode(), offsets]),
         ("footer", vec![head, parts[1].clone()]),
         ("page", vec![paged, page.encode()]),
         ("owner", vec![owner.encode()]),

@@ -1,12 +1,16 @@
 //! The objects of a bucket. An input is up to three parts between separators: a head, then a page or footer that it names,
-//! then that footer's batches. The first two get their checksum here, so that their fields are reached.
+//! then that footer's batches. The first two get their checksum here, so that their fields are reached. A
+//! recovery point is followed by one of its parts.
 
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
 use model::Offset;
-use ottla_fuzz::seeds::{self, REMOTE_SEPARATOR};
-use remote::{DeletionMark, Footer, Head, Owner, Page, Retention, containing, keys};
+use ottla_fuzz::seeds::{self, POINT_NAME, REMOTE_SEPARATOR};
+use remote::{
+    DeletionMark, Footer, GroupOffset, Head, Owner, Page, PointChoice, PointItem, PointTopic, RecoveryPoint,
+    Retention, SavedRecord, containing, decode_items, encode_items, keys,
+};
 
 fn next_part(input: &mut &[u8]) -> Vec<u8> {
     let end =
@@ -16,11 +20,38 @@ fn next_part(input: &mut &[u8]) -> Vec<u8> {
     part
 }
 
+fn check_part<T: PointItem + PartialEq>(point: Option<&RecoveryPoint>, bytes: &[u8]) -> Vec<T> {
+    let Ok(items) = decode_items::<T>(bytes) else { return Vec::new() };
+    assert!(decode_items::<T>(&encode_items(&items)).is_ok_and(|again| again == items));
+    assert!(point.and_then(|point| point.decode_part::<T>(0, bytes).ok()).is_none_or(|named| named == items));
+    items
+}
+
+fn check_choice(text: &str) {
+    assert_eq!(PointChoice::Latest.allows(text), remote::is_point_name(text));
+    match text.parse() {
+        Ok(choice @ PointChoice::Named(_)) => assert!(choice.allows(text) && !text.contains(['/', '.'])),
+        Ok(choice @ PointChoice::Before(_)) => {
+            assert_eq!(choice.allows(POINT_NAME), text > "2027-01-31T12:00:00Z")
+        }
+        Ok(PointChoice::Latest) | Err(_) => {}
+    }
+}
+
 fn check(mut input: &[u8]) {
+    check_choice(&String::from_utf8_lossy(input));
     let (first, second) = (next_part(&mut input), next_part(&mut input));
     assert!(Owner::decode(&first).ok().is_none_or(|owner| owner.encode() == first));
     assert!(DeletionMark::decode(&first).ok().is_none_or(|mark| mark.encode() == first));
+    let point = RecoveryPoint::decode(POINT_NAME, &first).ok();
+    assert!(point.as_ref().is_none_or(|point| point.encode() == first));
+    check_part::<SavedRecord>(point.as_ref(), &second);
+    check_part::<GroupOffset>(point.as_ref(), &second);
+    let topics = check_part::<PointTopic>(point.as_ref(), &second);
     let Ok(head) = Head::decode(&first) else { return };
+    for end in topics.iter().flat_map(|topic| &topic.ends) {
+        assert!(end.within(1, Some(&head)).ok() <= Some(end.offset));
+    }
     assert_eq!(head.encode().expect("what was read can be written"), first);
     assert!(head.divergence(&head.epochs, Offset(0)..head.end()) < Some(head.end()));
     let everything = Retention { expired_before: None, excess_bytes: head.size_bytes() };

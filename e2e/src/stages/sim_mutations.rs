@@ -47,7 +47,9 @@ const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
     (Mistake::TransactionIndexIsTrusted, &["aborted read", "atomicity", "replicas differ"]),
     (Mistake::UploadPassesTheStableOffset, &["aborted read", "atomicity", "replicas differ", "exactly once"]),
     (Mistake::RemoteReadsOmitAborts, &["aborted read", "atomicity", "replicas differ", "exactly once"]),
-    (Mistake::NewReplicaForgetsProducers, &["aborted read", "atomicity", "replicas differ", "exactly once"]),
+    (Mistake::NewReplicaForgetsProducers, &["forgotten producer"]),
+    (Mistake::OffsetsAreSavedLast, &["restore"]),
+    (Mistake::CompactedBatchesAreAppendedToTheBackup, &["restore"]),
     (Mistake::RevocationIsNotAwaited, &["two owners", "exactly once"]),
     (Mistake::StaleMemberEpochMayCommit, &["exactly once"]),
 ];

@@ -9,24 +9,26 @@ use wire::DescribeRemoteStorageRequest;
 use wire::describe_remote_storage_response::DescribedRemoteReplica;
 
 use crate::client::Route;
-use crate::{Client, ClientError};
+use crate::{BackupState, Client, ClientError, RestoreState};
 
 /// A broker returns up to 1,000 replicas on each.
 const PAGE_COUNT_MAX: usize = 1000;
+const OTHER_OWNER: &str = "BucketOwnedByOtherCluster";
 
 /// Which replicas to describe. Those of topics without the right `Describe` are left out.
 #[derive(Clone, Copy, Debug)]
 pub enum RemoteSelection<'a> {
     /// None, which keeps the response small.
     None,
-    /// Those of all tiered topics.
+    /// Those of all topics that are tiered or backed up.
     All,
-    /// Those of these topics, if they are tiered.
+    /// Those of these topics, if they are tiered or backed up.
     Topics(&'a [String]),
 }
 
 /// A broker's response.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "there is one for each broker")]
 pub enum RemoteStorage {
     /// It is Apache Kafka, or a release without tiered storage.
     Unsupported,
@@ -48,7 +50,7 @@ pub struct RemoteReport {
 }
 
 /// A bucket as one broker sees it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BucketState {
     /// Without credentials.
     pub url: String,
@@ -56,12 +58,18 @@ pub struct BucketState {
     pub is_checked: bool,
     /// The generation of its owner, if that is known.
     pub generation: Option<u32>,
-    /// Why nothing is uploaded.
+    /// Why nothing is uploaded. That another cluster owns the bucket is no problem of a drill.
     pub problem: Option<RemoteProblem>,
     /// How many of the broker's replicas have a problem, whichever were selected.
     pub partition_problem_count: u32,
     /// The first of those. Its message names the partition.
     pub first_partition_problem: Option<RemoteProblem>,
+    /// [`Recovery`](crate::Recovery) merges those of all brokers.
+    pub backup: BackupState,
+    /// `None` unless the cluster was created by a restore.
+    pub restore: Option<RestoreState>,
+    /// Whether the cluster was restored and only reads the bucket.
+    pub is_drill: bool,
 }
 
 /// Why records cannot be uploaded or read.
@@ -73,13 +81,15 @@ pub struct RemoteProblem {
     pub message: String,
 }
 
-/// A replica of a tiered partition.
+/// A replica of a partition that is tiered or backed up.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RemoteReplica {
     /// Its partition.
     pub partition: TopicPartition,
     /// Only the leader knows the remote size and the lag.
     pub is_leader: bool,
+    /// Otherwise the bucket has only its backup.
+    pub is_tiered: bool,
     /// The first offset of the log.
     pub log_start_offset: Offset,
     /// The first offset on the disk.
@@ -140,13 +150,17 @@ impl<E: Env> Client<E> {
                 Ok(page) if !page.has_bucket => return Ok(RemoteStorage::NoBucket),
                 page => page?,
             };
+            let is_drill = page.restore.as_ref().is_some_and(|restore| restore.is_drill);
             bucket = bucket.or(page.url.map(|url| BucketState {
                 url,
                 is_checked: page.is_checked,
                 generation: page.generation.try_into().ok(),
-                problem: problem(page.reason, page.detail),
+                problem: problem(page.reason, page.detail).filter(|it| !is_drill || it.reason != OTHER_OWNER),
                 partition_problem_count: page.partition_problem_count.unsigned_abs(),
                 first_partition_problem: problem(page.partition_reason, page.partition_detail),
+                backup: page.backup.map(BackupState::of).unwrap_or_default(),
+                restore: page.restore.map(RestoreState::of),
+                is_drill,
             }));
             let next =
                 page.replicas.last().map(|last| (last.topic.clone(), last.partition.saturating_add(1)));
@@ -168,7 +182,7 @@ impl<E: Env> Client<E> {
     }
 }
 
-fn problem(reason: String, message: String) -> Option<RemoteProblem> {
+pub(super) fn problem(reason: String, message: String) -> Option<RemoteProblem> {
     (!reason.is_empty()).then_some(RemoteProblem { reason, message })
 }
 
@@ -176,6 +190,7 @@ fn replica(described: DescribedRemoteReplica) -> RemoteReplica {
     RemoteReplica {
         partition: TopicPartition::new(&described.topic, PartitionIndex(described.partition)),
         is_leader: described.is_leader,
+        is_tiered: described.is_tiered,
         log_start_offset: Offset(described.log_start_offset),
         local_start_offset: Offset(described.local_start_offset),
         local_bytes: described.local_bytes.unsigned_abs(),

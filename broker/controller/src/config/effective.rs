@@ -190,6 +190,26 @@ impl<'a> NodeConfigs<'a> {
         self.is_tiering_enabled() && self.has_remote_storage(topic)
     }
 
+    /// Whether `ottla.remote.backup.enable` is set, although the feature level may be too low for it.
+    pub fn requests_backup(&self) -> bool {
+        self.effective_broker(crate::BACKUP_KEY) == Some(ConfigValue::Boolean(true))
+    }
+
+    /// Whether the cluster is backed up.
+    pub fn has_backup(&self) -> bool {
+        self.is_tiering_enabled() && self.requests_backup()
+    }
+
+    /// Whether the backup has this topic's records.
+    pub fn is_backed_up(&self, topic: &str) -> bool {
+        self.has_backup() && !model::is_internal_topic(topic)
+    }
+
+    /// Whether this topic is tiered or backed up.
+    pub fn is_in_bucket(&self, topic: &str) -> bool {
+        self.is_tiered(topic) || self.is_backed_up(topic)
+    }
+
     /// Whether Apache Kafka keeps records of this topic in its own tiered storage.
     pub fn is_tiered_by_kafka(&self, topic: &str) -> bool {
         !self.is_tiering_enabled() && self.has_remote_storage(topic)
@@ -240,7 +260,7 @@ impl<'a> NodeConfigs<'a> {
 
     /// The value that a topic or group inherits for a key: the broker synonym of highest precedence, or else the key's
     /// default. A value that the key rejects (written by another version) is skipped.
-    fn inherited(&self, key: &ConfigKey) -> Option<(String, ConfigSource)> {
+    pub(crate) fn inherited(&self, key: &ConfigKey) -> Option<(String, ConfigSource)> {
         let sources = [
             (ConfigSource::DynamicBroker, Some(ConfigResource::broker(self.node))),
             (ConfigSource::DynamicDefaultBroker, Some(ConfigResource::cluster_default())),

@@ -1,5 +1,6 @@
-//! The settings of tiered storage.
+//! The settings of tiered storage, and of a restore.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -28,6 +29,35 @@ pub struct RemoteConfig {
     pub check_interval: Duration,
     /// How often a leader looks for objects that its head does not name.
     pub sweep_interval: Duration,
+    /// `None` without `ottla.restore.point`.
+    pub restore: Option<RestoreConfig>,
+}
+
+/// How a new cluster is restored from the bucket.
+#[derive(Clone, Debug)]
+pub struct RestoreConfig {
+    /// `ottla.restore.point`.
+    pub point: remote::PointChoice,
+    /// `ottla.restore.takeover`.
+    pub takes_over: bool,
+    /// `ottla.restore.topics`; empty for all.
+    pub topics: BTreeSet<String>,
+    /// `ottla.restore.exclude.topics`.
+    pub excluded_topics: BTreeSet<String>,
+    /// `ottla.restore.brokers`; 0 for the point's highest replication factor.
+    pub broker_count: usize,
+}
+
+impl RestoreConfig {
+    /// A drill with all topics.
+    pub fn new(point: remote::PointChoice) -> Self {
+        let (takes_over, topics, excluded_topics, broker_count) = Default::default();
+        Self { point, takes_over, topics, excluded_topics, broker_count }
+    }
+
+    pub(crate) fn selects(&self, topic: &str) -> bool {
+        (self.topics.is_empty() || self.topics.contains(topic)) && !self.excluded_topics.contains(topic)
+    }
 }
 
 impl RemoteConfig {
@@ -44,6 +74,7 @@ impl RemoteConfig {
             request_timeout: Duration::from_secs(30),
             check_interval: Duration::from_secs(60),
             sweep_interval: Duration::from_hours(24),
+            restore: None,
         }
     }
 

@@ -17,7 +17,7 @@ use crate::replicas::connect_to_broker;
 const IDLE_COUNT_MAX: usize = 3;
 
 /// Connections to each broker's inter-broker listener.
-pub(super) struct BrokerConnections<E: Env> {
+pub(crate) struct BrokerConnections<E: Env> {
     node: Arc<NodeContext<E>>,
     metadata: Arc<MetadataCache>,
     /// The end of the client id.
@@ -26,7 +26,7 @@ pub(super) struct BrokerConnections<E: Env> {
 }
 
 impl<E: Env> BrokerConnections<E> {
-    pub(super) fn new(
+    pub(crate) fn new(
         node: &Arc<NodeContext<E>>,
         metadata: &Arc<MetadataCache>,
         purpose: &'static str,
@@ -36,7 +36,7 @@ impl<E: Env> BrokerConnections<E> {
 
     /// Sends the request that `build` makes for the highest common version. It fails as soon as the metadata shows that
     /// the broker is fenced, because one that has lost power or its network does not close its connections.
-    pub(super) async fn request<R: wire::Request>(
+    pub(crate) async fn request<R: wire::Request>(
         &self,
         broker: NodeId,
         build: impl FnOnce(i16) -> R,

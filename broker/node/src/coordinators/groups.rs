@@ -1,5 +1,6 @@
 //! The group coordinator on the shared runtime: one state machine for each partition of `__consumer_offsets`.
 
+mod backup;
 mod misplaced;
 
 use std::collections::BTreeMap;

@@ -174,6 +174,9 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     /// be read, the error is the one on which all clients retry.
     pub(super) async fn read_all<R>(&self, read: impl Fn(&S) -> R) -> Result<Vec<R>, ErrorCode> {
         let (image, env) = (self.metadata.image(), &self.node.env);
+        if self.node.is_restoring(&image) {
+            return Err(ErrorCode::CoordinatorLoadInProgress);
+        }
         let partitions = image.topic(S::TOPIC).into_iter().flat_map(|topic| &topic.partitions);
         let own = self.node.config.node_id;
         // A broker that is starting or stopping also answers for the partitions that no other could take over.

@@ -38,6 +38,7 @@ const FORWARDABLE: &[ApiKey] = &[
     ApiKey::AddRaftVoter,
     ApiKey::RemoveRaftVoter,
     ApiKey::AlterMirrorTopics,
+    ApiKey::AlterResourceOwners,
 ];
 
 pub(crate) async fn handle<E: Env>(

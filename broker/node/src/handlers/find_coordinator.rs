@@ -3,14 +3,12 @@
 
 use env::Env;
 use model::{ErrorCode, NodeId};
-use wire::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use wire::find_coordinator_response::Coordinator;
 use wire::{FindCoordinatorRequest, FindCoordinatorResponse};
 
 use super::Call;
 use super::topics::create_implicitly;
-use crate::config::NodeConfig;
-use crate::coordinators::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
+use crate::coordinators::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC, offsets_topic, transactions_topic};
 
 /// The first version with several keys.
 const BATCHED_VERSION: i16 = 4;
@@ -65,6 +63,9 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
         }
         _ => return refused(key, ErrorCode::InvalidRequest, "unknown coordinator type"),
     };
+    if call.node().is_restoring(&call.image()) {
+        return refused(key, ErrorCode::CoordinatorNotAvailable, controller::RESTORING);
+    }
     if call.image().topic(name).is_none() {
         let topic = if key_type == GROUP { offsets_topic(config) } else { transactions_topic(config) };
         let replication_factor = topic.replication_factor;
@@ -113,41 +114,4 @@ fn creation_failure(name: &str, prefix: &str, error: ErrorCode, replication_fact
 /// The error message of a successful response, as Kafka sends it.
 fn no_error_message(version: i16) -> &'static str {
     if version < BATCHED_VERSION { "NONE" } else { "" }
-}
-
-fn config(name: &str, value: String) -> CreatableTopicConfig {
-    CreatableTopicConfig { name: name.to_owned(), value: Some(value) }
-}
-
-/// The transaction state topic as Kafka makes it.
-pub(super) fn transactions_topic(node_config: &NodeConfig) -> CreatableTopic {
-    let settings = &node_config.transactions;
-    CreatableTopic {
-        name: TRANSACTIONS_TOPIC.to_owned(),
-        num_partitions: settings.topic_partition_count,
-        replication_factor: settings.topic_replication_factor,
-        assignments: Vec::new(),
-        configs: vec![
-            config("cleanup.policy", "compact".to_owned()),
-            config("compression.type", "uncompressed".to_owned()),
-            config("min.insync.replicas", settings.topic_isr_min.to_string()),
-            config("segment.bytes", settings.topic_segment_bytes.to_string()),
-            config("unclean.leader.election.enable", "false".to_owned()),
-        ],
-    }
-}
-
-/// The offsets topic as Kafka makes it.
-pub(super) fn offsets_topic(node_config: &NodeConfig) -> CreatableTopic {
-    CreatableTopic {
-        name: OFFSETS_TOPIC.to_owned(),
-        num_partitions: node_config.offsets_topic_partition_count,
-        replication_factor: node_config.offsets_topic_replication_factor,
-        assignments: Vec::new(),
-        configs: vec![
-            config("cleanup.policy", "compact".to_owned()),
-            config("compression.type", "producer".to_owned()),
-            config("segment.bytes", node_config.offsets_topic_segment_bytes.to_string()),
-        ],
-    }
 }

@@ -157,7 +157,7 @@ async fn find<E: Env>(
         LATEST => Ok(at(upper_bound, epoch)),
         EARLIEST => Ok(at(start, start_epoch.unwrap_or(LeaderEpoch::NONE))),
         which @ (EARLIEST_LOCAL | LATEST_TIERED | EARLIEST_PENDING_UPLOAD) => partition.with(|log| {
-            let offset = match (which, log.uploaded()) {
+            let offset = match (which, log.config().tiering.and(log.uploaded())) {
                 (EARLIEST_LOCAL, _) => log.local_start_offset(),
                 // A new leader has not read the bucket yet.
                 (_, None) if log.config().tiering.is_some() => return Err(not_available),

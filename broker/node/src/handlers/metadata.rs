@@ -138,10 +138,10 @@ pub(super) fn implicit_topic(
     name: &str,
 ) -> wire::create_topics_request::CreatableTopic {
     if name == crate::coordinators::OFFSETS_TOPIC {
-        return super::find_coordinator::offsets_topic(node_config);
+        return crate::coordinators::offsets_topic(node_config);
     }
     if name == crate::coordinators::TRANSACTIONS_TOPIC {
-        return super::find_coordinator::transactions_topic(node_config);
+        return crate::coordinators::transactions_topic(node_config);
     }
     wire::create_topics_request::CreatableTopic {
         name: name.to_owned(),

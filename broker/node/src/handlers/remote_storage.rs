@@ -1,7 +1,6 @@
-//! DescribeRemoteStorage: this broker's bucket, and its replicas of tiered topics. It sends no request to the bucket.
+//! DescribeRemoteStorage: this broker's bucket, its replicas in it, and the backup. It sends no request to the bucket.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use env::Env;
 use model::TopicPartition;
@@ -10,15 +9,14 @@ use security::acl::ResourceType::Topic;
 use wire::describe_remote_storage_response::DescribedRemoteReplica;
 use wire::{DescribeRemoteStorageRequest, DescribeRemoteStorageResponse};
 
-use super::Call;
+use super::{BrokerParts, Call};
 use crate::remote::{RemoteError, RemoteView};
-use crate::replicas::ReplicaManager;
 
 const PAGE_REPLICA_COUNT_MAX: usize = 1000;
 const DETAIL_BYTES_MAX: usize = 1000;
 
 pub(crate) async fn describe<E: Env>(
-    replicas: Arc<ReplicaManager<E>>,
+    BrokerParts { replicas, backup, .. }: BrokerParts<E>,
     call: Call<E>,
     request: DescribeRemoteStorageRequest,
 ) -> DescribeRemoteStorageResponse {
@@ -30,6 +28,8 @@ pub(crate) async fn describe<E: Env>(
     let is_first_page = request.first_topic.is_empty();
     let with_bucket = is_first_page && access.as_ref().is_none_or(|access| access.has_on_cluster(Describe));
     if with_bucket {
+        response.backup = backup.as_ref().map(|it| it.backup_status());
+        response.restore = backup.and_then(|it| it.restore_status());
         let status = remote.status();
         (response.url, response.is_checked) = (Some(status.url), status.is_checked);
         response.generation = status.generation.map_or(-1, i64::from);
@@ -69,6 +69,7 @@ fn replica(at: &TopicPartition, view: &RemoteView) -> DescribedRemoteReplica {
         topic: at.topic.clone(),
         partition: at.partition.0,
         is_leader: view.is_leader,
+        is_tiered: view.is_tiered,
         log_start_offset: view.log_start_offset.0,
         local_start_offset: view.local_start_offset.0,
         local_bytes: view.local_bytes as i64,

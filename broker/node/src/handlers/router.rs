@@ -8,6 +8,7 @@ use wire::{ApiKey, Decoder, Limits};
 use super::authorization::{RequiredRights, Verdict};
 use super::reply::Reply;
 use super::{Call, CommonParts, response_size};
+use crate::backup::Backup;
 use crate::config::ListenerRole;
 use crate::coordinators::Coordinators;
 use crate::handlers as h;
@@ -20,6 +21,8 @@ use crate::replicas::ReplicaManager;
 pub(crate) struct BrokerParts<E: Env> {
     pub(crate) replicas: Arc<ReplicaManager<E>>,
     pub(crate) coordinators: Arc<Coordinators<E>>,
+    /// `None` without a bucket.
+    pub(crate) backup: Option<Arc<Backup<E>>>,
 }
 
 /// Gives each request to its handler, with the part that the handler needs.
@@ -56,6 +59,7 @@ impl<E: Env> Router<E> {
 
     fn try_route(self: &Arc<Self>, call: Call<E>, body: Decoder) -> Routed<E> {
         match call.head.api_key {
+            _ if h::backup::must_await_restore(&call) => Ok(Outcome::Close),
             ApiKey::Fetch if call.peer.listener.role == ListenerRole::Controller => {
                 authorize(call, body, h::quorum::fetch)
             }
@@ -107,6 +111,9 @@ impl<E: Env> Router<E> {
             ApiKey::DescribeAccess => respond(call, body, h::describe_access::handle),
             ApiKey::DescribeMirrorTopics => respond(call, body, h::mirror_topics::describe),
             ApiKey::AlterMirrorTopics => respond(call, body, h::mirror_topics::alter),
+            ApiKey::AlterBackupState => respond(call, body, h::backup::alter_state),
+            ApiKey::DescribeResourceOwners => respond(call, body, h::backup::describe_owners),
+            ApiKey::AlterResourceOwners => respond(call, body, h::backup::alter_owners),
             _ => self.broker.as_ref().map_or(Ok(Outcome::Close), |broker| broker.route(call, body)),
         }
     }
@@ -114,7 +121,7 @@ impl<E: Env> Router<E> {
 
 impl<E: Env> BrokerParts<E> {
     fn route(&self, call: Call<E>, body: Decoder) -> Routed<E> {
-        let Self { replicas, coordinators } = self;
+        let Self { replicas, coordinators, .. } = self;
         match call.head.api_key {
             ApiKey::Produce => authorize(call, body, |call, request, reply| {
                 h::produce::handle(Arc::clone(replicas), coordinators, call, request, reply)
@@ -156,7 +163,15 @@ impl<E: Env> BrokerParts<E> {
             }
             ApiKey::TxnOffsetCommit => respond_with(coordinators, call, body, h::txn_offset_commit::handle),
             ApiKey::DescribeProducers => respond_with(replicas, call, body, h::describe_producers::handle),
-            ApiKey::DescribeRemoteStorage => respond_with(replicas, call, body, h::remote_storage::describe),
+            ApiKey::DescribeRemoteStorage => {
+                respond(call, body, |call, request| h::remote_storage::describe(self.clone(), call, request))
+            }
+            ApiKey::CheckBackupPartitions => {
+                respond(call, body, |call, request| h::backup::check_partitions(self.clone(), call, request))
+            }
+            ApiKey::CopyGroupOffsets => {
+                respond(call, body, |call, request| h::backup::copy_offsets(self.clone(), call, request))
+            }
             ApiKey::DescribeLogDirs => respond_with(&replicas.logs, call, body, h::log_dirs::describe),
             ApiKey::AlterReplicaLogDirs => {
                 respond_with(&replicas.logs, call, body, h::log_dirs::alter_replicas)
@@ -208,7 +223,7 @@ fn is_node_request<E: Env>(call: &Call<E>) -> bool {
     use ApiKey::*;
     match call.head.api_key {
         Fetch => call.peer.listener.role == ListenerRole::Controller,
-        WriteTxnMarkers => call.may_replicate(),
+        WriteTxnMarkers | CheckBackupPartitions | CopyGroupOffsets => call.may_replicate(),
         AddPartitionsToTxn => call.version() >= h::transactions::BATCHED_VERSION && call.may_replicate(),
         Vote
         | BeginQuorumEpoch
@@ -221,6 +236,7 @@ fn is_node_request<E: Env>(call: &Call<E>) -> bool {
         | AlterPartition
         | AssignReplicasToDirs
         | AllocateProducerIds
+        | AlterBackupState
         | Envelope => true,
         _ => false,
     }

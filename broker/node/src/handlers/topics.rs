@@ -93,6 +93,9 @@ pub(crate) async fn create_implicitly<E: Env>(
     call: &Call<E>,
     topic: wire::create_topics_request::CreatableTopic,
 ) -> ErrorCode {
+    if call.node().is_restoring(&call.image()) {
+        return ErrorCode::LeaderNotAvailable;
+    }
     let request = CreateTopicsRequest {
         topics: vec![topic],
         timeout_ms: call.node().config.request_timeout.as_millis() as i32,

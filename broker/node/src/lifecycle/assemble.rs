@@ -9,6 +9,7 @@ use storage::FileCache;
 use super::Node;
 use super::publisher::Publisher;
 use super::registration::Membership;
+use crate::backup::Backup;
 use crate::config::ListenerRole;
 use crate::context::NodeContext;
 use crate::coordinators::Coordinators;
@@ -44,7 +45,8 @@ impl<E: Env> Node<E> {
                 remote,
                 &controller,
             ));
-            BrokerParts { coordinators: Arc::new(Coordinators::new(&replicas, &controller)), replicas }
+            let coordinators = Arc::new(Coordinators::new(&replicas, &controller));
+            BrokerParts { backup: Backup::new(&replicas, &coordinators, &controller), coordinators, replicas }
         });
 
         let assigner =

@@ -55,6 +55,9 @@ impl Bootstrap {
             }
             !is_missing
         });
+        if config.remote.as_ref().is_some_and(|remote| remote.restore.is_some()) {
+            records.extend(controller::restore_bootstrap_records());
+        }
         // The first voters of a dynamic quorum are in a snapshot that formatting writes.
         let may_start_cluster = config.static_voters.contains_key(&config.node_id)
             || !list_snapshots(env, &metadata_partition_dir(log_dir.path())).await?.is_empty();

@@ -13,6 +13,12 @@ pub(super) fn log_unused_bucket(configs: &NodeConfigs<'_>) {
             controller::ENABLE_REMOTE_COMMAND
         );
     }
+    if !configs.has_bucket() && configs.requests_backup() {
+        tracing::warn!(
+            "nothing is backed up although {} is true; set ottla.remote.url",
+            controller::BACKUP_KEY
+        );
+    }
 }
 
 /// Logs the keys that have been set between two images.

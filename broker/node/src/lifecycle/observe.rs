@@ -9,6 +9,7 @@ use env::{Disk, Env};
 use image::{MetadataImage, MetadataVersion};
 use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition, Uuid};
 use tokio::sync::oneshot;
+use wire::describe_remote_storage_response::{DescribedBackup, DescribedRestore};
 
 use super::Node;
 use crate::coordinators::{GroupPositions, Groups};
@@ -86,6 +87,10 @@ pub struct NodeView {
     pub partitions: Vec<PartitionView>,
     /// The bucket and the tiered replicas; `None` unless the node is a broker with a bucket.
     pub remote: Option<(RemoteStatus, Vec<(TopicPartition, RemoteView)>)>,
+    /// The state of the backup, on the same nodes.
+    pub backup: Option<DescribedBackup>,
+    /// That of the restore, if the cluster was created by one.
+    pub restore: Option<DescribedRestore>,
     /// The log directories, in order.
     pub log_dirs: Vec<LogDirView>,
     /// The name and partition count of each topic in the cluster.
@@ -265,7 +270,10 @@ impl<E: Env> Node<E> {
                 // A fetch waits for its download, never for the pool.
                 waiting_count: 0,
             });
+        let backup = self.broker.as_ref().and_then(|broker| broker.backup.as_ref());
         NodeView {
+            backup: backup.map(|it| it.backup_status()),
+            restore: backup.and_then(|it| it.restore_status()),
             remote: remote.map(|remote| {
                 let replicas = self.logs.table.all().into_iter();
                 (

@@ -126,7 +126,10 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
             });
             let dirtiness = match config {
                 Some(Some(config)) => {
-                    if config.compaction_lag_min_ms > 0 || config.compaction_lag_max_ms < i64::MAX {
+                    if config.compaction_lag_min_ms > 0
+                        || config.compaction_lag_max_ms < i64::MAX
+                        || config.is_in_bucket()
+                    {
                         visits.repeat(key);
                     }
                     let failures = Arc::clone(&logs.failures);

@@ -12,6 +12,10 @@ use storage::{BrokerCompression, CleanupPolicy, LogConfig, LogMemory, ProduceVal
 
 use super::{LogManager, LogOwner};
 
+/// The registry would give the id of a lost schema to another one, so its topic is backed up almost at once.
+const SCHEMAS_TOPIC: &str = "_schemas";
+const SCHEMAS_INTERVAL_MAX: Duration = Duration::from_secs(1);
+
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// The settings of a topic's logs in `image`.
     pub(crate) fn topic_log_config(&self, image: &MetadataImage, topic: &str) -> Arc<LogConfig> {
@@ -29,6 +33,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             config.tiering = Some(tiering(&effective));
             // A broker default must not make the local records differ from the uploaded ones.
             config.cleanup_policy.compact = false;
+        }
+        if configs.is_backed_up(topic) {
+            let limit = if topic == SCHEMAS_TOPIC { SCHEMAS_INTERVAL_MAX } else { Duration::MAX };
+            config.backup_interval = Some(tiering(&effective).upload_interval.min(limit));
         }
         self.has_timed_flushes.fetch_or(config.flush_ms < i64::MAX, Ordering::Relaxed);
         Arc::new(config)
@@ -80,6 +88,7 @@ fn log_config(
         memory,
         mirror_link: (!mirror_link.is_empty()).then(|| mirror_link.into()),
         tiering: None,
+        backup_interval: None,
     }
 }
 

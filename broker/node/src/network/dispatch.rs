@@ -208,6 +208,11 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::MirrorAppend,
     ApiKey::DescribeAccess,
     ApiKey::DescribeRemoteStorage,
+    ApiKey::AlterBackupState,
+    ApiKey::CheckBackupPartitions,
+    ApiKey::CopyGroupOffsets,
+    ApiKey::DescribeResourceOwners,
+    ApiKey::AlterResourceOwners,
 ];
 
 /// Whether ApiVersions names this API on such a listener.

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use env::Env;
 use model::{Offset, TimestampMs};
-use remote::Head;
+use remote::{Head, shows_compaction};
 use storage::{LeaderEpochs, Uploaded};
 
 use super::ownership::Role;
@@ -40,7 +40,12 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let Some(stored) = self.store.read_head(&partition.folder()).await? else { return Ok(()) };
         let log = LogShape { generation, ..LogShape::of(partition)? };
         match self.agreed_end(partition, &stored.head, &log).await? {
-            Some(end) => self.set_uploaded(partition, &stored.head, end, generation).await,
+            Some(end) => {
+                // A drill's log starts within an object once the bucket's owner has extended that.
+                let remote_end = log.divergence(&stored.head).map(|offset| offset.min(log.local_start));
+                self.set_uploaded(partition, &stored.head, end.max(remote_end.unwrap_or(end)), generation)
+                    .await
+            }
             None => with_log(partition, |log| log.set_uploaded(None)),
         }
     }
@@ -62,7 +67,10 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let (offset, failed) = (last.end.plus(-1), |error| self.read_failed(partition, &error));
         let (_, header) = storage::locate(partition, offset).await.map_err(failed)?;
         if offset < log.local_start
-            || header.is_none_or(|it| (it.next_offset(), it.crc) == (last.end, last.last_crc))
+            || last.last_crc == 0
+            || header.is_none_or(|it| {
+                (it.next_offset(), it.crc) == (last.end, last.last_crc) || shows_compaction(&it, offset)
+            })
         {
             return Ok(Some(last.end));
         }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::{Disk, Env, PutCondition};
-use model::Uuid;
+use model::{TimestampMs, Uuid};
 use remote::{DeletionMark, keys};
 
 use super::ownership::Role;
@@ -77,16 +77,27 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         Ok(())
     }
 
+    /// Whether this is the unfenced broker with the lowest id, which works for the whole cluster.
+    pub(crate) fn is_first_broker(&self) -> bool {
+        self.metadata
+            .image()
+            .cluster
+            .brokers
+            .values()
+            .find(|it| !it.fenced)
+            .is_some_and(|it| it.id == self.node.config.node_id)
+    }
+
     pub(super) async fn removal_loop(self: Arc<Self>) {
         let mut unmarked = BTreeMap::new();
         loop {
             self.node.env.sleep(self.config.check_interval).await;
-            let first = self.metadata.image().cluster.brokers.values().find(|it| !it.fenced).map(|it| it.id);
             if let Role::Owner(generation) = self.role()
-                && first == Some(self.node.config.node_id)
+                && self.is_first_broker()
+                && !self.metadata.image().is_restoring()
                 && let Err(error) = self.remove_marked(generation, &mut unmarked).await
             {
-                tracing::debug!(%error, "failed to list the topics in the bucket; retrying");
+                tracing::debug!(%error, "failed to remove old recovery points and deleted topics; retrying");
             }
         }
     }
@@ -97,6 +108,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         generation: u32,
         unmarked: &mut BTreeMap<Uuid, u32>,
     ) -> Result<(), RemoteError> {
+        let oldest_point = self.remove_old_points().await?;
         let folders = self.store.folders(keys::TOPICS).await?;
         let image =
             self.raft.current_image().ok_or_else(|| RemoteError::retry("the metadata is not current"))?;
@@ -108,7 +120,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         self.stored_topics.lock().extend(existing);
         unmarked.retain(|id, _| others.contains(id));
         for id in others {
-            match self.remove_if_due(id, generation).await {
+            match self.remove_if_due(id, generation, oldest_point).await {
                 Ok(true) => {}
                 Ok(false) => {
                     if *unmarked.entry(id).and_modify(|count| *count += 1).or_insert(1) == REPORTED_LISTING {
@@ -128,25 +140,20 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     }
 
     /// Returns whether it is marked. Heads go first, so that none names a missing object, and the mark goes last.
-    async fn remove_if_due(&self, id: Uuid, generation: u32) -> Result<bool, RemoteError> {
+    async fn remove_if_due(
+        &self,
+        id: Uuid,
+        generation: u32,
+        oldest_point: Option<TimestampMs>,
+    ) -> Result<bool, RemoteError> {
         let Some(mark) = self.stored_mark(id, generation).await? else { return Ok(false) };
-        let age_ms = self.node.env.wall_clock().0.saturating_sub(mark.time.0).max(0);
-        if Duration::from_millis(age_ms as u64) < self.config.delete_delay {
+        if !self.has_delay_passed(mark.time) || oldest_point.is_some_and(|time| time <= mark.time) {
             return Ok(true);
         }
         let topic = keys::topic(id);
         for index in self.store.folders(&topic).await? {
-            let (folder, mut page) = (format!("{topic}{index}/"), None);
-            self.delete_all(&mut vec![format!("{folder}{}", keys::HEAD)]).await?;
-            loop {
-                let listing = self.store.list(&folder, page.as_deref()).await?;
-                self.delete_all(&mut listing.objects.iter().map(|name| format!("{folder}{name}")).collect())
-                    .await?;
-                page = listing.next_page;
-                if page.is_none() {
-                    break;
-                }
-            }
+            let folder = format!("{topic}{index}/");
+            self.delete_folder(&folder, format!("{folder}{}", keys::HEAD)).await?;
         }
         self.delete_all(&mut vec![mark_key(id)]).await.map(|()| true)
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
+use model::TimestampMs;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -47,6 +48,27 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             if let Err(error) = self.delete_all(&mut keys).await {
                 tracing::debug!(%error, "failed to delete unused objects; retrying");
                 self.garbage.add(keys.into_iter().filter(|_| matches!(self.role(), Role::Owner(_))));
+            }
+        }
+    }
+
+    /// Whether `ottla.remote.delete.delay.ms` has passed since then.
+    pub(super) fn has_delay_passed(&self, since: TimestampMs) -> bool {
+        let age_ms = self.node.env.wall_clock().0.saturating_sub(since.0).max(0);
+        Duration::from_millis(age_ms as u64) >= self.config.delete_delay
+    }
+
+    /// Deletes the object that names the others of a folder, and then those.
+    pub(super) async fn delete_folder(&self, folder: &str, first: String) -> Result<(), RemoteError> {
+        self.delete_all(&mut vec![first]).await?;
+        let mut page = None;
+        loop {
+            let listing = self.store.list(folder, page.as_deref()).await?;
+            self.delete_all(&mut listing.objects.iter().map(|name| format!("{folder}{name}")).collect())
+                .await?;
+            page = listing.next_page;
+            if page.is_none() {
+                return Ok(());
             }
         }
     }

@@ -83,6 +83,10 @@ impl RemoteError {
         Self::new(RemoteErrorKind::Missing, format!("the object {key} is corrupt: {reason}; {RESTORE}"))
     }
 
+    pub(super) fn missing(key: &str) -> Self {
+        Self::new(RemoteErrorKind::Missing, format!("the object {key} is missing; {RESTORE}"))
+    }
+
     /// `action` completes "failed to".
     pub(super) fn of_request(action: std::fmt::Arguments<'_>, error: &BucketError) -> Self {
         let (kind, advice) = match error.kind {

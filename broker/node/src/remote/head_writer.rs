@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use env::{Env, ObjectVersion, PutCondition};
 use model::{Offset, TimestampMs};
-use records::Batches;
-use remote::{EndState, Entry, Head, ObjectBuilder, Page, Resolution, Writer, containing, keys};
+use remote::{Entry, Head, Page, Resolution, Writer, containing, keys};
 use tokio::sync::MutexGuard;
 
 use super::agreement::LogShape;
@@ -27,8 +26,10 @@ pub(super) struct HeadWriter<'a, E: Env, P> {
     pub(super) version: Option<ObjectVersion>,
     /// The keys that the changes have made unused.
     pub(super) unused: Vec<String>,
-    /// Whether the topic must be tiered for the changes to be right.
-    is_tiered: bool,
+    /// Whether they have left more unused objects than that, which a sweep must find.
+    pub(super) has_orphans: bool,
+    /// Whether the topic must be tiered or backed up for the changes to be right.
+    is_in_bucket: bool,
     _exclusive: MutexGuard<'a, ()>,
 }
 
@@ -37,7 +38,7 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
     pub(super) async fn open(
         remote: &'a Arc<RemoteStorage<E, P>>,
         partition: &'a P,
-        (writer, is_tiered): (Writer, bool),
+        (writer, is_in_bucket): (Writer, bool),
         known: Option<u64>,
     ) -> Result<Self, RemoteError> {
         let (_exclusive, folder) = (partition.remote().writing.lock().await, partition.folder());
@@ -56,7 +57,8 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
             head,
             version,
             unused: Vec::new(),
-            is_tiered,
+            has_orphans: false,
+            is_in_bucket,
             _exclusive,
         };
         if this.head.writer.generation > writer.generation {
@@ -79,7 +81,7 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
             let leadership =
                 topic.and_then(|it| it.partitions.get(&at.partition)).map(|it| (it.leader, it.leader_epoch));
             leadership == Some((node.config.node_id, self.writer.epoch))
-                && node.configs(&image).is_tiered(&at.topic) == self.is_tiered
+                && node.configs(&image).is_in_bucket(&at.topic) == self.is_in_bucket
         });
         match leads && self.remote.role() == Role::Owner(self.writer.generation) {
             true => Ok(()),
@@ -109,7 +111,7 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
         stored.err().filter(|failure| failure.kind != RemoteErrorKind::Retry).unwrap_or(error)
     }
 
-    /// Makes the head a prefix of the log. With `may_adopt`, returns whether the log must restart at its end instead.
+    /// Makes the head a prefix of the log. With `may_adopt`, returns whether the log must take its records instead.
     pub(super) async fn reconcile(&mut self, log: &LogShape, may_adopt: bool) -> Result<bool, RemoteError> {
         let (divergence, is_takeover) =
             (log.divergence(&self.head), self.head.writer.generation < self.writer.generation);
@@ -158,7 +160,16 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
             .await?
             .filter(|it| it.start.max(head.log_start) < offset)
         {
-            Some(entry) => self.shorten(&entry, last, offset).await?,
+            Some(entry) => {
+                let _memory = self.remote.reserve_upload(entry.data_bytes).await;
+                match self.remote.shortened(folder, head, &entry, offset, self.writer).await? {
+                    Some(built) => {
+                        store.put(&built.entry.data_key(folder), built.parts, PutCondition::Always).await?;
+                        Some(built.entry)
+                    }
+                    None => None,
+                }
+            }
             None => None,
         };
         let (epochs, now) = (head.epochs.clone(), self.remote.node.env.wall_clock());
@@ -169,38 +180,6 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
         let delay_ms = i64::try_from(self.remote.config.delete_delay.as_millis()).unwrap_or(i64::MAX);
         self.head.protected_until = TimestampMs(now.0.saturating_add(delay_ms));
         Ok(())
-    }
-
-    /// Stores an object with the batches of `entry` that end by `end`, if there are any.
-    async fn shorten(
-        &self,
-        entry: &Entry,
-        previous: Option<Entry>,
-        end: Offset,
-    ) -> Result<Option<Entry>, RemoteError> {
-        let (store, env, folder) = (&self.remote.store, &self.remote.node.env, &self.folder);
-        let _memory = self.remote.reserve_upload(entry.data_bytes).await;
-        let state = match previous {
-            Some(previous) => store.end_state(folder, &previous).await?,
-            None => EndState::default(),
-        };
-        let (footer, start) = (store.footer(folder, entry).await?, entry.start.max(self.head.log_start));
-        let mut builder = ObjectBuilder::new(start, state, (self.writer, env.random_u64()), env.wall_clock());
-        for block in footer.blocks_from(start).iter().take_while(|block| block.offsets.start < end) {
-            let bytes = store.block(folder, entry, block).await?;
-            let size_before = |offset| -> usize {
-                let batches = Batches::new(&bytes).flatten();
-                batches.take_while(|it| it.header.last_offset() < offset).map(|it| it.bytes.len()).sum()
-            };
-            let kept = bytes.slice(size_before(start)..size_before(end));
-            if !kept.is_empty() {
-                let pushed = builder.push(kept, end, &footer.aborted, &self.head.epochs);
-                pushed.map_err(|reason| RemoteError::corrupt(&entry.data_key(folder), reason))?;
-            }
-        }
-        let Some(built) = builder.finish(i64::MAX) else { return Ok(None) };
-        store.put(&built.entry.data_key(folder), built.parts, PutCondition::Always).await?;
-        Ok(Some(built.entry))
     }
 
     /// Raises the head's log start offset towards `start`, by at most one page.

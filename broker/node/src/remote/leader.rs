@@ -10,11 +10,12 @@ use storage::Log;
 use super::agreement::LogShape;
 use super::head_writer::HeadWriter;
 use super::state::{HeadSummary, Sweep, Term};
+use super::upload::Upload;
 use super::{RemoteError, RemoteOwner, RemoteStorage, with_log};
 
-/// The total retention of a log of which `remote_bytes` are uploaded.
+/// The total retention of a log of which `remote_bytes` are uploaded. Unless it is tiered, its own retention is all.
 pub(super) fn retention_of<E: Env>(log: &Log<E>, remote_bytes: u64, now: TimestampMs) -> Retention {
-    let config = Some(log.config()).filter(|config| config.cleanup_policy.delete);
+    let config = Some(log.config()).filter(|config| config.cleanup_policy.delete && config.tiering.is_some());
     // Uncommitted records may be truncated, but they count in any other topic too.
     let total_bytes = remote_bytes + log.uploaded().map_or(0, |_| log.pending_bytes());
     Retention {
@@ -39,14 +40,19 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         };
         let outcome = async {
             let mut head =
-                HeadWriter::open(self, partition, (writer, term.is_tiered), known.map(|it| it.random))
+                HeadWriter::open(self, partition, (writer, term.is_in_bucket), known.map(|it| it.random))
                     .await?;
             head.check_leadership()?;
-            let (summary, has_more) = match term.is_tiered {
+            let (summary, has_more) = match term.is_in_bucket {
                 true => head.update(known).await.map(|(summary, has_more)| (Some(summary), has_more))?,
                 false => head.clear().await.map(|()| (None, false))?,
             };
-            if self.node.env.now() >= sweep.due_at && self.garbage.has_space() {
+            if head.has_orphans {
+                sweep = Sweep::default();
+            }
+            // No head names the objects of an unfinished copy.
+            let is_recopying = partition.remote().progress.lock().recopy.is_some();
+            if self.node.env.now() >= sweep.due_at && self.garbage.has_space() && !is_recopying {
                 sweep = head.sweep(sweep).await?;
             }
             let mut progress = partition.remote().progress.lock();
@@ -70,8 +76,10 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             || with_log(partition, |log| log.uploaded())?.is_none()
         {
             self.reconcile(&log, false).await?;
-            // This fences the cluster that was taken over.
-            if self.head.writer.generation < self.writer.generation {
+            // This fences the cluster that was taken over, or stores the offset of a log without records.
+            if self.head.writer.generation < self.writer.generation
+                || self.version.is_none() && self.head.end().0 > 0
+            {
                 self.commit().await?;
             }
             remote.set_uploaded(partition, &self.head, self.head.end(), log.generation).await?;
@@ -89,11 +97,16 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         if log_start > self.head.log_start && remote.garbage.has_space() {
             self.expire(log_start).await?;
         }
-        let has_more = self.head.end() >= log_start && self.upload(&log).await?;
+        let outcome = match self.head.end() >= log_start {
+            true => self.upload(&log, false).await?,
+            false => Upload::Done,
+        };
         if self.head != before {
             self.commit().await?;
         }
         remote.set_uploaded(partition, &self.head, self.head.end(), log.generation).await?;
+        let has_more =
+            Box::pin(self.recopy(&log, outcome == Upload::IsCompacted)).await? || outcome == Upload::HasMore;
         let Head { random, log_start, .. } = self.head;
         let oldest = remote.store.object_at(&self.folder, &self.head, log_start).await?;
         Ok((
@@ -114,12 +127,13 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         })
     }
 
-    /// Empties the head of a topic that is no longer tiered. The head itself stays, to fence former leaders.
+    /// Empties the head of a topic that is no longer uploaded, once no recovery point needs it. The head itself stays, to
+    /// fence former leaders.
     async fn clear(&mut self) -> Result<(), RemoteError> {
-        if self.head.objects.is_empty() {
+        if self.head.objects.is_empty() || !self.remote.point_names().await?.is_empty() {
             return Ok(());
         }
-        tracing::info!(partition = %self.partition.at(), "deleting a partition from the bucket, because its tiered storage was disabled");
+        tracing::info!(partition = %self.partition.at(), "deleting a partition from the bucket, because it is no longer tiered or backed up");
         self.head = Head::empty(
             &self.head.topic,
             self.writer,

@@ -47,7 +47,7 @@ impl<E: Env> Store<E> {
             return Ok(page);
         }
         let found = self.get(&key, |bytes| Page::decode(bytes, entry)).await?;
-        let (page, _, size_bytes) = found.ok_or_else(|| RemoteError::corrupt(&key, "it does not exist"))?;
+        let (page, _, size_bytes) = found.ok_or_else(|| RemoteError::missing(&key))?;
         Ok(self.cache.insert(&key, page, size_bytes))
     }
 

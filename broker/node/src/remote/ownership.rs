@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::{Env, PutCondition};
+use image::BackupKey;
 use remote::{Claim, Owner, keys};
 
 use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStatus, RemoteStorage};
@@ -53,6 +54,33 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         self.ownership.lock().role
     }
 
+    /// Whether the bucket is another cluster's.
+    pub(crate) fn only_reads(&self) -> bool {
+        matches!(self.role(), Role::Reader(_))
+    }
+
+    /// Whether the cluster was restored, and has neither taken the bucket over nor is told to.
+    pub(crate) fn is_drill(&self) -> bool {
+        let (image, config) = (self.metadata.image(), &self.config);
+        image.restore_phase().is_some()
+            && image
+                .backup_value(BackupKey::RestoreGeneration)
+                .is_none_or(|it| config.takeover_generation <= it)
+            && config.restore.as_ref().is_none_or(|restore| !restore.takes_over)
+            && self.owned_generation().is_none()
+            && image.backup_value::<i64>(BackupKey::Since).is_none()
+    }
+
+    /// The bucket's generation, if this cluster owns it.
+    pub(crate) fn owned_generation(&self) -> Option<u32> {
+        if let Role::Owner(generation) = self.role() { Some(generation) } else { None }
+    }
+
+    /// The generation of the stored owner, or 0.
+    pub(crate) async fn stored_generation(&self) -> Result<u32, RemoteError> {
+        Ok(self.store.get(keys::OWNER, Owner::decode).await?.map_or(0, |(owner, ..)| owner.generation))
+    }
+
     /// Whether a new replica can expect to read the bucket.
     pub(crate) fn is_healthy(&self) -> bool {
         self.ownership.lock().problem.is_none() && !self.store.reads.is_failing()
@@ -70,7 +98,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     pub(super) async fn check_loop(self: Arc<Self>) {
         let (env, store, interval) = (&self.node.env, &self.store, self.config.check_interval);
         loop {
-            let was_enabled = self.is_enabled();
+            let inputs = || (self.is_enabled(), self.claimant());
+            let checked_inputs = inputs();
             let needs_probe = store.writes.is_failing() || store.deletions.is_failing();
             // One failure is no problem yet, and brokers race for a new bucket.
             let problem = match self.check(needs_probe).await {
@@ -80,7 +109,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             let has_failed = problem.as_ref().is_some_and(|it| it.kind != RemoteErrorKind::OtherOwner);
             self.report(problem);
             let checked_at = env.now();
-            while self.is_enabled() == was_enabled {
+            while inputs() == checked_inputs {
                 env.sleep(POLL_INTERVAL).await;
                 let is_failing = has_failed
                     || [&store.reads, &store.writes, &store.deletions].iter().any(|it| it.is_failing());
@@ -92,10 +121,13 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     }
 
     fn report(&self, problem: Option<RemoteError>) {
-        let mut ownership = self.ownership.lock();
+        let (is_drill, mut ownership) = (self.is_drill(), self.ownership.lock());
         match (&problem, &ownership.problem) {
+            (Some(error), None) if is_drill && error.kind == RemoteErrorKind::OtherOwner => {
+                tracing::info!("{error}")
+            }
             (Some(error), before) if before.as_ref().is_none_or(|before| before.kind != error.kind) => {
-                tracing::warn!(%error, "tiered storage cannot upload; new records stay on the disks meanwhile");
+                tracing::warn!(%error, "nothing is uploaded to the bucket; new records stay on the disks meanwhile");
             }
             (None, Some(_)) => tracing::info!(bucket = %self.config.bucket, "the bucket works again"),
             _ => {}
@@ -103,12 +135,44 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         (ownership.is_checked, ownership.problem) = (true, problem);
     }
 
+    /// This cluster, with the generation that it may take over with. `None` until a restore has verified its point.
+    fn claimant(&self) -> Option<Owner> {
+        let (image, config, cluster_id) =
+            (self.metadata.image(), &self.config, self.node.cluster_id().to_owned());
+        let mut owner =
+            Owner { generation: config.takeover_generation, cluster_id, name: config.owner.clone() };
+        if image.restore_phase().is_some() {
+            owner.name += &format!("/restore-{}", image.backup_value::<String>(BackupKey::RestoreId)?);
+            let next = image.backup_value::<u32>(BackupKey::RestoreGeneration)?.saturating_add(1);
+            if config.restore.as_ref().is_some_and(|restore| restore.takes_over) {
+                owner.generation = owner.generation.max(next);
+            }
+        }
+        Some(owner)
+    }
+
     /// Reads the owner, and claims the bucket if this cluster may. After a failed request the role stays as it was.
     pub(super) async fn check(&self, needs_probe: bool) -> Result<(), RemoteError> {
         let (stored, version) =
             self.store.get(keys::OWNER, Owner::decode).await?.map(|it| (it.0, it.1)).unzip();
-        let (cluster_id, name) = (self.node.cluster_id().to_owned(), self.config.owner.clone());
-        let claim = Owner { generation: self.config.takeover_generation, cluster_id, name }.claim(stored);
+        let Some(claimant) = self.claimant() else { return Ok(()) };
+        let restored_generation = self.metadata.image().backup_value(BackupKey::RestoreGeneration);
+        let is_drill = restored_generation >= Some(claimant.generation);
+        let claim = match (claimant.claim(stored.clone()), restored_generation) {
+            (Claim::Holds(generation), _) => Claim::Holds(generation),
+            // Even if the object `owner` is lost.
+            (_, Some(generation)) if is_drill && stored.is_none_or(|it| it.generation <= generation) => {
+                self.set_role(Role::Reader(generation));
+                let message = format!(
+                    "this cluster was restored from {} and only reads it; to replace the original cluster, set \
+                     spec.restore.takeOver (ottla.restore.takeover) to true. That discards what the original has uploaded \
+                     since the restore",
+                    self.config.bucket
+                );
+                return Err(RemoteError::new(RemoteErrorKind::OtherOwner, message));
+            }
+            (claim, _) => claim,
+        };
         if !matches!(claim, Claim::OnlyReads(_)) && (needs_probe || !self.ownership.lock().is_probed) {
             self.probe().await?;
         }

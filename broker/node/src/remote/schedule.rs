@@ -7,7 +7,7 @@ use std::time::Duration;
 use env::Env;
 use futures::stream::{FuturesUnordered, StreamExt};
 use model::{Instant, TimestampMs};
-use storage::{Log, Tiering};
+use storage::Log;
 
 use super::leader::retention_of;
 use super::ownership::Role;
@@ -30,7 +30,8 @@ fn visit_time(instant: Instant) -> TimestampMs {
 
 /// Whether an upload takes all stable records now, and not only full objects.
 pub(super) fn is_flush_due<E: Env>(log: &Log<E>, progress: &Progress, now: Instant) -> bool {
-    let due_at = progress.lag.since.zip(log.config().tiering).map(|(since, it)| since + it.upload_interval);
+    let due_at =
+        progress.lag.since.zip(log.config().upload_interval()).map(|(since, interval)| since + interval);
     log.awaits_upload() || due_at.is_some_and(|due_at| now >= due_at)
 }
 
@@ -72,46 +73,51 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
     /// `None` if the partition needs no visit until it changes.
     fn next_visit(&self, partition: &P, log: &mut Log<E>) -> Option<Instant> {
-        let (tiering, now) = (log.config().tiering, self.node.env.now());
-        match tiering {
-            Some(_) => _ = self.stored_topics.lock().insert(partition.key().0),
-            None => self.stored_topics.lock().contains(&partition.key().0).then_some(())?,
+        let (is_in_bucket, now) = (log.config().is_in_bucket(), self.node.env.now());
+        match is_in_bucket {
+            true => _ = self.stored_topics.lock().insert(partition.key().0),
+            false => self.stored_topics.lock().contains(&partition.key().0).then_some(())?,
         }
-        let term = Term { role: self.role(), led_epoch: partition.led_epoch(), is_tiered: tiering.is_some() };
+        let term = Term { role: self.role(), led_epoch: partition.led_epoch(), is_in_bucket };
         let progress = &mut *partition.remote().progress.lock();
         if progress.term != term {
             if progress.term.role != term.role {
                 log.set_uploaded(None);
             }
-            let delay =
-                tiering.map_or(Duration::ZERO, |_| jittered(&self.node.env, self.config.sweep_interval));
+            let delay = if is_in_bucket {
+                jittered(&self.node.env, self.config.sweep_interval)
+            } else {
+                Duration::ZERO
+            };
             let lag = if progress.term.led_epoch.is_some() { progress.lag } else { Default::default() };
             let sweep = Sweep { due_at: now + delay, page: None };
             *progress = Progress { term, sweep, lag, lineage: progress.lineage, ..Progress::default() };
         }
         progress.lag.update(log, now, false);
-        let due_at = match (term.role, term.led_epoch, tiering) {
-            (Role::Unknown, ..) => None,
-            (Role::Owner(_), Some(_), Some(tiering)) => Some(self.leader_due_at(log, progress, tiering, now)),
-            (Role::Owner(_), Some(_), None) => Some(progress.sweep.due_at),
-            (Role::Owner(_), None, Some(it)) => {
-                let may_grow = !it.is_copy_disabled || log.uploaded().is_none();
+        let is_tiered = log.config().tiering.is_some();
+        let due_at = match (term.role, term.led_epoch) {
+            (Role::Owner(_), Some(_)) if is_in_bucket => Some(self.leader_due_at(log, progress, now)),
+            (Role::Owner(_), Some(_)) => Some(progress.sweep.due_at),
+            // Local retention and the log cleaner wait for uploads.
+            (Role::Owner(_), None) if is_tiered || is_in_bucket && log.config().cleanup_policy.compact => {
+                let may_grow = log.config().upload_interval().is_some() || log.uploaded().is_none();
                 (may_grow && (log.awaits_upload() || log.has_rolled_since_upload())).then_some(now)
             }
-            (Role::Reader(_), Some(_), Some(_)) => log.uploaded().is_none().then_some(now),
+            (Role::Reader(_), Some(_)) if is_tiered => log.uploaded().is_none().then_some(now),
             _ => None,
         };
         Some(due_at?.max(progress.paused_until))
     }
 
-    fn leader_due_at(&self, log: &Log<E>, progress: &Progress, tiering: Tiering, now: Instant) -> Instant {
+    fn leader_due_at(&self, log: &Log<E>, progress: &Progress, now: Instant) -> Instant {
         let Some((head, uploaded)) = progress.head.zip(log.uploaded()) else { return now };
-        if progress.failures.count > 0 || log.log_start_offset() > head.log_start {
+        if progress.failures.count > 0 || progress.recopy.is_some() || log.log_start_offset() > head.log_start
+        {
             return now;
         }
         let upload = progress.lag.since.filter(|_| log.last_stable_offset() > uploaded.end).map(|since| {
             let is_due = log.awaits_upload() || log.pending_bytes() >= self.config.object_bytes();
-            if is_due { now } else { since + tiering.upload_interval }
+            if is_due { now } else { since + log.config().upload_interval().unwrap_or_default() }
         });
         let retention = retention_of(log, head.size_bytes, self.node.env.wall_clock());
         let expiry = head.oldest.and_then(|oldest| {
@@ -121,7 +127,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             let left_ms = oldest.retained_from.0.saturating_sub(retention.expired_before?.0).unsigned_abs();
             Some(now + self.config.sweep_interval.min(Duration::from_millis(left_ms) + TICK))
         });
-        upload.into_iter().chain(expiry).fold(progress.sweep.due_at, Instant::min)
+        let recopy = self.time_to_recopy(log, head.size_bytes, head.oldest).map(|left| now + left);
+        upload.into_iter().chain(expiry).chain(recopy).fold(progress.sweep.due_at, Instant::min)
     }
 
     async fn visit(self: Arc<Self>, key: PartitionKey) -> PartitionKey {
@@ -133,9 +140,9 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 led.map(|has_more| if has_more { Duration::ZERO } else { TICK })
             }
             _ => self.follow(&partition).await.map(|()| {
-                let tiering = partition.try_with(|log| log.config().tiering).flatten();
-                tiering
-                    .map_or(TICK, |it| it.upload_interval)
+                let interval = partition.try_with(|log| log.config().upload_interval());
+                interval
+                    .map_or(TICK, |interval| interval.unwrap_or(HEAD_INTERVAL_MAX))
                     .min(self.node.config.retention_check_interval)
                     .clamp(TICK, HEAD_INTERVAL_MAX)
             }),
@@ -156,7 +163,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         if let Some(error) =
             progress.failures.record(outcome.map(drop)).filter(|error| error.kind.is_of_partition())
         {
-            tracing::error!(partition = %partition.at(), %error, "tiered storage has stopped for a partition; its records stay on the disks");
+            tracing::error!(partition = %partition.at(), %error, "the uploads of a partition have stopped; its records stay on the disks");
         }
         key
     }

@@ -1,14 +1,15 @@
-//! The few numbers that a broker keeps of each tiered partition, and what it reports of them.
+//! The few numbers that a broker keeps of each partition in the bucket, and what it reports of them.
 
 use std::time::Duration;
 
 use env::Env;
-use model::{Instant, LeaderEpoch, Offset};
+use model::{Instant, LeaderEpoch, Offset, TimestampMs};
 use parking_lot::Mutex;
 use remote::Entry;
 use storage::Log;
 
 use super::ownership::Role;
+use super::recopy::Recopy;
 use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage};
 
 /// The state of a broker's bucket.
@@ -24,11 +25,13 @@ pub struct RemoteStatus {
     pub problem: Option<RemoteError>,
 }
 
-/// A replica of a tiered partition.
+/// A replica of a partition that is tiered or backed up.
 #[derive(Clone, Debug)]
 pub struct RemoteView {
     /// Whether it leads, or is elected and waits for the bucket. Only the leader knows the remote size and the lag.
     pub is_leader: bool,
+    /// Whether its topic is tiered.
+    pub is_tiered: bool,
     /// The first offset of the log.
     pub log_start_offset: Offset,
     /// The first offset on the disk.
@@ -68,6 +71,10 @@ pub(super) struct Progress {
     pub(super) claim_failures: Failures,
     pub(super) sweep: Sweep,
     pub(super) lag: Lag,
+    /// A new copy of a compacted log, until it replaces the head's.
+    pub(super) recopy: Option<Box<Recopy>>,
+    /// When the copy was begun from which this process has downloaded the log so far.
+    pub(super) refilled_from: Option<TimestampMs>,
     /// An offset that cannot be read, and why.
     pub(super) unreadable: Option<(Offset, RemoteError)>,
     /// Identifies the downloads of a log's generation.
@@ -78,7 +85,7 @@ pub(super) struct Progress {
 pub(super) struct Term {
     pub(super) role: Role,
     pub(super) led_epoch: Option<LeaderEpoch>,
-    pub(super) is_tiered: bool,
+    pub(super) is_in_bucket: bool,
 }
 
 /// The head as the leader's last successful visit left it.
@@ -114,9 +121,7 @@ impl Lag {
         let end = log.uploaded().map_or(Offset(0), |it| it.end).max(log.local_start_offset());
         let mark = (log.high_watermark(), now);
         match self.since {
-            _ if end >= mark.0 || log.config().tiering.is_none_or(|it| it.is_copy_disabled) => {
-                self.since = None
-            }
+            _ if end >= mark.0 || log.config().upload_interval().is_none() => self.since = None,
             None => *self = Self { since: Some(now), mark },
             Some(_) if end >= self.mark.0 => *self = Self { since: Some(self.mark.1), mark },
             // It will take all of them.
@@ -151,16 +156,25 @@ impl Failures {
 }
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
-    /// `None` if the partition is not tiered, or is stalled.
+    /// Why a leader cannot upload, or cannot get its records from the bucket.
+    pub(crate) fn problem(&self, partition: &P) -> Option<RemoteError> {
+        let progress = partition.remote().progress.lock();
+        progress.failures.problem.clone().or(progress.claim_failures.problem.clone())
+    }
+
+    /// `None` if the partition is neither tiered nor backed up, or is stalled.
     pub(crate) fn view(&self, partition: &P) -> Option<RemoteView> {
         partition.try_with(|log| {
-            log.config().tiering?;
+            let is_tiered = log.config().tiering.is_some();
+            (is_tiered || log.config().is_in_bucket() && !self.only_reads()).then_some(())?;
+            let problem = self.problem(partition);
             let (progress, is_leader) = (partition.remote().progress.lock(), partition.led_epoch().is_some());
             let since = progress.lag.since.filter(|_| is_leader);
             let unreadable =
                 progress.unreadable.as_ref().filter(|(offset, _)| *offset >= log.log_start_offset());
             Some(RemoteView {
                 is_leader: is_leader || progress.claim_failures.count > 0,
+                is_tiered,
                 log_start_offset: log.log_start_offset(),
                 local_start_offset: log.local_start_offset(),
                 local_bytes: log.size_bytes(),
@@ -168,8 +182,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 remote_bytes: progress.head.map(|head| head.size_bytes),
                 lag_bytes: since.map_or(0, |_| log.pending_bytes()),
                 lag: since.map_or(Duration::ZERO, |since| self.node.env.now().saturating_since(since)),
-                problem: (progress.failures.problem.clone().or(progress.claim_failures.problem.clone()))
-                    .or(unreadable.map(|(_, error)| error.clone())),
+                problem: problem.or(unreadable.map(|(_, error)| error.clone())),
             })
         })?
     }

@@ -19,6 +19,15 @@ const OBJECTS_PER_VISIT: u64 = 8;
 /// A last object below this part of a full one is replaced together with the next records.
 const SMALL_OBJECT_DIVISOR: u64 = 16;
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Upload {
+    Done,
+    /// A full object is still waiting.
+    HasMore,
+    /// The log cleaner was first, so the next batches may lack tombstones, or values whose successors come later.
+    IsCompacted,
+}
+
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     pub(super) async fn reserve_upload(&self, bytes: u64) -> Option<OwnedSemaphorePermit> {
         let bytes = bytes.min(self.config.upload_bytes() as u64) as u32;
@@ -27,11 +36,11 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 }
 
 impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
-    /// Uploads what is due, and adds it to the head. Returns whether a full object is still waiting.
-    pub(super) async fn upload(&mut self, shape: &LogShape) -> Result<bool, RemoteError> {
+    /// Uploads what is due, and adds it to the head. A copy of the whole log takes compacted batches too.
+    pub(super) async fn upload(&mut self, shape: &LogShape, is_recopy: bool) -> Result<Upload, RemoteError> {
         let (remote, partition, full) = (self.remote, self.partition, self.remote.config.object_bytes());
         let (env, failed) = (&remote.node.env, |error| remote.read_failed(partition, &error));
-        let (config, end, flushes) = with_log(partition, |log| {
+        let (config, end, cleaned_end, flushes) = with_log(partition, |log| {
             let mut progress = partition.remote().progress.lock();
             let flushes = is_flush_due(log, &progress, env.now());
             progress.lag.update(
@@ -41,14 +50,22 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             );
             let end = log.last_stable_offset();
             mistakes::inject!(UploadPassesTheStableOffset => let end = log.high_watermark());
-            (Arc::clone(log.config()), end, flushes)
+            (Arc::clone(log.config()), end, log.cleaned_end(), flushes || is_recopy)
         })?;
-        if config.tiering.is_none_or(|it| it.is_copy_disabled) || end <= self.head.end() {
-            return Ok(false);
+        if config.upload_interval().is_none() || end <= self.head.end() {
+            return Ok(Upload::Done);
         }
+        let needs_originals = config.cleanup_policy.compact && !is_recopy;
+        mistakes::inject!(CompactedBatchesAreAppendedToTheBackup => let needs_originals = false);
+        if needs_originals && self.head.end() < cleaned_end {
+            return Ok(Upload::IsCompacted);
+        }
+        // A replica may have copied a compacted log. A mirror link leaves gaps in any case.
+        let refuses_gaps = needs_originals && config.mirror_link.is_none();
         let small = self.head.objects.last().filter(|last| {
             last.data_bytes < full / SMALL_OBJECT_DIVISOR
-                && last.start >= shape.local_start.max(self.head.log_start)
+                && last.start >= shape.local_start.max(self.head.log_start).max(cleaned_end)
+                && (last.last_crc != 0 || !refuses_gaps)
                 && env.wall_clock().0.saturating_sub(last.created.0) < config.segment_ms
         });
         let mut start = small.map_or(self.head.end(), |last| last.start);
@@ -57,20 +74,25 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         let mut waiting =
             with_log(partition, |log| log.bytes_from(start, from).saturating_sub(log.bytes_from(end, to)))?;
         if !flushes && waiting < full {
-            return Ok(false);
+            return Ok(Upload::Done);
         }
         let mut state = self.state_at_end(first.map_or(start, |it| it.base_offset.min(start))).await?;
-        let mut sending = Vec::new();
+        let (mut sending, mut has_gap) = (Vec::new(), false);
         while (sending.len() as u64) < OBJECTS_PER_VISIT && start < end && (flushes || waiting >= full) {
             let quota = || remote.setting("remote.log.manager.copy.max.bytes.per.second");
             remote.store.writes.pace(env, waiting.min(full), quota).await;
             let memory = remote.reserve_upload(waiting.min(full)).await;
             let builder = self.build(start..end, std::mem::take(&mut state), shape).await?;
-            let Some(BuiltObject { entry, parts, state: next }) =
-                builder.finish(config.producer_id_expiration_ms)
+            let is_compacted = builder.is_compacted();
+            has_gap = is_compacted && refuses_gaps;
+            let Some(BuiltObject { mut entry, parts, state: next }) =
+                builder.finish(config.producer_id_expiration_ms).filter(|_| !has_gap)
             else {
                 break;
             };
+            if is_compacted && config.tiering.is_none() {
+                entry.last_crc = 0;
+            }
             (start, waiting, state) = (entry.end, waiting.saturating_sub(entry.data_bytes), next);
             let (this, key) = (Arc::clone(remote), entry.data_key(&self.folder));
             sending.push(remote.node.spawn_with_output("remote-upload", async move {
@@ -83,7 +105,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         }
         let sent = futures::future::join_all(sending).await;
         if with_log(partition, |log| log.generation())? != shape.generation {
-            return Err(RemoteError::retry("the log was truncated or repaired"));
+            return Err(RemoteError::retry("the log was truncated, compacted or repaired"));
         }
         // Those before a failure count, so that an unreliable store still makes progress.
         let has_sent = sent.first().cloned().transpose()?.is_some();
@@ -94,7 +116,11 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
                 remote.store.remember_end_state(&self.folder, &entry, std::mem::take(&mut state));
             }
         }
-        Ok(has_sent && waiting >= full)
+        Ok(match has_sent && waiting >= full {
+            _ if has_gap => Upload::IsCompacted,
+            true => Upload::HasMore,
+            false => Upload::Done,
+        })
     }
 
     /// The state at the head's end. Without an object, the log's first batch starts at `first_offset`.

@@ -123,7 +123,7 @@ impl<E: Env> Assigner<E> {
             }
         }
         // Only after former leaders have resigned: a smaller `min.insync.replicas` would let one of them commit alone.
-        for partition in self.reconfigured(&image, delta) {
+        for partition in self.reconfigured(before, &image, delta) {
             turn.step().await;
             let is_tiered = |image| replicas.node.configs(image).is_tiered_by_kafka(&partition.at.topic);
             if is_tiered(before) != is_tiered(&image) {
@@ -298,9 +298,17 @@ impl<E: Env> Assigner<E> {
     }
 
     /// The open partitions whose configs may have changed.
-    fn reconfigured(&self, image: &MetadataImage, delta: &MetadataDelta) -> Vec<Arc<Partition<E>>> {
+    fn reconfigured(
+        &self,
+        before: &MetadataImage,
+        image: &MetadataImage,
+        delta: &MetadataDelta,
+    ) -> Vec<Arc<Partition<E>>> {
         let table = &self.replicas.logs.table;
-        if delta.configs.iter().any(|resource| resource.kind == ConfigResourceType::Broker) {
+        let level = |image: &MetadataImage| image.features.level(controller::REMOTE_FEATURE);
+        if level(before) != level(image)
+            || delta.configs.iter().any(|resource| resource.kind == ConfigResourceType::Broker)
+        {
             return table.all();
         }
         let topics = delta.configs.iter().filter(|resource| resource.kind == ConfigResourceType::Topic);

@@ -85,7 +85,7 @@ impl<E: Env> LogComparison<E> {
                     warn_at = self.node.env.now() + WARNING_INTERVAL;
                     tracing::warn!(brokers = ?others,
                         "partitions are offline after all their replicas crashed; waiting for these brokers to report their log end \
-                        offsets, for the controller, or for the bucket of a tiered topic. Start the brokers, or run an unclean leader election, which may lose records");
+                        offsets, for the controller, or for the bucket. Start the brokers, or run an unclean leader election, which may lose records");
                 }
                 self.node.env.sleep(RETRY_BACKOFF).await;
             }
@@ -157,7 +157,7 @@ impl<E: Env> LogComparison<E> {
         others
     }
 
-    /// Whether a tiered partition serves here and still counts as recovering, so that each restart would wait for the bucket.
+    /// Whether a partition serves here and still counts as recovering, so that each restart would wait for the bucket.
     fn has_read_bucket(
         &self,
         (topic, index, partition): (&TopicImage, PartitionIndex, &PartitionRegistration),
@@ -165,7 +165,7 @@ impl<E: Env> LogComparison<E> {
         partition.leader_recovery_state == LEADER_RECOVERING
             && self.logs.table.by_id(topic.id, index.0).is_some_and(|own| {
                 own.leader_epoch() == Some(partition.leader_epoch)
-                    && own.try_with(|log| log.config().tiering.is_some()) == Some(true)
+                    && own.try_with(|log| log.config().is_in_bucket()) == Some(true)
             })
     }
 

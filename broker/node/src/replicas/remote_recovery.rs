@@ -1,14 +1,15 @@
 //! Keeps a leader that may lack uploaded records from serving until it has compared its log with the bucket. So an unclean
-//! election keeps everything that was uploaded, and an empty disk cannot erase it.
+//! election keeps everything that was uploaded, an empty disk cannot erase it, and a restored partition gets its records.
 
+use std::io::ErrorKind::NotFound;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use env::Env;
+use env::{Disk, Env, OpenMode};
 use image::{LEADER_RECOVERING, MetadataImage, MirrorCut, PartitionRegistration};
-use model::LeaderEpoch;
-use storage::{LogAccess, ProducedBatch};
+use model::{Instant, LeaderEpoch};
+use storage::{Log, LogAccess, ProducedBatch};
 use tokio::sync::Semaphore;
 
 use super::truncation::{Truncation, Truncations};
@@ -16,9 +17,33 @@ use super::{Logs, Partition, Remote};
 use crate::context::{NodeContext, spawn_detached};
 use crate::logs::LogOwner;
 use crate::raft::MetadataCache;
+use crate::remote::{Adoption, Recovery};
 
 const RETRY_BACKOFF: Duration = Duration::from_millis(300);
 const CONCURRENT_RECOVERIES: usize = 32;
+/// How long a partition that is only backed up, and has records, stays offline for the bucket.
+const BACKUP_WAIT_MAX: Duration = Duration::from_secs(10);
+
+type Failure = Box<dyn std::error::Error + Send + Sync>;
+
+/// Why and how one leadership waits.
+#[derive(Clone, Copy)]
+struct Election {
+    epoch: LeaderEpoch,
+    cut: Option<MirrorCut>,
+    is_restore: bool,
+    /// When it serves even without the bucket's records.
+    deadline: Option<Instant>,
+}
+
+fn is_downloading<E: Env>(log: &Log<E>) -> bool {
+    log.has_files()
+        && !log
+            .env()
+            .disk()
+            .open(&log.download_marker(), OpenMode::Read)
+            .is_err_and(|it| it.kind() == NotFound)
+}
 
 pub(super) struct RemoteRecovery<E: Env> {
     node: Arc<NodeContext<E>>,
@@ -54,29 +79,39 @@ impl<E: Env> RemoteRecovery<E> {
         partition: &Arc<Partition<E>>,
         registration: &PartitionRegistration,
     ) -> bool {
-        if partition.leader_epoch().is_some() || !self.node.configs(image).is_tiered(&partition.at.topic) {
+        let (configs, topic) = (self.node.configs(image), &partition.at.topic);
+        let is_restore = || image.is_restoring() && !model::is_internal_topic(topic);
+        if partition.leader_epoch().is_some()
+            || !configs.is_in_bucket(topic) && image.restore_phase().is_none()
+        {
             return true;
         }
         let (epoch, mut state) = (registration.leader_epoch, partition.tiered().recovery.lock());
         if let Some((_, is_done)) = state.filter(|(known, _)| *known == epoch) {
             return is_done;
         }
-        let log = partition.try_with(|log| {
-            (
-                log.leader_epochs().latest(),
-                log.size_bytes() == 0 && log.producers().first_unstable_offset().is_some(),
-            )
-        });
-        let Some((latest, may_lack_markers)) = log else { return false };
-        let cut = image.mirror_cuts(&partition.at.topic).find(|cut| cut.partition == partition.at.partition);
-        let cut = cut.filter(|cut| cut.epoch <= epoch && latest < Some(cut.epoch));
         // A replica whose disk was replaced has left the ISR, unless it was the last member.
-        let may_be_new = registration.isr.len() == 1 && epoch.0 > 0 && (latest.is_none() || may_lack_markers);
-        if !may_be_new && cut.is_none() && registration.leader_recovery_state != LEADER_RECOVERING {
+        let is_alone = registration.isr.len() == 1 && epoch.0 > 0;
+        let log = partition.try_with(|log| {
+            let has_transactions = log.producers().first_unstable_offset().is_some();
+            let is_partial =
+                is_alone && is_downloading(log) || (is_alone || has_transactions) && is_restore();
+            (log.leader_epochs().latest(), log.size_bytes() == 0 && has_transactions, is_partial)
+        });
+        let Some((latest, may_lack_markers, is_partial)) = log else { return false };
+        let cut = image.mirror_cuts(topic).find(|cut| cut.partition == partition.at.partition);
+        let cut = cut.filter(|cut| cut.epoch <= epoch && latest < Some(cut.epoch));
+        let may_be_new = is_alone && (latest.is_none() || may_lack_markers);
+        let may_differ =
+            may_be_new || cut.is_some() || registration.leader_recovery_state == LEADER_RECOVERING;
+        if !(is_partial || may_differ && configs.is_in_bucket(topic)) {
             return true;
         }
+        let must_wait = is_partial || configs.is_tiered(topic) || latest.is_none() && cut.is_none();
+        let deadline = (!must_wait).then(|| self.node.env.now() + BACKUP_WAIT_MAX);
         *state = Some((epoch, false));
-        self.node.spawn("remote-recovery", Arc::clone(self).run(Arc::clone(partition), epoch, cut));
+        let election = Election { epoch, cut, is_restore: is_restore(), deadline };
+        self.node.spawn("remote-recovery", Arc::clone(self).run(Arc::clone(partition), election));
         false
     }
 
@@ -90,14 +125,20 @@ impl<E: Env> RemoteRecovery<E> {
                 .is_some_and(|it| (it.leader, it.leader_epoch) == (self.node.config.node_id, epoch))
     }
 
-    async fn run(self: Arc<Self>, partition: Arc<Partition<E>>, epoch: LeaderEpoch, cut: Option<MirrorCut>) {
+    async fn run(self: Arc<Self>, partition: Arc<Partition<E>>, election: Election) {
+        let (env, epoch) = (&self.node.env, election.epoch);
         while self.is_elected(&partition, epoch) {
-            let turn = self.turns.acquire().await;
-            // Boxed, because most of the tasks only wait for their turn.
-            let Err(error) = Box::pin(self.recover(&partition, epoch, cut)).await else { break };
-            drop(turn);
+            let Err(error) = self.recover(&partition, election).await else { break };
+            let is_turned_off = !election.is_restore
+                && !self.node.configs(&self.metadata.image()).is_in_bucket(&partition.at.topic);
+            if is_turned_off || election.deadline.is_some_and(|deadline| env.now() >= deadline) {
+                tracing::warn!(partition = %partition.at, %error,
+                    "failed to compare a leader's log with its backup; serving the log as it is");
+                let _ = self.remove_marker(&partition).await;
+                break;
+            }
             tracing::debug!(partition = %partition.at, %error, "failed to compare a leader's log with the bucket; retrying");
-            self.node.env.sleep(RETRY_BACKOFF).await;
+            env.sleep(RETRY_BACKOFF).await;
         }
         if let Some((_, is_done)) =
             partition.tiered().recovery.lock().as_mut().filter(|(known, _)| *known == epoch)
@@ -107,42 +148,116 @@ impl<E: Env> RemoteRecovery<E> {
         }
     }
 
+    /// Whether the replica has no role, and is not being truncated.
+    fn is_settled(partition: &Partition<E>) -> bool {
+        partition.check_replica(-1).is_err() && partition.truncation_count.load(Ordering::Acquire) == 0
+    }
+
     async fn recover(
         self: &Arc<Self>,
         partition: &Arc<Partition<E>>,
-        epoch: LeaderEpoch,
-        cut: Option<MirrorCut>,
-    ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
-        let (env, failures) = (&self.node.env, &self.logs.failures);
-        let is_settled = || {
-            partition.check_replica(-1).is_err() && partition.truncation_count.load(Ordering::Acquire) == 0
+        election: Election,
+    ) -> Result<(), Failure> {
+        let env = &self.node.env;
+        // The steps are boxed, because most of the tasks only wait for their turn.
+        let claiming = async {
+            let turn = self.turns.acquire().await;
+            if !Self::is_settled(partition) {
+                return Err(Failure::from("the replica still has a role, or is being truncated"));
+            }
+            let is_partial = election.is_restore || partition.with(|log| is_downloading(log));
+            Ok((
+                turn,
+                Box::pin(self.remote.claim(partition, election.epoch, election.cut, is_partial)).await?,
+            ))
         };
-        if !is_settled() {
-            return Err("the replica still has a role, or is being truncated".into());
+        let (_turn, recovery) = match election.deadline.map(|deadline| deadline.saturating_since(env.now())) {
+            Some(left) => env::timeout(env, left, claiming).await.ok_or("the store does not respond")??,
+            None => claiming.await?,
+        };
+        Box::pin(self.apply(partition, election, recovery)).await
+    }
+
+    async fn adopt(
+        self: &Arc<Self>,
+        partition: &Arc<Partition<E>>,
+        election: Election,
+        adoption: Adoption,
+    ) -> Result<(), Failure> {
+        let (env, epoch) = (&self.node.env, election.epoch);
+        let (from, has_epochs) =
+            partition.with(|log| (log.log_end_offset(), log.leader_epochs().latest().is_some()));
+        let (start, history, head) = match adoption {
+            Adoption::Continue(history) => (history.offsets.end, Some(history), None),
+            Adoption::Download(start, head) => (start, None, Some(head)),
+        };
+        if !election.is_restore && !partition.with(|log| is_downloading(log)) {
+            let to = head.as_ref().map_or(start, |head| head.end());
+            tracing::warn!(partition = %partition.at, %from, %to, "the leader lacks records that the bucket has; adding them to its log");
         }
-        let recovery = self.remote.claim(partition, epoch, cut).await?;
-        if let Some(history) = recovery.adopted {
-            let (from, to) = (partition.with(|log| log.log_end_offset()).0, history.offsets.end.0);
-            tracing::warn!(partition = %partition.at, from, to, "the leader lacks records that the bucket has; continuing its log after them");
+        if head.is_some() && election.deadline.is_none() {
+            let own = Arc::clone(partition);
+            spawn_detached(env, "create", async move { storage::create(&*own).await }).await?;
+            env.disk().write_atomic(&partition.with(|log| log.download_marker()), Default::default()).await?;
+        }
+        if start != from || has_epochs || history.is_some() {
             let (truncation, this, own) =
                 (Truncation::begin(partition), Arc::clone(self), Arc::clone(partition));
-            let restart =
-                async move { storage::restart_after(&*own, history, || this.is_elected(&own, epoch)).await };
-            let restarted = spawn_detached(env, "truncate", restart).await;
+            let keeps_records = head.as_ref().is_some_and(|head| start > head.log_start);
+            let truncate = async move {
+                let is_allowed = || this.is_elected(&own, epoch);
+                match history {
+                    Some(history) => storage::restart_after(&*own, history, is_allowed).await,
+                    None if keeps_records => storage::truncate_to(&*own, start, is_allowed).await,
+                    None => storage::truncate_fully_and_start_at(&*own, start, is_allowed).await,
+                }
+            };
+            let truncated = spawn_detached(env, "truncate", truncate).await;
             self.truncations.checkpoint(vec![truncation]).await;
-            restarted.inspect_err(|error| failures.log_failed(&partition.at, error))?;
+            truncated.inspect_err(|error| self.logs.failures.log_failed(&partition.at, error))?;
+        }
+        if let Some(head) = head {
+            self.remote
+                .refill(partition, &head, || Self::is_settled(partition) && self.is_elected(partition, epoch))
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Durably, because a log with the marker waits for the bucket.
+    async fn remove_marker(&self, partition: &Arc<Partition<E>>) -> Result<(), Failure> {
+        if let Some((marker, dir)) =
+            partition.with(|log| is_downloading(log).then(|| (log.download_marker(), log.dir().to_owned())))
+        {
+            self.logs.flush_all(partition).await?;
+            self.node.env.disk().remove_file(&marker).await?;
+            self.node.env.disk().sync_dir(&dir).await?;
+        }
+        Ok(())
+    }
+
+    async fn apply(
+        self: &Arc<Self>,
+        partition: &Arc<Partition<E>>,
+        election: Election,
+        recovery: Recovery,
+    ) -> Result<(), Failure> {
+        let (env, failures, epoch) = (&self.node.env, &self.logs.failures, election.epoch);
+        if let Some(adoption) = recovery.adopted {
+            self.adopt(partition, election, adoption).await?;
         }
         let (markers, config) =
             partition.with(|log| (recovery.end.lost_markers(log.producers()), Arc::clone(log.config())));
         for marker in &markers {
             let batch = ProducedBatch::marker(*marker, &config, env.wall_clock())?;
-            let epoch = || (is_settled() && self.is_elected(partition, epoch)).then_some(epoch);
+            let epoch =
+                || (Self::is_settled(partition) && self.is_elected(partition, epoch)).then_some(epoch);
             let appended = storage::append_as_leader(&**partition, &batch, epoch).await;
             appended.inspect_err(|error| failures.append_failed(&partition.at, error))?;
         }
         if !markers.is_empty() {
             self.logs.flush_all(partition).await?;
         }
-        Ok(())
+        self.remove_marker(partition).await
     }
 }

@@ -1,8 +1,10 @@
-//! Tiered storage, on a cluster with a dedicated controller and a simulated bucket. Record `n` has offset `n`.
+//! Tiered storage and backups, on a cluster with a dedicated controller and a simulated bucket. Record `n` has offset `n`.
 
+mod backup;
 mod losses;
 mod ownership;
 mod reads;
+mod restore;
 mod retention;
 
 use std::ops::Range;
@@ -16,7 +18,7 @@ use client::{
 };
 use env::{BucketErrorKind, Env};
 use model::{ErrorCode, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition};
-use ottla_node::{ControllerAddress, ListenerRole, NodeConfig, RemoteConfig};
+use ottla_node::{ControllerAddress, ListenerRole, NodeConfig, RemoteConfig, RestoreConfig};
 use records::BatchBuilder;
 use remote::Head;
 use sim::{BucketMode, Host, SimBucket, SimEnv, World};
@@ -55,7 +57,19 @@ fn with_cluster(test: impl AsyncFnOnce(&mut Cluster)) {
 
 impl Cluster {
     async fn start(world: &World, name: &'static str, bucket: &SimBucket) -> Self {
+        let cluster = Self::start_empty(world, name, bucket, None).await;
+        cluster.create(TOPIC, 1).await;
+        cluster
+    }
+
+    async fn start_empty(
+        world: &World,
+        name: &'static str,
+        bucket: &SimBucket,
+        restore: Option<RestoreConfig>,
+    ) -> Self {
         let remote = RemoteConfig {
+            restore,
             owner: name.to_owned(),
             delete_delay: 30 * SECOND,
             memory_bytes: 64 << 10,
@@ -102,7 +116,6 @@ impl Cluster {
             cluster.boot(node);
         }
         cluster.until(async || cluster.client.refresh().await.is_ok_and(|it| it.brokers.len() == 2)).await;
-        cluster.create(TOPIC, 1).await;
         cluster
     }
 
@@ -117,6 +130,10 @@ impl Cluster {
             bootstrap_controllers: vec![ControllerAddress { host: self.host(CONTROLLER).name(), port: 9093 }],
             retention_check_interval: SECOND,
             first_retention_delay: None,
+            offsets_topic_partition_count: 3,
+            offsets_topic_replication_factor: 1,
+            cleaner: Some(Default::default()),
+            cleaner_interval: SECOND,
             remote: Some(self.remote.clone()),
             ..NodeConfig::new(NodeId(node), DIR.into())
         };
@@ -160,12 +177,16 @@ impl Cluster {
     }
 
     async fn configure(&self, configs: &[(&str, &str)]) {
+        self.set_configs(ConfigResource::topic(TOPIC), configs).await;
+    }
+
+    async fn set_configs(&self, resource: ConfigResource, configs: &[(&str, &str)]) {
         let set = |(name, value): &(&str, &str)| AlterConfig {
             name: name.to_string(),
             op: AlterConfigOp::Set,
             value: Some(value.to_string()),
         };
-        let changes = [(ConfigResource::topic(TOPIC), configs.iter().map(set).collect())].into();
+        let changes = [(resource, configs.iter().map(set).collect())].into();
         self.client
             .incremental_alter_configs(&changes, false)
             .await

@@ -18,6 +18,11 @@ pub(super) const MEMORY_LIMIT: &str = "ottla.memory.limit.bytes";
 pub(super) const REMOTE_OWNER: &str = "ottla.remote.owner";
 pub(super) const REMOTE_TAKEOVER: &str = "ottla.remote.takeover.generation";
 pub(super) const REMOTE_DELETE_DELAY: &str = "ottla.remote.delete.delay.ms";
+pub(super) const RESTORE_POINT: &str = "ottla.restore.point";
+pub(super) const RESTORE_TAKEOVER: &str = "ottla.restore.takeover";
+pub(super) const RESTORE_TOPICS: &str = "ottla.restore.topics";
+pub(super) const RESTORE_EXCLUDED: &str = "ottla.restore.exclude.topics";
+pub(super) const RESTORE_BROKERS: &str = "ottla.restore.brokers";
 pub(super) const REMOTE_MEMORY: &str = "ottla.remote.memory.bytes";
 pub(super) const SUPER_USERS: &str = "super.users";
 pub(super) const ALLOW_WITHOUT_ACLS: &str = "allow.everyone.if.no.acl.found";
@@ -183,6 +188,37 @@ pub const OWN_KEYS: &[OwnKey] = &[
         default: "",
         doc: "Memory for uploads, downloads and their indexes, from 2 MiB to 2 GiB. If empty, 1/16 of the memory \
               limit up to 512 MiB, or 128 MiB without a limit.",
+    },
+    OwnKey {
+        name: RESTORE_POINT,
+        is_per_listener: false,
+        default: "",
+        doc: "Set on all nodes of a new cluster, [restores](../concepts/backup.md) it from the bucket: `latest`, a \
+              recovery point's name, or the newest before a time such as `2027-01-31T12:00:00Z`.",
+    },
+    OwnKey {
+        name: RESTORE_TAKEOVER,
+        is_per_listener: false,
+        default: "false",
+        doc: "Whether the restored cluster becomes the bucket's owner. Otherwise it only reads the bucket.",
+    },
+    OwnKey {
+        name: RESTORE_TOPICS,
+        is_per_listener: false,
+        default: "",
+        doc: "The topics to restore, separated by commas. If empty, all.",
+    },
+    OwnKey {
+        name: RESTORE_EXCLUDED,
+        is_per_listener: false,
+        default: "",
+        doc: "The topics not to restore, separated by commas.",
+    },
+    OwnKey {
+        name: RESTORE_BROKERS,
+        is_per_listener: false,
+        default: "0",
+        doc: "How many brokers a restore waits for before it places replicas. If 0, the highest replication factor.",
     },
     OwnKey {
         name: SUPER_USERS,

@@ -1,12 +1,15 @@
-//! The keys of tiered storage.
+//! The keys of the bucket, and of a restore from it.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use node::RemoteConfig;
+use node::{RemoteConfig, RestoreConfig};
 
 use super::entries::Entries;
-use super::keys::{OWN_KEYS, REMOTE_DELETE_DELAY, REMOTE_MEMORY, REMOTE_OWNER, REMOTE_TAKEOVER};
+use super::keys::{
+    OWN_KEYS, REMOTE_DELETE_DELAY, REMOTE_MEMORY, REMOTE_OWNER, REMOTE_TAKEOVER, RESTORE_BROKERS,
+    RESTORE_EXCLUDED, RESTORE_POINT, RESTORE_TAKEOVER, RESTORE_TOPICS,
+};
 use super::{ConfigError, MemoryBudget, Remark};
 
 const KAFKAS_SWITCH: &str = "remote.log.storage.system.enable";
@@ -36,6 +39,24 @@ pub(super) fn read(
             .filter(|number| range.contains(number))
             .ok_or_else(|| entries.error(key, message()))
     };
+    let names = |key| {
+        entries.own_text(key).split(',').map(|it| it.trim().to_owned()).filter(|it| !it.is_empty()).collect()
+    };
+    let restore = match entries.own_text(RESTORE_POINT) {
+        "" => {
+            warn_about_ignored(entries, ("ottla.restore.", RESTORE_POINT), remarks);
+            None
+        }
+        point => Some(RestoreConfig {
+            point: point
+                .parse()
+                .map_err(|error| entries.error(RESTORE_POINT, format!("{RESTORE_POINT}: {error}")))?,
+            takes_over: entries.own_boolean(RESTORE_TAKEOVER)?,
+            topics: names(RESTORE_TOPICS),
+            excluded_topics: names(RESTORE_EXCLUDED),
+            broker_count: number(RESTORE_BROKERS, 0..=10_000)? as usize,
+        }),
+    };
     let defaults = RemoteConfig::new(bucket);
     Ok(Some(RemoteConfig {
         owner: entries.own_text(REMOTE_OWNER).to_owned(),
@@ -45,6 +66,7 @@ pub(super) fn read(
             "" => budget.map_or(defaults.memory_bytes, MemoryBudget::remote_bytes),
             _ => number(REMOTE_MEMORY, MEMORY_BYTES)? as usize,
         },
+        restore,
         ..defaults
     }))
 }
@@ -58,13 +80,24 @@ fn check_without_bucket(entries: &Entries<'_>, remarks: &mut Vec<Remark>) -> Res
         );
         return Err(entries.error(KAFKAS_SWITCH, message));
     }
+    // The user would rely on a backup that does not exist, or get an empty cluster.
+    let needs = [
+        (controller::BACKUP_KEY, entries.boolean(controller::BACKUP_KEY)),
+        (RESTORE_POINT, !entries.own_text(RESTORE_POINT).is_empty()),
+    ];
+    if let Some((key, _)) = needs.into_iter().find(|(_, is_set)| *is_set) {
+        return Err(entries.error(key, format!("{key} needs a bucket; set {}", bucket::URL)));
+    }
+    warn_about_ignored(entries, ("ottla.remote.", bucket::URL), remarks);
+    warn_about_ignored(entries, ("ottla.restore.", RESTORE_POINT), remarks);
+    Ok(())
+}
+
+fn warn_about_ignored(entries: &Entries<'_>, (prefix, missing): (&str, &str), remarks: &mut Vec<Remark>) {
     let ignored = OWN_KEYS
         .iter()
-        .filter(|key| key.name.starts_with("ottla.remote.") && entries.own_text(key.name) != key.default);
+        .filter(|key| key.name.starts_with(prefix) && entries.own_text(key.name) != key.default);
     remarks.extend(
-        ignored.map(|key| {
-            Remark::Warning(format!("{} is ignored because {} is not set", key.name, bucket::URL))
-        }),
+        ignored.map(|key| Remark::Warning(format!("{} is ignored because {missing} is not set", key.name))),
     );
-    Ok(())
 }

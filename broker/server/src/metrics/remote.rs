@@ -19,8 +19,10 @@ pub(super) fn write(text: &mut Text, view: &NodeView, metrics: &RemoteMetrics) {
     counter("ottla_remote_errors_total", "Requests to the bucket that failed.", |it| it.errors.get());
     counter("ottla_remote_bytes_total", "Bytes written to or read from the bucket.", |it| it.bytes.get());
 
+    // A drill uploads nothing, and is meant not to own the bucket.
+    let is_drill = super::backup::is_drill(view);
     let mut topics: BTreeMap<&str, Vec<&RemoteView>> = BTreeMap::new();
-    for (partition, replica) in replicas.iter().filter(|(_, replica)| replica.is_leader) {
+    for (partition, replica) in replicas.iter().filter(|(_, replica)| replica.is_leader && !is_drill) {
         topics.entry(&partition.topic).or_default().push(replica);
     }
     let mut gauge = |name: &str, help: &str, value: fn(&[&RemoteView]) -> Option<u64>| {
@@ -41,6 +43,7 @@ pub(super) fn write(text: &mut Text, view: &NodeView, metrics: &RemoteMetrics) {
 
     let problems =
         status.problem.iter().chain(replicas.iter().filter_map(|(_, replica)| replica.problem.as_ref()));
+    let problems = problems.filter(|it| !is_drill || it.kind != RemoteErrorKind::OtherOwner);
     let mut family = text.gauge("ottla_remote_problems", "Problems of the bucket and of tiered replicas.");
     for kind in RemoteErrorKind::REPORTED.into_iter().filter(|_| status.is_checked) {
         family.sample(

@@ -120,6 +120,8 @@ fn view() -> NodeView {
     };
     NodeView {
         remote: None,
+        backup: None,
+        restore: None,
         partitions: vec![
             partition("orders", 0, 100),
             PartitionView {

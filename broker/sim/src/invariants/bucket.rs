@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use bytes::Bytes;
-use model::{NodeId, Offset};
+use model::{NodeId, Offset, ProducerId};
 use remote::{Head, Page, keys};
 use storage::Log;
 
@@ -17,6 +17,10 @@ pub(crate) struct Heads {
     ends: BTreeMap<String, Offset>,
     /// Each replica's process and local start offset.
     local_starts: BTreeMap<(NodeId, PathBuf), (u64, Offset)>,
+    /// Each replica's process and log end offset.
+    log_ends: BTreeMap<(NodeId, PathBuf), (u64, Offset)>,
+    /// A committed offset of each producer, by the log's directory.
+    producers: BTreeMap<PathBuf, BTreeMap<ProducerId, Offset>>,
     pub(crate) early_deletion_count: u64,
 }
 
@@ -67,6 +71,28 @@ impl Heads {
         let index = folder.rsplit('/').nth(1).expect("a partition's folder");
         let end = self.ends.entry(format!("{}-{index}", head.topic)).or_default();
         *end = head.end().max(*end);
+    }
+
+    /// A replica that skips the uploaded records must know their producers, or it would accept their retries again.
+    pub(super) fn check_producers(&mut self, node: NodeId, process: u64, log: &Log<SimEnv>) {
+        let known = self.producers.entry(log.dir().to_owned()).or_default();
+        for (id, entry) in log.producers().entries() {
+            if let Some(batch) = entry.batches.front().filter(|it| it.last_offset < log.high_watermark()) {
+                known.entry(id).or_insert(batch.last_offset);
+            }
+        }
+        let skipped = log.log_start_offset()..log.local_start_offset();
+        let before = self.log_ends.insert((node, log.dir().to_owned()), (process, log.log_end_offset()));
+        if before.is_some_and(|(earlier, end)| earlier == process && end < skipped.end) {
+            for (id, offset) in known.iter().filter(|(_, offset)| skipped.contains(offset)) {
+                assert!(
+                    log.producers().get(*id).is_some(),
+                    "forgotten producer: node {node} continues {:?} at {} without producer {id} of offset {offset}",
+                    log.dir(),
+                    skipped.end
+                );
+            }
+        }
     }
 
     pub(super) fn check_log(&mut self, node: NodeId, process: u64, log: &Log<SimEnv>) {

@@ -163,6 +163,16 @@ impl Partitions {
         self.logs.values().filter(|logs| is_chosen(&logs.at)).map(|logs| logs.committed.0).sum()
     }
 
+    /// The newest committed metadata.
+    pub(crate) fn image(&self) -> Arc<MetadataImage> {
+        Arc::clone(&self.metadata.1)
+    }
+
+    /// The high watermark of each partition.
+    pub(crate) fn committed(&self) -> BTreeMap<TopicPartition, Offset> {
+        self.logs.values().map(|logs| (logs.at.clone(), logs.committed)).collect()
+    }
+
     /// Whether a node has rolled a segment and not flushed the previous one.
     pub(crate) fn has_just_rolled(&self, node: NodeId) -> bool {
         self.logs.values().any(|logs| logs.replicas.get(&node).is_some_and(|replica| replica.has_just_rolled))

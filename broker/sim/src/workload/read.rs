@@ -141,7 +141,7 @@ pub(super) async fn bounds(
 }
 
 /// An offset, and the epoch of the leader that reported it.
-async fn offset_of(
+pub(super) async fn offset_of(
     client: &Client<SimEnv>,
     partition: &TopicPartition,
     spec: OffsetSpec,

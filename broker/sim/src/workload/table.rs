@@ -15,6 +15,7 @@ use records::{BatchBuilder, Compression};
 
 use super::WorkloadContext;
 use super::read::{bounds, read_to_end};
+use super::restored::{KeyedWrite, KeyedWrites};
 use super::write::produce;
 use crate::sim_env::SimEnv;
 use crate::value::Value;
@@ -28,14 +29,16 @@ const WRITER: u32 = 50;
 /// The expected latest value of each key; `None` for a deleted key.
 #[derive(Clone)]
 pub(crate) struct Table {
-    partition: TopicPartition,
+    pub(super) partition: TopicPartition,
+    /// The acknowledged writes of the keys that have had no other.
+    pub(super) writes: Arc<Mutex<KeyedWrites>>,
     known: Arc<Mutex<BTreeMap<String, Option<Value>>>>,
 }
 
 impl Table {
     /// An empty table in a partition of a compacted topic.
     pub(crate) fn new(partition: TopicPartition) -> Self {
-        Self { partition, known: Arc::default() }
+        Self { partition, writes: Arc::default(), known: Arc::default() }
     }
 
     /// Repeatedly writes, deletes and checks keys.
@@ -76,12 +79,18 @@ impl Table {
         value: Option<Value>,
     ) -> bool {
         let mut batch = BatchBuilder::new().compression(Compression::None, None);
-        let value = value.map(Value::encode);
-        batch.push(context.env.wall_clock(), Some(key.as_bytes()), value.as_deref(), &[]);
+        let encoded = value.map(Value::encode);
+        batch.push(context.env.wall_clock(), Some(key.as_bytes()), encoded.as_deref(), &[]);
         let known = context.history.known_bounds(&self.partition);
         let Ok(offset) = produce(client, &self.partition, None, batch.build(), -1).await else {
+            self.writes.lock().remove(key);
             return false;
         };
+        self.writes.lock().entry(key.to_owned()).or_default().push(KeyedWrite {
+            offset,
+            value,
+            is_certain: true,
+        });
         context.history.ended_at(&self.partition, known, offset.plus(1));
         true
     }

@@ -117,13 +117,17 @@ impl Transactions {
     }
 
     /// After the last fault: makes the clients behave, and checks that all transactions so far end and that their records
-    /// are processed.
-    pub(crate) async fn check_recovery(&self) {
+    /// are processed. A fetch of a tiered topic gets a few tiny blocks, so there the limit counts from the last progress.
+    pub(crate) async fn check_recovery(&self, is_tiered: bool) {
         self.is_healed.store(true, Ordering::Relaxed);
         self.await_stable_offsets().await;
         let (env, inputs) = (&self.context.env, self.history.inputs());
-        let deadline = env.now() + CATCH_UP_LIMIT;
+        let (mut deadline, mut left_count) = (env.now() + CATCH_UP_LIMIT, inputs.len());
         while let Some(input) = inputs.iter().find(|input| !self.history.has_output(**input)) {
+            let count = inputs.iter().filter(|input| !self.history.has_output(**input)).count();
+            if is_tiered && count < std::mem::replace(&mut left_count, count) {
+                deadline = env.now() + CATCH_UP_LIMIT;
+            }
             assert!(
                 env.now() < deadline,
                 "exactly once: input {input} has no output {CATCH_UP_LIMIT:?} after the last fault"
@@ -143,6 +147,12 @@ impl Transactions {
         }
         self.history.check_processed(&processor::final_offsets(self).await);
         await_empty_group(&self.context, GROUP).await;
+    }
+
+    /// Adds what a restore must have of the ledger, the group and its outputs.
+    pub(super) fn describe(&self, original: &mut super::Original) {
+        original.tables.extend(self.ledger.partitions().map(|at| (self.history.ledger_writes(&at), at)));
+        (original.group, original.outputs) = (GROUP, self.history.outputs());
     }
 
     /// Waits until the last stable offset of each partition has reached its current high watermark.

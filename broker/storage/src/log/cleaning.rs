@@ -111,7 +111,7 @@ impl<E: Env> Log<E> {
     }
 
     /// The index of the first segment that cannot be cleaned yet: it is active, has uncommitted records or an open
-    /// transaction, or is newer than `min.compaction.lag.ms`.
+    /// transaction, waits for its upload, or is newer than `min.compaction.lag.ms`.
     fn first_uncleanable(
         &mut self,
         first_dirty: Offset,
@@ -119,6 +119,7 @@ impl<E: Env> Log<E> {
         pages: &Pages,
     ) -> Result<usize, ReadError> {
         let end = self.segment_of(self.last_stable_offset()).min(self.segments.len() - 1);
+        let end = self.first_held_for_upload(self.segment_of(first_dirty)..end, now)?;
         let lag_ms = self.config.compaction_lag_min_ms;
         if lag_ms > 0 {
             for index in self.segment_of(first_dirty)..end {
@@ -154,6 +155,7 @@ impl<E: Env> Log<E> {
             return Ok(None);
         }
         let aborted = self.aborted_transactions(self.segments[0].base..end, pages)?;
+        self.backup.cleaned_end = self.backup.cleaned_end.max(end);
         let source = |index: usize| SourceSegment {
             base: self.segments[index].base,
             end: self.segments[index + 1].base,
@@ -236,6 +238,7 @@ impl<E: Env> Log<E> {
         self.location.files.move_pinned(cleaned.base, cleaned_log, self.location.log);
         self.segments.splice(first..first + sources.len(), [cleaned]);
         // Positions in the old files are invalid in the new one.
+        self.uploaded.take_if(|uploaded| uploaded.end < sources[sources.len() - 1].end);
         self.generation += 1;
         self.is_renaming = true;
         self.assert_invariants();

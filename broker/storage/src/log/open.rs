@@ -132,6 +132,7 @@ impl<E: Env> OpenLog<E> {
             set_aside: std::mem::take(&mut listing.set_aside),
             future: None,
             uploaded: None,
+            backup: Default::default(),
             local_retention_end: Offset(0),
         };
         log.start_segment_age();

@@ -56,12 +56,12 @@ impl<E: Env> Log<E> {
 
     /// Records what was found in this [generation](Log::generation).
     pub fn set_uploaded(&mut self, uploaded: Option<Uploaded>) {
-        self.uploaded = uploaded.filter(|_| self.config.tiering.is_some()).map(Box::new);
+        self.uploaded = uploaded.filter(|_| self.config.is_in_bucket()).map(Box::new);
     }
 
-    /// Whether local retention has kept a segment only because it is not known to be uploaded.
+    /// Whether local retention has kept a segment only because it is not known to be uploaded, or a recovery point waits.
     pub fn awaits_upload(&self) -> bool {
-        self.local_retention_end
+        self.local_retention_end.max(self.backup.requested_end)
             > self.uploaded().map_or(Offset(0), |it| it.end).max(self.local_start_offset())
     }
 

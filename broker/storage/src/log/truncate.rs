@@ -111,6 +111,7 @@ impl<E: Env> Log<E> {
 
     fn end_at(&mut self, offset: Offset) {
         self.log_end_offset = offset;
+        self.backup.end_at(offset);
         self.high_watermark = self.high_watermark.min(offset);
         self.recovery_point = self.recovery_point.min(offset);
         self.first_dirty_offset = self.first_dirty_offset.min(offset);

@@ -17,6 +17,8 @@ impl Json for DescribeRemoteStorageResponse {
         object.insert("partitionProblemCount".to_owned(), self.partition_problem_count.json(version));
         object.insert("partitionReason".to_owned(), self.partition_reason.json(version));
         object.insert("partitionDetail".to_owned(), self.partition_detail.json(version));
+        object.insert("backup".to_owned(), self.backup.json(version));
+        object.insert("restore".to_owned(), self.restore.json(version));
         object.insert("hasMore".to_owned(), self.has_more.json(version));
         object.insert("replicas".to_owned(), self.replicas.json(version));
         Value::Object(object)
@@ -37,8 +39,72 @@ impl Sample for DescribeRemoteStorageResponse {
             partition_problem_count: Sample::sample(random, version),
             partition_reason: Sample::sample(random, version),
             partition_detail: Sample::sample(random, version),
+            backup: Sample::sample(random, version),
+            restore: Sample::sample(random, version),
             has_more: Sample::sample(random, version),
             replicas: Sample::sample(random, version),
+        }
+    }
+}
+
+impl Json for DescribedBackup {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("isEnabled".to_owned(), self.is_enabled.json(version));
+        object.insert("intervalMs".to_owned(), self.interval_ms.json(version));
+        object.insert("point".to_owned(), self.point.json(version));
+        object.insert("pointTimeMs".to_owned(), self.point_time_ms.json(version));
+        object.insert("ageMs".to_owned(), self.age_ms.json(version));
+        object.insert("reason".to_owned(), self.reason.json(version));
+        object.insert("detail".to_owned(), self.detail.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for DescribedBackup {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            is_enabled: Sample::sample(random, version),
+            interval_ms: Sample::sample(random, version),
+            point: Sample::sample(random, version),
+            point_time_ms: Sample::sample(random, version),
+            age_ms: Sample::sample(random, version),
+            reason: Sample::sample(random, version),
+            detail: Sample::sample(random, version),
+        }
+    }
+}
+
+impl Json for DescribedRestore {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("phase".to_owned(), self.phase.json(version));
+        object.insert("isDrill".to_owned(), self.is_drill.json(version));
+        object.insert("point".to_owned(), self.point.json(version));
+        object.insert("pointTimeMs".to_owned(), self.point_time_ms.json(version));
+        object.insert("partitionCount".to_owned(), self.partition_count.json(version));
+        object.insert("restoredPartitionCount".to_owned(), self.restored_partition_count.json(version));
+        object.insert("downloadBytes".to_owned(), self.download_bytes.json(version));
+        object.insert("downloadedBytes".to_owned(), self.downloaded_bytes.json(version));
+        object.insert("reason".to_owned(), self.reason.json(version));
+        object.insert("detail".to_owned(), self.detail.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for DescribedRestore {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            phase: Sample::sample(random, version),
+            is_drill: Sample::sample(random, version),
+            point: Sample::sample(random, version),
+            point_time_ms: Sample::sample(random, version),
+            partition_count: Sample::sample(random, version),
+            restored_partition_count: Sample::sample(random, version),
+            download_bytes: Sample::sample(random, version),
+            downloaded_bytes: Sample::sample(random, version),
+            reason: Sample::sample(random, version),
+            detail: Sample::sample(random, version),
         }
     }
 }
@@ -49,6 +115,7 @@ impl Json for DescribedRemoteReplica {
         object.insert("topic".to_owned(), self.topic.json(version));
         object.insert("partition".to_owned(), self.partition.json(version));
         object.insert("isLeader".to_owned(), self.is_leader.json(version));
+        object.insert("isTiered".to_owned(), self.is_tiered.json(version));
         object.insert("logStartOffset".to_owned(), self.log_start_offset.json(version));
         object.insert("localStartOffset".to_owned(), self.local_start_offset.json(version));
         object.insert("localBytes".to_owned(), self.local_bytes.json(version));
@@ -68,6 +135,7 @@ impl Sample for DescribedRemoteReplica {
             topic: Sample::sample(random, version),
             partition: Sample::sample(random, version),
             is_leader: Sample::sample(random, version),
+            is_tiered: Sample::sample(random, version),
             log_start_offset: Sample::sample(random, version),
             local_start_offset: Sample::sample(random, version),
             local_bytes: Sample::sample(random, version),

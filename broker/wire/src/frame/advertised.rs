@@ -129,6 +129,11 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::MirrorAppend, Some((0, 0)), None),
     (ApiKey::DescribeAccess, Some((0, 0)), None),
     (ApiKey::DescribeRemoteStorage, Some((0, 0)), None),
+    (ApiKey::AlterBackupState, None, Some((0, 0))),
+    (ApiKey::CheckBackupPartitions, Some((0, 0)), None),
+    (ApiKey::CopyGroupOffsets, Some((0, 0)), None),
+    (ApiKey::DescribeResourceOwners, Some((0, 0)), None),
+    (ApiKey::AlterResourceOwners, Some((0, 0)), Some((0, 0))),
 ];
 
 #[cfg(test)]

@@ -97,4 +97,9 @@ crate::api_key::api_keys! {
     20002 MirrorAppend 0..=0 Some(0);
     20003 DescribeAccess 0..=0 Some(0);
     20004 DescribeRemoteStorage 0..=0 Some(0);
+    20005 AlterBackupState 0..=0 Some(0);
+    20006 CheckBackupPartitions 0..=0 Some(0);
+    20007 CopyGroupOffsets 0..=0 Some(0);
+    20008 DescribeResourceOwners 0..=0 Some(0);
+    20009 AlterResourceOwners 0..=0 Some(0);
 }

@@ -15,6 +15,8 @@ pub struct DescribeRemoteStorageResponse {
     pub partition_problem_count: i32,
     pub partition_reason: String,
     pub partition_detail: String,
+    pub backup: Option<DescribedBackup>,
+    pub restore: Option<DescribedRestore>,
     pub has_more: bool,
     pub replicas: Vec<DescribedRemoteReplica>,
 }
@@ -33,6 +35,8 @@ impl Default for DescribeRemoteStorageResponse {
             partition_problem_count: 0,
             partition_reason: String::new(),
             partition_detail: String::new(),
+            backup: None,
+            restore: None,
             has_more: false,
             replicas: Vec::new(),
         }
@@ -57,6 +61,8 @@ impl Message for DescribeRemoteStorageResponse {
         let partition_problem_count = d.i32()?;
         let partition_reason = d.string(true)?;
         let partition_detail = d.string(true)?;
+        let backup = d.nullable_struct(|d| DescribedBackup::decode(d, version))?;
+        let restore = d.nullable_struct(|d| DescribedRestore::decode(d, version))?;
         let has_more = d.bool()?;
         let replicas = d.array(true, |d| DescribedRemoteReplica::decode(d, version))?;
         d.skip_tagged_fields()?;
@@ -72,6 +78,8 @@ impl Message for DescribeRemoteStorageResponse {
             partition_problem_count,
             partition_reason,
             partition_detail,
+            backup,
+            restore,
             has_more,
             replicas,
         })
@@ -95,6 +103,20 @@ impl Message for DescribeRemoteStorageResponse {
         e.i32(self.partition_problem_count);
         e.string(&self.partition_reason, true)?;
         e.string(&self.partition_detail, true)?;
+        match &self.backup {
+            None => e.null_struct(),
+            Some(value) => {
+                e.i8(1);
+                value.encode(e, version)?;
+            }
+        }
+        match &self.restore {
+            None => e.null_struct(),
+            Some(value) => {
+                e.i8(1);
+                value.encode(e, version)?;
+            }
+        }
         e.bool(self.has_more);
         e.array_len(self.replicas.len(), true)?;
         for item in &self.replicas {
@@ -109,11 +131,137 @@ impl Message for DescribeRemoteStorageResponse {
     }
 }
 
+#[derive(Clone, Debug, PartialEq)]
+pub struct DescribedBackup {
+    pub is_enabled: bool,
+    pub interval_ms: i64,
+    pub point: String,
+    pub point_time_ms: i64,
+    pub age_ms: i64,
+    pub reason: String,
+    pub detail: String,
+}
+
+impl Default for DescribedBackup {
+    fn default() -> Self {
+        Self {
+            is_enabled: false,
+            interval_ms: 0,
+            point: String::new(),
+            point_time_ms: -1,
+            age_ms: -1,
+            reason: String::new(),
+            detail: String::new(),
+        }
+    }
+}
+
+impl DescribedBackup {
+    pub(super) fn decode(d: &mut Decoder, _version: i16) -> Result<Self, DecodeError> {
+        let is_enabled = d.bool()?;
+        let interval_ms = d.i64()?;
+        let point = d.string(true)?;
+        let point_time_ms = d.i64()?;
+        let age_ms = d.i64()?;
+        let reason = d.string(true)?;
+        let detail = d.string(true)?;
+        d.skip_tagged_fields()?;
+        Ok(Self { is_enabled, interval_ms, point, point_time_ms, age_ms, reason, detail })
+    }
+
+    pub(super) fn encode(&self, e: &mut Encoder, _version: i16) -> Result<(), EncodeError> {
+        e.bool(self.is_enabled);
+        e.i64(self.interval_ms);
+        e.string(&self.point, true)?;
+        e.i64(self.point_time_ms);
+        e.i64(self.age_ms);
+        e.string(&self.reason, true)?;
+        e.string(&self.detail, true)?;
+        e.no_tagged_fields();
+        Ok(())
+    }
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct DescribedRestore {
+    pub phase: String,
+    pub is_drill: bool,
+    pub point: String,
+    pub point_time_ms: i64,
+    pub partition_count: i32,
+    pub restored_partition_count: i32,
+    pub download_bytes: i64,
+    pub downloaded_bytes: i64,
+    pub reason: String,
+    pub detail: String,
+}
+
+impl Default for DescribedRestore {
+    fn default() -> Self {
+        Self {
+            phase: String::new(),
+            is_drill: false,
+            point: String::new(),
+            point_time_ms: -1,
+            partition_count: -1,
+            restored_partition_count: -1,
+            download_bytes: -1,
+            downloaded_bytes: -1,
+            reason: String::new(),
+            detail: String::new(),
+        }
+    }
+}
+
+impl DescribedRestore {
+    pub(super) fn decode(d: &mut Decoder, _version: i16) -> Result<Self, DecodeError> {
+        let phase = d.string(true)?;
+        let is_drill = d.bool()?;
+        let point = d.string(true)?;
+        let point_time_ms = d.i64()?;
+        let partition_count = d.i32()?;
+        let restored_partition_count = d.i32()?;
+        let download_bytes = d.i64()?;
+        let downloaded_bytes = d.i64()?;
+        let reason = d.string(true)?;
+        let detail = d.string(true)?;
+        d.skip_tagged_fields()?;
+        Ok(Self {
+            phase,
+            is_drill,
+            point,
+            point_time_ms,
+            partition_count,
+            restored_partition_count,
+            download_bytes,
+            downloaded_bytes,
+            reason,
+            detail,
+        })
+    }
+
+    pub(super) fn encode(&self, e: &mut Encoder, _version: i16) -> Result<(), EncodeError> {
+        e.string(&self.phase, true)?;
+        e.bool(self.is_drill);
+        e.string(&self.point, true)?;
+        e.i64(self.point_time_ms);
+        e.i32(self.partition_count);
+        e.i32(self.restored_partition_count);
+        e.i64(self.download_bytes);
+        e.i64(self.downloaded_bytes);
+        e.string(&self.reason, true)?;
+        e.string(&self.detail, true)?;
+        e.no_tagged_fields();
+        Ok(())
+    }
+}
+
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DescribedRemoteReplica {
     pub topic: String,
     pub partition: i32,
     pub is_leader: bool,
+    pub is_tiered: bool,
     pub log_start_offset: i64,
     pub local_start_offset: i64,
     pub local_bytes: i64,
@@ -130,6 +278,7 @@ impl DescribedRemoteReplica {
         let topic = d.string(true)?;
         let partition = d.i32()?;
         let is_leader = d.bool()?;
+        let is_tiered = d.bool()?;
         let log_start_offset = d.i64()?;
         let local_start_offset = d.i64()?;
         let local_bytes = d.i64()?;
@@ -144,6 +293,7 @@ impl DescribedRemoteReplica {
             topic,
             partition,
             is_leader,
+            is_tiered,
             log_start_offset,
             local_start_offset,
             local_bytes,
@@ -160,6 +310,7 @@ impl DescribedRemoteReplica {
         e.string(&self.topic, true)?;
         e.i32(self.partition);
         e.bool(self.is_leader);
+        e.bool(self.is_tiered);
         e.i64(self.log_start_offset);
         e.i64(self.local_start_offset);
         e.i64(self.local_bytes);

@@ -29,7 +29,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("min.cleanable.dirty.ratio", Double, value("0.5")).valid(Valid::BetweenFractions(0.0, 1.0)).like(&[("log.cleaner.min.cleanable.ratio", 1)]).doc("Fraction of a log that must be uncompacted (dirty) before the log cleaner compacts it."),
     key("min.compaction.lag.ms", Long, value("0")).min(0).like(&[("log.cleaner.min.compaction.lag.ms", 1)]).doc("Minimum time a record remains uncompacted."),
     key("min.insync.replicas", Int, value("1")).min(1).like(&[("min.insync.replicas", 1)]).doc("Minimum number of in-sync replicas required for a write with `acks=all` to succeed."),
-    key("ottla.remote.upload.interval.ms", Long, value("300000")).min(100).like(&[("ottla.remote.upload.interval.ms", 1)]).internal().doc("With tiered storage, how long records wait for a full object before they are uploaded."),
+    key("ottla.remote.upload.interval.ms", Long, value("300000")).min(100).like(&[("ottla.remote.upload.interval.ms", 1)]).internal().doc("With tiered storage or a backup, how long records wait for a full object before they are uploaded."),
     key("preallocate", Boolean, value("false")).like(&[("log.preallocate", 1)]).doc("Preallocates the file of a new segment at its full size."),
     key("remote.log.copy.disable", Boolean, value("false")).doc("Stops copying this topic's segments to remote storage."),
     key("remote.log.delete.on.disable", Boolean, value("false")).doc("Deletes the remote segments when tiered storage is disabled for the topic."),

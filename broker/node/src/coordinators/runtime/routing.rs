@@ -28,6 +28,9 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         key: &str,
         image: &MetadataImage,
     ) -> Result<Arc<Shard<E, S>>, ErrorCode> {
+        if self.node.is_restoring(image) {
+            return Err(ErrorCode::CoordinatorLoadInProgress);
+        }
         let newer = match image.topic(S::TOPIC) {
             Some(_) => None,
             None => self.wait_for_topic().await,

@@ -55,6 +55,11 @@ on_cluster!(ControllerRegistrationRequest: ClusterAction, error_message);
 on_cluster!(AlterPartitionRequest: ClusterAction);
 on_cluster!(AssignReplicasToDirsRequest: ClusterAction);
 on_cluster!(AllocateProducerIdsRequest: ClusterAction);
+on_cluster!(AlterBackupStateRequest: ClusterAction, error_message);
+on_cluster!(CheckBackupPartitionsRequest: ClusterAction, error_message);
+on_cluster!(CopyGroupOffsetsRequest: ClusterAction, error_message);
+on_cluster!(DescribeResourceOwnersRequest: ClusterAction, error_message);
+on_cluster!(AlterResourceOwnersRequest: ClusterAction, error_message);
 // The enclosed request is then authorized as its client's.
 on_cluster!(EnvelopeRequest: ClusterAction);
 

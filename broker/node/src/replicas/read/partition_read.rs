@@ -208,6 +208,7 @@ impl<E: Env> PartitionQuery<'_, E> {
         let offset = Offset(self.fetch.fetch_offset);
         offset < locked.log().local_start_offset()
             || self.fetch.last_fetched_epoch < 0
+                && locked.log().config().tiering.is_some()
                 && locked.log().uploaded().is_some_and(|uploaded| uploaded.is_owned && offset < uploaded.end)
                 && !locked.is_in_sync(follower)
                 && remote.is_healthy()

@@ -13,6 +13,7 @@ use model::{NodeId, Offset, TopicPartition};
 use parking_lot::Mutex;
 
 use crate::value::Value;
+use crate::workload::restored::{KeyedWrite, KeyedWrites};
 
 /// Identifies a transaction in its run.
 #[derive(Clone, Copy, Debug)]
@@ -138,6 +139,29 @@ impl TransactionHistory {
     /// The inputs that were read so far.
     pub(super) fn inputs(&self) -> Vec<Value> {
         self.0.lock().inputs.keys().copied().collect()
+    }
+
+    /// The writes to the ledger that are or may be committed.
+    pub(super) fn ledger_writes(&self, partition: &TopicPartition) -> KeyedWrites {
+        let (inner, mut writes) = (self.0.lock(), KeyedWrites::new());
+        for (offset, value) in inner.acknowledged.get(partition).into_iter().flatten() {
+            let Transaction { progress, result } =
+                &inner.transactions[inner.records[value.number as usize].transaction.0];
+            let (key, value) = super::producer::ledger_entry(*value);
+            let of_key = writes.entry(key).or_default();
+            if matches!(progress, Progress::CommitRequested)
+                && result.as_ref().is_none_or(|(is_committed, _)| *is_committed)
+            {
+                of_key.push(KeyedWrite { offset: *offset, value, is_certain: result.is_some() });
+            }
+        }
+        writes
+    }
+
+    /// Each output that was read, with the location of its input.
+    pub(super) fn outputs(&self) -> Vec<(Value, (TopicPartition, Offset))> {
+        let inner = self.0.lock();
+        inner.outputs.iter().map(|(input, output)| (*output, inner.inputs[input].clone())).collect()
     }
 
     /// Whether the output for `input` was read.

@@ -30,6 +30,14 @@ use crate::workload::write::{ProduceOptions, produce_with};
 const LEDGER_KEY_COUNT: u32 = 251;
 const TOMBSTONE_ONE_IN: u32 = 4;
 
+/// The key of a value in the ledger, and the value unless it becomes a tombstone.
+pub(super) fn ledger_entry(value: Value) -> (String, Option<Value>) {
+    (
+        (value.number % LEDGER_KEY_COUNT).to_string(),
+        Some(value).filter(|it| !it.number.is_multiple_of(TOMBSTONE_ONE_IN)),
+    )
+}
+
 const INIT_PRODUCER_ID_VERSION: i16 = 5;
 const ADD_PARTITIONS_VERSION: i16 = 3;
 const ADD_OFFSETS_VERSION: i16 = 4;
@@ -205,10 +213,11 @@ impl TransactionalProducer {
             .transactional(true);
         *sequence += values.len() as i32;
         for value in values {
-            let key =
-                (partition.topic == LEDGER_TOPIC).then(|| (value.number % LEDGER_KEY_COUNT).to_string());
-            let is_tombstone = key.is_some() && value.number.is_multiple_of(TOMBSTONE_ONE_IN);
-            let value = (!is_tombstone).then(|| value.encode());
+            let (key, value) = match partition.topic == LEDGER_TOPIC {
+                true => Some(ledger_entry(*value)).unzip(),
+                false => (None, Some(Some(*value))),
+            };
+            let value = value.flatten().map(Value::encode);
             batch.push(context.env.wall_clock(), key.as_deref().map(str::as_bytes), value.as_deref(), &[]);
         }
         let (batch, deadline) = (batch.build(), context.env.now() + DEADLINE);

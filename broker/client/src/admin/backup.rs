@@ -1,0 +1,191 @@
+//! The state of a cluster's backup and restore. Only one broker knows their problems and progress.
+
+use std::fmt;
+use std::time::Duration;
+
+use model::TimestampMs;
+use wire::describe_remote_storage_response::{DescribedBackup, DescribedRestore};
+
+use super::remote::problem;
+use crate::{BucketState, RemoteProblem, RemoteStorage};
+
+const PHASES: [&str; 4] = ["Verifying", "Metadata", "Records", "Complete"];
+/// The least age at which a point is overdue, however short the interval is.
+const OVERDUE_MIN: Duration = Duration::from_secs(300);
+
+/// A recovery point.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NamedPoint {
+    /// Names sort by age.
+    pub name: String,
+    /// Everything that was committed before this time is in the bucket.
+    pub time: TimestampMs,
+}
+
+/// The continuous backup.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BackupState {
+    /// Whether it is turned on.
+    pub is_enabled: bool,
+    /// How often a point is begun.
+    pub interval: Duration,
+    /// The newest complete point.
+    pub point: Option<NamedPoint>,
+    /// Its age, or without one the time since the first attempt, if that is known.
+    pub age: Option<Duration>,
+    /// Why the next point is not complete.
+    pub problem: Option<RemoteProblem>,
+}
+
+/// The restore that created a cluster. A number that is unknown is `None`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RestoreState {
+    /// `Verifying`, `Metadata`, `Records` or `Complete`. A later release may have others.
+    pub phase: String,
+    /// The point, once it is chosen.
+    pub point: Option<NamedPoint>,
+    /// How many partitions are to be restored.
+    pub partition_count: Option<u32>,
+    /// How many of them are restored.
+    pub restored_partition_count: Option<u32>,
+    /// The size of the topics that are not tiered.
+    pub download_bytes: Option<u64>,
+    /// How much of that is downloaded.
+    pub downloaded_bytes: Option<u64>,
+    /// What it waits for. [`RestoreState::fault`] leaves out normal progress.
+    pub problem: Option<RemoteProblem>,
+}
+
+/// The responses of all brokers together.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Recovery {
+    /// With the newest point that a broker knows.
+    pub backup: BackupState,
+    /// With the earliest phase that a broker reports. `None` unless the cluster was created by a restore.
+    pub restore: Option<RestoreState>,
+    /// Whether the cluster was restored and only reads the bucket.
+    pub is_drill: bool,
+}
+
+fn point(name: String, time_ms: i64) -> Option<NamedPoint> {
+    (!name.is_empty()).then_some(NamedPoint { name, time: TimestampMs(time_ms) })
+}
+
+impl BackupState {
+    pub(super) fn of(described: DescribedBackup) -> Self {
+        Self {
+            is_enabled: described.is_enabled,
+            interval: Duration::from_millis(described.interval_ms.unsigned_abs()),
+            point: point(described.point, described.point_time_ms),
+            age: described.age_ms.try_into().ok().map(Duration::from_millis),
+            problem: problem(described.reason, described.detail),
+        }
+    }
+
+    /// Whether no point was completed for three intervals, and for at least five minutes.
+    pub fn is_overdue(&self) -> bool {
+        self.is_enabled && self.age > Some(self.interval.saturating_mul(3).max(OVERDUE_MIN))
+    }
+}
+
+impl RestoreState {
+    pub(super) fn of(described: DescribedRestore) -> Self {
+        Self {
+            phase: described.phase,
+            point: point(described.point, described.point_time_ms),
+            partition_count: described.partition_count.try_into().ok(),
+            restored_partition_count: described.restored_partition_count.try_into().ok(),
+            download_bytes: described.download_bytes.try_into().ok(),
+            downloaded_bytes: described.downloaded_bytes.try_into().ok(),
+            problem: problem(described.reason, described.detail),
+        }
+    }
+
+    /// Whether clients are served.
+    pub fn is_complete(&self) -> bool {
+        self.phase == "Complete"
+    }
+
+    /// The problem, unless the restore only waits for brokers, replicas or coordinators.
+    pub fn fault(&self) -> Option<&RemoteProblem> {
+        self.problem.as_ref().filter(|problem| problem.reason != "RestoreWaiting")
+    }
+
+    fn merge(self, other: Self) -> Self {
+        let rank = |phase: &String| PHASES.iter().position(|known| known == phase);
+        Self {
+            phase: std::cmp::min_by_key(self.phase, other.phase, rank),
+            point: self.point.or(other.point),
+            partition_count: self.partition_count.or(other.partition_count),
+            restored_partition_count: self.restored_partition_count.or(other.restored_partition_count),
+            download_bytes: self.download_bytes.or(other.download_bytes),
+            downloaded_bytes: self.downloaded_bytes.or(other.downloaded_bytes),
+            problem: self.problem.or(other.problem),
+        }
+    }
+}
+
+/// The progress, such as `phase Records, 3 of 8 partitions, 10 of 52 MiB downloaded`.
+impl fmt::Display for RestoreState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "phase {}", self.phase)?;
+        if let Some((done, all)) = self.restored_partition_count.zip(self.partition_count) {
+            write!(f, ", {done} of {all} partitions")?;
+        }
+        match self.downloaded_bytes.zip(self.download_bytes).map(|(done, all)| (done >> 20, all >> 20)) {
+            Some((done, all @ 1..)) => write!(f, ", {done} of {all} MiB downloaded"),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Recovery {
+    /// `None` if no response describes a bucket, so that nothing is known.
+    pub fn of<'a>(responses: impl IntoIterator<Item = &'a RemoteStorage>) -> Option<Self> {
+        Self::of_buckets(responses.into_iter().filter_map(|it| it.report()?.bucket.as_ref()))
+    }
+
+    /// Like [`Recovery::of`].
+    pub fn of_buckets<'a>(buckets: impl IntoIterator<Item = &'a BucketState>) -> Option<Self> {
+        let buckets: Vec<_> = buckets.into_iter().collect();
+        let backups = || buckets.iter().map(|bucket| &bucket.backup);
+        let newest =
+            backups().max_by_key(|it| (it.point.as_ref().map(|point| &point.name), it.is_enabled, it.age))?;
+        Some(Self {
+            backup: BackupState { problem: backups().find_map(|it| it.problem.clone()), ..newest.clone() },
+            restore: buckets.iter().filter_map(|it| it.restore.clone()).reduce(RestoreState::merge),
+            is_drill: buckets.iter().any(|it| it.is_drill),
+        })
+    }
+
+    /// The restore, while clients must wait for it.
+    pub fn restoring(&self) -> Option<&RestoreState> {
+        self.restore.as_ref().filter(|restore| !restore.is_complete())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn broker(phase: &str, count: i32) -> BucketState {
+        let (phase, partition_count, restored_partition_count) = (phase.to_owned(), count, count.min(3));
+        let described =
+            DescribedRestore { phase, partition_count, restored_partition_count, ..Default::default() };
+        BucketState { restore: Some(RestoreState::of(described)), ..Default::default() }
+    }
+
+    #[test]
+    fn a_restore_is_complete_only_when_every_broker_says_so() {
+        let progress = |brokers: &[BucketState]| {
+            Recovery::of_buckets(brokers).unwrap().restoring().map(ToString::to_string)
+        };
+        assert_eq!(
+            progress(&[broker("Records", -1), broker("Complete", 8)]).unwrap(),
+            "phase Records, 3 of 8 partitions"
+        );
+        assert_eq!(progress(&[broker("Complete", -1), broker("New", -1)]).unwrap(), "phase New");
+        assert_eq!(progress(&[broker("Complete", -1)]), None);
+        assert_eq!(Recovery::of(&[RemoteStorage::Unsupported]), None);
+    }
+}

@@ -1,0 +1,70 @@
+//! DescribeResourceOwners and AlterResourceOwners: a map in which an operator records what owns each topic, user and
+//! subject. It is metadata so that each recovery point has the owners of its time. Brokers do not interpret it.
+
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+use image::{ConfigResource, MetadataImage};
+use model::ErrorCode;
+use wire::describe_resource_owners_response::DescribedResourceOwner;
+use wire::{
+    AlterResourceOwnersRequest, AlterResourceOwnersResponse, DescribeResourceOwnersRequest,
+    DescribeResourceOwnersResponse,
+};
+
+use crate::restore::config_record;
+use crate::{Context, Decision, ENABLE_REMOTE_COMMAND, RESTORING};
+
+const PAGE_COUNT_MAX: usize = 1000;
+const COUNT_MAX: usize = 200_000;
+const TEXT_BYTES_MAX: usize = 2048;
+
+/// One page of the entries with a prefix, in order of key.
+pub fn describe_resource_owners(
+    image: &MetadataImage,
+    request: &DescribeResourceOwnersRequest,
+) -> DescribeResourceOwnersResponse {
+    let (all, DescribeResourceOwnersRequest { prefix, after }) =
+        (image.config(&ConfigResource::resource_owners()), request);
+    let start = if after < prefix { Bound::Included(prefix.clone()) } else { Bound::Excluded(after.clone()) };
+    let mut found = all.range((start, Bound::Unbounded)).take_while(|(key, _)| key.starts_with(prefix));
+    let page = found.by_ref().take(PAGE_COUNT_MAX);
+    let owners =
+        page.map(|(key, owner)| DescribedResourceOwner { key: key.clone(), owner: owner.clone() }).collect();
+    DescribeResourceOwnersResponse { owners, has_more: found.next().is_some(), ..Default::default() }
+}
+
+/// Sets and deletes entries, all or none.
+pub fn decide_alter_resource_owners(
+    context: &Context<'_>,
+    request: &AlterResourceOwnersRequest,
+) -> Decision<AlterResourceOwnersResponse> {
+    let all = context.image.config(&ConfigResource::resource_owners());
+    let changes: BTreeMap<&str, Option<&str>> =
+        request.owners.iter().map(|it| (&*it.key, it.owner.as_deref())).collect();
+    let added_count =
+        changes.iter().filter(|(key, owner)| owner.is_some() && !all.contains_key(**key)).count();
+    let is_valid = |(key, owner): (&&str, &Option<&str>)| {
+        key.contains('/') && key.len().max(owner.map_or(0, str::len)) <= TEXT_BYTES_MAX
+    };
+    let message = if !context.configs().is_tiering_enabled() {
+        format!("the cluster does not use a bucket yet; run: {ENABLE_REMOTE_COMMAND}")
+    } else if context.image.is_restoring() {
+        RESTORING.to_owned()
+    } else if changes.len() > PAGE_COUNT_MAX || all.len() + added_count > COUNT_MAX {
+        format!("a request can change {PAGE_COUNT_MAX} resource owners, and a cluster can have {COUNT_MAX}")
+    } else if !changes.iter().all(is_valid) {
+        format!("a key must contain '/', and keys and owners can have {TEXT_BYTES_MAX} bytes")
+    } else {
+        let changed = changes.into_iter().filter(|(key, owner)| all.get(*key).map(String::as_str) != *owner);
+        let records =
+            changed.map(|(key, owner)| config_record(ConfigResource::resource_owners(), key, owner));
+        return Decision { records: records.collect(), response: Default::default() };
+    };
+    let error_code = ErrorCode::InvalidRequest.code();
+    Decision::unchanged(AlterResourceOwnersResponse {
+        error_code,
+        error_message: Some(message),
+        ..Default::default()
+    })
+}

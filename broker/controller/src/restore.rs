@@ -1,0 +1,154 @@
+//! AlterBackupState, with which a broker stores the state of the backup or of a restore, and restores metadata. A request
+//! names the restore phase that it belongs to, and can be repeated.
+
+use image::{BackupKey, ConfigResource, ConfigResourceType, MetadataImage, RestorePhase};
+use model::{ErrorCode, PartitionIndex, is_internal_topic, validate_topic_name};
+use wire::alter_backup_state_request::RestoredTopic;
+use wire::{
+    AlterBackupStateRequest, AlterBackupStateResponse, ConfigRecord, FeatureLevelRecord, MetadataRecord,
+    TopicRecord,
+};
+
+use crate::decision::{RECORDS_PER_REQUEST_MAX, outcome_fields};
+use crate::partitions::partition_record;
+use crate::placement::place;
+use crate::{ApiError, Context, Decision, REMOTE_FEATURE, VersionedRecord};
+
+/// Why a request must wait.
+pub const RESTORING: &str = "the cluster is being restored from its backup; retry when `ottla backups status` shows that it is complete";
+
+const VALUE_BYTES_MAX: usize = 100;
+
+pub(crate) fn config_record(resource: ConfigResource, name: &str, value: Option<&str>) -> VersionedRecord {
+    let (resource_type, resource_name) = (resource.kind.id(), resource.name);
+    (
+        ConfigRecord { resource_type, resource_name, name: name.to_owned(), value: value.map(str::to_owned) }
+            .into(),
+        0,
+    )
+}
+
+/// The bootstrap records that make a new cluster a restore, so that no client ever sees it empty.
+pub fn restore_bootstrap_records() -> [VersionedRecord; 2] {
+    [
+        (FeatureLevelRecord { name: REMOTE_FEATURE.to_owned(), feature_level: 1 }.into(), 0),
+        config_record(
+            ConfigResource::backup_state(),
+            BackupKey::RestorePhase.name(),
+            Some(RestorePhase::Verifying.name()),
+        ),
+    ]
+}
+
+/// All of the request succeeds, or nothing. `random` seeds replica placement.
+pub fn decide_alter_backup_state(
+    context: &Context<'_>,
+    request: &AlterBackupStateRequest,
+    random: &mut dyn FnMut() -> u64,
+) -> Decision<AlterBackupStateResponse> {
+    let mut records = Vec::new();
+    let (error_code, error_message) =
+        outcome_fields(changes(context, request, random).map(|all| records = all));
+    Decision {
+        records,
+        response: AlterBackupStateResponse { error_code, error_message, ..Default::default() },
+    }
+}
+
+fn require(holds: bool, otherwise: &str) -> Result<(), ApiError> {
+    holds.then_some(()).ok_or_else(|| ApiError::new(ErrorCode::InvalidRequest, otherwise))
+}
+
+fn changes(
+    context: &Context<'_>,
+    request: &AlterBackupStateRequest,
+    random: &mut dyn FnMut() -> u64,
+) -> Result<Vec<VersionedRecord>, ApiError> {
+    let (image, phase) = (context.image, context.image.restore_phase());
+    require(context.configs().is_tiering_enabled(), "the cluster does not use a bucket")?;
+    require(
+        phase.map_or("", RestorePhase::name) == request.restore_phase,
+        "the restore is in another phase",
+    )?;
+    let count =
+        request.records.len() + request.topics.iter().map(|it| 1 + it.leader_epochs.len()).sum::<usize>();
+    require(
+        count == 0 || phase == Some(RestorePhase::Metadata),
+        "the cluster does not restore its metadata",
+    )?;
+    require(count + request.values.len() <= RECORDS_PER_REQUEST_MAX, "the request has too many records")?;
+    require(request.topics.is_sorted_by(|a, b| a.name < b.name), "the topics are not in order")?;
+    let mut records = Vec::new();
+    for value in &request.values {
+        // So no request makes a restore of a cluster that serves.
+        let prefix = if image.is_restoring() { "restore/" } else { "backup/" };
+        require(
+            value.key.starts_with(prefix) && value.key.len() + value.value.len() <= VALUE_BYTES_MAX,
+            "a value is invalid",
+        )?;
+        records.push(config_record(ConfigResource::backup_state(), &value.key, Some(&value.value)));
+    }
+    for restored in &request.records {
+        let record = MetadataRecord::decode(restored.record.clone());
+        let record = record.map_err(|error| ApiError::new(ErrorCode::InvalidRequest, error.to_string()))?;
+        records.extend(is_new(image, &record)?.then_some((record, 0)));
+    }
+    for topic in &request.topics {
+        add_partitions(context, topic, random, &mut records)?;
+    }
+    Ok(records)
+}
+
+/// What the cluster has already stays, such as the credentials of its own nodes.
+fn is_new(image: &MetadataImage, record: &MetadataRecord) -> Result<bool, ApiError> {
+    Ok(match record {
+        MetadataRecord::Config(it) => {
+            let resource =
+                ConfigResource::new(ConfigResourceType::from_id(it.resource_type), &*it.resource_name);
+            resource != ConfigResource::backup_state() && !image.config(&resource).contains_key(&it.name)
+        }
+        MetadataRecord::AccessControlEntry(it) => !image.acls.contains_key(&it.id),
+        MetadataRecord::UserScramCredential(it) => {
+            !image.scram.contains_key(&(it.mechanism, it.name.clone()))
+        }
+        MetadataRecord::ProducerIds(it) => it.next_producer_id > image.next_producer_id,
+        MetadataRecord::ClientQuota(_) | MetadataRecord::DelegationToken(_) => true,
+        _ => {
+            return Err(ApiError::new(ErrorCode::InvalidRequest, "a record of this type cannot be restored"));
+        }
+    })
+}
+
+/// Only the leader is in the ISR, because the others get the records from it.
+fn add_partitions(
+    context: &Context<'_>,
+    topic: &RestoredTopic,
+    random: &mut dyn FnMut() -> u64,
+    records: &mut Vec<VersionedRecord>,
+) -> Result<(), ApiError> {
+    let (image, topic_id, epochs) = (context.image, topic.topic_id, &topic.leader_epochs);
+    let existing = image.topic_by_id(topic_id);
+    let is_valid = validate_topic_name(&topic.name).is_ok()
+        && !is_internal_topic(&topic.name)
+        && image.topic(&topic.name).map(|it| it.id) == existing.map(|it| it.id)
+        && (0..=existing.map_or(0, |it| it.partitions.len() as i32)).contains(&topic.first_partition)
+        && epochs.iter().min() > Some(&0);
+    require(is_valid, "a topic is invalid")?;
+    if existing.is_none() {
+        records.push((TopicRecord { name: topic.name.clone(), topic_id }.into(), 0));
+    }
+    let first = image.partition(topic_id, PartitionIndex(0));
+    let broker_count = image.cluster.brokers.values().filter(|it| !it.is_cordoned()).count();
+    let factor =
+        first.map_or(broker_count.min(topic.replication_factor.max(1) as usize), |it| it.replicas.len());
+    for ((index, epoch), replicas) in
+        (topic.first_partition..).zip(epochs).zip(place(image, epochs.len(), factor as i16, random)?)
+    {
+        let mut record = partition_record(context, topic_id, index, &replicas)?;
+        if let MetadataRecord::Partition(partition) = &mut record.0 {
+            (partition.isr, partition.leader_epoch) = (vec![partition.leader], *epoch);
+        }
+        records.extend(image.partition(topic_id, PartitionIndex(index)).is_none().then_some(record));
+    }
+    Ok(())
+}

@@ -1,0 +1,121 @@
+//! The requests between nodes for a backup or restore, and an operator's resource owners.
+
+use env::Env;
+use model::ErrorCode;
+use wire::{
+    AlterBackupStateRequest, AlterBackupStateResponse, AlterResourceOwnersRequest,
+    AlterResourceOwnersResponse, ApiKey, CheckBackupPartitionsRequest, CheckBackupPartitionsResponse,
+    CopyGroupOffsetsRequest, CopyGroupOffsetsResponse, DescribeResourceOwnersRequest,
+    DescribeResourceOwnersResponse,
+};
+
+use super::{BrokerParts, Call};
+use crate::config::ListenerRole;
+
+/// Whether a request would change what a restore is still writing. Its connection is closed, after which every client
+/// retries. Coordinators and CreateTopics have an error for that instead.
+pub(super) fn must_await_restore<E: Env>(call: &Call<E>) -> bool {
+    use ApiKey::*;
+    const CHANGES: [ApiKey; 14] = [
+        Produce,
+        InitProducerId,
+        WriteTxnMarkers,
+        DeleteRecords,
+        DeleteTopics,
+        CreatePartitions,
+        AlterPartitionReassignments,
+        CreateAcls,
+        DeleteAcls,
+        AlterClientQuotas,
+        AlterUserScramCredentials,
+        CreateDelegationToken,
+        AlterMirrorTopics,
+        MirrorAppend,
+    ];
+    call.node().config.remote.is_some() && CHANGES.contains(&call.head.api_key) && call.image().is_restoring()
+}
+
+/// A response with an error code and a message.
+macro_rules! failed {
+    ($response:ident, $code:expr, $message:expr) => {
+        $response {
+            error_code: $code.code(),
+            error_message: Some($message.to_string()),
+            ..Default::default()
+        }
+    };
+}
+
+/// Returns unless the request came in where nodes send theirs.
+macro_rules! require_node_listener {
+    ($call:ident, $response:ident) => {
+        if $call.peer.listener.role == ListenerRole::Broker && !$call.may_replicate() {
+            return failed!(
+                $response,
+                ErrorCode::ClusterAuthorizationFailed,
+                "only the inter-broker listener serves this request"
+            );
+        }
+    };
+}
+
+const NO_BUCKET: &str = "this broker has no bucket";
+
+pub(crate) async fn alter_state<E: Env>(
+    call: Call<E>,
+    request: AlterBackupStateRequest,
+) -> AlterBackupStateResponse {
+    let mut random = || call.node().env.random_u64();
+    let decided = call
+        .controller()
+        .local
+        .decide(|context| controller::decide_alter_backup_state(context, &request, &mut random));
+    decided.await.unwrap_or_else(|error| failed!(AlterBackupStateResponse, error.code(), error))
+}
+
+pub(crate) async fn check_partitions<E: Env>(
+    parts: BrokerParts<E>,
+    call: Call<E>,
+    request: CheckBackupPartitionsRequest,
+) -> CheckBackupPartitionsResponse {
+    require_node_listener!(call, CheckBackupPartitionsResponse);
+    match parts.backup {
+        Some(backup) => backup.check_partitions(&request),
+        None => failed!(CheckBackupPartitionsResponse, ErrorCode::InvalidRequest, NO_BUCKET),
+    }
+}
+
+pub(crate) async fn copy_offsets<E: Env>(
+    parts: BrokerParts<E>,
+    call: Call<E>,
+    request: CopyGroupOffsetsRequest,
+) -> CopyGroupOffsetsResponse {
+    require_node_listener!(call, CopyGroupOffsetsResponse);
+    if parts.backup.is_none() {
+        return failed!(CopyGroupOffsetsResponse, ErrorCode::InvalidRequest, NO_BUCKET);
+    }
+    match parts.coordinators.groups.copy_offsets(&parts.replicas.logs, &request).await {
+        Ok(offsets) => {
+            CopyGroupOffsetsResponse { offsets: remote::encode_items(&offsets), ..Default::default() }
+        }
+        Err(code) => failed!(CopyGroupOffsetsResponse, code, code),
+    }
+}
+
+pub(crate) async fn describe_owners<E: Env>(
+    call: Call<E>,
+    request: DescribeResourceOwnersRequest,
+) -> DescribeResourceOwnersResponse {
+    require_node_listener!(call, DescribeResourceOwnersResponse);
+    controller::describe_resource_owners(&call.image(), &request)
+}
+
+pub(crate) async fn alter_owners<E: Env>(
+    call: Call<E>,
+    request: AlterResourceOwnersRequest,
+) -> AlterResourceOwnersResponse {
+    require_node_listener!(call, AlterResourceOwnersResponse);
+    let decided =
+        call.decide(&request, |context| controller::decide_alter_resource_owners(context, &request));
+    decided.await.unwrap_or_else(|error| failed!(AlterResourceOwnersResponse, error.code(), error))
+}

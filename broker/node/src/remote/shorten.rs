@@ -1,0 +1,45 @@
+//! Builds the first part of an object again, for a truncation or for the producer state within it.
+
+use env::Env;
+use model::Offset;
+use records::Batches;
+use remote::{BuiltObject, EndState, Entry, Head, ObjectBuilder, Writer};
+
+use super::{RemoteError, RemoteOwner, RemoteStorage};
+
+impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
+    /// An object with the batches of `entry` that end by `end`, if there are any. The caller has reserved its memory.
+    pub(super) async fn shortened(
+        &self,
+        folder: &str,
+        head: &Head,
+        entry: &Entry,
+        end: Offset,
+        writer: Writer,
+    ) -> Result<Option<BuiltObject>, RemoteError> {
+        let (store, env) = (&self.store, &self.node.env);
+        let state = match store.object_before(folder, head, entry.start).await? {
+            Some(previous) => store.end_state(folder, &previous).await?,
+            None => EndState::default(),
+        };
+        let (footer, start) = (store.footer(folder, entry).await?, entry.start.max(head.log_start));
+        let mut builder = ObjectBuilder::new(start, state, (writer, env.random_u64()), env.wall_clock());
+        for block in footer.blocks_from(start).iter().take_while(|block| block.offsets.start < end) {
+            let bytes = store.block(folder, entry, block).await?;
+            let size_before = |offset| -> usize {
+                let batches = Batches::new(&bytes).flatten();
+                batches.take_while(|it| it.header.last_offset() < offset).map(|it| it.bytes.len()).sum()
+            };
+            let kept = bytes.slice(size_before(start)..size_before(end));
+            if !kept.is_empty() {
+                let pushed = builder.push(kept, end, &footer.aborted, &head.epochs);
+                pushed.map_err(|reason| RemoteError::corrupt(&entry.data_key(folder), reason))?;
+            }
+        }
+        let mut built = builder.finish(i64::MAX);
+        if let Some(built) = built.as_mut().filter(|_| entry.last_crc == 0) {
+            built.entry.last_crc = 0;
+        }
+        Ok(built)
+    }
+}

@@ -1,0 +1,117 @@
+//! The names of recovery points, which sort by age, and how a restore chooses one.
+
+use std::fmt;
+use std::str::FromStr;
+
+use model::TimestampMs;
+
+/// The length of a name's time, such as `20270131T120000Z`.
+const TIME_LEN: usize = 16;
+
+/// Whether `text` is `shape` with a decimal digit for each `9`, and a hexadecimal one for each `f`.
+fn has_shape(text: &str, shape: &str) -> bool {
+    text.len() == shape.len()
+        && text.bytes().zip(shape.bytes()).all(|(byte, expected)| match expected {
+            b'9' => byte.is_ascii_digit(),
+            b'f' => matches!(byte, b'0'..=b'9' | b'a'..=b'f'),
+            _ => byte == expected,
+        })
+}
+
+/// Whether a folder of `points/` is that of a recovery point.
+pub fn is_point_name(text: &str) -> bool {
+    has_shape(text, "99999999T999999Z-ffffffffffff")
+}
+
+/// A name that sorts after `newest`, even if the clock has gone back.
+pub fn point_name(time: TimestampMs, newest: Option<&str>, random: u64) -> String {
+    let ((year, month, day), second) = (time.utc_date(), time.0.div_euclid(1000).rem_euclid(86_400));
+    let time =
+        format!("{year:04}{month:02}{day:02}T{:02}{:02}{:02}Z", second / 3600, second / 60 % 60, second % 60);
+    let later = newest.and_then(|name| name.split_once('-')).filter(|(newest, _)| **newest >= *time);
+    match later.and_then(|(time, number)| Some((time, u64::from_str_radix(number, 16).ok()?))) {
+        Some((time, number)) => format!("{time}-{:012x}", number + 1 + (random >> 40)),
+        None => format!("{time}-{:012x}", random >> 17),
+    }
+}
+
+/// Which recovery point to restore.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PointChoice {
+    /// The newest.
+    Latest,
+    /// This one.
+    Named(String),
+    /// The newest before this time, which has the form `2027-01-31T12:00:00Z`.
+    Before(String),
+}
+
+impl PointChoice {
+    /// Whether the point with this name may be chosen. The last complete one of those is.
+    pub fn allows(&self, name: &str) -> bool {
+        is_point_name(name)
+            && match self {
+                Self::Latest => true,
+                Self::Named(named) => named == name,
+                Self::Before(time) => name[..TIME_LEN] < *time.replace(['-', ':'], ""),
+            }
+    }
+}
+
+impl FromStr for PointChoice {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let fields =
+            [(5, "01"..="12"), (8, "01"..="31"), (11, "00"..="23"), (14, "00"..="59"), (17, "00"..="59")];
+        let is_time = has_shape(text, "9999-99-99T99:99:99Z")
+            && fields.iter().all(|(start, range)| range.contains(&&text[*start..start + 2]));
+        match text {
+            "latest" => Ok(Self::Latest),
+            _ if is_point_name(text) => Ok(Self::Named(text.to_owned())),
+            _ if is_time => Ok(Self::Before(text.to_owned())),
+            _ => Err(format!(
+                "{text:?} is no recovery point; use latest, a name from `ottla backups list`, or a time in UTC such as \
+                 2027-01-31T12:00:00Z"
+            )),
+        }
+    }
+}
+
+/// Completes "has no".
+impl fmt::Display for PointChoice {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Latest => write!(f, "complete recovery point"),
+            Self::Named(name) => write!(f, "complete recovery point {name}"),
+            Self::Before(time) => write!(f, "complete recovery point before {time}"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOON: TimestampMs = TimestampMs(1_801_396_800_000);
+
+    #[test]
+    fn names_sort_in_their_order_whatever_the_clock_does() {
+        let mut newest = point_name(NOON, None, u64::MAX);
+        assert_eq!(newest, "20270131T120000Z-7fffffffffff");
+        for step_ms in [1, -3_600_000, 0, 1000] {
+            let next = point_name(TimestampMs(NOON.0 + step_ms), Some(&newest), 0);
+            assert!(is_point_name(&next) && next > newest, "{next} after {newest}");
+            newest = next;
+        }
+    }
+
+    #[test]
+    fn a_time_allows_only_earlier_points() {
+        let allows = |text: &str| text.parse::<PointChoice>().unwrap().allows(&point_name(NOON, None, 0));
+        assert!(allows("2027-01-31T12:00:01Z") && allows("latest") && !allows("2027-01-31T12:00:00Z"));
+        for text in ["", "../owner", "2027-31-01T12:00:00Z", "2027-01-31T12:00:00+01:00", "2027-01-31"] {
+            assert!(text.parse::<PointChoice>().is_err(), "{text}");
+        }
+    }
+}

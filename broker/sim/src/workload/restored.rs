@@ -1,0 +1,176 @@
+//! Checks a restored cluster against the promise of its recovery point, and against the original's records.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use client::{IsolationLevel, OffsetSpec};
+use env::Env;
+use model::{Offset, TopicPartition};
+
+use super::read::{offset_of, read_to_end};
+use super::{SharedTopic, Table, Transactions, WorkloadContext};
+use crate::cluster::POLL_INTERVAL;
+use crate::value::Value;
+
+type Offsets = BTreeMap<TopicPartition, Offset>;
+/// The keys and values of the committed records.
+type Records = BTreeMap<Offset, (String, Option<Value>)>;
+
+/// What was committed before a recovery point.
+#[derive(Default)]
+pub(crate) struct Promise {
+    pub(crate) ends: Offsets,
+    /// Those of the basic workload's group.
+    pub(crate) commits: Offsets,
+    /// The ends of the heads, up to which a restore has later records too.
+    pub(crate) uploaded: Offsets,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct KeyedWrite {
+    pub(super) offset: Offset,
+    pub(super) value: Option<Value>,
+    /// Otherwise it may be aborted.
+    pub(super) is_certain: bool,
+}
+
+/// The writes to a compacted partition by key, in order.
+pub(super) type KeyedWrites = BTreeMap<String, Vec<KeyedWrite>>;
+
+/// The original cluster at the end of its run.
+pub(crate) struct Original {
+    logs: Vec<(TopicPartition, Range<Offset>, Records)>,
+    pub(super) tables: Vec<(KeyedWrites, TopicPartition)>,
+    pub(super) group: &'static str,
+    commits: Offsets,
+    /// What that group has produced, with the location of its input.
+    pub(super) outputs: Vec<(Value, (TopicPartition, Offset))>,
+}
+
+async fn read(context: &WorkloadContext, at: &TopicPartition) -> (Range<Offset>, Records) {
+    let (client, mut records) = (context.client(), Records::new());
+    let offsets = loop {
+        match offset_of(&client, at, OffsetSpec::Earliest)
+            .await
+            .zip(offset_of(&client, at, OffsetSpec::Latest).await)
+        {
+            Some(((start, _), (end, _))) => break start..end,
+            None => context.env.sleep(POLL_INTERVAL).await,
+        }
+    };
+    let read = read_to_end(context, &client, at, offsets.clone(), IsolationLevel::ReadCommitted, |fetched| {
+        for record in fetched.records().map(|it| it.unwrap_or_else(|error| panic!("changed: {error}"))) {
+            let key = String::from_utf8_lossy(&record.key.unwrap_or_default()).into_owned();
+            records.insert(record.offset, (key, record.value.as_deref().and_then(Value::decode)));
+        }
+    });
+    read.await.unwrap_or_else(|reason| panic!("unreadable: {at} {reason}"));
+    (offsets, records)
+}
+
+async fn commits(context: &WorkloadContext, group: &str) -> Offsets {
+    loop {
+        match context.client().fetch_offsets(group, None).await {
+            Ok(offsets) => return offsets.into_iter().map(|(at, it)| (at, it.offset)).collect(),
+            Err(_) => context.env.sleep(POLL_INTERVAL).await,
+        }
+    }
+}
+
+impl Original {
+    pub(crate) async fn read(
+        context: &WorkloadContext,
+        shared: &[SharedTopic],
+        tables: &[Table],
+        transactions: Option<&Transactions>,
+    ) -> Self {
+        let tables =
+            tables.iter().map(|table| (table.writes.lock().clone(), table.partition.clone())).collect();
+        let mut original = Self {
+            logs: Vec::new(),
+            tables,
+            group: crate::run::GROUP,
+            commits: Offsets::new(),
+            outputs: Vec::new(),
+        };
+        transactions.iter().for_each(|it| it.describe(&mut original));
+        for topic in shared.iter().cloned().chain(transactions.into_iter().flat_map(Transactions::topics)) {
+            for at in topic.partitions() {
+                let (offsets, records) = read(context, &at).await;
+                original.logs.push((at, offsets, records));
+            }
+        }
+        original.commits = commits(context, original.group).await;
+        original
+    }
+
+    /// `context` is that of the restored cluster.
+    pub(crate) async fn check_restored(&self, context: &WorkloadContext, promise: &Promise) {
+        let mut values = BTreeSet::new();
+        for (at, kept, expected) in &self.logs {
+            let (offsets, found) = promise.read(context, at).await;
+            assert!(
+                offsets.start <= kept.start,
+                "restore: {at} starts at {}, and the original at {}",
+                offsets.start,
+                kept.start
+            );
+            let mut compared =
+                expected.range(..offsets.end).chain(found.range(kept.start..)).map(|(offset, _)| offset);
+            if let Some(offset) = compared.find(|offset| expected.get(offset) != found.get(offset)) {
+                panic!(
+                    "restore: {at}@{offset} was {:?} and is {:?}",
+                    expected.get(offset),
+                    found.get(offset)
+                );
+            }
+            values.extend(found.into_values().filter_map(|(_, value)| value));
+        }
+        for (writes, at) in &self.tables {
+            let (offsets, found) = promise.read(context, at).await;
+            let newest = BTreeMap::from_iter(found.into_values());
+            for (key, writes) in writes {
+                let writes = &writes[..writes.partition_point(|it| it.offset < offsets.end)];
+                let (certain, found) =
+                    (writes.iter().rposition(|it| it.is_certain), newest.get(key).copied().flatten());
+                let allowed = &writes[certain.unwrap_or(0)..];
+                assert!(
+                    allowed.iter().any(|it| it.value == found) || certain.is_none() && found.is_none(),
+                    "restore: key {key} of {at} is {found:?} at {}, after {allowed:?}",
+                    offsets.end
+                );
+            }
+        }
+        let restored = commits(context, self.group).await;
+        for at in restored.keys().chain(promise.commits.keys()) {
+            let [before, now, last] = [&promise.commits, &restored, &self.commits].map(|it| it.get(at));
+            assert!(
+                before <= now && now <= last,
+                "restore: the group is at {now:?} in {at}, and not from {before:?} to {last:?}"
+            );
+        }
+        for (output, (at, offset)) in
+            self.outputs.iter().filter(|(_, (at, offset))| Some(offset) < restored.get(at))
+        {
+            assert!(
+                values.contains(output),
+                "restore: the group skips {at}@{offset}, whose output {output} is lost"
+            );
+        }
+    }
+}
+
+impl Promise {
+    /// The restored records, and their offsets without the markers that the restore has added.
+    async fn read(&self, context: &WorkloadContext, at: &TopicPartition) -> (Range<Offset>, Records) {
+        let (offsets, records) = read(context, at).await;
+        let [promised, uploaded] =
+            [&self.ends, &self.uploaded].map(|it| it.get(at).copied().unwrap_or_default());
+        assert!(
+            promised <= uploaded && uploaded <= offsets.end,
+            "restore: {at} ends at {}, its head at {uploaded}, and it was committed up to {promised} before the point",
+            offsets.end
+        );
+        (offsets.start..uploaded, records)
+    }
+}

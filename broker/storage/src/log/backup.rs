@@ -1,0 +1,89 @@
+//! How a backup and the log cleaner share a log. A copy that grows by appending is right only if it gets each record before
+//! the cleaner does; otherwise the whole log must be copied while the cleaner pauses.
+
+use std::ops::Range;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use env::Env;
+use model::{Instant, Offset, TimestampMs};
+
+use super::Log;
+use crate::LogConfig;
+use crate::error::ReadError;
+
+/// For how many upload intervals the cleaner leaves a segment that is not uploaded.
+const HELD_INTERVAL_COUNT: u32 = 4;
+const HOLD_MIN: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Default)]
+pub(super) struct BackupState {
+    /// A recovery point waits for the records before this offset.
+    pub(super) requested_end: Offset,
+    /// The end of the furthest cleaning pass that this process has begun.
+    pub(super) cleaned_end: Offset,
+    paused_until: Instant,
+}
+
+impl BackupState {
+    pub(super) fn end_at(&mut self, offset: Offset) {
+        (self.requested_end, self.cleaned_end) =
+            (self.requested_end.min(offset), self.cleaned_end.min(offset));
+    }
+}
+
+impl LogConfig {
+    /// Whether the log is tiered or backed up.
+    pub fn is_in_bucket(&self) -> bool {
+        self.tiering.is_some() || self.backup_interval.is_some()
+    }
+
+    /// How long records wait for their upload; `None` if there is none.
+    pub fn upload_interval(&self) -> Option<Duration> {
+        self.backup_interval.or(self.tiering.filter(|it| !it.is_copy_disabled).map(|it| it.upload_interval))
+    }
+}
+
+impl<E: Env> Log<E> {
+    /// Makes the records before `end` [await their upload](Log::awaits_upload).
+    pub fn request_upload(&mut self, end: Offset) {
+        self.backup.requested_end = self.backup.requested_end.max(end.min(self.high_watermark));
+    }
+
+    /// This replica's cleaner may have removed records before this offset.
+    pub fn cleaned_end(&self) -> Offset {
+        self.backup.cleaned_end.max(self.first_dirty_offset).min(self.log_end_offset)
+    }
+
+    /// No cleaning pass begins for this time, unless disk space is low.
+    pub fn pause_cleaning(&mut self, duration: Duration) {
+        self.backup.paused_until = self.env.now() + duration;
+    }
+
+    /// A file that exists while a leader downloads this log from its backup, so that a part is not taken for the whole.
+    pub fn download_marker(&self) -> PathBuf {
+        self.dir().join("downloading")
+    }
+
+    /// The first of these segments that the cleaner must leave for now, or their end.
+    pub(super) fn first_held_for_upload(
+        &mut self,
+        dirty: Range<usize>,
+        now: TimestampMs,
+    ) -> Result<usize, ReadError> {
+        let Some(interval) = self.config.backup_interval.filter(|_| !self.space().is_low()) else {
+            return Ok(dirty.end);
+        };
+        if self.env.now() < self.backup.paused_until {
+            return Ok(dirty.start.min(dirty.end));
+        }
+        let hold_ms = HOLD_MIN.max(interval * HELD_INTERVAL_COUNT).as_millis();
+        let pending = self.uploaded().map_or(0, |uploaded| self.segment_of(uploaded.end));
+        for index in pending.max(dirty.start)..dirty.end {
+            if u128::from(self.segments[index].modified(&self.location)?.0.abs_diff(now.0)) < hold_ms {
+                return Ok(index);
+            }
+        }
+        Ok(dirty.end)
+    }
+}

@@ -1,0 +1,50 @@
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
+
+use crate::view_code::*;
+use wire::check_backup_partitions_response::*;
+
+impl Json for CheckBackupPartitionsResponse {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("throttleTimeMs".to_owned(), self.throttle_time_ms.json(version));
+        object.insert("errorCode".to_owned(), self.error_code.json(version));
+        object.insert("errorMessage".to_owned(), self.error_message.json(version));
+        object.insert("partitions".to_owned(), self.partitions.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for CheckBackupPartitionsResponse {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            throttle_time_ms: Sample::sample(random, version),
+            error_code: Sample::sample(random, version),
+            error_message: Sample::sample(random, version),
+            partitions: Sample::sample(random, version),
+        }
+    }
+}
+
+impl Json for CheckedBackupPartition {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("isDone".to_owned(), self.is_done.json(version));
+        object.insert("endOffset".to_owned(), self.end_offset.json(version));
+        object.insert("sizeBytes".to_owned(), self.size_bytes.json(version));
+        object.insert("reason".to_owned(), self.reason.json(version));
+        object.insert("detail".to_owned(), self.detail.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for CheckedBackupPartition {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            is_done: Sample::sample(random, version),
+            end_offset: Sample::sample(random, version),
+            size_bytes: Sample::sample(random, version),
+            reason: Sample::sample(random, version),
+            detail: Sample::sample(random, version),
+        }
+    }
+}

@@ -1,0 +1,30 @@
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
+
+use crate::view_code::*;
+use wire::copy_group_offsets_request::*;
+
+impl Json for CopyGroupOffsetsRequest {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("partition".to_owned(), self.partition.json(version));
+        object.insert("leaderEpoch".to_owned(), self.leader_epoch.json(version));
+        object.insert("restored".to_owned(), self.restored.json(version));
+        object.insert("afterGroup".to_owned(), self.after_group.json(version));
+        object.insert("afterTopic".to_owned(), self.after_topic.json(version));
+        object.insert("afterPartition".to_owned(), self.after_partition.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for CopyGroupOffsetsRequest {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            partition: Sample::sample(random, version),
+            leader_epoch: Sample::sample(random, version),
+            restored: Sample::sample(random, version),
+            after_group: Sample::sample(random, version),
+            after_topic: Sample::sample(random, version),
+            after_partition: Sample::sample(random, version),
+        }
+    }
+}

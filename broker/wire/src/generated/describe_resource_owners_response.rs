@@ -1,0 +1,74 @@
+// Made from `schemas` by `cargo run --example generate`; not to be edited.
+
+use crate::generated_code::*;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct DescribeResourceOwnersResponse {
+    pub throttle_time_ms: i32,
+    pub error_code: i16,
+    pub error_message: Option<String>,
+    pub has_more: bool,
+    pub owners: Vec<DescribedResourceOwner>,
+}
+
+impl Message for DescribeResourceOwnersResponse {
+    const NAME: &'static str = "DescribeResourceOwnersResponse";
+    const VERSIONS: RangeInclusive<i16> = 0..=0;
+    const FLEXIBLE: Option<i16> = Some(0);
+
+    fn decode(d: &mut Decoder, version: i16) -> Result<Self, DecodeError> {
+        known_version::<Self>(version)?;
+        let throttle_time_ms = d.i32()?;
+        let error_code = d.i16()?;
+        let error_message = d.nullable_string(true)?;
+        let has_more = d.bool()?;
+        let owners = d.array(true, |d| DescribedResourceOwner::decode(d, version))?;
+        d.skip_tagged_fields()?;
+        Ok(Self { throttle_time_ms, error_code, error_message, has_more, owners })
+    }
+
+    fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError> {
+        encodable_version::<Self>(version)?;
+        e.i32(self.throttle_time_ms);
+        e.i16(self.error_code);
+        match &self.error_message {
+            None => e.null_string(true),
+            Some(value) => {
+                e.string(value, true)?;
+            }
+        }
+        e.bool(self.has_more);
+        e.array_len(self.owners.len(), true)?;
+        for item in &self.owners {
+            item.encode(e, version)?;
+        }
+        e.no_tagged_fields();
+        Ok(())
+    }
+
+    fn throttle_time_ms_mut(&mut self, _version: i16) -> Option<&mut i32> {
+        Some(&mut self.throttle_time_ms)
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct DescribedResourceOwner {
+    pub key: String,
+    pub owner: String,
+}
+
+impl DescribedResourceOwner {
+    pub(super) fn decode(d: &mut Decoder, _version: i16) -> Result<Self, DecodeError> {
+        let key = d.string(true)?;
+        let owner = d.string(true)?;
+        d.skip_tagged_fields()?;
+        Ok(Self { key, owner })
+    }
+
+    pub(super) fn encode(&self, e: &mut Encoder, _version: i16) -> Result<(), EncodeError> {
+        e.string(&self.key, true)?;
+        e.string(&self.owner, true)?;
+        e.no_tagged_fields();
+        Ok(())
+    }
+}
