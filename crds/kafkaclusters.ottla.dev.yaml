@@ -1682,6 +1682,9 @@ spec:
                     maxLength: 64
                     minLength: 1
                     type: string
+                  backup:
+                    description: Continuously backs up all topics to the bucket, with group offsets, configs, ACLs, credentials and quotas.
+                    type: boolean
                   ca:
                     description: The CAs that verify the endpoint. Defaults to the public CAs.
                     properties:
@@ -1794,6 +1797,55 @@ spec:
                 - message: 'a directory takes no endpoint, ca or credentials: remove them'
                   reason: FieldValueForbidden
                   rule: '!self.url.startsWith(''file:'') || !(has(self.endpoint) || has(self.ca) || has(self.credentials))'
+              restore:
+                description: |-
+                  Fills a new cluster from the backup in the bucket of `remoteStorage`. `{}` restores everything from the newest
+                  recovery point, as a drill. It has no effect on a cluster that was created without it.
+                properties:
+                  excludeTopics:
+                    description: The exact names of topics that are not restored.
+                    items:
+                      maxLength: 249
+                      minLength: 1
+                      type: string
+                    maxItems: 200
+                    type: array
+                    x-kubernetes-list-type: set
+                  point:
+                    description: |-
+                      The recovery point: `latest`, a name from `ottla backups list`, or a time in UTC such as
+                      `2027-01-31T12:00:00Z` for the newest point before it. Defaults to `latest`.
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                  takeOver:
+                    description: |-
+                      If true, this cluster becomes the bucket's owner, and the original can no longer write to it. If false, the
+                      restore is a drill, which only reads the bucket. Setting it later triggers a rolling restart.
+                    type: boolean
+                  topics:
+                    description: The exact names of the topics to restore. If empty, all topics are restored.
+                    items:
+                      maxLength: 249
+                      minLength: 1
+                      type: string
+                    maxItems: 200
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
+                x-kubernetes-validations:
+                - fieldPath: .point
+                  message: use latest, a name from 'ottla backups list', or a time in UTC such as 2027-01-31T12:00:00Z
+                  reason: FieldValueForbidden
+                  rule: '!has(self.point) || self.point.matches(''^(latest|[0-9]{8}T[0-9]{6}Z-[0-9a-f]{12}|[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z)$'')'
+                - fieldPath: .topics
+                  message: use exact topic names, with letters, digits, '.', '_' and '-'; patterns are not expanded
+                  reason: FieldValueForbidden
+                  rule: '!has(self.topics) || self.topics.all(name, name.matches(''^[A-Za-z0-9._-]*$''))'
+                - fieldPath: .excludeTopics
+                  message: use exact topic names, with letters, digits, '.', '_' and '-'; patterns are not expanded
+                  reason: FieldValueForbidden
+                  rule: '!has(self.excludeTopics) || self.excludeTopics.all(name, name.matches(''^[A-Za-z0-9._-]*$''))'
               schemaRegistry:
                 description: |-
                   Runs a schema registry with Confluent's REST API. In a secured cluster it serves HTTPS, and with
@@ -2367,10 +2419,27 @@ spec:
               message: 'the schema registry takes no Kerberos tickets, so no client could log in: add a listener with another authentication, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}'
               reason: FieldValueForbidden
               rule: '!has(self.schemaRegistry) || !self.schemaRegistry.enabled || self.listeners.all(it, !has(it.authentication)) || self.listeners.exists(it, has(it.authentication) && it.authentication.type != ''kerberos'')'
+            - fieldPath: .restore
+              message: a restore needs spec.remoteStorage with the bucket and prefix of the original cluster
+              reason: FieldValueForbidden
+              rule: '!has(self.restore) || has(self.remoteStorage)'
           status:
             default: {}
             description: Observed state of a `KafkaCluster`.
             properties:
+              backup:
+                description: The newest recovery point of the backup. The condition `BackupReady` says whether it is too old.
+                properties:
+                  point:
+                    description: Its name, for `spec.restore.point`.
+                    type: string
+                  pointTime:
+                    description: A restore has everything that was committed before this time, in RFC 3339 format.
+                    type: string
+                required:
+                - point
+                - pointTime
+                type: object
               balancedBrokers:
                 description: |-
                   IDs of the brokers that have received their share of the partitions. Partitions are reassigned to the
@@ -2804,6 +2873,41 @@ spec:
               remoteLocation:
                 description: Where the objects of tiered topics are, once the cluster has owned a bucket.
                 type: string
+              restore:
+                description: The restore that created the cluster. The condition `Restored` names its problem.
+                properties:
+                  downloadBytes:
+                    description: Size of the topics that are not tiered, and so must be downloaded.
+                    minimum: 0
+                    type: integer
+                  downloadedBytes:
+                    description: Number of bytes that are downloaded.
+                    minimum: 0
+                    type: integer
+                  drill:
+                    description: Whether the cluster only reads the bucket.
+                    type: boolean
+                  partitions:
+                    description: Number of partitions to restore.
+                    minimum: 0
+                    type: integer
+                  phase:
+                    description: '`Pending` until a broker reports it, then `Verifying`, `Metadata`, `Records` and `Complete`.'
+                    type: string
+                  point:
+                    description: Name of the recovery point, once it is chosen.
+                    type: string
+                  pointTime:
+                    description: Time of the recovery point, in RFC 3339 format.
+                    type: string
+                  restoredPartitions:
+                    description: Number of partitions that are restored.
+                    minimum: 0
+                    type: integer
+                required:
+                - phase
+                - drill
+                type: object
               schemaRegistry:
                 description: The schema registry, once it is deployed.
                 properties:

@@ -24,6 +24,11 @@ OfflinePartitions:
     'kafka_controller_kafkacontroller_offlinepartitionscount{$broker0}': 0 2 0 0
 
 UnderMinIsrPartitionCount:
+- name: the cluster is being restored
+  at: 20m
+  series:
+    'kafka_server_replicamanager_underminisrpartitioncount{$broker0}': 2x20
+    'ottla_restore_in_progress{$broker0, phase="Records"}': 1x20
 - name: partitions stay under the minimum
   at: 3m
   fires: '$cluster'
@@ -40,6 +45,11 @@ UnderMinIsrPartitionCount:
     'kafka_server_replicamanager_underminisrpartitioncount{namespace="shop", pod="kafka-0"}': 1x3
 
 UnderReplicatedPartitions:
+- name: the cluster is being restored
+  at: 20m
+  series:
+    'kafka_server_replicamanager_underreplicatedpartitions{$broker0}': 2x20
+    'ottla_restore_in_progress{$broker0, phase="Records"}': 1x20
 - name: a replica stays out of the ISR
   at: 16m
   fires: '$cluster'
@@ -268,6 +278,49 @@ KafkaRemoteStorageProblem:
   at: 6m
   series:
     'ottla_remote_problems{$broker0, reason="BucketUnreachable"}': 0 1 1 1 0 0 0
+
+KafkaBackupOverdue:
+- name: no point is completed
+  at: 22m
+  fires: '$cluster'
+  series:
+    'ottla_backup_interval_seconds{$broker0}': 300x22
+    'ottla_backup_age_seconds{$broker0}': 0+60x22
+- name: no point was ever begun
+  at: 6m
+  fires: '$cluster'
+  series:
+    'ottla_backup_interval_seconds{$broker0}': 300x6
+- name: a point every hour, which one broker has not heard of
+  at: 60m
+  series:
+    'ottla_backup_interval_seconds{$broker0}': 3600x60
+    'ottla_backup_age_seconds{$broker0}': 0+60x60
+    'ottla_backup_age_seconds{$broker1}': 20000+60x60
+- name: transactions of a minute delay the points of a short interval
+  at: 10m
+  series:
+    'ottla_backup_interval_seconds{$broker0}': 5x10
+    'ottla_backup_age_seconds{$broker0}': 60x10
+
+KafkaRestoreStuck:
+- name: an object is missing
+  at: 16m
+  fires: '$cluster, phase="Verifying"'
+  series:
+    'ottla_restore_in_progress{$broker0, phase="Verifying"}': 1x16
+- name: the download has stopped
+  at: 26m
+  fires: '$cluster, phase="Records"'
+  series:
+    'ottla_restore_in_progress{$broker0, phase="Records"}': 1x26
+    'ottla_restore_downloaded_bytes{$broker0}': 0+100x4 500x21
+- name: a long download, after which the replicas catch up
+  at: 60m
+  series:
+    'ottla_restore_in_progress{$broker1, phase="Records"}': 1x60
+    'ottla_restore_downloaded_bytes{$broker0}': 0+100x29 3000x30
+    'ottla_restore_restored_partitions{$broker0}': '0x29 1+1x30'
 
 TooLargeConsumerGroupLag:
 - name: the group has stopped, and its coordinator is not the leader

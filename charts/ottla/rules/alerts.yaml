@@ -12,7 +12,9 @@ groups:
       description: '{{ $value }} partitions of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} can be neither read nor written.'
       runbook_url: docs/runbooks/alerts.md#offlinepartitions
   - alert: UnderMinIsrPartitionCount
-    expr: sum by (namespace, kafka_cluster) (kafka_server_replicamanager_underminisrpartitioncount{ottla_component="broker"}) > 0
+    expr: |-
+      sum by (namespace, kafka_cluster) (kafka_server_replicamanager_underminisrpartitioncount{ottla_component="broker"}) > 0
+      unless on (namespace, kafka_cluster) ottla_restore_in_progress{ottla_component="broker"}
     for: 1m
     labels: {severity: critical}
     annotations:
@@ -20,7 +22,9 @@ groups:
       description: '{{ $value }} partitions of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} reject writes with acks=all.'
       runbook_url: docs/runbooks/alerts.md#underminisrpartitioncount
   - alert: UnderReplicatedPartitions
-    expr: sum by (namespace, kafka_cluster) (kafka_server_replicamanager_underreplicatedpartitions{ottla_component="broker"}) > 0
+    expr: |-
+      sum by (namespace, kafka_cluster) (kafka_server_replicamanager_underreplicatedpartitions{ottla_component="broker"}) > 0
+      unless on (namespace, kafka_cluster) ottla_restore_in_progress{ottla_component="broker"}
     for: 15m
     labels: {severity: warning}
     annotations:
@@ -163,8 +167,8 @@ groups:
     for: 5m
     labels: {severity: warning}
     annotations:
-      summary: Records of a tiered topic are not uploaded.
-      description: 'Records of {{ $labels.topic }} in {{ $labels.namespace }}/{{ $labels.kafka_cluster }} have waited for {{ $value | humanizeDuration }}, and fill the disks.'
+      summary: Records of a topic are not uploaded.
+      description: 'Records of {{ $labels.topic }} in {{ $labels.namespace }}/{{ $labels.kafka_cluster }} have waited for {{ $value | humanizeDuration }}.'
       runbook_url: docs/runbooks/alerts.md#kafkaremoteuploadlag
   - alert: KafkaRemoteStorageProblem
     expr: max by (namespace, kafka_cluster, reason) (ottla_remote_problems{ottla_component="broker"}) > 0
@@ -172,8 +176,32 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: Brokers cannot use their bucket.
-      description: 'The tiered storage of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} reports {{ $labels.reason }}.'
+      description: 'The bucket of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} reports {{ $labels.reason }}.'
       runbook_url: docs/runbooks/alerts.md#kafkaremotestorageproblem
+  - alert: KafkaBackupOverdue
+    # It also fires without an age, because then no recovery point was ever begun.
+    expr: |-
+      max by (namespace, kafka_cluster) (ottla_backup_interval_seconds{ottla_component="broker"})
+      unless
+      min by (namespace, kafka_cluster) (ottla_backup_age_seconds{ottla_component="broker"})
+      <= clamp_min(3 * max by (namespace, kafka_cluster) (ottla_backup_interval_seconds{ottla_component="broker"}), 300)
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: The backup has no recent recovery point.
+      description: '{{ $labels.namespace }}/{{ $labels.kafka_cluster }} has no recent recovery point, although one is due every {{ $value | humanizeDuration }}.'
+      runbook_url: docs/runbooks/alerts.md#kafkabackupoverdue
+  - alert: KafkaRestoreStuck
+    expr: |-
+      max by (namespace, kafka_cluster, phase) (ottla_restore_in_progress{ottla_component="broker"})
+      unless on (namespace, kafka_cluster) delta(ottla_restore_restored_partitions{ottla_component="broker"}[5m]) > 0
+      unless on (namespace, kafka_cluster) delta(ottla_restore_downloaded_bytes{ottla_component="broker"}[5m]) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: A restore makes no progress.
+      description: 'The restore of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} is stuck in phase {{ $labels.phase }}.'
+      runbook_url: docs/runbooks/alerts.md#kafkarestorestuck
 - name: ottla.topics
   rules:
   # A partition's leader reports its end, and a group's coordinator the committed offset.

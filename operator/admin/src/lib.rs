@@ -1,6 +1,7 @@
 //! What the command line and the console both compute, so that they agree. It changes nothing in a cluster, and prints
 //! nothing.
 
+pub mod backup;
 pub mod lag;
 pub mod link;
 pub mod log_range;

@@ -84,6 +84,8 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
         "nodes": nodes,
         "listeners": items(&status["listeners"]).iter().map(listener).collect::<Vec<_>>(),
         "schemaRegistry": registry,
+        "backup": status["backup"],
+        "restore": status["restore"],
         "conditions": conditions,
         "plan": status["plan"],
         "topics": topics,
@@ -110,6 +112,7 @@ fn health<'a>(cluster: &'a Value, nodes: Option<&[Value]>) -> (&'static str, &'a
     let lacks_pods = nodes
         .is_some_and(|nodes| (nodes.iter().filter(|node| node["ready"] == true).count() as u64) < wanted);
     let bucket = condition(cluster, plan::cluster::REMOTE_STORAGE_READY);
+    let backup = condition(cluster, "BackupReady");
     let (health, cause) = match () {
         () if ready["reason"] == "Stopped" => ("Stopped", ready),
         () if !available.is_null() && available["status"] != "True" => {
@@ -123,6 +126,7 @@ fn health<'a>(cluster: &'a Value, nodes: Option<&[Value]>) -> (&'static str, &'a
             return ("Degraded", "PodsNotReady", message);
         }
         () if bucket["status"] == "False" => ("Degraded", bucket),
+        () if backup["status"] == "False" => ("Degraded", backup),
         () => ("Ready", ready),
     };
     (health, text(&cause["reason"]), text(&cause["message"]))

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use client::{Client, RemoteProblem, RemoteReplica, RemoteSelection, RemoteStorage};
+use client::{Client, Recovery, RemoteProblem, RemoteReplica, RemoteSelection, RemoteStorage};
 use env::Env;
 use futures::future::join_all;
 use model::{NodeId, PartitionIndex, TopicPartition};
@@ -19,6 +19,8 @@ pub struct Tiering {
     leaders: BTreeMap<TopicPartition, RemoteReplica>,
     /// The first problem of the bucket or of a partition.
     pub problem: Option<RemoteProblem>,
+    /// The backup and the restore, if a broker has described its bucket.
+    pub recovery: Option<Recovery>,
 }
 
 /// The figures of some partitions, from their leaders. One that is unknown for any of them is `None`.
@@ -45,13 +47,14 @@ impl Tiering {
     }
 
     fn of(responses: impl IntoIterator<Item = RemoteStorage>) -> Self {
-        let mut all = Self::default();
+        let responses = Vec::from_iter(responses);
+        let mut all = Self { recovery: Recovery::of(&responses), ..Self::default() };
         for response in responses {
             let RemoteStorage::Bucket(report) = response else { continue };
             all.problem =
                 all.problem.or(report.bucket.and_then(|it| it.problem.or(it.first_partition_problem)));
             for replica in report.replicas {
-                all.topics.insert(replica.partition.topic.clone());
+                all.topics.extend(replica.is_tiered.then(|| replica.partition.topic.clone()));
                 all.problem = all.problem.or_else(|| replica.problem.clone());
                 all.leaders.extend(replica.is_leader.then(|| (replica.partition.clone(), replica)));
             }
@@ -109,6 +112,7 @@ mod tests {
         let replica = |(index, is_leader, remote_bytes): (u8, _, _)| RemoteReplica {
             partition: TopicPartition::new("t", PartitionIndex(index.into())),
             is_leader,
+            is_tiered: true,
             log_start_offset: Offset(0),
             local_start_offset: Offset(0),
             local_bytes: 1,

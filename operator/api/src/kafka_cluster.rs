@@ -15,6 +15,7 @@ mod listener;
 mod listener_rules;
 mod log_level;
 mod remote_storage;
+mod restore;
 mod rules;
 mod schema_registry;
 mod security;
@@ -26,6 +27,7 @@ pub use kerberos::{DEFAULT_SERVICE_NAME, DelegationTokens, KeytabSource};
 pub use listener::*;
 pub use log_level::LogLevel;
 pub use remote_storage::{BucketCredentials, BucketCredentialsType, RemoteStorage};
+pub use restore::Restore;
 pub use schema_registry::{RegistryIngress, RegistryService, SchemaRegistry, ServiceType};
 pub use storage::*;
 
@@ -69,6 +71,10 @@ pub struct KafkaClusterSpec {
     /// rolling restart. An existing cluster also needs `ottla.remote.version: 1` in `features`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remote_storage: Option<Box<RemoteStorage>>,
+    /// Fills a new cluster from the backup in the bucket of `remoteStorage`. `{}` restores everything from the newest
+    /// recovery point, as a drill. It has no effect on a cluster that was created without it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restore: Option<Box<Restore>>,
     /// Enables rack awareness: sets each broker's `broker.rack` from a label of its Kubernetes node, and
     /// spreads the pods across those failure domains.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,9 +1,13 @@
 //! The status of clusters and topics, shaped so that generic tools (kstatus, `kubectl wait`) can read their health.
 
+mod recovery;
+
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+pub use recovery::{BackupStatus, RestoreStatus};
 
 /// A standard Kubernetes status condition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -69,6 +73,12 @@ pub struct KafkaClusterStatus {
     /// Where the objects of tiered topics are, once the cluster has owned a bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remote_location: Option<String>,
+    /// The newest recovery point of the backup. The condition `BackupReady` says whether it is too old.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup: Option<BackupStatus>,
+    /// The restore that created the cluster. The condition `Restored` names its problem.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restore: Option<RestoreStatus>,
     /// Pending changes to the running cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<PlanStatus>,

@@ -32,6 +32,8 @@ pub enum Manifest {
     Kerberos,
     /// Tiered storage, with a directory as the bucket
     Tiered,
+    /// A continuous backup into a directory
+    Backup,
     /// One broker with a schema registry
     SchemaRegistry,
     /// A schema registry, and two schemas of which one uses the other
@@ -62,6 +64,7 @@ impl Manifest {
             Manifest::Secure => include_str!("../../../examples/secure.yaml"),
             Manifest::Kerberos => include_str!("../../../examples/kerberos.yaml"),
             Manifest::Tiered => include_str!("../../../examples/tiered.yaml"),
+            Manifest::Backup => include_str!("../../../examples/backup.yaml"),
             Manifest::SchemaRegistry => include_str!("../../../examples/schema-registry.yaml"),
             Manifest::Schemas => include_str!("../../../examples/schemas.yaml"),
             Manifest::Connect => include_str!("../../../examples/connect.yaml"),

@@ -1,8 +1,11 @@
 //! Command results: an exit code, or a one-line error with a command to try next if one helps.
 
 use std::io::Write;
+use std::time::Duration;
 
-use client::ClientError;
+use admin::tiering::Tiering;
+use client::{Client, ClientError, RemoteSelection};
+use env::machine::Machine;
 
 use crate::hints;
 
@@ -51,6 +54,26 @@ impl Failure {
     /// A usage error that is detected after argument parsing.
     pub fn usage(message: impl Into<String>, next: impl Into<String>) -> Self {
         Self { exit: USAGE, ..Self::new(message, next) }
+    }
+
+    /// A cluster that is being restored closes a writer's connection without a reason, so this asks for it.
+    pub async fn or_restoring(self, client: &Client<Machine>) -> Self {
+        if self.exit == 0 || self.message.contains("_AUTHORIZATION_FAILED") {
+            return self;
+        }
+        let tiering = env::timeout(
+            client.env(),
+            Duration::from_millis(500),
+            Tiering::read(client, RemoteSelection::None),
+        )
+        .await;
+        let recovery = tiering.and_then(|it| it.recovery);
+        let Some(restore) = recovery.as_ref().and_then(|it| it.restoring()) else { return self };
+        let message = format!(
+            "the cluster accepts no records until its restore is complete ({restore}): {}",
+            self.message
+        );
+        Self { message, next: "ottla backups status".to_owned(), ..self }
     }
 
     /// If the cluster has denied a request, adds the `right` that the command needs, and the `options` of

@@ -138,6 +138,9 @@ enum Command {
     #[cfg(feature = "remote")]
     Remote(tiered::Remote),
     #[command(subcommand)]
+    #[cfg(feature = "remote")]
+    Backups(tiered::backups::Backups),
+    #[command(subcommand)]
     Storage(storage_command::Storage),
     #[cfg(feature = "dump-log")]
     DumpLog(dump_log::DumpLog),
@@ -225,6 +228,8 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Connectors(command) => connectors::run(command).await,
         #[cfg(feature = "remote")]
         Command::Remote(command) => tiered::run(env, command).await,
+        #[cfg(feature = "remote")]
+        Command::Backups(command) => tiered::backups::run(env, command).await,
         Command::Storage(command) => storage_command::run(env, command).await,
         #[cfg(feature = "dump-log")]
         Command::DumpLog(command) => dump_log::run(env, command).await,

@@ -13,7 +13,7 @@ const FEATURES: [(bool, &[&str]); 6] = [
     (cfg!(feature = "console"), &["console"]),
     (cfg!(feature = "dump-log"), &["dump-log"]),
     (cfg!(feature = "import"), &["import"]),
-    (cfg!(feature = "remote"), &["remote"]),
+    (cfg!(feature = "remote"), &["remote", "backups"]),
     (
         cfg!(feature = "schemas"),
         &[

@@ -155,6 +155,18 @@ async fn produce(env: Machine, args: &Produce) -> Outcome {
     // A schema that is missing must not leave an automatically created topic behind.
     let encoders = args.schemas.encoders(&args.connect, &args.topic).await?;
     let client = args.connect.client_with(env.clone(), |config| config.auto_create_topics = true)?;
+    match produce_with(env, args, encoders, client.clone()).await {
+        Err(failure) => Err(failure.or_restoring(&client).await),
+        outcome => outcome,
+    }
+}
+
+async fn produce_with(
+    env: Machine,
+    args: &Produce,
+    encoders: Encoders,
+    client: client::Client<Machine>,
+) -> Outcome {
     let topic = client.topic(&args.topic).await?;
     if let Some(missing) = args.partition.filter(|index| topic.partition(PartitionIndex(*index)).is_none()) {
         let message = format!("topic {} has no partition {missing}; no record was written", args.topic);

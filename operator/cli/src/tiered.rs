@@ -1,5 +1,6 @@
 //! `ottla remote`: the state of tiered storage, and what can be done with a bucket alone.
 
+pub mod backups;
 mod export;
 mod segments;
 mod source;

@@ -1,5 +1,7 @@
 //! `ottla up`: runs the clusters of a manifest on this machine until Ctrl-C.
 
+pub mod restore;
+
 use std::ffi::OsString;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -25,7 +27,9 @@ const FILE_ERRORS_MAX: usize = 50;
 #[command(after_help = "Examples:
   ottla up
   ottla example three-brokers > cluster.yaml
-  ottla up -f cluster.yaml --data-dir data --free-ports -o json")]
+  ottla up -f cluster.yaml --data-dir data --free-ports -o json
+  ottla up --restore /mnt/bucket
+  ottla up -f cluster.yaml --data-dir new --restore --take-over")]
 pub struct Up {
     /// A manifest with KafkaClusters and the resources that belong to them, such as KafkaTopics, or - for
     /// standard input; defaults to the built-in quickstart
@@ -55,7 +59,7 @@ pub struct Up {
     /// A Java class path for those workers, instead of --kafka-home or before it, such as 'jars/*'
     #[arg(long, value_name = "PATH", env = "OTTLA_CONNECT_CLASSPATH", hide_env_values = true)]
     connect_classpath: Option<OsString>,
-    /// How long to wait until everything is ready
+    /// How long to wait until everything is ready; for a restore, how long a problem may last
     #[arg(long, default_value = "30s", value_parser = parse_duration, value_name = "DURATION")]
     ready_timeout: Duration,
     /// Show the logs of the brokers and workers too
@@ -64,6 +68,8 @@ pub struct Up {
     /// The format of the summary that is printed when everything is ready
     #[arg(short, long, value_enum, default_value_t)]
     output: SummaryFormat,
+    #[command(flatten)]
+    restore: restore::RestoreArgs,
 }
 
 #[derive(Clone, Copy, Debug, Default, ValueEnum)]
@@ -80,6 +86,7 @@ pub fn quickstart(ready_timeout: Duration) -> UpOptions {
     UpOptions {
         input: Input::Text { name: "built-in quickstart", text: Manifest::Quickstart.text() },
         data_dir: None,
+        restore: None,
         free_ports: false,
         network: Network::default(),
         console_allows_anonymous: false,
@@ -94,8 +101,11 @@ pub fn quickstart(ready_timeout: Duration) -> UpOptions {
 
 pub async fn run(env: Machine, args: Up) -> Outcome {
     let quickstart = quickstart(args.ready_timeout);
+    let restore = args.restore.options()?;
+    let bare = || local::bare_restore(restore.is_some(), args.data_dir.as_deref());
     let options = UpOptions {
-        input: args.file.map_or(quickstart.input, Input::File),
+        input: args.file.map(Input::File).or_else(bare).unwrap_or(quickstart.input),
+        restore,
         data_dir: args.data_dir,
         free_ports: args.free_ports,
         network: Network::new(args.bind, args.advertise.as_deref()).map_err(failed)?,
@@ -161,6 +171,7 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
     };
     text += &match ready.topics.first() {
         Some(topic) => format!("Try: ottla consume {} {connection}; Ctrl-C stops it\n", topic.name),
+        None if ready.restored_from.is_some() => format!("Try: ottla topics list {connection}\n"),
         None => format!("Try: ottla topics create TOPIC {connection}\n"),
     };
     text

@@ -85,7 +85,9 @@ impl LocalCluster {
         emit: &(dyn Fn(Event) + Send + Sync),
     ) -> Result<(Self, DataDir), UpError> {
         let cluster = &resources.cluster;
-        let mut data_dir = DataDir::open(env, path, &cluster.metadata.name).await?;
+        let mut data_dir =
+            DataDir::open(env, path, &cluster.metadata.name, resources.restore.is_some()).await?;
+        resources.restore.clone().map_or(Ok(()), |restore| data_dir.record_restore(restore))?;
         let pools = cluster.spec.pools.iter().map(|pool| (pool, node_spec(cluster, pool)));
         let mut specs: Vec<NodeSpec> =
             pools.clone().flat_map(|(pool, spec)| vec![spec; pool.replicas as usize]).collect();
@@ -325,9 +327,14 @@ impl LocalCluster {
             facts: self.facts_for_users(),
             grants,
             data_dir: data_dir.path(),
+            is_restored: data_dir.state.restore.as_ref().is_some_and(|it| !it.is_applied),
             refused_serials: self.security.paths.refused_serials.clone().into(),
         };
         let users = users::reconcile(&context, &self.resources.users, note).await?;
+        if let Some(mut restore) = data_dir.state.restore.clone() {
+            restore.is_applied = true;
+            data_dir.record_restore(restore)?;
+        }
         let listener = |listener: &api::Listener| ReadyListener {
             name: listener.name.clone(),
             bootstrap: self.bootstrap(&listener.name),
@@ -347,6 +354,7 @@ impl LocalCluster {
             topics: counts.into_iter().map(|(name, partitions)| ReadyTopic { name, partitions }).collect(),
             users,
             admin_properties,
+            restored_from: data_dir.state.restore.as_ref().and_then(|it| it.point.clone()),
             data_dir: data_dir.path().to_owned(),
             broker_ready_ms: millis(times.started, brokers_ready),
             ready_ms: millis(times.called, env.now()),
@@ -358,7 +366,7 @@ impl LocalCluster {
     }
 
     /// Waits until a Metadata response lists every broker, which means that all are registered.
-    async fn wait_for_brokers(
+    pub(crate) async fn wait_for_brokers(
         &self,
         client: &Client<Machine>,
         cluster_id: &str,

@@ -16,7 +16,10 @@ use model::{NodeId, Uuid};
 use serde::{Deserialize, Serialize};
 
 use crate::UpError;
+use crate::restore::Restored;
 
+/// Holds the buckets with a URL `file:NAME`.
+pub(crate) const BUCKETS_DIR: &str = "buckets";
 const STATE_FILE: &str = "ottla-up.json";
 const LOCK_FILE: &str = "ottla-up.lock";
 const STATE_VERSION: u32 = 1;
@@ -32,7 +35,7 @@ const BROKER_EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) struct State {
     version: u32,
     /// The cluster's name.
-    cluster: String,
+    pub(crate) cluster: String,
     /// Generated once.
     pub(crate) cluster_id: String,
     /// The directory id of each node. All are generated before any node is formatted, because each lists all voters.
@@ -47,6 +50,35 @@ pub(crate) struct State {
     /// Where the objects of tiered topics are, once the cluster has owned a bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) remote_location: Option<String>,
+    /// The restore that created the cluster. It is recorded before the first volume is formatted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) restore: Option<Restored>,
+}
+
+impl State {
+    /// Refuses to restore over a cluster that was not created by a restore.
+    pub(crate) fn check_restorable(&self, path: &Path) -> Result<(), UpError> {
+        if self.restore.is_some() || self.formatted_nodes.is_empty() {
+            return Ok(());
+        }
+        let mut message = format!(
+            "{} already has the data of cluster '{}', and a restore creates a new cluster: name another --data-dir",
+            path.display(),
+            self.cluster
+        );
+        if let Some(name) = self
+            .remote_location
+            .as_ref()
+            .and_then(|it| it.strip_prefix("file:"))
+            .filter(|it| !it.starts_with('/'))
+        {
+            let bucket = crate::shell::path(&path.join(BUCKETS_DIR).join(name));
+            message += &format!(
+                ", with --restore {bucket}; do not delete this one, because the bucket is inside it"
+            );
+        }
+        Err(UpError::other(message, ""))
+    }
 }
 
 /// A data directory, locked exclusively by this process.
@@ -57,17 +89,22 @@ pub(crate) struct DataDir {
 }
 
 impl DataDir {
-    /// Opens and locks the directory of a cluster, creating it if needed.
+    /// Opens and locks the directory of a cluster, creating it if needed. That of a restore may already have buckets.
     ///
     /// # Errors
     /// It is in use, belongs to another cluster, or contains unrelated files.
-    pub(crate) async fn open(env: &Machine, path: &Path, cluster: &str) -> Result<Self, UpError> {
+    pub(crate) async fn open(
+        env: &Machine,
+        path: &Path,
+        cluster: &str,
+        is_restore: bool,
+    ) -> Result<Self, UpError> {
         let path = std::path::absolute(path).map_err(|error| failed("find", path, &error))?;
         let next = format!("ls -la {}", crate::shell::path(&path));
         // Checked before anything is written, so that a directory with unrelated files is left untouched.
         if !Self::is_known(&path)
             && path.exists()
-            && !is_empty(&path).map_err(|e| failed("read", &path, &e))?
+            && !is_empty(&path, is_restore).map_err(|e| failed("read", &path, &e))?
         {
             let message = format!(
                 "{} has files but no {STATE_FILE}, so it is not a cluster's data: name another --data-dir",
@@ -99,6 +136,7 @@ impl DataDir {
                 formatted_nodes: BTreeSet::new(),
                 topics: BTreeSet::new(),
                 remote_location: None,
+                restore: None,
             },
             Err(error) => return Err(failed("read", &path.join(STATE_FILE), &error)),
         };
@@ -120,8 +158,8 @@ impl DataDir {
         path.join(STATE_FILE).exists()
     }
 
-    /// The name of the cluster whose data the directory holds, if any.
-    pub(crate) fn cluster_name(path: &Path) -> Result<Option<String>, UpError> {
+    /// The state of the cluster whose data the directory holds, if any. Takes no lock.
+    pub(crate) fn peek(path: &Path) -> Result<Option<State>, UpError> {
         let file = path.join(STATE_FILE);
         if !file.exists() {
             return Ok(None);
@@ -133,7 +171,7 @@ impl DataDir {
                 format!("ls -la {}", crate::shell::path(&path)),
             )
         })?;
-        Ok(Some(state.cluster))
+        Ok(Some(state))
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -206,6 +244,13 @@ impl DataDir {
     /// Records where the objects of tiered topics are.
     pub(crate) fn record_remote_location(&mut self, location: Option<String>) -> Result<(), UpError> {
         self.state.remote_location = location;
+        self.save()
+    }
+
+    /// Records a restore's request or progress.
+    pub(crate) fn record_restore(&mut self, restore: Restored) -> Result<(), UpError> {
+        self.state.check_restorable(&self.path)?;
+        self.state.restore = Some(restore);
         self.save()
     }
 
@@ -309,11 +354,14 @@ fn read_state(text: &str) -> Result<State, String> {
     serde_json::from_str(text).map_err(|error| format!("the file is corrupt: {error}"))
 }
 
-fn is_empty(path: &Path) -> io::Result<bool> {
+fn is_empty(path: &Path, allows_buckets: bool) -> io::Result<bool> {
     for entry in fs::read_dir(path)? {
         let name = entry?.file_name();
         // A first start may have been interrupted before it wrote its state.
-        if name != LOCK_FILE && name != format!("{STATE_FILE}.new").as_str() {
+        if name != LOCK_FILE
+            && name != format!("{STATE_FILE}.new").as_str()
+            && !(allows_buckets && name == BUCKETS_DIR)
+        {
             return Ok(false);
         }
     }
@@ -341,11 +389,11 @@ mod tests {
     }
 
     async fn open(env: &Machine, path: &Path) -> DataDir {
-        DataDir::open(env, path, "demo").await.unwrap()
+        DataDir::open(env, path, "demo", false).await.unwrap()
     }
 
     async fn refused(env: &Machine, path: &Path, cluster: &str) -> String {
-        match DataDir::open(env, path, cluster).await {
+        match DataDir::open(env, path, cluster, false).await {
             Ok(_) => panic!("opened"),
             Err(error) => error.to_string(),
         }

@@ -33,7 +33,7 @@ pub(crate) fn data_dirs(given: Option<&Path>, names: &[&str]) -> Result<Vec<Path
         let message = format!("{} has files, but no cluster's data: name another --data-dir", dir.display());
         return Err(UpError::other(message, format!("ls -la {}", crate::shell::path(&dir))));
     }
-    let owner = DataDir::cluster_name(dir)?;
+    let owner = DataDir::peek(dir)?.map(|state| state.cluster);
     Ok(names
         .iter()
         .map(|name| if owner.as_deref() == Some(name) { dir.to_owned() } else { nested(name) })

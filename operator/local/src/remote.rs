@@ -12,7 +12,7 @@ use plan::topics::Tiering;
 use render::NodeRemote;
 
 use crate::UpError;
-use crate::data_dir::DataDir;
+use crate::data_dir::{BUCKETS_DIR, DataDir};
 use crate::resources::Resources;
 use crate::security::{failed, secret, write_private};
 
@@ -113,9 +113,9 @@ pub(crate) fn localize(remote: &mut NodeRemote, data_dir: &DataDir) -> Result<()
         true => "ottla-up".to_owned(),
         false => identity(path).map_err(|error| failed("read", path, &error))?,
     };
-    if let Some(dir) = remote.storage.directory().map(|dir| path.join("buckets").join(dir)) {
+    if let Some(dir) = remote.storage.directory().map(|dir| path.join(BUCKETS_DIR).join(dir)) {
         // One that was in use may be on a volume that is not mounted. The brokers report it.
-        if data_dir.state.remote_location.is_none() {
+        if data_dir.state.remote_location.is_none() && data_dir.state.restore.is_none() {
             fs::create_dir_all(&dir).map_err(|error| failed("create", &dir, &error))?;
         }
         remote.storage.url = format!("file://{}", dir.display());
@@ -150,7 +150,8 @@ pub(crate) async fn check(
             let report = described.as_ref().and_then(|it| it.report());
             let is_enabled = report.is_some_and(|it| it.is_enabled);
             let bucket = report.and_then(|it| it.bucket.clone()).filter(|it| {
-                it.is_checked && (it.problem.is_some() || it.generation.is_some() || !is_enabled)
+                it.is_checked
+                    && (it.problem.is_some() || it.is_drill || it.generation.is_some() || !is_enabled)
             });
             // The broker may not know of a changed level yet.
             if (bucket.is_some() && wanted.is_none_or(|wanted| wanted == is_enabled)) || env.now() >= deadline
@@ -159,12 +160,19 @@ pub(crate) async fn check(
             }
             env.sleep(POLL_INTERVAL).await;
         };
+        if bucket.as_ref().is_some_and(|it| it.is_drill) {
+            note("this cluster is a drill: it only reads the bucket, and has no backup; to replace the original, restore with --take-over".to_owned());
+        } else if storage.backup && storage.directory().is_some_and(|dir| Path::new(dir).is_relative()) {
+            warn(
+                "the backup is inside the data directory, and is deleted with it; use file:///DIRECTORY for one that lasts",
+            );
+        }
         match bucket.map(|it| it.problem.or(it.first_partition_problem)) {
             None => warn("the store has not responded yet; 'ottla remote status' shows its state"),
             Some(Some(problem)) => warn(&format!("{}: {}", problem.reason, problem.message)),
             Some(None) if is_enabled => data_dir.record_remote_location(Some(storage.location()))?,
             Some(None) => warn(&format!(
-                "no topic can be tiered without {}: 1 in spec.features",
+                "no topic can be tiered or backed up without {}: 1 in spec.features",
                 RemoteStorage::FEATURE
             )),
         }

@@ -60,6 +60,8 @@ pub(crate) struct Resources {
     pub(crate) given: BTreeMap<String, Given>,
     /// What its bucket takes from them.
     pub(crate) bucket_files: crate::remote::Files,
+    /// The restore that creates or has created it.
+    pub(crate) restore: Option<crate::restore::Restored>,
 }
 
 /// A topic of the manifest.
@@ -196,6 +198,7 @@ impl Resources {
         let bucket_files = bucket_files.map_err(|error| errors.push(error)).unwrap_or_default();
         let mut resources = Resources {
             bucket_files,
+            restore: None,
             cluster,
             place,
             topics: BTreeMap::new(),

@@ -23,7 +23,7 @@ use crate::schemas::ReadySchema;
 use crate::signals::Signals;
 use crate::users::ReadyUser;
 use crate::worker::Worker;
-use crate::{UpError, layout};
+use crate::{UpError, layout, restore};
 
 /// The delay before a process that exited by itself is restarted.
 const RESTART_DELAY: Duration = Duration::from_secs(1);
@@ -35,6 +35,8 @@ pub struct UpOptions {
     pub input: Input,
     /// Where the data is kept; `.ottla/<cluster>` in the current directory when `None`.
     pub data_dir: Option<PathBuf>,
+    /// Restores the cluster from a bucket, as `spec.restore` does.
+    pub restore: Option<restore::RestoreOptions>,
     /// Use any free ports instead of those derived from the manifest.
     pub free_ports: bool,
     /// Where clients connect.
@@ -95,6 +97,9 @@ pub struct Ready {
     /// Client properties with every right; only of a cluster with security settings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub admin_properties: Option<PathBuf>,
+    /// The recovery point, if the cluster was created by a restore.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restored_from: Option<String>,
     /// The data directory.
     pub data_dir: PathBuf,
     /// Milliseconds from the start of the brokers' processes until they have all joined the cluster.
@@ -228,7 +233,7 @@ pub async fn up(
                     }
                 }
                 reconciled = &mut reconciling, if !is_ready => match reconciled {
-                    Ok((mut ready, started)) => {
+                    Ok((mut ready, started, times)) => {
                         (is_ready, workers) = (true, started);
                         match options.has_console.then(|| Console::prepare(&clusters, &links, &options)) {
                             Some(Ok(console)) => {
@@ -296,12 +301,14 @@ async fn prepare(
     options: &UpOptions,
     emit: &(dyn Fn(Event) + Send + Sync),
 ) -> Result<(Vec<LocalCluster>, Vec<DataDir>, Vec<Link>), UpError> {
-    let Declared { clusters: declared, links, skipped } = Declared::read(&options.input)?;
-    options.connect.check(&declared)?;
+    let Declared { clusters: mut declared, mut links, skipped } = Declared::read(&options.input)?;
     skipped.iter().for_each(|skipped| emit(Event::Note(skipped.to_string())));
     let names: Vec<&str> =
         declared.iter().map(|resources| resources.cluster.metadata.name.as_str()).collect();
     let paths = layout::data_dirs(options.data_dir.as_deref(), &names)?;
+    restore::resolve_all(&mut declared, &paths, options.restore.as_ref())?;
+    restore::hold_workers(&mut declared, &mut links, |text| emit(Event::Note(text)));
+    options.connect.check(&declared)?;
     let find = |name| Program::find(name, &options.built_in, &|text| emit(Event::Note(text)));
     let has_registry = declared.iter().any(|resources| resources.cluster.spec.enabled_registry().is_some());
     let binaries = Binaries {
@@ -330,16 +337,21 @@ async fn prepare(
 }
 
 /// Reconciles each cluster with the manifest and starts its registry, then starts the links. `nodes` are those of all
-/// clusters in order.
+/// clusters in order. Restores come first, and the returned limit is longer by their time.
 async fn reconcile(
     env: &Machine,
     clusters: &[LocalCluster],
     data_dirs: &mut [DataDir],
     links: &[Link],
-    times: Times,
+    mut times: Times,
     mut nodes: Vec<ReadyNode>,
     emit: &(dyn Fn(Event) + Send + Sync),
-) -> Result<(Ready, Vec<Worker>), UpError> {
+) -> Result<(Ready, Vec<Worker>, Times), UpError> {
+    for (cluster, data_dir) in clusters.iter().zip(&mut *data_dirs) {
+        let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
+        restore::wait(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text))).await?;
+    }
+    times.limit += env.now().saturating_since(times.started);
     let (mut all, mut workers, deadline) = (Vec::new(), Vec::new(), times.started + times.limit);
     // A source gets its schemas before its links start, and a target after they have failed over.
     #[cfg(feature = "schemas")]
@@ -371,7 +383,7 @@ async fn reconcile(
         ready.schemas = crate::schemas::register(cluster, links, |text| emit(Event::Note(text))).await?;
     }
     let ready = Ready { links: started, ..all[0].clone() };
-    Ok((if all.len() > 1 { Ready { clusters: all, ..ready } } else { ready }, workers))
+    Ok((if all.len() > 1 { Ready { clusters: all, ..ready } } else { ready }, workers, times))
 }
 
 /// Waits until the links have their copies and the connectors run, or report why not. Running out of time is not an error.

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use accounts::Catalog;
-use api::UserPart;
+use api::{KafkaUserStatus, UserAuthenticationType, UserPart};
 use client::Client;
 use env::Env;
 use env::machine::Machine;
@@ -41,6 +41,8 @@ pub(crate) struct Context<'a> {
     pub(crate) facts: ClusterFacts,
     pub(crate) grants: Grants,
     pub(crate) data_dir: &'a Path,
+    /// Whether the accounts have just been restored, so that the manifest's users own them.
+    pub(crate) is_restored: bool,
     /// The file from which the brokers read the serial numbers that they refuse.
     pub(crate) refused_serials: PathBuf,
 }
@@ -81,7 +83,14 @@ pub(crate) async fn reconcile(
         let record = store.records.get(id).filter(|record| is_kept(id, record));
         let secret =
             record.map(|record| store::read_secret(&store.directory(id), record)).transpose()?.flatten();
-        let status = record.map(|record| record.status.clone()).unwrap_or_default();
+        let is_restored = context.is_restored && record.is_none();
+        if is_restored && !account.credentials.is_empty() && user.password_secret.is_none() {
+            note(format!("user {id}: the backup has no passwords, so User:{name} gets new credentials"));
+        }
+        let status = record
+            .map(|record| record.status.clone())
+            .or(is_restored.then(|| user.restored_status()))
+            .unwrap_or_default();
         let plan = KafkaUser { status, ..user.resource.clone() }.plan(&Facts {
             uid: UID,
             cluster: &context.facts,
@@ -155,6 +164,23 @@ fn notes(is_new: bool, plan: &Plan) -> Vec<String> {
 }
 
 impl User {
+    /// The status with which it owns the parts that it declares, as it did before the restore.
+    fn restored_status(&self) -> KafkaUserStatus {
+        use UserAuthenticationType::{ScramSha256, ScramSha512};
+        let spec = &self.resource.spec;
+        let parts = [
+            matches!(spec.authentication_type(), Some(ScramSha256 | ScramSha512))
+                .then_some(UserPart::Credentials),
+            spec.authorization.as_ref().map(|_| UserPart::Acls),
+            spec.quotas.as_ref().map(|_| UserPart::Quotas),
+        ];
+        KafkaUserStatus {
+            username: Some(self.resource.principal_name()),
+            managed: parts.into_iter().flatten().collect(),
+            ..Default::default()
+        }
+    }
+
     /// A verdict as an error of the manifest, at the field that its message starts with.
     fn error(&self, verdict: &Verdict) -> api::FileError {
         crate::error::at_field(&self.place, verdict)

@@ -38,8 +38,8 @@ pub use live::configuration::BrokerConfigs;
 pub use live::corrections::{Correction, correction};
 pub use live::diagnosis::{ObjectEvent, event_subjects};
 pub use live::health::{
-    AVAILABLE, Assessment, DiskSpace, Outage, Probe, ProbedBucket, ProbedPartition, REMOTE_STORAGE_READY,
-    Target, Topology, expansions, new_warnings,
+    AVAILABLE, Assessment, DiskSpace, Outage, Probe, ProbedBucket, ProbedPartition, ProbedRecovery,
+    REMOTE_STORAGE_READY, RecoveryProblem, Target, Topology, expansions, new_warnings,
 };
 pub use live::identity::{Identity, nodes_with_new_volumes};
 pub use live::listeners::{Exposure, ROUTE_VERSIONS};
@@ -51,6 +51,7 @@ pub(crate) use live::pods::{PodState, state as pod_state};
 pub use live::pools::is_reassigning;
 pub use live::registry::{REGISTRY, registry_ids};
 pub use live::restart_request::{CANCEL_RESTART, cancelled_restart};
+pub use live::restore::is_restoring;
 pub use live::stale::is_stale;
 pub use live::volume_attributes::dropped_attributes_class;
 pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};

@@ -17,6 +17,7 @@ mod object;
 pub mod pki;
 mod pod_spec;
 mod reason;
+pub mod recovery;
 pub mod schemas;
 pub mod security_names;
 pub mod takeover;

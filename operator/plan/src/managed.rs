@@ -88,6 +88,8 @@ pub struct Grants {
     pub broker_count: usize,
     /// Whether topics can be tiered.
     pub tiering: crate::topics::Tiering,
+    /// What its backup and restore mean for the resources.
+    pub recovery: crate::recovery::Recovery,
     /// The namespaces that may have topics; `*` stands for all.
     pub topic_namespaces: Vec<String>,
     /// The namespaces that may have users and topics with certain prefixes.
@@ -109,6 +111,7 @@ impl From<&KafkaClusterSpec> for Grants {
             is_stopped: spec.state == ClusterState::Stopped,
             broker_count: broker_pools.map(|pool| pool.replicas as usize).sum(),
             tiering: crate::topics::Tiering::of(spec, None),
+            recovery: crate::recovery::Recovery::default(),
             topic_namespaces: spec.topic_namespaces.clone(),
             user_namespaces: spec.user_namespaces.clone(),
             mirror_namespaces: spec.mirror_namespaces.clone(),

@@ -320,6 +320,29 @@ reasons! {
         RemoteStorageNotEnabled,
     }
 
+    "Backup and restore" {
+        /// The backup is on, and its first recovery point is not complete yet.
+        NoRecoveryPoint,
+        /// No recovery point was completed for three intervals, and at least five minutes. The message has the cause,
+        /// such as an open transaction.
+        RecoveryPointDelayed,
+        /// The bucket has no such point, or the point has no such topic. Correct `spec.restore` or `spec.remoteStorage`.
+        RecoveryPointNotFound,
+        /// The cluster was restored from a backup, and is no drill.
+        RestoreComplete,
+        /// A volume is too small for the restored topics. Raise `storage.size`.
+        RestoreDiskFull,
+        /// The cluster is [a drill](../runbooks/restore-from-a-bucket.md#run-a-drill). Its links and Connect workers
+        /// wait with this reason.
+        RestoreDrill,
+        /// `spec.restore` has no effect, because the cluster was created without it. `Ready` stays `True`.
+        RestoreIgnored,
+        /// `spec.restore` was removed before the restore was complete. Put it back.
+        RestoreNotConfigured,
+        /// The cluster [is being restored](../runbooks/restore-from-a-bucket.md). Its other resources wait with this reason.
+        Restoring,
+    }
+
     "Topics" {
         /// The resource is deleted, and its topic or subject [will be shortly](../concepts/topics.md#deleting-topics).
         DeletionDelayed,

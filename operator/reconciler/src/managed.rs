@@ -8,6 +8,7 @@
 mod batch;
 mod interrupted;
 mod kind;
+mod owners;
 mod queue;
 mod report;
 mod resource;
@@ -28,6 +29,7 @@ use crate::resources::RawResource;
 use crate::watch::{self, FirstLists, Update};
 pub(crate) use batch::{Batch, act_in_kafka, check_cluster, concurrently};
 pub(crate) use kind::{InKafka, Kind, Outcomes};
+pub(crate) use owners::{AllResources, record_owners};
 use queue::WorkQueue;
 pub(crate) use queue::{INTERVAL, Item, Requeue};
 pub(crate) use report::{Report, publish_event};
@@ -42,7 +44,13 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
     let mut clusters = context.clusters.watch();
     clusters.mark_changed();
     let mut batches = FuturesUnordered::new();
+    let (mut schedule, mut recordings) = (owners::Schedule::default(), FuturesUnordered::new());
     loop {
+        if worker.first_lists.are_settled() {
+            let is_complete = worker.first_lists.unlisted().is_empty();
+            let due = schedule.take(&worker.known, &worker.queue, is_complete, context.env.now());
+            recordings.extend(due.into_iter().map(|all| owners::run(&context, all)));
+        }
         while let Some((key, items)) = worker.take_batch() {
             let cluster = worker.known.clusters.get(&key).cloned();
             let listed = worker.listed(&key);
@@ -54,9 +62,11 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
         tokio::select! {
             biased;
             Some(done) = batches.next() => worker.queue.finish(&done.cluster, done.outcomes, context.env.now()),
+            Some(done) = recordings.next() => schedule.finish(done),
             Ok(()) = clusters.changed() => worker.handle_cluster_change(clusters.borrow_and_update().clone()),
             Some((source, update)) = events.next() => worker.handle_update(source, update),
             () = context.sleep_until(worker.next_due()) => {}
+            () = context.sleep_until(schedule.tick) => {}
         }
     }
 }

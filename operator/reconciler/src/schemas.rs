@@ -28,6 +28,7 @@ impl Kind for Schemas {
     const NAME: &str = "KafkaSchema";
     const PLURAL: &str = "kafkaschemas";
     const FINALIZER: &str = plan::schemas::FINALIZER;
+    const REQUEST_ANNOTATION: Option<&str> = Some(plan::recovery::ADOPT);
 
     fn claim(schema: &KafkaSchema) -> String {
         schema.subject().to_owned()
@@ -57,6 +58,13 @@ impl Kind for Schemas {
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self> {
         managed::act_in_kafka(context, cluster, listed, items).await
+    }
+
+    async fn record_owners<E: Env>(
+        context: &Context<E>,
+        all: &managed::AllResources<E, Self>,
+    ) -> anyhow::Result<()> {
+        managed::record_owners(context, all).await
     }
 }
 

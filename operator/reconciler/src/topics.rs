@@ -60,6 +60,13 @@ impl Kind for Topics {
     ) -> Outcomes<Self> {
         managed::act_in_kafka(context, cluster, listed, items).await
     }
+
+    async fn record_owners<E: Env>(
+        context: &Context<E>,
+        all: &managed::AllResources<E, Self>,
+    ) -> anyhow::Result<()> {
+        managed::record_owners(context, all).await
+    }
 }
 
 impl InKafka for Topics {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{KafkaCluster, ListenerType, Pool, Role};
+use api::{KafkaCluster, ListenerType, Pool, Restore, Role};
 use serde::{Deserialize, Serialize};
 
 use crate::{NodeRemote, NodeSecurity};
@@ -11,8 +11,8 @@ use crate::{NodeRemote, NodeSecurity};
 ///
 /// A field that an older reader may ignore is added without a new version. A change that it must not ignore needs one.
 /// Version 2 added [`NodeSpec::security`], version 3 listeners that refuse TLS 1.2 or accept any audience, version 4
-/// Kerberos and delegation tokens, and version 5 [`NodeSpec::remote`].
-pub const NODE_SPEC_VERSION: u32 = 5;
+/// Kerberos and delegation tokens, version 5 [`NodeSpec::remote`], and version 6 the backup and [`NodeSpec::restore`].
+pub const NODE_SPEC_VERSION: u32 = 6;
 
 /// The listener of the metadata quorum; no listener of a cluster has this name.
 pub const CONTROLLER_LISTENER: &str = "controller";
@@ -48,6 +48,9 @@ pub struct NodeSpec {
     /// The bucket of tiered storage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remote: Option<NodeRemote>,
+    /// What a new cluster restores from that bucket.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restore: Option<Restore>,
 }
 
 /// The role of a node.
@@ -85,8 +88,14 @@ impl NodeSpec {
         let rack = spec.rack.as_ref().filter(|_| pool.roles.contains(&Role::Broker));
         let security = NodeSecurity::of(spec, pool.roles.contains(&Role::Broker));
         let remote = NodeRemote::of(spec, pool.roles.contains(&Role::Broker));
+        let remote_version = match &remote {
+            Some(_) if spec.has_backup() || spec.restore.is_some() => 6,
+            Some(_) => 5,
+            None => 1,
+        };
         NodeSpec {
-            version: security.version().max(if remote.is_some() { 5 } else { 1 }),
+            version: security.version().max(remote_version),
+            restore: spec.restore.as_deref().cloned(),
             remote,
             security,
             cluster_name: cluster.metadata.name.clone(),
@@ -159,8 +168,8 @@ mod tests {
     fn a_newer_writer_may_add_fields_but_not_change_the_rest() {
         let more = JSON.replacen('{', r#"{"later":{"a":[1]},"#, 1);
         assert_eq!(NodeSpec::from_json(&more).unwrap(), NodeSpec::from_json(JSON).unwrap());
-        let newer = r#"{"version":6,"everything":"else"}"#;
-        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 6 })));
+        let newer = r#"{"version":7,"everything":"else"}"#;
+        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 7 })));
         for bad in ["", "{}", r#"{"version":1}"#, &JSON.replace("[\"broker\"]", "[\"witness\"]")] {
             assert!(matches!(NodeSpec::from_json(bad), Err(NodeSpecError::Malformed(_))), "{bad}");
         }

@@ -1,9 +1,11 @@
-//! The keys of tiered storage.
+//! The keys of tiered storage, the backup and a restore.
 
 use std::collections::BTreeMap;
 
 use api::{BucketCredentialsType, KafkaClusterSpec, RemoteStorage};
 use serde::{Deserialize, Serialize};
+
+use crate::{NodeRole, NodeSpec};
 
 /// The prefixes of the ServiceAccount annotations that a platform reads only when a pod is created.
 const IDENTITY_PREFIXES: [&str; 3] = ["azure.workload.identity/", "eks.amazonaws.com/", "iam.gke.io/"];
@@ -66,9 +68,29 @@ impl NodeRemote {
                 "ottla.remote.credentials.location",
                 storage.secret_name().map(|_| format!("{dir}/{}", Self::CREDENTIALS)),
             ),
+            ("ottla.remote.backup.enable", storage.backup.then(|| "true".to_owned())),
             ("ottla.remote.owner", Some(owner.clone())),
             ("ottla.remote.takeover.generation", storage.takeover_generation.map(|it| it.to_string())),
         ];
         entries.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?)))
     }
+}
+
+/// The keys of a restore. A controller only needs to know that there is one.
+pub(crate) fn restore_entries(spec: &NodeSpec) -> Vec<(String, String)> {
+    let Some(restore) = &spec.restore else { return Vec::new() };
+    let mut entries = vec![("ottla.restore.point", restore.point().to_owned())];
+    if spec.roles.contains(&NodeRole::Broker) {
+        entries.extend([
+            ("ottla.restore.takeover", restore.take_over.to_string()),
+            ("ottla.restore.topics", restore.topics.join(",")),
+            ("ottla.restore.exclude.topics", restore.exclude_topics.join(",")),
+            ("ottla.restore.brokers", spec.broker_count.to_string()),
+        ]);
+    }
+    entries
+        .into_iter()
+        .filter(|(_, value)| !value.is_empty())
+        .map(|(key, value)| (key.to_owned(), value))
+        .collect()
 }

@@ -52,6 +52,12 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("ottla.remote.credentials.location", "use spec.remoteStorage.credentials"),
     ("ottla.remote.credentials.source", "use spec.remoteStorage.credentials"),
     ("ottla.remote.takeover.generation", "use spec.remoteStorage.takeoverGeneration"),
+    ("ottla.remote.backup.enable", "use spec.remoteStorage.backup"),
+    ("ottla.restore.point", "use spec.restore.point"),
+    ("ottla.restore.takeover", "use spec.restore.takeOver"),
+    ("ottla.restore.topics", "use spec.restore.topics"),
+    ("ottla.restore.exclude.topics", "use spec.restore.excludeTopics"),
+    ("ottla.restore.brokers", "use spec.pools[].replicas"),
 ];
 
 /// Config keys that Ottla derives from `spec.authorization`. Without it they are accepted and have no effect.

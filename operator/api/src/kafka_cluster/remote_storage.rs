@@ -35,6 +35,9 @@ pub struct RemoteStorage {
     /// How the brokers log in. Required, except for a directory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub credentials: Option<BucketCredentials>,
+    /// Continuously backs up all topics to the bucket, with group offsets, configs, ACLs, credentials and quotas.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub backup: bool,
     /// Takes over a bucket whose generation is lower; its previous owner can then only read. The condition
     /// `RemoteStorageReady` names the value when one is needed.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -277,6 +277,7 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     security_rules::check_spec(spec, violations);
     kerberos::check_spec(spec, violations);
     super::remote_storage::check_spec(spec, violations);
+    super::restore::check_spec(spec, violations);
     schema_registry::check_spec(spec, violations);
     found
 }
@@ -306,6 +307,7 @@ pub(super) fn spec_validations() -> Vec<Value> {
         validations(SPEC, SPEC_CHANGES),
         validations(schema_registry::SPEC, &[]),
         validations(kerberos::SPEC, &[]),
+        validations(super::restore::SPEC, &[]),
     ]
     .concat()
 }

@@ -1,5 +1,6 @@
 //! The summary of a cluster without Kubernetes, from its brokers.
 
+use admin::backup::{self, State};
 use client::Client;
 use env::machine::Machine;
 use model::{NodeId, TopicPartition};
@@ -62,6 +63,11 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
         Some(problem) => ("Degraded", problem.reason.as_str(), problem.message.clone()),
         None => (health, reason, message),
     };
+    let (health, reason, message) = match tiering.recovery.as_ref().map(backup::state) {
+        Some((State::Restoring, message)) => ("Unavailable", "Restoring", message),
+        Some((State::Failing, message)) if health == "Ready" => ("Degraded", "BackupFailing", message),
+        _ => (health, reason, message),
+    };
     let brokers = cluster.brokers.iter().map(|(broker, is_fenced)| {
         json!({
             "node": broker.id.0,
@@ -81,6 +87,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
         "clusterId": cluster.cluster_id,
         "brokers": brokers.collect::<Vec<_>>(),
         "quorum": quorum,
+        "backup": tiering.recovery.as_ref().map(backup::to_json),
         "partitions": {
             "count": count,
             "offline": offline,

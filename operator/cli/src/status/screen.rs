@@ -112,6 +112,15 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
     } else {
         brokers(&mut screen, cluster);
     }
+    let backup = &cluster["backup"];
+    if let Some(line) = backup["message"].as_str().filter(|line| *line != message && backup["state"] != "Off")
+    {
+        screen.entry("Backup", line, 2);
+    } else if let Some(time) = backup["pointTime"].as_str() {
+        screen.entry("Backup", &format!("the newest recovery point is of {time}"), 1);
+    } else if cluster["restore"]["drill"] == true {
+        screen.entry("Backup", "none: this cluster is a drill, and only reads the bucket", 1);
+    }
     if let Ok(plan) = serde_json::from_value::<PlanStatus>(cluster["plan"].clone()) {
         let steps = plan.lines().into_iter().map(|(label, detail)| format!("{label} {detail}"));
         screen.entry("Plan", &format!("{}, with {}", plan.hash, counted(plan.restarts.len(), "restart")), 1);

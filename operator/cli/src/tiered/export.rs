@@ -210,6 +210,7 @@ impl Export {
         let mut end = EndState { offset: walk.next, ..EndState::default() };
         let mut segments =
             Segments::new(dir, end.offset, self.segment_bytes, self.as_topic_id.map(|_| LeaderEpoch(0)));
+        let first = walk.head.entries().next().copied();
         while let Some(object) = walk.next().await? {
             let (before, after) = (end.offset.0, walk.next.0);
             let object = object.map_err(|damage| {
@@ -219,7 +220,9 @@ impl Export {
                     "",
                 )
             })?;
-            if object.entry.start > end.offset || walk.head.protected_until > truncation {
+            // A compacted log that was uploaded again may lack the tombstone of an exported record.
+            let is_replaced = object.entry.last_crc == 0 && walk.head.entries().next() != first.as_ref();
+            if is_replaced || object.entry.start > end.offset || walk.head.protected_until > truncation {
                 return Ok(None);
             }
             segments.append(&object.batches).map_err(|error| self.unwritable(error))?;

@@ -95,7 +95,9 @@ impl<'a> Segments<'a> {
             it.size_bytes + size_bytes > self.segment_bytes || offsets.end.0 - it.base.0 > i32::MAX.into()
         };
         self.active.take_if(is_full).map_or(Ok(()), Segment::close)?;
-        let mut segment = self.active.take().map_or_else(|| self.create(offsets.start), Ok)?;
+        // It begins before a gap, so that a compacted log keeps its start offset.
+        let base = self.written.offsets.end.max(offsets.end.plus(-i64::from(i32::MAX))).min(offsets.start);
+        let mut segment = self.active.take().map_or_else(|| self.create(base), Ok)?;
         let mut bytes = batch.to_vec();
         records::patch(&mut bytes, offsets.start, epoch);
         segment.file.write_all(&bytes)?;

@@ -23,7 +23,7 @@ pub(super) struct SourceArgs {
     /// A broker's server.properties, whose keys the options below override
     #[arg(short, long, value_name = "FILE", required_unless_present = "url")]
     config: Option<PathBuf>,
-    /// s3://BUCKET/PREFIX, gs://BUCKET/PREFIX, azure://CONTAINER/PREFIX or file:///DIR
+    /// s3://BUCKET/PREFIX, gs://BUCKET/PREFIX, azure://CONTAINER/PREFIX or a directory
     #[arg(long)]
     url: Option<String>,
     /// The address of a store other than the provider's own
@@ -69,6 +69,12 @@ pub(super) struct Damage {
 /// The outer error is a failed request, which says nothing about the object.
 pub(super) type Checked<T> = Result<Result<T, Damage>, Failure>;
 
+impl Damage {
+    pub(super) fn to_json(&self) -> serde_json::Value {
+        serde_json::json!({"key": self.key, "missing": self.corruption.is_none(), "message": self.to_string()})
+    }
+}
+
 impl fmt::Display for Damage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.corruption {
@@ -91,8 +97,9 @@ impl SourceArgs {
         let implied =
             self.credentials.as_ref().map(|_| "file").or(self.config.is_none().then_some("environment"));
         let source = self.credentials_source.clone().or(implied.map(str::to_owned));
+        let url = self.url.as_deref().map(crate::up::restore::bucket_url).transpose()?;
         let options = [
-            (bucket::URL, "--url", &self.url),
+            (bucket::URL, "--url", &url),
             (bucket::ENDPOINT, "--endpoint", &self.endpoint),
             (bucket::REGION, "--region", &self.region),
             (bucket::AZURE_ACCOUNT, "--azure-account", &self.azure_account),

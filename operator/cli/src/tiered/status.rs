@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
-use client::{Client, ClientError, RemoteProblem, RemoteReplica, RemoteSelection, RemoteStorage};
+use client::{Client, ClientError, Recovery, RemoteProblem, RemoteReplica, RemoteSelection, RemoteStorage};
 use env::machine::Machine;
 use model::{NodeId, TopicPartition};
 use serde_json::json;
@@ -17,7 +17,7 @@ const READY: &str = "Ready";
 
 type Responses = [(NodeId, Result<RemoteStorage, ClientError>)];
 
-/// Show each broker's access to the bucket, or the partitions of tiered topics. Exits with 3 unless all are ready.
+/// Show each broker's access to the bucket, or the uploads of some topics. Exits with 3 unless all are ready.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla remote status
@@ -34,8 +34,10 @@ pub struct Status {
 
 pub(super) async fn run(env: Machine, args: Status) -> Outcome {
     let client = args.connect.client(env)?;
+    let mut recovery = None;
     let view = if args.topics.is_empty() {
         let responses = client.describe_remote_storage_of_all(RemoteSelection::All).await?;
+        recovery = Recovery::of(responses.iter().flat_map(|(_, it)| it));
         let columns = &["BROKER", "STATE", "BUCKET", "GENERATION", "LEADERS", "REMOTE", "LAG"];
         View {
             kind: "RemoteBroker",
@@ -55,6 +57,7 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
             "LOCAL",
             "REMOTE",
             "LAG",
+            "TIERED",
         ];
         View {
             kind: "RemotePartition",
@@ -64,6 +67,9 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
         }
     };
     output::print(&view, args.output)?;
+    for (label, line) in recovery.iter().flat_map(admin::backup::lines) {
+        note(&format!("{}: {line}", label.to_lowercase()));
+    }
     let subject = if args.topics.is_empty() { "broker" } else { "partition" };
     let problems: Vec<_> =
         view.rows.iter().filter_map(|row| Some((&row.name, row.json["message"].as_str()?))).collect();
@@ -83,7 +89,7 @@ fn size(bytes: Option<u64>) -> String {
     format_bytes(bytes.map(|bytes| bytes as i64))
 }
 
-fn broker_problem(response: &Result<RemoteStorage, ClientError>) -> Option<RemoteProblem> {
+pub(super) fn broker_problem(response: &Result<RemoteStorage, ClientError>) -> Option<RemoteProblem> {
     let report = match response {
         Err(error) => return problem("Unknown", error),
         Ok(RemoteStorage::Unsupported) => {
@@ -131,6 +137,7 @@ fn broker_row(id: NodeId, response: &Result<RemoteStorage, ClientError>) -> Row 
             "message": message,
             "url": url,
             "generation": generation,
+            "drill": bucket.map(|it| it.is_drill),
             "leaders": leaders,
             "remoteBytes": remote,
             "lagBytes": lag,
@@ -173,7 +180,7 @@ async fn partition_rows(
                     None,
                     problem(
                         "Unknown",
-                        "no leader reports it; it is offline, or lacks remote.storage.enable=true",
+                        "no leader reports it; it is offline, or lacks remote.storage.enable=true and a backup",
                     ),
                 ),
             });
@@ -203,6 +210,7 @@ fn partition_row(
             "state": state,
             "message": message,
             "leader": leader.map(|id| id.0),
+            "tiered": replica.map(|it| it.is_tiered),
             "logStartOffset": start,
             "localStartOffset": local_start,
             "uploadedEndOffset": uploaded_end,
@@ -221,6 +229,7 @@ fn partition_row(
             size(local),
             size(remote),
             size(lag),
+            join(replica.map(|it| it.is_tiered)),
             join(lag_seconds),
         ],
     }

@@ -14,7 +14,7 @@ use crate::output::{self, OutputArgs, Row, View, join};
 use crate::size::format_bytes;
 
 /// Each holds one object in memory.
-const CONCURRENT_PARTITION_COUNT: usize = 4;
+pub(super) const CONCURRENT_PARTITION_COUNT: usize = 4;
 /// How long a head may be absent beside objects, while a leader writes the first of them or deletes all.
 const HEAD_WAIT: Duration = Duration::from_secs(2);
 
@@ -128,8 +128,6 @@ fn row(topic: &StoredTopic, index: i32, found: &Findings) -> Row {
     let (name, (start, end)) = (format!("{}-{index}", topic.label()), found.offsets.unzip());
     let (objects, size_bytes) =
         (found.orphan_count.map(|_| found.object_count), start.map(|_| found.size_bytes as i64));
-    let problem =
-        |it: &Damage| json!({"key": it.key, "missing": it.corruption.is_none(), "message": it.to_string()});
     Row {
         cells: vec![
             name.clone(),
@@ -151,7 +149,7 @@ fn row(topic: &StoredTopic, index: i32, found: &Findings) -> Row {
             "objects": objects,
             "sizeBytes": size_bytes,
             "orphans": found.orphan_count,
-            "problems": found.damage.iter().map(problem).collect::<Vec<_>>(),
+            "problems": found.damage.iter().map(Damage::to_json).collect::<Vec<_>>(),
         }),
         name,
     }

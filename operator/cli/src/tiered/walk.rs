@@ -112,7 +112,10 @@ fn decode(bytes: &Bytes, entry: Entry) -> Result<Object, FormatError> {
     footer.blocks.iter().try_for_each(|block| block.verify(&part(block.bytes.clone())))?;
     let batches = part(0..entry.data_bytes);
     let last = Batches::new(&batches).map_while(Result::ok).last();
-    if last.map(|it| (it.header.next_offset(), it.header.crc)) != Some((entry.end, entry.last_crc)) {
+    // The entry of a compacted topic has no CRC.
+    if !last.is_some_and(|it| {
+        it.header.next_offset() == entry.end && [0, it.header.crc].contains(&entry.last_crc)
+    }) {
         return Err(FormatError("its last batch is not the one that the head describes".to_owned()));
     }
     let producers = ProducerState::from_snapshot(&part(entry.snapshot_range()))

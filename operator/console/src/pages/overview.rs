@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use admin::backup::{self, State};
 use admin::counted;
 use serde_json::{Value, json};
 
@@ -41,6 +42,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         "partitions": snapshot.metadata.topics.values().filter(|it| is_own(&&it.name)).map(|it| it.partitions.len()).sum::<usize>(),
         "groups": snapshot.groups.as_ref().ok().filter(|_| !snapshot.hides_groups).map(Vec::len),
         "bytes": bytes,
+        "backup": snapshot.tiering.recovery.as_ref().map(backup::to_json),
         "reassigning": snapshot.reassignments.as_ref().ok().map(BTreeMap::len),
         "timeMs": snapshot.time_ms,
         "history": history.points,
@@ -54,6 +56,13 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
 
 /// `good`, `warning` or `bad`, and one sentence.
 fn health(snapshot: &Snapshot, counts: &BTreeMap<Health, usize>) -> (&'static str, String) {
+    let recovery = snapshot.tiering.recovery.as_ref();
+    if let Some(restore) = recovery.and_then(|it| it.restoring()) {
+        return match restore.fault() {
+            Some(fault) => ("bad", format!("The restore cannot continue: {}.", fault.message)),
+            None => ("warning", "The cluster is being restored, and clients must wait.".to_owned()),
+        };
+    }
     let fenced = snapshot.brokers.iter().filter(|(_, is_fenced)| *is_fenced);
     let fenced: Vec<String> = fenced.map(|(broker, _)| broker.id.to_string()).collect();
     let unresponsive: Vec<String> = snapshot.unresponsive.iter().map(ToString::to_string).collect();
@@ -98,9 +107,15 @@ fn health(snapshot: &Snapshot, counts: &BTreeMap<Health, usize>) -> (&'static st
             "warning",
             format!("All partitions are in sync, with {} offline.", counted(offline_dirs, "disk")),
         ),
-        _ => match &snapshot.tiering.problem {
-            Some(problem) => ("warning", format!("Tiered storage has a problem: {}.", problem.message)),
-            None => (
+        _ => match (&snapshot.tiering.problem, recovery.map(backup::state)) {
+            (_, Some((State::Failing, message))) => {
+                ("warning", format!("The backup has a problem: {message}."))
+            }
+            (Some(problem), Some((State::Ready | State::Pending, _))) => {
+                ("warning", format!("The bucket has a problem: {}.", problem.message))
+            }
+            (Some(problem), _) => ("warning", format!("Tiered storage has a problem: {}.", problem.message)),
+            (None, _) => (
                 "good",
                 format!("All partitions are in sync on {}.", counted(snapshot.brokers.len(), "broker")),
             ),

@@ -2,9 +2,9 @@
 
 import { chart } from "../lib/chart.js";
 import { h } from "../lib/dom.js";
-import { bytes, counted, number, short, UNKNOWN } from "../lib/format.js";
+import { bytes, counted, duration, number, short, UNKNOWN, zonedTime } from "../lib/format.js";
 import { table } from "../lib/tables.js";
-import { card, code, empty, facts, heading, missingGroups, muted, notice } from "../lib/widgets.js";
+import { card, code, empty, facts, heading, missingGroups, muted, notice, progress } from "../lib/widgets.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Figure } from "../lib/format.js" */
@@ -12,6 +12,16 @@ import { card, code, empty, facts, heading, missingGroups, muted, notice } from 
 /** @import { Refusal, Tone } from "../lib/widgets.js" */
 /** @import { Operator } from "./changes.js" */
 /** @typedef {{timeMs: number, records: Figure, bytes: Figure, lag: Figure, isEstimate: boolean}} Point */
+/**
+ * @typedef {object} Restore
+ * @property {string} phase
+ * @property {Figure} pointTimeMs
+ * @property {Figure} partitions
+ * @property {Figure} restoredPartitions
+ * @property {Figure} downloadBytes
+ * @property {Figure} downloadedBytes
+ */
+/** @typedef {{state: string, message: string, reason: string | null, ageSeconds: Figure, restore: Restore | null}} Backup */
 /**
  * @typedef {object} Overview
  * @property {{level: Tone, message: string}} health
@@ -23,6 +33,7 @@ import { card, code, empty, facts, heading, missingGroups, muted, notice } from 
  * @property {Figure} groups
  * @property {Figure} bytes
  * @property {Figure} reassigning
+ * @property {Backup | null} backup
  * @property {Point[]} history
  * @property {[string, number][]} busiest
  * @property {[string, Figure][]} slowest
@@ -43,6 +54,29 @@ function inProgress(view, { operator, reassigning }) {
     return notice(isStuck ? "bad" : "info", h("strong", {}, `Operator: ${operator.health}. `), operator.message, " ", link);
   }
   return Boolean(reassigning) && notice("info", `Reassigning ${counted(reassigning ?? 0, "partition")}. `, link);
+}
+
+/**
+ * @param {Backup} backup
+ * @returns {Content}
+ */
+function recovery({ state, message, reason, restore }) {
+  const from = typeof restore?.pointTimeMs === "number" ? ` from the recovery point of ${zonedTime(restore.pointTimeMs)}` : "";
+  if (state === "Drill") return notice("info", `This cluster is a drill, restored${from}. It only reads the bucket, and has no backup.`);
+  if (state !== "Restoring" || !restore) return Boolean(reason) && state !== "Failing" && notice("info", `Backup: ${message}.`);
+  const { phase, partitions, restoredPartitions, downloadBytes, downloadedBytes } = restore;
+  const figures = `${number(restoredPartitions)} of ${number(partitions)} partitions, ${bytes(downloadedBytes)} of ${bytes(downloadBytes)} downloaded. `;
+  const isKnown = typeof partitions === "number" && typeof restoredPartitions === "number";
+  return notice("info", `Restoring${from}: phase ${phase}. `, isKnown && [figures, progress("Restored partitions", restoredPartitions, partitions)]);
+}
+
+/**
+ * @param {Backup | null} backup
+ * @returns {[string, Content][]}
+ */
+function newestPoint(backup) {
+  if (!backup || !["Pending", "Ready", "Failing"].includes(backup.state)) return [];
+  return [["Newest recovery point", typeof backup.ageSeconds === "number" ? `${duration(backup.ageSeconds)} ago` : "None yet"]];
 }
 
 /**
@@ -107,6 +141,7 @@ function render(view, overview) {
   const start = ["Create one on the page ", view.link("Topics", ["topics"]), ", with a KafkaTopic, or with ", code("ottla topics create NAME")];
   return [
     notice(overview.health.level, h("strong", {}, overview.health.message)),
+    overview.backup && recovery(overview.backup),
     inProgress(view, overview),
     overview.operatorFailure && notice("warning", `The operator's state is unknown. ${overview.operatorFailure.message}`),
     facts([
@@ -115,6 +150,7 @@ function render(view, overview) {
       ["Partitions", number(overview.partitions)],
       ["Groups", view.link(number(overview.groups), ["groups"])],
       ["Data, without replicas", bytes(overview.bytes)],
+      ...newestPoint(overview.backup),
     ]),
     overview.topics > 0 ? details : empty("No topics yet, or none that your user may see", start, "."),
     h("p", { class: "muted remark" }, `Cluster id ${overview.clusterId}`),

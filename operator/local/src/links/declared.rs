@@ -25,6 +25,8 @@ pub(crate) struct Link {
     pub(crate) secrets: BTreeMap<String, Secret>,
     /// The names of the Secrets that belong to the manifest's clusters.
     cluster_secrets: Vec<String>,
+    /// Whether it gets no workers, because one of its clusters is a drill.
+    pub(crate) is_held: bool,
 }
 
 /// The links in the order of the manifest.
@@ -98,7 +100,7 @@ impl Link {
         };
         let cluster_secrets =
             clusters.iter().flat_map(|cluster| facts_before_start(cluster).secret_names).collect();
-        let mut link = Link { resource, users: Vec::new(), place, secrets, cluster_secrets };
+        let mut link = Link { resource, users: Vec::new(), place, secrets, cluster_secrets, is_held: false };
         let config = link.resource.worker_config(Default::default(), Default::default());
         config.map_err(|verdict| link.error(&verdict))?;
 
@@ -148,7 +150,7 @@ impl Link {
 
     /// Whether anything is left to copy.
     pub(crate) fn has_workers(&self) -> bool {
-        self.resource.spec.settings.state != LinkState::FailedOver
+        !self.is_held && self.resource.spec.settings.state != LinkState::FailedOver
     }
 
     pub(super) fn access(

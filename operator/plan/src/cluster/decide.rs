@@ -6,7 +6,7 @@ pub(super) mod restarts;
 use k8s_openapi::api::apps::v1::StatefulSet;
 
 use super::build::{Desired, Held};
-use super::live::{approval, diagnosis, pools};
+use super::live::{approval, diagnosis, pools, restore};
 use super::validate::{Config, Valid};
 use super::{Facts, Restart, RestartReason, is_reassigning};
 use crate::Reason;
@@ -42,6 +42,7 @@ struct Situation {
     /// Whether a new image has to wait for a change of Kafka's state, and whether a failing pod would get that image.
     image_waits: Option<bool>,
     loses_controllers: bool,
+    awaits_restore: bool,
 }
 
 /// What a plan may do.
@@ -103,6 +104,7 @@ impl Situation {
                 && desired.changes.addresses.is_empty(),
             image_waits: with_image.map(|restart| restart.is_failing).max(),
             loses_controllers: pools::loses_controllers(facts),
+            awaits_restore: restore::holds_scaling(facts),
         }
     }
 }
@@ -127,7 +129,7 @@ fn allowed(situation: &Situation) -> Allowed {
             (false, true) => Pods::Failing,
             (false, false) => Pods::All,
         },
-        scales: hold.is_none(),
+        scales: hold.is_none() && !situation.awaits_restore,
         // A controller that is not a voter reduces the quorum's fault tolerance, so only a pause defers adding it. But if
         // other controllers are being removed, all voter changes wait together: stopping halfway could leave two voters.
         changes_voters: hold.is_none() || !(is_paused || situation.loses_controllers),
@@ -148,6 +150,7 @@ mod tests {
             may_repair: false,
             image_waits: None,
             loses_controllers: false,
+            awaits_restore: false,
         };
         let held = |hold| Situation { hold: Some(hold), ..free };
         let repairing = Situation { may_repair: true, ..held(Hold::Window) };

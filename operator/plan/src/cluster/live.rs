@@ -20,6 +20,7 @@ pub(super) mod pvcs;
 pub(super) mod registry;
 pub(super) mod remote;
 pub(super) mod restart_request;
+pub(super) mod restore;
 pub(super) mod rollout;
 pub(super) mod stale;
 pub(super) mod volume_attributes;

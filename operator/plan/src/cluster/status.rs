@@ -10,7 +10,7 @@ use api::{ClusterState, KafkaClusterStatus, MovesStatus, PoolStatus};
 use super::build::listeners;
 use super::compare::Plan;
 use super::live::pods::{PodFailure, PodState, find, state, stuck_terminating};
-use super::live::{corrections, diagnosis, failed_volumes, health, image, remote, rollout};
+use super::live::{corrections, diagnosis, failed_volumes, health, image, remote, restore, rollout};
 use super::names::{Names, node_ids};
 use super::validate::configuration;
 use super::{Concern, Facts, Problem, balanced_brokers};
@@ -50,7 +50,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         .collect();
     let (ready, all) =
         pools.iter().fold((0, 0), |(ready, all), pool| (ready + pool.ready, all + pool.replicas));
-    let (health, reason, message) = verdict(facts, plan, problems, ready, all);
+    let (health, reason, message) = with_restore(facts, verdict(facts, plan, problems, ready, all));
     let previous = &facts.status.conditions;
     let mut conditions =
         conditions(previous, health, reason.as_str(), &message, facts.generation, &facts.now);
@@ -80,6 +80,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
     }
     conditions.extend(listeners::keytabs_condition(facts));
     conditions.extend(health::bucket_condition(facts));
+    conditions.extend(health::recovery_conditions(facts));
     conditions.extend(registry::condition(facts));
     KafkaClusterStatus {
         observed_generation: facts.generation,
@@ -94,6 +95,8 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         image: image::last_ready_image(facts),
         features: facts.features.as_ref().unwrap_or(&facts.status.features).clone(),
         remote_location: remote::used_location(facts),
+        backup: health::backup_status(facts),
+        restore: restore::status(facts),
         plan: plan::plan_status(facts, plan, progress),
         // The reconciler fills this in, because it needs requests to the brokers.
         preview: None,
@@ -219,6 +222,28 @@ fn verdict(
         Some(PodState::Ready | PodState::Failing { .. }) => None,
     });
     (Health::Reconciling, Cause::Own(Reason::Starting), details.unwrap_or_default())
+}
+
+/// Replaces what is only an effect of an unfinished restore, and names a drill.
+fn with_restore(
+    facts: &Facts,
+    (state, cause, mut message): (Health, Cause, String),
+) -> (Health, Cause, String) {
+    let is_effect = match cause {
+        Cause::Own(
+            Reason::PartitionsWithoutLeader | Reason::PartitionsUnderMinIsr | Reason::RegistryPending,
+        ) => true,
+        Cause::Own(Reason::Starting) => restore::is_restoring(facts),
+        _ => state == Health::Ready,
+    };
+    if let Some(problem) = health::restore_problem(facts).filter(|_| is_effect) {
+        let state = if problem.is_stalled { Health::Stalled } else { Health::Reconciling };
+        return (state, Cause::Own(problem.reason), problem.message);
+    }
+    if state == Health::Ready && restore::status(facts).is_some_and(|restore| restore.drill) {
+        message += &format!("; {}", health::DRILL);
+    }
+    (state, cause, message)
 }
 
 fn pod_state(facts: &Facts, name: &str) -> Option<PodState> {

@@ -1,6 +1,7 @@
 //! Scenario tests: plan from a cluster's facts, apply the plan to a simulated namespace, and repeat.
 
 mod authorities;
+mod backups;
 mod budgets;
 mod configs;
 mod conflicts;

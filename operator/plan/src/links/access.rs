@@ -58,6 +58,8 @@ impl KafkaMirrorLink {
         stored: Option<&Stored>,
     ) -> Result<Access, Verdict> {
         let grant = self.grant(side, grants)?;
+        let (namespace, name) = self.cluster_of(side).unwrap_or_default();
+        grants.recovery.check_workers(namespace, name)?;
         if let Some(grant) = grant {
             self.check_extras(side, grant)?;
         }

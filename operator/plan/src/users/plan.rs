@@ -14,6 +14,7 @@ use super::refused::RefusedList;
 use super::{ClusterFacts, KafkaUser, Secret};
 use crate::Reason;
 use crate::managed::{Grants, ResourceEvent, Verdict};
+use crate::recovery::Inheritance;
 
 /// What is observed for one user.
 #[derive(Clone, Copy, Debug)]
@@ -82,6 +83,14 @@ impl KafkaUser {
     /// # Errors
     /// The reason why nothing can be done.
     pub fn plan(&self, facts: &Facts<'_>) -> Result<Plan, Verdict> {
+        self.plan_with(facts, &Inheritance::default())
+    }
+
+    /// Like [`Self::plan`], but the resource gets back the parts that it owned in the backup.
+    ///
+    /// # Errors
+    /// The reason why nothing can be done.
+    pub fn plan_with(&self, facts: &Facts<'_>, inheritance: &Inheritance) -> Result<Plan, Verdict> {
         let Facts { account, .. } = facts;
         let name = self.principal_name();
         if name != self.spec.principal_name(&self.name) {
@@ -91,12 +100,14 @@ impl KafkaUser {
             );
             return Err(Verdict::stalled(Reason::NotPossible, message));
         }
-        let owned: BTreeSet<UserPart> = self.status.managed.iter().copied().collect();
+        let inherited = inheritance.of(self).filter(|_| !self.is_owner());
+        let owned: BTreeSet<UserPart> =
+            inherited.map_or(&self.status.managed, |it| &it.parts).iter().copied().collect();
         let declared = account::declared_parts(&self.spec);
         // A new resource must not inherit rights either, so even the parts that it does not declare count.
         let mut foreign = &account.parts() - &owned;
-        foreign.retain(|part| !self.is_owner() || declared.contains(part));
-        let is_restored = self.is_restored(facts);
+        foreign.retain(|part| !(self.is_owner() || inherited.is_some()) || declared.contains(part));
+        let is_restored = inheritance.other_owner(self).is_none() && self.is_restored(facts);
         let adopts = is_restored || (self.spec.adopt && !self.is_foreign());
         let conflict = (!foreign.is_empty() && !adopts).then(|| self.exists(&foreign));
         let mut taken = if conflict.is_some() { &declared - &foreign } else { declared };
@@ -146,7 +157,7 @@ impl KafkaUser {
         let has_new_password = facts.secret.is_none()
             && self.spec.password_ref().is_none()
             && secret.as_ref().and_then(Secret::password).is_some();
-        let event = if is_restored && has_new_password {
+        let event = if (is_restored || inherited.is_some()) && has_new_password {
             let note = format!("User:{name} was restored without its Secret, and has a new password");
             Some(ResourceEvent { is_warning: true, reason: Reason::PasswordChanged, note })
         } else if !foreign.is_empty() && adopts {

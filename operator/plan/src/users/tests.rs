@@ -63,6 +63,7 @@ struct World {
     password: Option<String>,
     secrets: BTreeMap<String, Secret>,
     refused: String,
+    inheritance: crate::recovery::Inheritance,
     now: Timestamp,
 }
 
@@ -90,6 +91,7 @@ impl World {
             password: None,
             secrets: BTreeMap::new(),
             refused: String::new(),
+            inheritance: Default::default(),
             now,
         }
     }
@@ -111,17 +113,24 @@ impl World {
     }
 
     fn plan(&self) -> Result<Plan, Verdict> {
-        self.user.plan(&Facts {
-            uid: UID,
-            cluster: &self.cluster,
-            grants: &self.grants,
-            account: &self.account,
-            secret: self.secrets.get(&self.user.name),
-            password_secret: self.user.spec.password_ref().and_then(|source| self.secrets.get(&source.name)),
-            cluster_secrets: if self.user.is_foreign() { &[] } else { &self.cluster.secret_names },
-            refused: &refused::RefusedList::parse(&self.refused, self.now),
-            now: self.now,
-        })
+        self.user.plan_with(
+            &Facts {
+                uid: UID,
+                cluster: &self.cluster,
+                grants: &self.grants,
+                account: &self.account,
+                secret: self.secrets.get(&self.user.name),
+                password_secret: self
+                    .user
+                    .spec
+                    .password_ref()
+                    .and_then(|source| self.secrets.get(&source.name)),
+                cluster_secrets: if self.user.is_foreign() { &[] } else { &self.cluster.secret_names },
+                refused: &refused::RefusedList::parse(&self.refused, self.now),
+                now: self.now,
+            },
+            &self.inheritance,
+        )
     }
 
     /// A whole reconciliation. Returns the reasons of its verdict and of its event.

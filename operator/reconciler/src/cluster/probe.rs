@@ -1,14 +1,16 @@
 //! Probes the nodes of a cluster: each on a connection of its own to its pod's address, so that neither DNS nor a node that
 //! hangs affects the result for another.
 
+mod bucket;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use client::{Client, ClientConfig, ConfigResource, LogDir, Metadata, RemoteSelection};
+use client::{BucketState, Client, ClientConfig, ConfigResource, LogDir, Metadata, RemoteSelection};
 use env::Env;
 use futures::future::join_all;
 use model::{NodeId, TopicPartition};
-use plan::cluster::{DiskSpace, Probe, ProbedBucket, ProbedPartition, Target};
+use plan::cluster::{DiskSpace, Probe, ProbedPartition, Target};
 
 /// How long the nodes have to respond, and then one broker to report the partitions.
 const STEP_TIMEOUT: Duration = Duration::from_secs(4);
@@ -23,7 +25,7 @@ struct Responses {
     has_responded: bool,
     voters: Option<BTreeSet<i32>>,
     volumes: Option<Vec<Option<DiskSpace>>>,
-    bucket: Option<ProbedBucket>,
+    bucket: Option<BucketState>,
 }
 
 /// Probes `targets` within twice [`STEP_TIMEOUT`]. Returns the connections for the next probe too.
@@ -45,13 +47,18 @@ pub(super) async fn probe<E: Env>(
         (target, client.filter(|_| is_complete), responses)
     });
     let (mut probe, mut kept, mut informed) = (Probe::default(), Connections::new(), None);
-    for (target, client, responses) in join_all(asked).await {
+    let all = join_all(asked).await;
+    let buckets: Vec<_> = all.iter().filter_map(|(.., responses)| responses.bucket.as_ref()).collect();
+    probe.recovery = bucket::recovery(&buckets);
+    for (target, client, responses) in all {
         match responses.has_responded {
             true => probe.responding.insert(target.node_id),
             false => probe.unresponsive.insert(target.node_id),
         };
         probe.volumes.extend(responses.volumes.map(|volumes| (target.node_id, volumes)));
-        probe.buckets.extend(responses.bucket.map(|bucket| (target.node_id, bucket)));
+        probe
+            .buckets
+            .extend(responses.bucket.and_then(bucket::checked).map(|bucket| (target.node_id, bucket)));
         // A broker that does not reach the active controller has stale metadata.
         if informed.is_none() && responses.voters.is_some() {
             probe.voters = responses.voters;
@@ -98,15 +105,9 @@ async fn ask<E: Env>(client: &Client<E>, target: &Target, responses: &mut Respon
     let dirs = client.describe_log_dir_space(NodeId(target.node_id)).await.ok();
     responses.volumes = dirs.map(|dirs| dirs.iter().map(space).collect());
     if target.has_bucket {
-        responses.bucket = bucket(client, NodeId(target.node_id)).await;
+        let described = client.describe_remote_storage(NodeId(target.node_id), RemoteSelection::None).await;
+        responses.bucket = described.ok().and_then(|it| it.report()?.bucket.clone());
     }
-}
-
-async fn bucket<E: Env>(client: &Client<E>, broker: NodeId) -> Option<ProbedBucket> {
-    let described = client.describe_remote_storage(broker, RemoteSelection::None).await.ok()?;
-    let bucket = described.report()?.bucket.clone().filter(|bucket| bucket.is_checked)?;
-    let problem = bucket.problem.or(bucket.first_partition_problem).map(|it| (it.reason, it.message));
-    Some(ProbedBucket { has_owner: bucket.generation.is_some(), problem })
 }
 
 fn space(dir: &LogDir) -> Option<DiskSpace> {

@@ -136,7 +136,9 @@ async fn may_stop<E: Env>(
     let comes_back = facts.cluster.spec.fenced_broker != Some(group[0].node_id);
     let stop = Stop {
         nodes: group.iter().map(|restart| NodeId(restart.node_id)).collect(),
-        includes_brokers: group.iter().any(|restart| restart.is_broker),
+        // During a restore only the quorum needs protection.
+        includes_brokers: group.iter().any(|restart| restart.is_broker)
+            && !plan::cluster::is_restoring(facts),
         are_running: group.iter().any(|restart| restart.is_running),
         is_any_ready: client.is_some(),
         allows_unavailable: group.len() == 1 && changes.allow_unavailable.unwrap_or(is_alone && comes_back),

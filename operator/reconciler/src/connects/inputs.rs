@@ -24,6 +24,7 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
     let cluster = context.clusters.get(&item.resource.cluster());
     let cluster = cluster.ok_or_else(|| connect.without_brokers(ClusterAvailability::Missing))?;
     connect.check_grant(&cluster.grants)?;
+    cluster.grants.recovery.check_workers(connect.cluster_namespace(), &connect.spec.cluster)?;
     let client = match &cluster.client {
         _ if cluster.is_deleting => Err(ClusterAvailability::Deleting),
         _ if cluster.is_stopped() => Err(ClusterAvailability::Stopped),

@@ -136,6 +136,7 @@ async fn switch<E: Env>(context: &Context<E>, resource: &Resource) -> Result<Opt
     let target =
         sides::cluster(context, resource, Side::Target).ok_or_else(|| link.without_cluster(Side::Target))?;
     let grant = link.grant(Side::Target, &target.grants)?;
+    target.grants.recovery.wait(&resource.cluster().name).map_or(Ok(()), Err)?;
     let waiting = || link.waiting_for("the brokers", Side::Target);
     let client = target.client.as_ref().ok_or_else(waiting)?;
     let failed = |error: ClientError| {

@@ -11,12 +11,13 @@ use env::Env;
 use futures::{StreamExt, stream};
 use plan::Reason;
 use plan::cluster::Outage;
-use plan::managed::{Approach, ManagedStatus, Verdict};
+use plan::managed::{Approach, ClusterAvailability, ManagedSpec, ManagedStatus, Verdict};
+use plan::recovery::{Inheritance, Owning};
 
 use super::kind::Object;
 use super::queue::{Item, Requeue};
 use super::scope::BatchScope;
-use super::{InKafka, Listed, Outcomes, Report, Resource, add_finalizer};
+use super::{InKafka, Listed, Outcomes, Report, Resource, add_finalizer, owners, set_status};
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
 
@@ -28,6 +29,7 @@ pub(crate) struct Batch<'a, E: Env> {
     pub(crate) context: &'a Context<E>,
     pub(crate) cluster: &'a ClusterEntry<E>,
     pub(crate) client: &'a Client<E>,
+    pub(crate) inheritance: &'a Inheritance,
     /// A time from before the state of the cluster and the rivals of the resources were read.
     pub(crate) observed_at: jiff::Timestamp,
 }
@@ -66,7 +68,10 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
     cluster: Option<&ClusterEntry<E>>,
     listed: &Listed,
     items: Vec<Item<K>>,
-) -> Outcomes<K> {
+) -> Outcomes<K>
+where
+    Object<K>: Owning,
+{
     // Nothing is concluded from what cannot be read in the namespace of a cluster that may exist.
     if cluster.is_none() && !listed.knows_cluster {
         let report = |Item { resource, .. }: Item<K>| {
@@ -90,6 +95,10 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
             return items.into_iter().map(|item| (item.resource, Requeue::Failed)).collect();
         }
     };
+    let may_inherit = !unverified.is_empty() || items.iter().any(|item| !item.resource.object.has_claimed());
+    let inheritance = owners::inheritance::<E, Object<K>>(cluster.filter(|_| may_inherit)).await;
+    let (knows_owners, inheritance) = (inheritance.is_some(), &inheritance.unwrap_or_default());
+    let wait = |resource: &Resource<K>| cluster?.grants.recovery.wait(resource.object.spec.cluster());
     let denial = |resource: &Resource<K>| K::denial(&resource.object, &cluster?.grants);
 
     let (mut reports, mut abandoned) = (vec![], vec![]);
@@ -98,7 +107,18 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
         if let Some(verdict) = unverified.get(&resource.key) {
             reports.push(match resource.object.is_deleting {
                 true => Report::released(resource),
-                false => Report::with_verdict(resource, verdict.clone(), Requeue::Blocked),
+                // It has outlived its cluster and the key of its seal, and starts again from what the backup says.
+                false if inheritance.of(&resource.object).is_some() => {
+                    let cleared = set_status(context, resource, &K::Status::default()).await;
+                    cleared.map_or_else(
+                        |report| *report,
+                        |it| Report::unchanged(it, Requeue::After(Duration::ZERO)),
+                    )
+                }
+                false => {
+                    let verdict = wait(&resource).unwrap_or_else(|| verdict.clone());
+                    Report::with_verdict(resource, verdict, Requeue::Blocked)
+                }
             });
             continue;
         }
@@ -117,11 +137,32 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
         // A denied resource blocks only those that hold nothing themselves.
         let holds = |resource: &Resource<K>| K::holds_claim_while_denied(&resource.object);
         rivals.retain(|rival| denial(rival).is_none() || holds(rival) && !holds(&resource));
+        if !resource.object.is_deleting {
+            rivals.retain(|rival| !inheritance.prefers(&resource.object, &rival.object));
+        }
         let state = scope.state_for(&resource);
-        let denial = denial(&resource).filter(|_| state != plan::managed::ClusterAvailability::Deleting);
+        let denial = denial(&resource).filter(|_| state != ClusterAvailability::Deleting);
         let is_denied = denial.is_some();
         let others: Vec<_> = rivals.iter().map(|rival| &rival.object).collect();
-        let approach = K::approach(&resource.object, state, denial, &others);
+        let approach = match K::approach(&resource.object, state, denial, &others) {
+            Approach::Reconcile if !knows_owners => {
+                let message = "failed to read the owners in the restored backup from the brokers; retrying";
+                let verdict = (!resource.object.is_ready())
+                    .then(|| Verdict::reconciling(Reason::ClusterNotReady, message));
+                reports.push(Report { verdict, ..Report::unchanged(resource, Requeue::Failed) });
+                continue;
+            }
+            approach @ (Approach::Reconcile | Approach::Delete) => {
+                let refusal = inheritance
+                    .refusal(&resource.object, others.iter().copied().filter(|it| !it.is_deleting));
+                wait(&resource).or(refusal).map_or(approach, Approach::Report)
+            }
+            // Which rival comes first is known only after the restore.
+            approach if !is_denied && !resource.object.is_deleting => {
+                wait(&resource).map_or(approach, Approach::Report)
+            }
+            approach => approach,
+        };
         if rivals.is_empty() && (is_denied || matches!(approach, Approach::Release(_))) {
             abandoned.push(Arc::clone(&resource));
         }
@@ -168,7 +209,7 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
         };
         match checked {
             Ok(()) => {
-                let batch = Batch { context, cluster, client, observed_at };
+                let batch = Batch { context, cluster, client, inheritance, observed_at };
                 reports.extend(K::delete(&batch, deletions).await);
                 reports.extend(K::reconcile(&batch, updates).await);
             }

@@ -12,7 +12,7 @@ use plan::managed::{Approach, ClusterAvailability, Grants, Managed, ManagedSpec,
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{Batch, INTERVAL, Item, Listed, Report, Requeue, Resource};
+use super::{AllResources, Batch, INTERVAL, Item, Listed, Report, Requeue, Resource};
 use crate::catalog::{self, Key};
 use crate::context::Context;
 use crate::metrics::Metrics;
@@ -84,6 +84,14 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
         listed: &Listed,
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self>;
+
+    /// Records what the resources of one cluster own, for its backup.
+    async fn record_owners<E: Env>(
+        _context: &Context<E>,
+        _all: &AllResources<E, Self>,
+    ) -> anyhow::Result<()> {
+        Ok(())
+    }
 }
 
 /// A kind whose resources own something in the Kafka of their cluster, and can do nothing while its brokers are down.

@@ -250,6 +250,12 @@ impl<K: Kind> WorkQueue<K> {
         self.clusters.keys().cloned().collect()
     }
 
+    /// The resources that name a cluster.
+    pub(super) fn of_cluster(&self, cluster: &Key) -> impl Iterator<Item = &Arc<Resource<K>>> {
+        let keys = self.clusters.get(cluster).into_iter().flat_map(|group| group.names.values().flatten());
+        keys.filter_map(|key| Some(&self.resources.get(key)?.resource))
+    }
+
     /// Triggers a cluster's resources that are not ready, or `all` of them.
     pub(super) fn trigger_cluster(&mut self, cluster: &Key, all: bool, now: Instant) {
         let Some(group) = self.clusters.get(cluster) else { return };

@@ -82,7 +82,14 @@ async fn is_bulk_deletion<E: Env, K: InKafka>(
     let item =
         if state == ClusterAvailability::Missing { items.first() } else { items.iter().find(is_finalizing) };
     let Some(item) = item else { return Ok((false, None)) };
-    let key = item.resource.cluster();
+    is_deleted_in_bulk::<E, K>(context, &item.resource.cluster()).await
+}
+
+/// The same for a cluster, whatever the state of its resources.
+pub(super) async fn is_deleted_in_bulk<E: Env, K: InKafka>(
+    context: &Context<E>,
+    key: &catalog::Key,
+) -> kube::Result<(bool, Option<Timestamp>)> {
     let namespaces: Api<Namespace> = Api::all(context.kube.clone());
     let clusters = objects(context, &key.namespace, &kafka_clusters());
     let crds: Api<CustomResourceDefinition> = Api::all(context.kube.clone());

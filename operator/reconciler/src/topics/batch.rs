@@ -99,7 +99,7 @@ pub(super) async fn reconcile<E: Env>(
             found.live.copy_of = copies.found.remove(resource.object.topic_name());
         }
         let wanted = resource.object.wanted(found.as_ref().map(|found| &found.live));
-        let next = resource.object.next(found.as_ref().map(|found| &found.live));
+        let next = resource.object.next_with(found.as_ref().map(|found| &found.live), batch.inheritance);
         match (next, found) {
             (TopicAction::Keep(drift), Some(found)) => {
                 let on_copy = resource.object.verdict_on_copy(&found.live);

@@ -98,7 +98,7 @@ impl<E: Env> Shared<'_, E> {
                 return Ok(Report::with_verdict(resource, verdict, Requeue::Failed));
             }
         };
-        let plan = user.plan(&Facts {
+        let facts = Facts {
             uid: &resource.uid,
             cluster: &cluster.users,
             grants: &cluster.grants,
@@ -108,8 +108,8 @@ impl<E: Env> Shared<'_, E> {
             cluster_secrets: &context.clusters.secret_names(&user.namespace),
             refused: &self.refused,
             now: context.timestamp(),
-        });
-        match plan {
+        };
+        match user.plan_with(&facts, self.batch.inheritance) {
             Ok(plan) => self.execute(resource, plan, live.as_ref()).await,
             Err(verdict) => Ok(report(resource, verdict)),
         }

@@ -11,6 +11,7 @@ use api::LogLevel;
 use render::NodeSpec;
 
 use crate::cluster::live::configuration::{ignores_log_level, is_live, running_spec};
+use crate::cluster::live::restore;
 use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{BrokerConfigs, Facts};
 
@@ -62,6 +63,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ConfigChange> {
         .filter(|key| defaults.get(*key) != configs.defaults.get(*key))
         // Keep the throttles of a reassignment in progress.
         .filter(|key| defaults.contains_key(*key) || !THROTTLES.iter().any(|end| key.ends_with(end)))
+        .filter(|key| defaults.contains_key(*key) || !restore::keeps_default(facts, key))
         .filter(|key| !facts.refused_configs.contains_key(*key))
         .map(|key| ConfigChange { key: key.clone(), value: defaults.get(key).cloned() })
         .collect()

@@ -9,7 +9,7 @@ use serde_json::json;
 use super::pod_settings;
 use crate::cluster::Facts;
 use crate::cluster::live::pods::BrokerRequest;
-use crate::cluster::live::restart_request;
+use crate::cluster::live::{restart_request, restore};
 use crate::cluster::names::{BROKER, NODE_SPEC, PLACEMENT, pod_labels};
 use crate::cluster::own_pods::node::{START_SECONDS_MAX, pod_spec};
 use crate::object::string_map;
@@ -24,7 +24,9 @@ const FENCE_SECONDS_MAX: i32 = i32::MAX;
 /// The template of the pool's StatefulSet.
 pub(in crate::cluster) fn pod_template(facts: &Facts, pool: &Pool, placement: &Placement) -> PodTemplateSpec {
     let (cluster, image) = (&facts.cluster, facts.image());
-    let mut node_spec = NodeSpec::of_pool(cluster, pool);
+    let mut effective = cluster.clone();
+    effective.spec.restore.take_if(|_| restore::status(facts).is_none());
+    let mut node_spec = NodeSpec::of_pool(&effective, pool);
     let mut labels = pod_labels(cluster, pool);
     if let Some(remote) = &mut node_spec.remote {
         remote.owner.clone_from(&facts.uid);

@@ -18,7 +18,7 @@ use crate::cluster::Facts;
 use crate::cluster::live::configuration::{is_live, running_spec};
 use crate::cluster::live::fence::is_fenced;
 use crate::cluster::live::pods::{BrokerRequest, PodState, find, is_broker_running, is_ready, state};
-use crate::cluster::live::rollout;
+use crate::cluster::live::{restore, rollout};
 use crate::cluster::names::{BROKER, NODE_SPEC, Names, PLACEMENT, RESTART, node_ids};
 use crate::object::{Object, ObjectExt, StatefulSetExt, TypedObject};
 use crate::{Kind, ObjectId};
@@ -51,6 +51,8 @@ pub enum RestartReason {
     DelegationTokens,
     /// The bucket, or how the brokers log in to it.
     RemoteStorage,
+    /// A correction of an unfinished restore, or its takeover.
+    Restore,
     /// A key that the broker reads only when it starts, or that is removed.
     Configuration {
         /// The key.
@@ -87,6 +89,7 @@ impl fmt::Display for RestartReason {
             RestartReason::DelegationTokens => f.write_str("delegation tokens"),
             RestartReason::Configuration { key } => write!(f, "config {key}"),
             RestartReason::RemoteStorage => f.write_str("remote storage"),
+            RestartReason::Restore => f.write_str("restore"),
             RestartReason::Pools => f.write_str("pools"),
             RestartReason::Rack => f.write_str("rack"),
             RestartReason::Resources => f.write_str("resources"),
@@ -114,9 +117,9 @@ pub struct Restart {
     pub is_controller: bool,
     /// Whether its broker runs, ready or not.
     pub is_running: bool,
-    /// Whether the pod is ready.
+    /// Whether the pod is ready, and its cluster is not being restored.
     pub is_ready: bool,
-    /// Whether the pod is failing or is to be unfenced.
+    /// Whether the pod is failing, is to be unfenced, or is being restored.
     pub is_failing: bool,
     /// Whether its broker was the only one when it started.
     pub was_alone: bool,
@@ -153,6 +156,8 @@ pub fn may_restart(facts: &Facts, restart: &Restart) -> bool {
 /// The pods that differ from the planned StatefulSets.
 pub(in crate::cluster) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Restart> {
     let mut restarts = Vec::new();
+    // A correction must not wait for the restore that needs it.
+    let is_restoring = restore::is_restoring(facts);
     for pool in &facts.cluster.spec.pools {
         let names = Names(&facts.cluster);
         let id = ObjectId::new(Kind::StatefulSet, names.stateful_set(pool));
@@ -180,8 +185,9 @@ pub(in crate::cluster) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Res
                     is_broker: pool.roles.contains(&Role::Broker),
                     is_controller: pool.roles.contains(&Role::Controller),
                     is_running: is_broker_running(pod),
-                    is_ready: is_ready(pod),
+                    is_ready: is_ready(pod) && !is_restoring,
                     is_failing: matches!(state(pod), PodState::Failing { .. })
+                        || is_restoring
                         || is_stuck_on_template(facts, pod, &reasons)
                         || reasons.contains(&RestartReason::Unfence),
                     was_alone: running_spec(facts, &name).is_some_and(|spec| spec.broker_count <= 1),
@@ -299,6 +305,9 @@ pub(in crate::cluster) fn reasons(
         }
         if running.remote != wanted.remote {
             reasons.push(RestartReason::RemoteStorage);
+        }
+        if restore::needs_restart(facts, &running, &wanted) {
+            reasons.push(RestartReason::Restore);
         }
         if running.rack != wanted.rack {
             reasons.push(RestartReason::Rack);

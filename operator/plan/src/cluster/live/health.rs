@@ -6,6 +6,7 @@
 
 mod availability;
 mod bucket;
+mod recovery;
 mod space;
 mod spread;
 
@@ -18,7 +19,7 @@ use model::TopicPartition;
 use render::Address;
 
 use super::configuration::running_spec;
-use super::pods;
+use super::{pods, restore};
 use crate::cluster::Facts;
 use crate::cluster::names::{CLUSTER, CONTROLLER_PORT, Names, REPLICATION_PORT, node_ids};
 use crate::object::{ObjectExt, PodExt, TypedObject};
@@ -27,6 +28,10 @@ use crate::{Health, Kind, ObjectId, Reason, conditions};
 pub use availability::Outage;
 pub(in crate::cluster) use bucket::bucket_condition;
 pub use bucket::{ProbedBucket, REMOTE_STORAGE_READY};
+pub(in crate::cluster) use recovery::{
+    BACKUP_READY, DRILL, RESTORED, backup_status, recovery_conditions, restore_problem,
+};
+pub use recovery::{ProbedRecovery, RecoveryProblem};
 pub use space::expansions;
 pub(in crate::cluster) use space::full_volumes;
 
@@ -56,6 +61,8 @@ pub struct Probe {
     pub volumes: BTreeMap<i32, Vec<Option<DiskSpace>>>,
     /// The brokers that have checked their bucket.
     pub buckets: BTreeMap<i32, ProbedBucket>,
+    /// The backup and the restore, if a broker with a bucket responded.
+    pub recovery: Option<ProbedRecovery>,
 }
 
 impl Probe {
@@ -172,6 +179,7 @@ pub struct Assessment {
     is_confirmed: bool,
     space: space::Report,
     pub(super) bucket: bucket::Report,
+    pub(super) recovery: Option<ProbedRecovery>,
     /// `None` if the probe does not tell.
     spread: Option<Finding>,
     /// The pods of the responding brokers that have a replica outside its ISR.
@@ -211,8 +219,14 @@ impl Topology {
         let behind = probe.partitions.iter().flatten().flat_map(|partition| {
             partition.replicas.iter().filter(|id| !partition.isr.contains(id)).copied()
         });
+        let is_ready = |id: &i32| self.nodes.get(id).is_some_and(|node| node.is_broker && node.is_ready);
         Assessment {
             available,
+            // A broker that is starting may not know of its restore yet.
+            recovery: probe
+                .recovery
+                .clone()
+                .filter(|it| it.restore.is_some() || probe.responding.iter().any(is_ready)),
             is_down: !self.has_running_broker(),
             is_confirmed: outage.is_some() && failing_for >= availability::FAILOVER_MAX,
             outage,
@@ -312,8 +326,11 @@ pub(in crate::cluster) fn health_conditions(facts: &Facts) -> [Condition; 3] {
             _ => finding.unwrap_or(&unknown).condition(kind, previous, generation, &facts.now),
         }
     };
+    let restoring = restore::unfinished(facts)
+        .filter(|_| topology.has_running_broker())
+        .map(|_| Finding::new(false, Reason::Restoring, "clients are refused until the restore is complete"));
     [
-        condition(AVAILABLE, assessment.and_then(|assessment| assessment.availability(previous))),
+        condition(AVAILABLE, restoring.as_ref().or_else(|| assessment?.availability(previous))),
         condition(STORAGE_HEALTHY, assessment.and_then(|assessment| assessment.space.finding.as_ref())),
         condition(REPLICAS_SPREAD, assessment.and_then(|assessment| assessment.spread.as_ref())),
     ]
@@ -342,7 +359,7 @@ pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a
         match now.kind.as_str() {
             // The message names the PVCs.
             STORAGE_HEALTHY => now.status == "False" && was.is_none_or(|was| was.message != now.message),
-            REPLICAS_SPREAD | REMOTE_STORAGE_READY => {
+            REPLICAS_SPREAD | REMOTE_STORAGE_READY | BACKUP_READY => {
                 now.status == "False" && was.is_none_or(|was| was.reason != now.reason)
             }
             // A stop or the restart of the only broker is planned.
@@ -352,8 +369,10 @@ pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a
                     && !matches!(Reason::parse(&now.reason), Some(Reason::Stopped | Reason::NodesNotReady))
             }
             _ => {
-                matches!(Reason::parse(&now.reason), Some(Reason::ConfigIgnored | Reason::MissingPrincipals))
-                    && was.is_none_or(|was| was.message != now.message)
+                matches!(
+                    Reason::parse(&now.reason),
+                    Some(Reason::ConfigIgnored | Reason::RestoreIgnored | Reason::MissingPrincipals)
+                ) && was.is_none_or(|was| was.message != now.message)
             }
         }
     };

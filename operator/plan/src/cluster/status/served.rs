@@ -8,11 +8,12 @@ use serde_json::json;
 
 use super::registry;
 use crate::cluster::build::listeners;
-use crate::cluster::live::pods;
+use crate::cluster::live::{pods, remote, restore};
 use crate::cluster::names::{NODE_SPEC, Names, PLACEMENT, broker_pools, node_ids};
 use crate::cluster::{Facts, clients_ca};
 use crate::managed::Grants;
 use crate::object::{ObjectExt, StatefulSetExt};
+use crate::recovery::{ALLOW_WORKERS, Recovery};
 use crate::users::ClusterFacts;
 use crate::{Kind, ObjectId};
 
@@ -119,8 +120,17 @@ pub fn facts_for_users(facts: &Facts, statuses: &[ListenerStatus]) -> ClusterFac
 /// The grants of the spec. The name of a removed super user stays reserved until no pod has it.
 pub fn grants(facts: &Facts) -> Grants {
     let mut grants = Grants::from(&facts.cluster.spec);
-    grants.tiering =
-        crate::topics::Tiering::of(&facts.cluster.spec, crate::cluster::live::remote::level(facts));
+    grants.tiering = crate::topics::Tiering::of(&facts.cluster.spec, remote::level(facts));
+    let restore = restore::status(facts);
+    let allows_workers = facts.cluster.metadata.annotations.get(ALLOW_WORKERS).is_some_and(|it| it == "true");
+    grants.recovery = Recovery {
+        cluster_uid: (remote::level(facts) > Some(0) || restore.is_some() && remote::level(facts).is_none())
+            .then(|| facts.uid.clone()),
+        has_backup: facts.cluster.spec.has_backup(),
+        is_restored: restore.is_some(),
+        is_unfinished: restore.as_ref().is_some_and(|it| !it.is_complete()),
+        holds_workers: restore.is_some_and(|it| it.drill) && !allows_workers,
+    };
     let running =
         pods::all(facts).filter_map(|(_, pod)| NodeSpec::from_json(pod.annotation(NODE_SPEC)?).ok());
     for name in running.filter_map(|spec| spec.security.authorization).flat_map(|it| it.super_users) {

@@ -35,6 +35,7 @@ fn healthy() -> Probe {
         min_isr: 2,
     };
     Probe {
+        recovery: None,
         responding: [0, 1, 2].into(),
         unresponsive: BTreeSet::new(),
         voters: Some([0, 1, 2].into()),

@@ -4,16 +4,16 @@ use api::RemoteStorage;
 
 use super::*;
 
-const BUCKET: &str = "url: 's3://records/demo', credentials: {secretName: keys}";
+pub(super) const BUCKET: &str = "url: 's3://records/demo', credentials: {secretName: keys}";
 const HELD: &str = "False RemoteStorageInUse Stalled";
 const RESTART: [&str; 1] = ["demo-nodes-0: remote storage"];
 
-fn set(world: &mut World, fields: &str) -> Vec<String> {
+pub(super) fn set(world: &mut World, fields: &str) -> Vec<String> {
     world.facts.cluster.spec.remote_storage = Some(serde_yaml::from_str(&format!("{{{fields}}}")).unwrap());
     restarts(&world.reconcile())
 }
 
-fn start(world: &mut World, level: i16) {
+pub(super) fn start(world: &mut World, level: i16) {
     world.start_pod("demo");
     world.facts.configs.as_mut().unwrap().effective_keys.insert("log.local.retention.ms".to_owned());
     world.facts.features =
@@ -21,7 +21,7 @@ fn start(world: &mut World, level: i16) {
     world.reconcile();
 }
 
-fn running(fields: &str, level: i16) -> World {
+pub(super) fn running(fields: &str, level: i16) -> World {
     let mut world = World::new(demo());
     set(&mut world, fields);
     start(&mut world, level);
@@ -29,7 +29,7 @@ fn running(fields: &str, level: i16) -> World {
 }
 
 /// The condition after the broker has reported a problem, or none.
-fn report(world: &mut World, problem: Option<(&str, &str)>) -> String {
+pub(super) fn report(world: &mut World, problem: Option<(&str, &str)>) -> String {
     let problem = problem.map(|(reason, message)| (reason.to_owned(), message.to_owned()));
     probe(world, [(0, ProbedBucket { has_owner: true, problem })].into())
 }

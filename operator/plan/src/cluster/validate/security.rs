@@ -23,12 +23,18 @@ struct Feature {
 }
 
 const ENABLED_PROTOCOLS: &str = "ssl.enabled.protocols";
-const FEATURES: [Feature; 7] = [
+const FEATURES: [Feature; 8] = [
     Feature {
         name: "remoteStorage",
         is_used: |spec| spec.remote_storage.is_some(),
         is_supported: |configs| configs.effective_keys.contains("log.local.retention.ms"),
         refusal: Some(["node spec version 5", "is newer than"]),
+    },
+    Feature {
+        name: "remoteStorage.backup and restore",
+        is_used: |spec| spec.has_backup() || spec.restore.is_some(),
+        is_supported: |configs| configs.effective_keys.contains("log.local.retention.ms"),
+        refusal: Some(["node spec version 6", "is newer than"]),
     },
     Feature {
         name: "tls, authentication and authorization",

@@ -4,6 +4,7 @@ use security::quota::QuotaKind;
 
 use super::*;
 use crate::pki::Usage;
+use crate::recovery::tests::inherited;
 
 /// A ready user and its Secret, as a backup tool restores them.
 fn restored(namespace: &str, authentication: &str) -> World {
@@ -57,5 +58,32 @@ fn a_forged_restore_takes_nothing_over() {
         secret.set("user.crt", forged.certificate.as_str());
         secret.set("user.key", forged.key.as_str());
     });
+    assert_eq!(world.reconcile().0, "UserExists");
+}
+
+#[test]
+fn the_owner_in_a_backup_gets_back_only_its_own_parts() {
+    for (namespace, has_secret) in [("kafka", false), ("shop", false), ("shop", true)] {
+        let mut world = restored(namespace, SCRAM);
+        world.reconcile();
+        let (inheritance, password) = (inherited(&world.user), world.password.clone());
+        (world.user.status, world.user.has_finalizer) = Default::default();
+        world.edit_secret(|secret| secret.owners.clear());
+        world.secrets.retain(|_, _| has_secret);
+        world.account.quotas.insert(QuotaKind::Fetch, 5.0);
+        assert_eq!(world.reconcile().0, "UserExists");
+        world.inheritance = inheritance;
+        assert_eq!(world.reconcile(), ("Ready", (!has_secret).then_some("PasswordChanged")));
+        assert_eq!(world.password, Some(world.text("password")));
+        assert_eq!((world.password == password, world.account.quotas.len()), (has_secret, 1));
+    }
+}
+
+#[test]
+fn a_user_that_looks_restored_yields_to_the_owner_in_the_backup() {
+    let mut world = restored("shop", SCRAM);
+    let mut owner = user("kafka", "shop.app", SCRAM);
+    owner.status.username = Some("shop.app".to_owned());
+    world.inheritance = inherited(&owner);
     assert_eq!(world.reconcile().0, "UserExists");
 }

@@ -5,20 +5,20 @@ use std::collections::BTreeSet;
 
 use api::{Condition, RemoteStorage};
 
-use super::{Finding, Probe, Topology, listed};
+use super::{DRILL, Finding, Probe, Topology, listed};
 use crate::Reason;
 use crate::cluster::Facts;
-use crate::cluster::live::remote;
+use crate::cluster::live::{remote, restore};
 
 /// The condition that says whether the brokers can use their bucket.
 pub const REMOTE_STORAGE_READY: &str = "RemoteStorageReady";
 /// How much of a broker's message the condition has.
-const DETAIL_BYTES_MAX: usize = 1000;
+pub(super) const DETAIL_BYTES_MAX: usize = 1000;
 
 /// The result of one broker's check of its bucket.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProbedBucket {
-    /// Whether the bucket has an owner.
+    /// Whether the bucket has an owner, which is this cluster unless there is a problem.
     pub has_owner: bool,
     /// The reason and message of the bucket's problem, or else of the first partition's.
     pub problem: Option<(String, String)>,
@@ -87,6 +87,24 @@ pub(in crate::cluster) fn bucket_condition(facts: &Facts) -> Option<Condition> {
     let probed = facts.health.as_ref().map(|health| health.bucket.clone());
     let Report { mut finding, detail, .. } =
         probed.unwrap_or_else(|| report(&Topology::of(facts), &Probe::default()));
+    let is_foreign = finding.reason == Reason::BucketOwnedByOtherCluster;
+    match restore::status(facts) {
+        Some(restore) if restore.drill && finding.holds == Some(true) => {
+            finding = Finding::new(true, Reason::RestoreDrill, DRILL)
+        }
+        Some(restore) if is_foreign && !restore.is_complete() => {
+            finding = Finding::new(
+                None,
+                Reason::Restoring,
+                "the bucket is taken over once the recovery point is verified",
+            );
+        }
+        None if is_foreign && remote::used_location(facts).is_none() => {
+            finding.message += "; a takeover restores nothing: to get the topics of that cluster's backup, create a new \
+                                KafkaCluster with spec.restore and new volumes";
+        }
+        _ => {}
+    }
     if finding.holds == Some(false) {
         let same = previous.iter().find(|it| {
             it.kind == REMOTE_STORAGE_READY

@@ -1,0 +1,33 @@
+# Each way to choose a recovery point.
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: newest}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  remoteStorage: {url: "s3://records/main", credentials: {secretName: keys}, backup: true}
+  restore: {}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: named}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  remoteStorage: {url: "s3://records/main", credentials: {secretName: keys}, backup: true}
+  restore: {point: 20270131T120000Z-0123456789ab, takeOver: true, excludeTopics: [a]}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: before}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  remoteStorage: {url: "s3://records/main", credentials: {secretName: keys}, backup: true}
+  restore: {point: 2027-01-31T12:00:00Z, topics: [shop.orders, _schemas]}

@@ -1,0 +1,84 @@
+//! Reads the recovery points of a bucket, while a cluster may add and delete them.
+
+use clap::Args;
+use remote::{PointChoice, PointItem, RecoveryPoint, is_point_name, keys};
+
+use crate::failure::Failure;
+use crate::output::OutputArgs;
+use crate::tiered::source::{Damage, Source, SourceArgs};
+
+/// The options of a command about one point.
+#[derive(Debug, Args)]
+pub(super) struct PointArgs {
+    #[command(flatten)]
+    pub(super) source: SourceArgs,
+    #[command(flatten)]
+    pub(super) output: OutputArgs,
+    /// A point's name, or a time such as 2027-01-31T12:00:00Z for the newest point before it
+    #[arg(default_value = "latest")]
+    pub(super) point: PointChoice,
+}
+
+/// A complete point's name and description.
+pub(super) type Stored = (String, Result<RecoveryPoint, Damage>);
+
+/// The oldest first, including unfinished ones.
+pub(super) async fn names(source: &Source) -> Result<Vec<String>, Failure> {
+    let mut names = source.list(keys::POINTS).await?.folders;
+    names.retain(|name| is_point_name(name));
+    names.sort_unstable();
+    Ok(names)
+}
+
+/// `None` if the point is unfinished or being deleted.
+pub(super) async fn read(source: &Source, name: &str) -> Result<Option<Stored>, Failure> {
+    Ok(match source.get(&keys::point_complete(name), |bytes| RecoveryPoint::decode(name, bytes)).await? {
+        Err(Damage { corruption: None, .. }) => None,
+        found => Some((name.to_owned(), found)),
+    })
+}
+
+/// The point that a restore would choose.
+pub(super) async fn choose(source: &Source, choice: &PointChoice) -> Result<Stored, Failure> {
+    // A new point may replace all those of the first listing.
+    for _ in 0..2 {
+        for name in names(source).await?.iter().rev().filter(|name| choice.allows(name)) {
+            if let Some(stored) = read(source, name).await? {
+                return Ok(stored);
+            }
+        }
+    }
+    Err(not_found(source, choice))
+}
+
+pub(super) fn not_found(source: &Source, choice: &PointChoice) -> Failure {
+    let advice = match choice {
+        PointChoice::Latest => "check the URL and its prefix, and the cluster's 'ottla backups status'",
+        _ => "'ottla backups list' shows those that it has",
+    };
+    Failure::new(format!("{} has no {choice}; {advice}", source.0), "")
+}
+
+/// The items in the intact parts of a section. The other parts are added to `damage`.
+pub(super) async fn items<T: PointItem>(
+    source: &Source,
+    point: &RecoveryPoint,
+    damage: &mut Vec<Damage>,
+) -> Result<Vec<T>, Failure> {
+    let mut items = Vec::new();
+    for index in 0..point.part_count(T::SECTION) {
+        let key = keys::point_part(&point.name, T::SECTION, index);
+        match source.get(&key, |bytes| point.decode_part::<T>(index, bytes)).await? {
+            Ok(more) => items.extend(more),
+            Err(found) => damage.push(found),
+        }
+    }
+    Ok(items)
+}
+
+/// What is missing from a point that has expired meanwhile is no damage.
+pub(super) async fn require_kept(source: &Source, name: &str) -> Result<(), Failure> {
+    let expired =
+        || Failure::new(format!("recovery point {name} expired while it was read; choose a newer one"), "");
+    read(source, name).await?.map(drop).ok_or_else(expired)
+}

@@ -1,0 +1,54 @@
+//! `ottla backups status`: the backup and the restore, as the brokers report them.
+
+use admin::backup::{self, State};
+use clap::Args;
+use client::{Recovery, RemoteSelection};
+use env::machine::Machine;
+use serde_json::json;
+
+use crate::connect::Connect;
+use crate::failure::{DIFFERENT, Outcome, note};
+use crate::output::{self, OutputArgs, Row, View, join};
+use crate::tiered::status::broker_problem;
+
+/// Show a cluster's newest recovery point, and the progress of its restore. Exits with 3 unless the state is Ready or Drill.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla backups status
+  ottla backups status -o json")]
+pub struct Status {
+    #[command(flatten)]
+    connect: Connect,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+pub(super) async fn run(env: Machine, args: Status) -> Outcome {
+    let responses = args.connect.client(env)?.describe_remote_storage_of_all(RemoteSelection::None).await?;
+    let recovery = Recovery::of(responses.iter().flat_map(|(_, it)| it));
+    let of_broker = responses.iter().find_map(|(id, it)| Some((id, broker_problem(it)?)));
+    let (state, message) = match (recovery.as_ref().map(backup::state), of_broker) {
+        (Some((state @ State::Restoring, message)), _) | (Some((state, message)), None) => {
+            (state.name().to_owned(), message)
+        }
+        (_, Some((id, problem))) => (problem.reason, format!("broker {id}: {}", problem.message)),
+        (None, None) => ("Unknown".to_owned(), "no broker is active".to_owned()),
+    };
+    let mut json = recovery.as_ref().map_or(json!({}), backup::to_json);
+    (json["state"], json["message"]) = (json!(state), json!(message));
+    let Recovery { backup, restore, .. } = recovery.unwrap_or_default();
+    let cells = vec![
+        state.clone(),
+        join(backup.point.as_ref().map(|point| &point.name)),
+        join(backup.point.and(backup.age).map(backup::format_age)),
+        join(restore.as_ref().map(|restore| &restore.phase)),
+        join(restore.and_then(|restore| restore.point).map(|point| point.name)),
+    ];
+    let (columns, rows) = (
+        &["STATE", "POINT", "AGE", "RESTORE", "RESTORED-FROM"],
+        vec![Row { name: state.clone(), cells, json }],
+    );
+    output::print(&View { kind: "BackupStatus", columns, wide_columns: &[], rows }, args.output)?;
+    note(&message);
+    Ok(if [State::Ready, State::Drill].iter().any(|it| it.name() == state) { 0 } else { DIFFERENT })
+}

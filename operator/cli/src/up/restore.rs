@@ -1,0 +1,79 @@
+//! The options of `ottla up --restore`.
+
+use clap::Args;
+use local::{RestoreBucket, RestoreOptions};
+
+use crate::failure::Failure;
+
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Restore")]
+pub(super) struct RestoreArgs {
+    /// Create the cluster from a backup: in the manifest's bucket, or at this URL or directory. Without a manifest it is
+    /// one broker named restored, with the bucket's credentials from the environment
+    #[arg(long, value_name = "BUCKET")]
+    restore: Option<Option<String>>,
+    /// A name from 'ottla backups list', or a time such as 2027-01-31T12:00:00Z for the newest point before it [default: latest]
+    #[arg(long, requires = "restore")]
+    point: Option<String>,
+    /// Become the bucket's owner, which ends the original cluster's uploads; otherwise the bucket is only read
+    #[arg(long, requires = "restore")]
+    take_over: bool,
+    /// Restore only this topic; may be repeated
+    #[arg(long, requires = "restore", value_delimiter = ',')]
+    topic: Vec<String>,
+    /// Leave out this topic; may be repeated
+    #[arg(long, requires = "restore", value_delimiter = ',', value_name = "TOPIC")]
+    exclude_topic: Vec<String>,
+    /// The address of a store other than the provider's own
+    #[arg(long, requires = "restore", value_name = "URL")]
+    endpoint: Option<String>,
+    /// The region of an S3 bucket
+    #[arg(long, requires = "restore")]
+    region: Option<String>,
+    /// The storage account of an Azure container
+    #[arg(long, requires = "restore", value_name = "NAME")]
+    azure_account: Option<String>,
+}
+
+/// A URL as it is, or the URL of a directory.
+pub fn bucket_url(text: &str) -> Result<String, Failure> {
+    if text.contains("://") || text.starts_with("file:") {
+        return Ok(text.to_owned());
+    }
+    let dir = std::fs::canonicalize(text).map_err(|error| {
+        Failure::usage(
+            format!(
+                "the bucket {text:?} is neither a URL such as s3://BUCKET/PREFIX nor a directory: {error}"
+            ),
+            "",
+        )
+    })?;
+    Ok(format!("file://{}", dir.display()))
+}
+
+impl RestoreArgs {
+    pub(super) fn options(self) -> Result<Option<RestoreOptions>, Failure> {
+        let Self {
+            point,
+            take_over,
+            topic: topics,
+            exclude_topic: exclude_topics,
+            endpoint,
+            region,
+            azure_account: account,
+            ..
+        } = self;
+        let bucket = match self.restore {
+            None => return Ok(None),
+            Some(Some(text)) => Some(RestoreBucket { url: bucket_url(&text)?, endpoint, region, account }),
+            Some(None) if endpoint.is_none() && region.is_none() && account.is_none() => None,
+            Some(None) => {
+                return Err(Failure::usage(
+                    "--endpoint, --region and --azure-account need a URL after --restore",
+                    "ottla up --help",
+                ));
+            }
+        };
+        Ok(Some(RestoreOptions { bucket, spec: api::Restore { point, take_over, topics, exclude_topics } }))
+    }
+}

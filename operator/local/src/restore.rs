@@ -1,0 +1,113 @@
+//! Restores a cluster from its bucket. The brokers do the work; `up` gives them the same request at every start, and waits.
+
+mod request;
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use client::{Recovery, RemoteSelection, RestoreState};
+use env::{Env, machine::Machine};
+use model::Instant;
+use plan::recovery::ALLOW_WORKERS;
+
+use crate::UpError;
+use crate::cluster::LocalCluster;
+use crate::data_dir::DataDir;
+use crate::links::Link;
+use crate::resources::Resources;
+pub use request::{RestoreBucket, RestoreOptions, bare_restore};
+pub(crate) use request::{Restored, resolve_all};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The least time between two lines of progress within one phase.
+const NOTE_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Leaves out the workers of drills, which would repeat the original's writes to other systems.
+pub(crate) fn hold_workers(clusters: &mut [Resources], links: &mut [Link], note: impl Fn(String)) {
+    for resources in clusters.iter_mut().filter(|it| it.restore.as_ref().is_some_and(Restored::is_drill)) {
+        let metadata = &resources.cluster.metadata;
+        if metadata.annotations.get(ALLOW_WORKERS).is_some_and(|value| value == "true") {
+            continue;
+        }
+        let mut has_workers = !std::mem::take(&mut resources.connects).is_empty();
+        for link in &mut *links {
+            let spec = &link.resource.spec;
+            if [&spec.source, &spec.target].iter().any(|side| side.cluster.as_ref() == Some(&metadata.name)) {
+                (link.is_held, has_workers) = (true, true);
+            }
+        }
+        if has_workers {
+            note(format!(
+                "{} is a drill, so its links and connectors do not run: they could change systems that the original uses; \
+                 the cluster's annotation {ALLOW_WORKERS}: \"true\" starts them",
+                metadata.name
+            ));
+        }
+    }
+}
+
+/// Waits until every broker reports the restore as complete. That may take any time, but a problem may last only for `limit`.
+pub(crate) async fn wait(
+    env: &Machine,
+    cluster: &LocalCluster,
+    data_dir: &mut DataDir,
+    limit: Duration,
+    note: impl Fn(String),
+) -> Result<(), UpError> {
+    let Some(mut restored) = data_dir.state.restore.clone() else { return Ok(()) };
+    if let Some(point) = restored.point.as_ref().filter(|_| restored.is_applied) {
+        note(format!(
+            "this data was restored from recovery point {point}; a new restore needs another --data-dir"
+        ));
+        return Ok(());
+    }
+    let client = cluster.admin(env, limit)?;
+    cluster.wait_for_brokers(&client, &data_dir.state.cluster_id, env.now() + limit).await?;
+    let (mut deadline, mut shown) = (env.now() + limit, None::<(RestoreState, Instant)>);
+    loop {
+        let responses = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
+        let responses: Vec<_> = responses.into_iter().map(|(_, it)| it).collect::<Result<_, _>>()?;
+        let Some(state) = Recovery::of(&responses).and_then(|it| it.restore) else {
+            if env.now() >= deadline {
+                return Err(UpError::Timeout("no broker reports the state of the restore".to_owned()));
+            }
+            env.sleep(POLL_INTERVAL).await;
+            continue;
+        };
+        if let Some(point) =
+            state.point.as_ref().filter(|_| restored.point.is_none() && state.phase != "Verifying")
+        {
+            restored.point = Some(point.name.clone());
+            data_dir.record_restore(restored.clone())?;
+        }
+        if state.is_complete() {
+            note(format!("restore: complete, from recovery point {}", restored.point.unwrap_or_default()));
+            return Ok(());
+        }
+        match state.fault() {
+            None => deadline = env.now() + limit,
+            Some(fault) if fault.reason == "RecoveryPointNotFound" || env.now() >= deadline => {
+                let message = format!(
+                    "the restore of {} stopped in phase {}, and continues at the next start: {}: {}",
+                    cluster.name(),
+                    state.phase,
+                    fault.reason,
+                    fault.message
+                );
+                return Err(UpError::other(message, "ottla backups --help"));
+            }
+            Some(_) => {}
+        }
+        let is_news = shown.as_ref().is_none_or(|(last, time)| {
+            (&last.phase, last.fault()) != (&state.phase, state.fault())
+                || (*last != state && env.now() >= *time + NOTE_INTERVAL)
+        });
+        if is_news {
+            let problem = state.problem.as_ref().map(|it| format!("; {}: {}", it.reason, it.message));
+            note(format!("restore: {state}{}", problem.unwrap_or_default()));
+            shown = Some((state, env.now()));
+        }
+        env.sleep(POLL_INTERVAL).await;
+    }
+}

@@ -1,0 +1,212 @@
+//! What to restore: the command line's options over `spec.restore`, and both over what the data directory has recorded.
+
+use std::path::{Path, PathBuf};
+
+use api::{BucketCredentials, BucketCredentialsType, RemoteStorage, Restore};
+use serde::{Deserialize, Serialize};
+
+use crate::UpError;
+use crate::data_dir::{BUCKETS_DIR, DataDir};
+use crate::resources::{Input, Resources};
+
+const BARE_NAME: &str = "restored";
+pub(super) const BARE_MANIFEST: &str = "apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: restored}
+spec:
+  pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}]
+  listeners: [{name: internal, port: 9092, type: internal}]
+";
+
+/// The options of `--restore`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct RestoreOptions {
+    /// Replaces the manifest's bucket.
+    pub bucket: Option<RestoreBucket>,
+    /// The fields that are set replace those of `spec.restore`.
+    pub spec: Restore,
+}
+
+/// A bucket on the command line, with the fields of `spec.remoteStorage`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoreBucket {
+    /// Its URL.
+    pub url: String,
+    /// The address of a compatible store.
+    pub endpoint: Option<String>,
+    /// The region of an S3 bucket.
+    pub region: Option<String>,
+    /// The storage account of an Azure container.
+    pub account: Option<String>,
+}
+
+/// What the data directory keeps of the restore that created it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Restored {
+    options: RestoreOptions,
+    /// The last `spec.restore`.
+    declared: Restore,
+    /// The location of the manifest's bucket. That of `options` replaces it until it changes.
+    declared_location: Option<String>,
+    /// The recovery point, once it can no longer be changed.
+    pub(crate) point: Option<String>,
+    /// Whether an earlier start has taken the bucket over.
+    has_taken_over: bool,
+    /// Whether the restore is complete, and the manifest's users own their accounts again.
+    pub(crate) is_applied: bool,
+}
+
+/// The cluster of a restore without a manifest, if one is requested or `data_dir` has one.
+pub fn bare_restore(is_requested: bool, data_dir: Option<&Path>) -> Option<Input> {
+    let state = data_dir.and_then(|dir| DataDir::peek(dir).ok()?).filter(|state| state.cluster == BARE_NAME);
+    let is_recorded = state.and_then(|state| state.restore).is_some_and(|it| it.declared_location.is_none());
+    (is_requested || is_recorded).then_some(Input::Text { name: "built-in manifest", text: BARE_MANIFEST })
+}
+
+/// Completes the spec of each cluster that is or was restored. Writes nothing.
+pub(crate) fn resolve_all(
+    clusters: &mut [Resources],
+    paths: &[PathBuf],
+    options: Option<&RestoreOptions>,
+) -> Result<(), UpError> {
+    let is_alone = clusters.len() == 1;
+    let is_meant = |it: &Resources| is_alone || it.cluster.spec.remote_storage.is_some();
+    let count = clusters.iter().filter(|it| is_meant(it)).count();
+    if options.is_some() && count != 1 {
+        let message = format!(
+            "--restore needs one cluster with a bucket, and the manifest has {count}: set spec.restore on those to restore"
+        );
+        return Err(UpError::other(message, ""));
+    }
+    for (resources, path) in clusters.iter_mut().zip(paths) {
+        let (options, state) = (options.filter(|_| is_meant(resources)), DataDir::peek(path)?);
+        let recorded = state.as_ref().and_then(|state| state.restore.clone());
+        if options.is_some() || recorded.is_some() || resources.cluster.spec.restore.is_some() {
+            state.map_or(Ok(()), |state| state.check_restorable(path))?;
+            resources.restore = Some(resolve(resources, path, options, recorded.unwrap_or_default())?);
+        }
+    }
+    Ok(())
+}
+
+fn overlaid(top: &Restore, base: &Restore) -> Restore {
+    let list = |of: fn(&Restore) -> &Vec<String>| of(if of(top).is_empty() { base } else { top }).clone();
+    Restore {
+        point: top.point.clone().or(base.point.clone()),
+        take_over: top.take_over || base.take_over,
+        topics: list(|it| &it.topics),
+        exclude_topics: list(|it| &it.exclude_topics),
+    }
+}
+
+pub(super) fn resolve(
+    resources: &mut Resources,
+    path: &Path,
+    options: Option<&RestoreOptions>,
+    recorded: Restored,
+) -> Result<Restored, UpError> {
+    let (spec, mut next) = (&mut resources.cluster.spec, recorded.clone());
+    next.has_taken_over |= recorded.point.is_some() && recorded.spec().take_over;
+    next.declared = spec.restore.as_deref().unwrap_or(&recorded.declared).clone();
+    next.declared_location = spec.remote_storage.as_ref().map(|storage| storage.location());
+    if next.declared_location != recorded.declared_location {
+        next.options.bucket = None;
+    }
+    if let Some(options) = options {
+        next.options.bucket = options.bucket.clone().or(next.options.bucket);
+        next.options.spec = match recorded.point {
+            Some(_) => overlaid(&options.spec, &recorded.options.spec),
+            None => options.spec.clone(),
+        };
+    }
+    let declared = spec.remote_storage.take().map(|storage| *storage);
+    let storage_of = |it: &Restored| {
+        it.options.bucket.as_ref().map(|bucket| bucket.over(declared.as_ref())).or(declared.clone())
+    };
+    let Some(storage) = storage_of(&next) else {
+        return match next.is_applied {
+            true => Ok(next),
+            false => Err(UpError::other(
+                "a restore needs a bucket: name it after --restore, or in the manifest's spec.remoteStorage",
+                "ottla up --help",
+            )),
+        };
+    };
+    if let Some(point) = &recorded.point {
+        let is_moved = next.options.bucket.is_some()
+            && storage_of(&recorded).map(|it| it.location()) != Some(storage.location());
+        if is_moved || !recorded.selects_like(&next) {
+            let message = format!(
+                "{} has the restore of recovery point {point}, whose bucket, point and topics cannot be changed any more: name another --data-dir",
+                path.display()
+            );
+            return Err(UpError::other(message, ""));
+        }
+    }
+    (spec.remote_storage, spec.restore) = (Some(Box::new(storage.clone())), Some(Box::new(next.spec())));
+    if let Some(violation) = resources.cluster.violations().first() {
+        return Err(UpError::other(
+            format!("--restore sets an invalid {}: {}", violation.path, violation.message),
+            "ottla up --help",
+        ));
+    }
+    storage.directory().filter(|_| next.point.is_none()).map_or(Ok(()), |dir| check_directory(dir, path))?;
+    Ok(next)
+}
+
+/// A wrong directory is named before a data directory is created.
+fn check_directory(name: &str, data_dir: &Path) -> Result<(), UpError> {
+    let dir = data_dir.join(BUCKETS_DIR).join(name);
+    let advice = match dir.join("points").try_exists() {
+        Ok(true) => return Ok(()),
+        Err(error) => error.to_string(),
+        Ok(false) if Path::new(name).is_relative() => format!(
+            "file:{name} is inside each data directory, so name the original's with --restore DATA-DIR/{BUCKETS_DIR}/{name}"
+        ),
+        Ok(false) => {
+            "name the bucket of a cluster with spec.remoteStorage.backup, which has the folder points"
+                .to_owned()
+        }
+    };
+    Err(UpError::other(format!("found no recovery point in {}: {advice}", dir.display()), ""))
+}
+
+impl Restored {
+    pub(super) fn is_drill(&self) -> bool {
+        !self.has_taken_over && !self.spec().take_over
+    }
+
+    fn spec(&self) -> Restore {
+        overlaid(&self.options.spec, &self.declared)
+    }
+
+    fn selects_like(&self, other: &Self) -> bool {
+        let [own, other] = [self, other].map(Self::spec);
+        let choice = |it: &Restore| it.point.clone().filter(|point| point != "latest");
+        (choice(&own) == choice(&other) || other.point == self.point)
+            && (own.topics, own.exclude_topics) == (other.topics, other.exclude_topics)
+    }
+}
+
+impl RestoreBucket {
+    /// The manifest's settings stay for the same kind of store. Otherwise the credentials are those of the environment.
+    fn over(&self, declared: Option<&RemoteStorage>) -> RemoteStorage {
+        let similar = declared.filter(|it| it.url.split(':').next() == self.url.split(':').next());
+        let environment = BucketCredentials { kind: BucketCredentialsType::Environment, secret_name: None };
+        RemoteStorage {
+            url: self.url.clone(),
+            endpoint: self.endpoint.clone().or_else(|| similar?.endpoint.clone()),
+            region: self.region.clone().or_else(|| similar?.region.clone()),
+            account: self.account.clone().or_else(|| similar?.account.clone()),
+            ca: similar.and_then(|it| it.ca.clone()),
+            credentials: similar
+                .and_then(|it| it.credentials.clone())
+                .or((!self.url.starts_with("file:")).then_some(environment)),
+            backup: declared.is_none_or(|it| it.backup),
+            takeover_generation: declared.and_then(|it| it.takeover_generation),
+            moved_from: None,
+        }
+    }
+}

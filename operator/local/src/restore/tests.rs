@@ -1,0 +1,60 @@
+use std::path::Path;
+
+use api::{KafkaClusterSpec, Restore};
+
+use super::request::{BARE_MANIFEST, resolve};
+use super::{RestoreBucket, RestoreOptions, Restored};
+use crate::resources::{Declared, Resources};
+
+fn options(url: &str, topic: &str) -> RestoreOptions {
+    RestoreOptions {
+        bucket: Some(RestoreBucket { url: url.to_owned(), ..Default::default() }),
+        spec: Restore { topics: vec![topic.to_owned()], ..Default::default() },
+    }
+}
+
+fn start(
+    options: Option<RestoreOptions>,
+    recorded: &Restored,
+) -> Result<(KafkaClusterSpec, Restored), String> {
+    let mut resources = Resources::parse("a.yaml", BARE_MANIFEST).unwrap();
+    let restored = resolve(&mut resources, Path::new("data"), options.as_ref(), recorded.clone());
+    Ok((resources.cluster.spec, restored.map_err(|error| error.to_string())?))
+}
+
+#[test]
+fn a_request_is_remembered_and_can_be_corrected_until_its_point_is_verified() {
+    let (spec, mut recorded) = start(Some(options("s3://a", "t")), &Restored::default()).unwrap();
+    assert_eq!(start(None, &recorded).unwrap().0, spec);
+    assert!(start(Some(RestoreOptions::default()), &recorded).unwrap().0.restore.unwrap().topics.is_empty());
+    recorded.point = Some("20270131T120000Z-0123456789ab".to_owned());
+    assert_eq!(start(Some(RestoreOptions::default()), &recorded).unwrap().0, spec);
+    for other in [options("s3://b", "t"), options("s3://a", "u")] {
+        assert!(start(Some(other), &recorded).unwrap_err().contains("cannot be changed"));
+    }
+}
+
+#[test]
+fn a_wrong_request_is_named() {
+    for (wrong, says) in [
+        (RestoreOptions::default(), "needs a bucket"),
+        (options("ftp://a", "t"), "spec.remoteStorage.url"),
+        (options("s3://a", "a b"), "spec.restore"),
+        (options("file:records", "t"), "DATA-DIR/buckets/records"),
+    ] {
+        let error = start(Some(wrong), &Restored::default()).unwrap_err();
+        assert!(error.contains(says), "{error}");
+    }
+}
+
+#[test]
+fn a_drill_runs_its_links_only_with_the_annotation() {
+    for value in ["false", "true"] {
+        let Declared { mut clusters, mut links, .. } =
+            Declared::parse("a.yaml", include_str!("../../../../examples/mirror.yaml")).unwrap();
+        clusters[0].restore = Some(Restored::default());
+        clusters[0].cluster.metadata.annotations.insert(super::ALLOW_WORKERS.to_owned(), value.to_owned());
+        super::hold_workers(&mut clusters, &mut links, drop);
+        assert_eq!(links[0].has_workers().to_string(), value);
+    }
+}

@@ -1,0 +1,176 @@
+//! The backup to a bucket, and the restore from one.
+
+use api::{BackupStatus, RestoreStatus};
+
+use super::remote::{BUCKET, report, running, set, start};
+use super::*;
+
+const RESTART: [&str; 1] = ["demo-nodes-0: restore"];
+const WAITS: &str = "False Restoring Reconciling";
+const READY: &str = "True Ready -";
+
+fn set_restore(world: &mut World, yaml: &str) -> Vec<String> {
+    world.facts.cluster.spec.restore = serde_yaml::from_str(yaml).unwrap();
+    restarts(&world.reconcile())
+}
+
+fn restoring() -> World {
+    let mut world = World::new(demo());
+    world.facts.cluster.spec.restore = Some(Box::default());
+    set(&mut world, &format!("{BUCKET}, backup: true"));
+    start(&mut world, 1);
+    world
+}
+
+fn probe(world: &mut World, recovery: Option<ProbedRecovery>) -> Plan {
+    let (voters, partitions, buckets) =
+        (Some([0].into()), Some(Vec::new()), [(0, ProbedBucket::default())].into());
+    let probe = Probe { responding: [0].into(), voters, partitions, buckets, recovery, ..Probe::default() };
+    world.facts.health = Some(Topology::of(&world.facts).assess(&probe, std::time::Duration::ZERO));
+    world.reconcile()
+}
+
+fn phase(world: &mut World, phase: &str, reason: Option<&str>) -> Plan {
+    let restore = Some(RestoreStatus { phase: phase.to_owned(), drill: true, ..RestoreStatus::default() });
+    let restore_problem = reason.map(|reason| RecoveryProblem::new(reason, "the cause"));
+    probe(world, Some(ProbedRecovery { restore, restore_problem, ..ProbedRecovery::default() }))
+}
+
+fn state(world: &World, kind: &str) -> String {
+    world.condition(kind).map(|it| format!("{} {}", it.status, it.reason)).unwrap_or_default()
+}
+
+#[test]
+fn a_backup_says_when_it_is_too_old_and_why_once() {
+    let mut world = running(&format!("{BUCKET}, backup: true"), 1);
+    let point = BackupStatus { point: "a".to_owned(), point_time: "noon".to_owned() };
+    let observe = |world: &mut World, is_overdue, reason, message| {
+        let backup_problem = Some(RecoveryProblem::new(reason, message));
+        probe(
+            world,
+            Some(ProbedRecovery {
+                point: Some(point.clone()),
+                is_overdue,
+                backup_problem,
+                ..ProbedRecovery::default()
+            }),
+        );
+        state(world, "BackupReady")
+    };
+    assert_eq!(observe(&mut world, Some(false), "RecoveryPointDelayed", ""), "True AsWanted");
+    assert_eq!(observe(&mut world, None, "RecoveryPointDelayed", ""), "Unknown NotProbed");
+    assert_eq!(
+        observe(&mut world, Some(false), "BucketOwnedByOtherCluster", ""),
+        "False BucketOwnedByOtherCluster"
+    );
+    assert_eq!(observe(&mut world, Some(true), "BucketUnreachable", "request 1"), "False BucketUnreachable");
+    assert!(world.condition("BackupReady").unwrap().message.ends_with("since noon: request 1"));
+    let before = (world.facts.status.clone(), world.facts.health.clone());
+    observe(&mut world, Some(true), "BucketUnreachable", "request 2");
+    assert_eq!((world.facts.status.clone(), world.facts.health.clone()), before);
+    assert_eq!(world.health(), READY);
+    probe(&mut world, None);
+    assert_eq!(
+        (state(&world, "BackupReady").as_str(), world.facts.status.backup),
+        ("Unknown NotProbed", Some(point))
+    );
+}
+
+#[test]
+fn everything_waits_until_the_restore_is_known_to_be_complete() {
+    let mut world = restoring();
+    world.facts.cluster.spec.schema_registry = serde_yaml::from_str("{enabled: true}").unwrap();
+    let has_registry = |world: &World| world.facts.objects.keys().any(|id| id.kind == Kind::Deployment);
+    assert_eq!((set_restore(&mut world, "null").len(), world.health().as_str()), (0, WAITS));
+    for name in ["Verifying", "Records", "OfANewerBroker"] {
+        assert!(!phase(&mut world, name, Some("RestoreWaiting")).may_scale);
+        assert_eq!((world.health(), state(&world, AVAILABLE)), (WAITS.into(), "False Restoring".into()));
+        probe(&mut world, None);
+        assert!(
+            world.health() == WAITS && grants(&world.facts).recovery.is_unfinished && !has_registry(&world)
+        );
+    }
+    for name in ["Complete", "Verifying"] {
+        assert!(phase(&mut world, name, None).may_scale);
+        assert!(!grants(&world.facts).recovery.is_unfinished && has_registry(&world));
+    }
+}
+
+#[test]
+fn a_correction_restarts_the_brokers_and_afterwards_only_a_takeover_does() {
+    let mut world = restoring();
+    phase(&mut world, "Verifying", Some("RecoveryPointNotFound"));
+    assert_eq!(world.health(), "False RecoveryPointNotFound Stalled");
+    assert_eq!(set_restore(&mut world, "{topics: [a]}"), RESTART);
+    assert!(!world.reconcile().restarts[0].is_ready, "no budget may hold it");
+    assert_eq!(phase(&mut world, "Complete", None).restarts, []);
+    assert_eq!(set_restore(&mut world, "{takeOver: true}"), RESTART);
+    assert!(world.reconcile().restarts[0].is_ready);
+    start(&mut world, 1);
+    assert_eq!((set_restore(&mut world, "null").len(), world.health().as_str()), (0, READY));
+}
+
+#[test]
+fn a_drill_is_healthy_and_starts_workers_only_on_request() {
+    let mut world = restoring();
+    phase(&mut world, "Complete", None);
+    let states = ["Ready", "Restored", REMOTE_STORAGE_READY, "BackupReady"].map(|kind| state(&world, kind));
+    assert_eq!(states, ["True Ready", "True RestoreDrill", "True RestoreDrill", ""]);
+    assert_eq!(
+        grants(&world.facts).recovery.check_workers("a", "b").unwrap_err().reason,
+        Reason::RestoreDrill
+    );
+    world.facts.cluster.metadata.annotations.insert(crate::recovery::ALLOW_WORKERS.into(), "true".into());
+    assert_eq!(grants(&world.facts).recovery.check_workers("a", "b"), Ok(()));
+}
+
+#[test]
+fn a_restore_of_an_existing_cluster_is_only_reported() {
+    let mut world = running(BUCKET, 1);
+    let template = world.template();
+    assert_eq!((set_restore(&mut world, "{takeOver: true}").len(), world.template()), (0, template));
+    assert_eq!((world.health(), state(&world, "Restored")), (READY.into(), "False RestoreIgnored".into()));
+
+    // A new resource finds the volumes of an earlier one.
+    let mut world = restoring();
+    for recovery in [Some(ProbedRecovery::default()), None] {
+        assert_eq!(probe(&mut world, recovery).restarts, []);
+        assert_eq!(
+            (world.health(), state(&world, "Restored")),
+            (READY.into(), "False RestoreIgnored".into())
+        );
+    }
+}
+
+#[test]
+fn only_a_cluster_that_never_owned_its_bucket_is_told_about_restores() {
+    let mut world = running(BUCKET, 1);
+    for has_hint in [true, false] {
+        report(&mut world, Some(("BucketOwnedByOtherCluster", "")));
+        assert_eq!(world.condition(REMOTE_STORAGE_READY).unwrap().message.contains("spec.restore"), has_hint);
+        report(&mut world, None);
+    }
+}
+
+#[test]
+fn the_restored_retention_stays_until_the_pods_have_another() {
+    let mut world = restoring();
+    phase(&mut world, "Complete", None);
+    let removals = |world: &mut World| {
+        world.facts.configs.as_mut().unwrap().defaults = [("log.retention.ms".into(), "-1".into())].into();
+        build::configuration::changes(&world.facts).iter().filter(|change| change.value.is_none()).count()
+    };
+    assert_eq!(removals(&mut world), 0);
+    world
+        .facts
+        .configs
+        .as_mut()
+        .unwrap()
+        .known_keys
+        .insert("log.retention.hours".into(), Some(ConfigType::Int));
+    world.set_config("log.retention.hours", Some("1000"));
+    world.reconcile();
+    assert_eq!(removals(&mut world), 0);
+    start(&mut world, 1);
+    assert_eq!(removals(&mut world), 1);
+}

@@ -1,0 +1,58 @@
+//! What a cluster's backup and restore mean for its other resources.
+
+mod kinds;
+mod owners;
+#[cfg(test)]
+pub(crate) mod tests;
+
+pub use kinds::{ADOPT, Owning};
+pub use owners::{Inheritance, Ownership, owner_changes};
+
+use crate::managed::Verdict;
+use crate::{FIELD_MANAGER_FLAG, Reason};
+
+/// On a `KafkaCluster` that is a drill: `true` starts the workers of its links and of Connect.
+pub const ALLOW_WORKERS: &str = "ottla.dev/allow-workers";
+
+/// The backup and restore of a cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Recovery {
+    /// The UID of the `KafkaCluster`, if its brokers can store owners.
+    pub cluster_uid: Option<String>,
+    /// Whether the spec has a backup.
+    pub has_backup: bool,
+    /// Whether a restore created the cluster.
+    pub is_restored: bool,
+    /// Whether that restore is not known to be complete.
+    pub is_unfinished: bool,
+    /// Whether it is a drill without [`ALLOW_WORKERS`].
+    pub holds_workers: bool,
+}
+
+impl Recovery {
+    /// The verdict on every resource of the cluster with this name, until its restore has ended.
+    pub fn wait(&self, cluster: &str) -> Option<Verdict> {
+        self.is_unfinished.then(|| {
+            Verdict::reconciling(
+                Reason::Restoring,
+                format!("waiting for the restore of KafkaCluster '{cluster}' to end"),
+            )
+        })
+    }
+
+    /// Checks that workers may use the cluster. In a drill they would repeat the original's writes to other systems.
+    ///
+    /// # Errors
+    /// The restore has not ended, or is a drill.
+    pub fn check_workers(&self, namespace: &str, cluster: &str) -> Result<(), Verdict> {
+        let held = self.holds_workers.then(|| {
+            let message = format!(
+                "KafkaCluster '{cluster}' is a drill, and its links and connectors could change systems that the original \
+                 uses: check all of them, then start their workers with: kubectl annotate --overwrite -n {namespace} \
+                 kafkacluster {cluster} {FIELD_MANAGER_FLAG} {ALLOW_WORKERS}=true"
+            );
+            Verdict::stalled(Reason::RestoreDrill, message)
+        });
+        self.wait(cluster).or(held).map_or(Ok(()), Err)
+    }
+}

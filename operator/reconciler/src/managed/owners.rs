@@ -1,0 +1,154 @@
+//! Keeps the record of owners in each cluster (see [`plan::recovery`]) equal to the resources of a kind.
+//!
+//! This is no part of a batch, because a resource without a finalizer is deleted without one.
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+use std::time::Duration;
+
+use env::Env;
+use model::Instant;
+use plan::cluster::Outage;
+use plan::recovery::{Inheritance, Owning, owner_changes};
+
+use super::kind::Object;
+use super::queue::WorkQueue;
+use super::{INTERVAL, InKafka, Kind, Resource, check_cluster, scope};
+use crate::catalog::{CatalogSnapshot, ClusterEntry, Key};
+use crate::context::Context;
+
+/// How often the resources are checked for changes, which needs no request.
+const TICK: Duration = Duration::from_secs(1);
+const RETRY_BACKOFF: Duration = Duration::from_secs(10);
+
+/// All resources of a kind that name one cluster.
+pub(crate) struct AllResources<E: Env, K: Kind> {
+    key: Key,
+    cluster: Arc<ClusterEntry<E>>,
+    resources: Vec<Arc<Resource<K>>>,
+    /// Whether every watched namespace has been listed.
+    is_complete: bool,
+}
+
+/// When each cluster's record is compared next.
+#[derive(Default)]
+pub(super) struct Schedule {
+    /// A hash of what was last compared, and when that is repeated; `None` while it runs.
+    clusters: BTreeMap<Key, (u64, Option<Instant>)>,
+    /// `None` while no cluster stores owners.
+    pub(super) tick: Option<Instant>,
+}
+
+impl Schedule {
+    /// Pass each to [`run`], and its result to [`Self::finish`].
+    pub(super) fn take<E: Env, K: Kind>(
+        &mut self,
+        known: &CatalogSnapshot<E>,
+        queue: &WorkQueue<K>,
+        is_complete: bool,
+        now: Instant,
+    ) -> Vec<AllResources<E, K>> {
+        let mut taken = Vec::new();
+        if self.tick > Some(now) {
+            return taken;
+        }
+        self.tick = None;
+        self.clusters.retain(|key, (_, due)| due.is_none() || known.clusters.contains_key(key));
+        for (key, cluster) in known.clusters.iter().filter(|(_, it)| stores_owners(it)) {
+            self.tick = Some(now + TICK);
+            let mut hasher = DefaultHasher::new();
+            (&cluster.grants.recovery.cluster_uid, cluster.grants.recovery.has_backup).hash(&mut hasher);
+            queue.of_cluster(key).for_each(|resource| resource.version.hash(&mut hasher));
+            let hash = hasher.finish();
+            if self
+                .clusters
+                .get(key)
+                .is_none_or(|(last, due)| due.is_some_and(|due| due <= now || *last != hash))
+            {
+                self.clusters.insert(key.clone(), (hash, None));
+                let resources = queue.of_cluster(key).cloned().collect();
+                taken.push(AllResources {
+                    key: key.clone(),
+                    cluster: Arc::clone(cluster),
+                    resources,
+                    is_complete,
+                });
+            }
+        }
+        taken
+    }
+
+    pub(super) fn finish(&mut self, (key, due): (Key, Instant)) {
+        self.clusters.entry(key).or_default().1 = Some(due);
+    }
+}
+
+fn stores_owners<E: Env>(cluster: &ClusterEntry<E>) -> bool {
+    let recovery = &cluster.grants.recovery;
+    recovery.cluster_uid.is_some()
+        && !recovery.is_unfinished
+        && cluster.client.is_some()
+        && cluster.outage != Some(Outage::Cluster)
+}
+
+/// Returns the cluster, and when it is due again.
+pub(super) async fn run<E: Env, K: Kind>(context: &Context<E>, all: AllResources<E, K>) -> (Key, Instant) {
+    let recorded = env::timeout(&context.env, INTERVAL, K::record_owners(context, &all)).await;
+    let delay = match recorded.unwrap_or_else(|| Err(anyhow::anyhow!("timed out"))) {
+        Ok(()) => INTERVAL,
+        Err(error) => {
+            tracing::warn!(kind = K::NAME, cluster = all.key.name, namespace = all.key.namespace, %error, "failed to record the owning resources for the backup; retrying");
+            RETRY_BACKOFF
+        }
+    };
+    (all.key, context.env.now() + delay)
+}
+
+/// Writes the entries that differ.
+pub(crate) async fn record_owners<E: Env, K: InKafka>(
+    context: &Context<E>,
+    all: &AllResources<E, K>,
+) -> anyhow::Result<()>
+where
+    Object<K>: Owning,
+{
+    let ClusterEntry { client: Some(client), grants, cluster_id, .. } = &*all.cluster else { return Ok(()) };
+    let stored = client.describe_resource_owners(Object::<K>::PREFIX).await?;
+    let mut resources: Vec<&Resource<K>> = all.resources.iter().map(Arc::as_ref).collect();
+    let unverified = K::unverified(context, &resources).await?;
+    resources.retain(|it| !unverified.contains_key(&it.key) && K::denial(&it.object, grants).is_none());
+    resources.sort_by_key(|it| (it.object.created_at, &it.key));
+    let mut changes = owner_changes(&grants.recovery, &stored, resources.iter().map(|it| &it.object));
+    changes.retain(|(_, owner)| all.is_complete || owner.is_some());
+    // The last recovery point of a deleted namespace must still have the owners.
+    if changes.is_empty() || scope::is_deleted_in_bulk::<E, K>(context, &all.key).await?.0 {
+        return Ok(());
+    }
+    check_cluster(client, cluster_id.as_deref()).await?;
+    client.alter_resource_owners(&changes).await?;
+    tracing::info!(
+        kind = K::NAME,
+        cluster = all.key.name,
+        namespace = all.key.namespace,
+        count = changes.len(),
+        "recorded the owning resources for the backup"
+    );
+    Ok(())
+}
+
+/// What a restored cluster has inherited; `None` if that cannot be read.
+pub(super) async fn inheritance<E: Env, R: Owning>(cluster: Option<&ClusterEntry<E>>) -> Option<Inheritance> {
+    let Some(cluster) = cluster.filter(|it| it.grants.recovery.is_restored && stores_owners(it)) else {
+        return Some(Inheritance::default());
+    };
+    let client = cluster.client.as_ref()?;
+    let read = async {
+        check_cluster(client, cluster.cluster_id.as_deref()).await?;
+        client.describe_resource_owners(R::PREFIX).await
+    };
+    let stored = read.await.inspect_err(
+        |error| tracing::warn!(%error, "failed to read the owners in a restored backup; retrying"),
+    );
+    Some(Inheritance::new(&cluster.grants.recovery, stored.ok()?))
+}
