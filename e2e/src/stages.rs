@@ -7,6 +7,8 @@ mod acl_oracle;
 mod agent;
 mod alerts;
 mod answers_oracle;
+mod backup;
+mod backup_kubernetes;
 mod bench_smoke;
 mod build;
 mod catalog;

@@ -302,6 +302,12 @@ pub const CASES: &[Case] = &[
         about: "One broker: a producer writes 500 batches of 16 KiB a second to a tiered topic, for 20 seconds while MinIO runs and for a minute while it is stopped.",
         run: tiered::outage,
     },
+    Case {
+        number: "36e",
+        name: "tiered-restore",
+        about: "One broker with 1,000 partitions of 1 MB is replaced, until each has returned its first batch and accepted a new one. The restore takes over tiered partitions on an empty volume. The baseline copies a stopped broker's volume on the same disk, flushes it, and starts on it.",
+        run: tiered::restore::run,
+    },
 ];
 
 pub const RECORD_BYTES: u64 = 1024;

@@ -37,7 +37,14 @@ const PARTS: [(&str, &[&str]); 7] = [
     ),
     (
         "part-tiered",
-        &["tiered-produce", "tiered-read", "tiered-partitions", "tiered-replica", "tiered-outage"],
+        &[
+            "tiered-produce",
+            "tiered-read",
+            "tiered-partitions",
+            "tiered-replica",
+            "tiered-outage",
+            "tiered-restore",
+        ],
     ),
     (
         "part-rest",

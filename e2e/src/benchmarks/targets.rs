@@ -96,4 +96,5 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("36b", tiered::reads::MEMORY, Is(64.0)),
     ("36c", tiered::REPLICA, Is(5.0)),
     ("36d", tiered::P99_RATIO, Is(1.0)),
+    ("36e", tiered::restore::FROM_BUCKET, Is(30.0)),
 ];

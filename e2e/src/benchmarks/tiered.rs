@@ -2,6 +2,7 @@
 
 mod plain;
 pub mod reads;
+pub mod restore;
 mod store;
 
 use std::time::{Duration, Instant};

@@ -135,6 +135,15 @@ impl Minio {
             .map(drop)
     }
 
+    /// Inverts the bytes of an object. A second call repairs it.
+    pub fn invert(&self, key: &str) -> Result<()> {
+        let (file, path) = (tempfile::NamedTempFile::new()?, format!("{BUCKET}/{key}"));
+        let name = file.path().display().to_string();
+        self.request("s3", &path, &["-H", UNSIGNED, "-o", &name])?;
+        std::fs::write(&name, std::fs::read(&name)?.iter().map(|byte| !byte).collect::<Vec<_>>())?;
+        self.request("s3", &path, &["-H", UNSIGNED, "-T", &name]).map(drop)
+    }
+
     /// The lines of temporary credentials that allow only these actions.
     pub fn temporary_credentials(&self, actions: &[&str]) -> Result<String> {
         let allowed = json!({"Effect": "Allow", "Action": actions, "Resource": "arn:aws:s3:::*"});

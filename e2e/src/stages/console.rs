@@ -48,7 +48,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
     let chromium = require::find("chromium").context("chromium is not on the PATH")?;
     let suites: &[&str] = if context.full() {
-        &["pages", "records", "actions", "schemas", "logins", "awkward", "hardships", "tiered"]
+        &["pages", "records", "actions", "schemas", "logins", "awkward", "hardships", "tiered", "backup"]
     } else {
         &["pages", "records", "actions", "schemas"]
     };

@@ -176,8 +176,10 @@ fn missing_inputs(lab: &Lab, prometheus: &Prometheus) -> Result<Vec<String>> {
     cases.remove(failed_volume::ALERT);
     // Its series needs a worker, so the stage `connect-kubernetes` checks it.
     cases.remove("KafkaConnectorNotRunning");
-    // Theirs need a bucket, so the stage `tiered-kubernetes` checks them.
-    cases.retain(|alert, _| !alert.starts_with("KafkaRemote"));
+    // Theirs need a bucket, so the stages `tiered-kubernetes` and `backup` check them.
+    cases.retain(|alert, _| {
+        !["KafkaRemote", "KafkaBackup", "KafkaRestore"].iter().any(|it| alert.starts_with(it))
+    });
     let firing = cases.values().flatten().filter(|case| case.fires.is_some());
     let selector = |series: &String| {
         let (name, labels) = series.trim_end_matches('}').split_once('{').unwrap_or((series, ""));

@@ -33,13 +33,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     ];
     runner::in_lab(context, Version::selected()?, |lab, checks| {
         super::scenarios::installs(lab)?;
-        // Pods reach this host at its address on the route to their node. No packet is sent.
-        let route = UdpSocket::bind("0.0.0.0:0")?;
-        route.connect((text(&lab.operator()?, "/status/hostIP"), 9000))?;
-        let SocketAddr::V4(own) = route.local_addr()? else {
-            anyhow::bail!("the nodes have no IPv4 address")
-        };
-        let mut minio = Minio::start_at(context, *own.ip())?;
+        let mut minio = start_minio(lab)?;
         for (name, step) in steps {
             // Each continues from the one before.
             step(lab, &mut minio).context(name).with_context(|| lab.describe())?;
@@ -47,6 +41,14 @@ pub fn run(context: &Context) -> Result<Tally> {
         }
         Ok(())
     })
+}
+
+pub(super) fn start_minio(lab: &Lab) -> Result<Minio> {
+    // Pods reach this host at its address on the route to their node. No packet is sent.
+    let route = UdpSocket::bind("0.0.0.0:0")?;
+    route.connect((text(&lab.operator()?, "/status/hostIP"), 9000))?;
+    let SocketAddr::V4(own) = route.local_addr()? else { anyhow::bail!("the nodes have no IPv4 address") };
+    Minio::start_at(lab.context, *own.ip())
 }
 
 fn mistakes(lab: &Lab, minio: &mut Minio) -> Result<()> {
@@ -196,7 +198,7 @@ fn addition(lab: &Lab, minio: &mut Minio) -> Result<()> {
     are_remote(lab, 10)
 }
 
-fn storage(minio: &Minio, bucket: &str) -> Value {
+pub(super) fn storage(minio: &Minio, bucket: &str) -> Value {
     let (url, endpoint) = (format!("s3://{bucket}/main"), format!("http://{}", minio.address()));
     json!({"url": url, "endpoint": endpoint, "credentials": {"secretName": "keys"}})
 }
@@ -219,13 +221,13 @@ fn apply_cluster(lab: &Lab, brokers: u32, storage: &Value) -> Result<()> {
     apply(lab, "KafkaCluster", "main", &spec)
 }
 
-fn apply(lab: &Lab, kind: &str, name: &str, spec: &Value) -> Result<()> {
+pub(super) fn apply(lab: &Lab, kind: &str, name: &str, spec: &Value) -> Result<()> {
     let resource =
         json!({"apiVersion": "ottla.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec});
     lab.apply(&resource.to_string())
 }
 
-fn patch(lab: &Lab, resource: &str, spec: &Value) -> Result<()> {
+pub(super) fn patch(lab: &Lab, resource: &str, spec: &Value) -> Result<()> {
     lab.kubectl(&["patch", resource, "--type=merge", "-p", &json!({"spec": spec}).to_string()]).map(drop)
 }
 
@@ -234,7 +236,7 @@ fn container(lab: &Lab) -> Result<String> {
     lab.kubectl(&["get", BROKER, "-o=jsonpath={.status.containerStatuses[*].containerID}"])
 }
 
-fn records(numbers: std::ops::Range<u32>) -> Vec<String> {
+pub(super) fn records(numbers: std::ops::Range<u32>) -> Vec<String> {
     numbers.map(|number| format!("{number:04}")).collect()
 }
 

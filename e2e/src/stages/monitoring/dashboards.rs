@@ -48,10 +48,9 @@ pub fn without_data(prometheus: &Prometheus, dashboards: &[Value]) -> Result<Vec
                 None => problems.push(format!("{title}: {query} has no value")),
             }
         }
-        // The stage `tiered-kubernetes` checks the metrics that need a bucket.
-        for panel in
-            items(&dashboard["panels"]).iter().filter(|it| !text(it, "/title").starts_with("Tiered storage:"))
-        {
+        // The stages `tiered-kubernetes` and `backup` check the metrics that need a bucket.
+        let needs_bucket = |title: &str| title.starts_with("Tiered storage:") || title.starts_with("Backup:");
+        for panel in items(&dashboard["panels"]).iter().filter(|it| !needs_bucket(text(it, "/title"))) {
             ensure!(!items(&panel["targets"]).is_empty(), "{title}: {} has no query", panel["title"]);
             for target in items(&panel["targets"]) {
                 let query = substitute(text(target, "/expr"), &variables);

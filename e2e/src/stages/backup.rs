@@ -1,0 +1,52 @@
+//! The stage `backup`: clusters under `ottla up` are lost, and restored from their buckets.
+
+mod faults;
+mod lab;
+mod restores;
+
+use anyhow::Result;
+
+use crate::harness::context::Context;
+use crate::harness::minio::Minio;
+use crate::harness::mirror::clients::Clients;
+use crate::harness::tally::{Checks, Tally};
+use lab::Lab;
+
+/// Each has a bucket of its own.
+type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
+
+const STANDARD: &[Scenario] =
+    &[("a drill has all records and offsets, and changes no byte of the bucket", restores::drill)];
+
+const ON_EACH_STORE: &[Scenario] = &[
+    ("one broker takes over from three that still run", restores::takeover),
+    ("an older point has a deleted topic", restores::deleted_topic),
+    ("a restore from three onto five brokers survives SIGKILL", faults::kills),
+    ("verify and export accept a compacted topic that is being written", faults::live),
+];
+
+const ON_A_DIRECTORY: &[Scenario] = &[
+    ("the same manifest gets its users and schemas back", restores::accounts),
+    ("each missing or corrupt object is named", faults::damage),
+    ("ottla start restores, and says why producers must wait", faults::variables),
+];
+
+pub fn run(context: &Context) -> Result<Tally> {
+    let (mut checks, mut clients) = (Checks::new(), Clients::start(context)?);
+    let mut run_on = |name: &str, minio: Option<&Minio>, scenarios: &[&[Scenario]]| {
+        for (index, (what, scenario)) in scenarios.concat().into_iter().enumerate() {
+            let outcome =
+                Lab::new(context, &mut clients, minio, index).and_then(|mut lab| scenario(&mut lab));
+            checks.check(
+                format_args!("{name}: {what}"),
+                outcome.and(clients.call("close", "", serde_json::json!({}))),
+            );
+        }
+    };
+    run_on("a directory", None, &[STANDARD]);
+    if context.full() {
+        run_on("a directory", None, &[ON_EACH_STORE, ON_A_DIRECTORY]);
+        run_on("MinIO", Some(&Minio::start(context)?), &[STANDARD, ON_EACH_STORE]);
+    }
+    Ok(checks.tally())
+}

@@ -1,0 +1,238 @@
+//! The stage `backup-kubernetes`: `docs/runbooks/restore-from-a-bucket.md`, with MinIO on this host.
+
+mod manifests;
+mod workload;
+
+use std::process::Command;
+use std::time::Instant;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+
+use super::scenarios::lab::{LIMIT, Lab, text};
+use super::scenarios::runner;
+use super::tiered_kubernetes::{apply, patch, records, start_minio};
+use crate::harness::context::Context;
+use crate::harness::kubernetes::Version;
+use crate::harness::minio::{BUCKET, Minio};
+use crate::harness::mirror::eventually;
+use crate::harness::process;
+use crate::harness::tally::Tally;
+use manifests::{OF_TEAM, apply_all, apply_git, cluster, namespace, wait, wait_for_git};
+use workload::{Workload, now, point_time};
+
+const MAIN: &str = "kafkacluster/main";
+const SECOND: &str = "kafkacluster/second";
+/// A user in the namespace `team` that outlives its cluster.
+const SURVIVOR: &str = "kafkauser/team.survivor";
+/// A resource that is deleted before the disaster, and leaves its topic.
+const RELEASED: &str = "kafkatopic/released";
+
+pub fn run(context: &Context) -> Result<Tally> {
+    runner::in_lab(context, Version::selected()?, |lab, checks| {
+        super::scenarios::installs(lab)?;
+        let (minio, started) = (&start_minio(lab)?, Instant::now());
+        let [shop, rescue, team, other] =
+            ["shop", "rescue", "team", "other"].map(|name| namespace(lab, name));
+        let (shop, rescue, team, other) = (&shop?, &rescue?, &team?, &other?);
+        let mut check = |name: &str, result: Result<()>| {
+            println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
+            checks.check(name, result);
+        };
+        original(shop, team, minio)?;
+        check("spec.restore changes no existing cluster", ignored(shop));
+        check("a drill beside the original brings a deleted topic back", drill(shop, minio));
+
+        let (object, password) = (first_object(shop, minio)?, secret(shop, "app", "password")?);
+        let workload = Workload::start(shop, "main")?;
+        next_point(shop, MAIN)?;
+        destroy(shop)?;
+        team.kubectl(&[&["delete"], &OF_TEAM[..]].concat())?;
+        restore(rescue, other, minio, &object)?;
+        check(
+            "a restore that was corrected and killed keeps the promise",
+            workload.compare(rescue, "second"),
+        );
+        check("only the former resources own their names again", owners(rescue, other, &password));
+        check(
+            "a drill takes over later, and a surviving user keeps its password",
+            late_takeover(rescue, team, minio),
+        );
+        Ok(())
+    })
+}
+
+/// The resources are older than the backup.
+fn original(shop: &Lab, team: &Lab, minio: &Minio) -> Result<()> {
+    let mut spec = cluster(minio, 2, Value::Null);
+    (spec["remoteStorage"]["backup"], spec["config"]["log.retention.hours"]) = (false.into(), 1000.into());
+    apply(shop, "KafkaCluster", "main", &spec)?;
+    apply_git(shop, "main")?;
+    apply_all(shop, ("shop", "main"), &[RELEASED])?;
+    apply_all(team, ("shop", "main"), &[SURVIVOR])?;
+    wait_for_git(shop, "Ready")?;
+    shop.ottla("main", &["topics", "create", "deleted", "--partitions=1"], "")?;
+    ["notes", "deleted"].iter().try_for_each(|topic| shop.produce("main", topic, &records(0..100)))?;
+    patch(shop, MAIN, &json!({"remoteStorage": {"backup": true}}))?;
+    shop.wait_ready(MAIN)?;
+    shop.wait(MAIN, "condition=BackupReady")?;
+    shop.kubectl(&["delete", RELEASED]).map(drop)
+}
+
+fn ignored(shop: &Lab) -> Result<()> {
+    let before = pods(shop)?;
+    patch(shop, MAIN, &json!({"restore": {"takeOver": true}}))?;
+    shop.wait_reason(MAIN, "Restored", "RestoreIgnored")?;
+    shop.wait_ready(MAIN)?;
+    ensure!(pods(shop)? == before, "a pod was restarted");
+    Ok(())
+}
+
+fn drill(shop: &Lab, minio: &Minio) -> Result<()> {
+    let (drill, link) = ("kafkacluster/drill", "kafkamirrorlink/undelete");
+    let point = next_point(shop, MAIN)?;
+    shop.ottla("main", &["topics", "delete", "deleted", "--yes"], "")?;
+    apply(shop, "KafkaCluster", "drill", &cluster(minio, 1, json!({"point": point, "topics": ["deleted"]})))?;
+    let spec = json!({"source": {"cluster": "drill"}, "target": {"cluster": "main"}, "mode": "OffsetPreserving", "topics": {"include": ["deleted"]}});
+    apply(shop, "KafkaMirrorLink", "undelete", &spec)?;
+    apply(shop, "KafkaConnect", "sinks", &json!({"cluster": "drill"}))?;
+    shop.wait_ready(drill)?;
+    shop.wait_reason(drill, "RemoteStorageReady", "RestoreDrill")?;
+    [link, "kafkaconnect/sinks"].iter().try_for_each(|it| wait(shop, it, "RestoreDrill"))?;
+    shop.kubectl(&["delete", "kafkaconnect/sinks"])?;
+    shop.kubectl(&["annotate", drill, "ottla.dev/allow-workers=true"])?;
+    shop.wait_ready(link)?;
+    patch(shop, link, &json!({"state": "Promoted", "writersStopped": true}))?;
+    shop.wait(link, "condition=Promoted")?;
+    ensure!(shop.consume("main", "deleted")? == records(0..100), "the topic has other records");
+    shop.wait_reason(MAIN, "RemoteStorageReady", "AsWanted")
+}
+
+fn destroy(shop: &Lab) -> Result<()> {
+    shop.kubectl(&["delete", "namespace", "shop", "--wait=false"])?;
+    eventually("the namespace and its volumes to be deleted", || {
+        // Brokers would wait for their controller, which is gone.
+        shop.kubectl(&["delete", "pods", "--all", "--grace-period=1", "--wait=false"])?;
+        ensure!(
+            shop.find("namespace/shop")?.is_none() && shop.get_list("pv", "")?.is_empty(),
+            "some are left"
+        );
+        Ok(())
+    })
+}
+
+/// A wrong point holds the restore in its first phase, and a corrupt object in its last.
+fn restore(rescue: &Lab, other: &Lab, minio: &Minio, object: &str) -> Result<()> {
+    minio.invert(object)?;
+    apply_all(
+        other,
+        ("rescue", "second"),
+        &["kafkatopic/orders", "kafkauser/app", "kafkaschema/orders-value"],
+    )?;
+    apply(
+        rescue,
+        "KafkaCluster",
+        "second",
+        &cluster(minio, 3, json!({"takeOver": true, "point": "2020-01-01T00:00:00Z"})),
+    )?;
+    apply_git(rescue, "second")?;
+    wait(rescue, SECOND, "RecoveryPointNotFound")?;
+    patch(rescue, SECOND, &json!({"restore": {"point": null}}))?;
+    wait(rescue, SECOND, "RemoteRecordsMissing")?;
+    let status = rescue.get(SECOND)?["status"].take();
+    let name = object.rsplit('/').next().unwrap_or(object);
+    ensure!(
+        status["restore"]["phase"] == "Records" && status.to_string().contains(name),
+        "the status is {status}"
+    );
+    wait_for_git(rescue, "Restoring")?;
+    ensure!(rescue.get_list("deployments", "")?.is_empty(), "the registry did not wait");
+
+    for pod in ["pod/second-nodes-0", "pod/second-more-1"] {
+        eventually("a broker to kill", || rescue.kill(&rescue.get(pod)?, "broker"))?;
+    }
+    rescue.kill(&rescue.operator()?, "operator")?;
+    minio.invert(object)?;
+    rescue.wait_ready(SECOND)?;
+    ensure!(rescue.consume("second", "notes")? == records(0..100), "the repaired topic has other records");
+    let before = pods(rescue)?;
+    patch(rescue, SECOND, &json!({"restore": null}))?;
+    rescue.wait_ready(SECOND)?;
+    ensure!(pods(rescue)? == before, "the removal of spec.restore restarted a pod");
+    Ok(())
+}
+
+fn owners(rescue: &Lab, other: &Lab, old_password: &str) -> Result<()> {
+    wait_for_git(rescue, "Ready")?;
+    for (resource, reason) in [
+        ("kafkatopic/orders", "TopicTaken"),
+        ("kafkauser/app", "UserTaken"),
+        ("kafkaschema/orders-value", "SubjectTaken"),
+    ] {
+        wait(other, resource, reason)?;
+    }
+    apply_all(rescue, ("rescue", "second"), &[RELEASED, SURVIVOR])?;
+    wait(rescue, RELEASED, "TopicExists")?;
+    wait(rescue, SURVIVOR, "UserExists")?;
+    ensure!(secret(rescue, "app", "password")? != old_password, "the password is the same");
+    logs_in(rescue, "app")?;
+    let configs = rescue.ottla("second", &["configs", "describe", "topic", "notes", "--all"], "")?.stdout;
+    ensure!(configs.contains("3600000000"), "the original's retention is lost: {configs}");
+    Ok(())
+}
+
+/// Restores the backup of the restored cluster, under the original's name.
+fn late_takeover(rescue: &Lab, team: &Lab, minio: &Minio) -> Result<()> {
+    let (shop, password) = (&namespace(rescue, "shop")?, secret(team, "team.survivor", "password")?);
+    next_point(rescue, SECOND)?;
+    apply(shop, "KafkaCluster", "main", &cluster(minio, 1, json!({})))?;
+    shop.wait_reason(MAIN, "Restored", "RestoreDrill")?;
+    wait(team, SURVIVOR, "Ready")?;
+    ensure!(secret(team, "team.survivor", "password")? == password, "the password has changed");
+    logs_in(team, "team.survivor")?;
+    patch(shop, MAIN, &json!({"restore": {"takeOver": true}}))?;
+    shop.wait_reason(MAIN, "Restored", "RestoreComplete")?;
+    next_point(shop, MAIN)?;
+    rescue.wait_reason(SECOND, "BackupReady", "BucketOwnedByOtherCluster")
+}
+
+/// Waits for a recovery point that is later than this call, and returns its name.
+fn next_point(lab: &Lab, cluster: &str) -> Result<String> {
+    let since = now()?;
+    eventually("a new recovery point", || {
+        let status = lab.get(cluster)?["status"].take();
+        ensure!(point_time(&status["backup"]).is_ok_and(|time| time >= since), "the status is {status}");
+        Ok(text(&status, "/backup/point").to_owned())
+    })
+}
+
+/// The key of the first data object of the topic `notes`.
+fn first_object(shop: &Lab, minio: &Minio) -> Result<String> {
+    let folder = format!("main/topics/{}/0", text(&shop.get("kafkatopic/notes")?, "/status/topicId"));
+    let entries = std::fs::read_dir(minio.dir().join(BUCKET).join(&folder))?.flatten();
+    let keys = entries.map(|entry| format!("{folder}/{}", entry.file_name().display()));
+    keys.filter(|key| key.ends_with(".data")).min().context("the topic has no object")
+}
+
+fn pods(lab: &Lab) -> Result<String> {
+    lab.kubectl(&["get", "pods", "-o=jsonpath={.items[*].metadata.uid}"])
+}
+
+fn secret(lab: &Lab, name: &str, key: &str) -> Result<String> {
+    lab.kubectl(&[
+        "get",
+        "secret",
+        name,
+        &format!("-o=go-template={{{{index .data \"{key}\" | base64decode}}}}"),
+    ])
+}
+
+fn logs_in(lab: &Lab, user: &str) -> Result<()> {
+    let file = lab.context.scratch("user")?.join("client.properties");
+    eventually("a login with the user's Secret", || {
+        std::fs::write(&file, secret(lab, user, "client.properties")?)?;
+        let mut command = Command::new(lab.context.cli()?);
+        command.args(["topics", "list", "--command-config"]).arg(&file);
+        process::run("ottla", &mut command, LIMIT)?.success("ottla topics list").map(drop)
+    })
+}
