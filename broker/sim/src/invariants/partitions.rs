@@ -61,6 +61,11 @@ impl Partitions {
         let (end, last) = (log.log_end_offset(), log.recovery_point().plus(-1));
         let flushed =
             Some(last).filter(|last| *last >= log.log_start_offset()).zip(log.leader_epochs().epoch_of(last));
+        // A replica that starts after the bucket's records shows its new end before that is durable.
+        let flushed = flushed.filter(|_| {
+            last >= log.local_start_offset()
+                || logs.replicas.get(&node).is_some_and(|it| it.flushed == flushed)
+        });
         let has_just_rolled = log.segment_base_offsets().last() > Some(log.recovery_point());
         let known = logs.replicas.get(&node).map_or(Offset(0), |before| before.committed);
         let committed = known.min(end).max(log.high_watermark());
