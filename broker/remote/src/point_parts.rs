@@ -65,7 +65,7 @@ pub struct PointEnd {
 
 impl PointEnd {
     /// Up to where a head has the records of a point of this `generation`. That is less than [`PointEnd::offset`] if a later
-    /// leader has truncated the log. The error says what is wrong with the head.
+    /// leader of that generation has truncated the log. The error says what is wrong with the head.
     pub fn within(&self, generation: u32, head: Option<&Head>) -> Result<Offset, FormatError> {
         let Some(head) = head else {
             return require(self.offset.0 == 0, "it does not exist").map(|()| self.offset);
@@ -74,7 +74,13 @@ impl PointEnd {
             && head.protected_until != TimestampMs::NONE
         {
             let later = head.epochs.entries().iter().find(|(epoch, _)| *epoch > self.epoch);
-            return Ok(self.offset.min(later.map_or(head.end(), |(_, start)| *start)));
+            let end = self.offset.min(later.map_or(head.end(), |(_, start)| *start));
+            let is_kept = end == self.offset || head.writer.generation == generation;
+            return require(
+                is_kept,
+                "it lacks records of this point since a takeover; use the new owner's points",
+            )
+            .map(|()| end);
         }
         match head.end() >= self.offset {
             true => Ok(self.offset),
@@ -172,5 +178,20 @@ impl PointItem for GroupOffset {
             epoch: LeaderEpoch(fields.try_get_i32()?),
             metadata: codec::get_text(fields)?,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_owner_of_a_point_may_have_truncated_it() {
+        let writer = Writer { generation: 2, epoch: LeaderEpoch(1) };
+        let head = Head { protected_until: TimestampMs(1), ..Head::empty("t", writer, Offset(1)) };
+        let end = |offset| PointEnd { offset: Offset(offset), epoch: LeaderEpoch(0) };
+        assert_eq!(end(4).within(2, Some(&head)).ok(), Some(Offset(1)));
+        assert_eq!(end(1).within(1, Some(&head)).ok(), Some(Offset(1)));
+        assert!(end(4).within(1, Some(&head)).unwrap_err().0.contains("takeover"));
     }
 }

@@ -6,10 +6,10 @@ mod tests;
 
 use std::time::Duration;
 
-use client::{Recovery, RemoteSelection, RestoreState};
+use client::{AlterConfig, AlterConfigOp, Client, ConfigResource, Recovery, RemoteSelection, RestoreState};
 use env::{Env, machine::Machine};
 use model::Instant;
-use plan::recovery::ALLOW_WORKERS;
+use plan::recovery::{ALLOW_WORKERS, RETENTION_KEYS};
 
 use crate::UpError;
 use crate::cluster::LocalCluster;
@@ -47,6 +47,21 @@ pub(crate) fn hold_workers(clusters: &mut [Resources], links: &mut [Link], note:
     }
 }
 
+/// The original's retention is a dynamic default, which would override what the manifest sets later.
+async fn remove_replaced_defaults(client: &Client<Machine>, cluster: &LocalCluster) -> Result<(), UpError> {
+    let config = &cluster.resources.cluster.spec.config;
+    for keys in RETENTION_KEYS.iter().filter(|keys| keys.iter().any(|key| config.contains_key(*key))) {
+        let change = AlterConfig { name: keys[0].to_owned(), op: AlterConfigOp::Delete, value: None };
+        let changes = [(ConfigResource::broker(None), vec![change])].into();
+        client
+            .incremental_alter_configs(&changes, false)
+            .await
+            .into_iter()
+            .try_for_each(|(_, outcome)| outcome)?;
+    }
+    Ok(())
+}
+
 /// Waits until every broker reports the restore as complete. That may take any time, but a problem may last only for `limit`.
 pub(crate) async fn wait(
     env: &Machine,
@@ -56,14 +71,14 @@ pub(crate) async fn wait(
     note: impl Fn(String),
 ) -> Result<(), UpError> {
     let Some(mut restored) = data_dir.state.restore.clone() else { return Ok(()) };
+    let client = cluster.admin(env, limit)?;
+    cluster.wait_for_brokers(&client, &data_dir.state.cluster_id, env.now() + limit).await?;
     if let Some(point) = restored.point.as_ref().filter(|_| restored.is_applied) {
         note(format!(
             "this data was restored from recovery point {point}; a new restore needs another --data-dir"
         ));
-        return Ok(());
+        return remove_replaced_defaults(&client, cluster).await;
     }
-    let client = cluster.admin(env, limit)?;
-    cluster.wait_for_brokers(&client, &data_dir.state.cluster_id, env.now() + limit).await?;
     let (mut deadline, mut shown) = (env.now() + limit, None::<(RestoreState, Instant)>);
     loop {
         let responses = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
@@ -83,7 +98,7 @@ pub(crate) async fn wait(
         }
         if state.is_complete() {
             note(format!("restore: complete, from recovery point {}", restored.point.unwrap_or_default()));
-            return Ok(());
+            return remove_replaced_defaults(&client, cluster).await;
         }
         match state.fault() {
             None => deadline = env.now() + limit,

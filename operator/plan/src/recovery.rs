@@ -14,6 +14,13 @@ use crate::{FIELD_MANAGER_FLAG, Reason};
 /// On a `KafkaCluster` that is a drill: `true` starts the workers of its links and of Connect.
 pub const ALLOW_WORKERS: &str = "ottla.dev/allow-workers";
 
+/// The cluster-wide defaults that decide which records are deleted, each with the keys that it overrides.
+pub const RETENTION_KEYS: [&[&str]; 3] = [
+    &["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
+    &["log.retention.bytes"],
+    &["log.cleanup.policy"],
+];
+
 /// The backup and restore of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recovery {

@@ -18,6 +18,15 @@ fn failed(action: &str, error: impl std::fmt::Display) -> Problem {
     Problem::waiting(format!("failed to {action}: {error}"))
 }
 
+fn of_coordinator(code: ErrorCode) -> String {
+    match code {
+        ErrorCode::NotCoordinator | ErrorCode::CoordinatorLoadInProgress => {
+            "its coordinator is starting".to_owned()
+        }
+        code => code.to_string(),
+    }
+}
+
 fn check(action: &str, code: i16, message: Option<String>) -> Result<(), Problem> {
     match ErrorCode::from_code(code) {
         ErrorCode::None | ErrorCode::TopicAlreadyExists => Ok(()),
@@ -98,7 +107,7 @@ impl<E: Env> Backup<E> {
             match self.try_copy_offsets(&mut request).await {
                 Ok(offsets) => return offsets,
                 Err(error) => self.report(
-                    failed("copy group offsets", error)
+                    Problem::waiting(format!("waiting to copy group offsets: {error}"))
                         .of_partition(OFFSETS_TOPIC, request.partition as usize),
                 ),
             }
@@ -115,18 +124,13 @@ impl<E: Env> Backup<E> {
         let partition = partition.filter(|it| it.leader != NodeId::NONE).ok_or("it has no leader")?;
         request.leader_epoch = partition.leader_epoch.0;
         if partition.leader == self.node.config.node_id {
-            return self
-                .coordinators
-                .groups
-                .copy_offsets(&self.logs, request)
-                .await
-                .map_err(|code| code.to_string());
+            return self.coordinators.groups.copy_offsets(&self.logs, request).await.map_err(of_coordinator);
         }
         let response =
             self.brokers.request(partition.leader, |_| request.clone()).await.map_err(|it| it.to_string())?;
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => decode_items(&response.offsets).map_err(|it| it.0),
-            code => Err(code.to_string()),
+            code => Err(of_coordinator(code)),
         }
     }
 }

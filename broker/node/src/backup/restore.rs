@@ -93,6 +93,13 @@ impl<E: Env> Backup<E> {
         loop {
             let count = self.metadata.image().cluster.brokers.values().filter(|it| it.is_active()).count();
             if count >= needed {
+                if count < highest_factor {
+                    tracing::warn!(
+                        broker_count = count,
+                        replication_factor = highest_factor,
+                        "restoring topics with fewer replicas than they had; after adding brokers, raise their replication factor"
+                    );
+                }
                 return;
             }
             self.report(Problem::waiting(format!("{count} of {needed} brokers have started; to restore to fewer, lower their number (ottla.restore.brokers)")));

@@ -79,6 +79,14 @@ impl<E: Env> Backup<E> {
             );
             return Err(Problem::new(NOT_FOUND, detail));
         }
+        if let Some(name) = config.topics.intersection(&config.excluded_topics).find(|_| pinned.is_none()) {
+            return Err(Problem::new(
+                NOT_FOUND,
+                format!("topic {name:?} is both selected and excluded; remove it from one list"),
+            ));
+        }
+        let unknown = config.excluded_topics.iter().filter(|name| topics.iter().all(|it| it.name != **name));
+        let unknown: Vec<&String> = unknown.filter(|_| pinned.is_none()).collect();
         topics.retain(|topic| {
             may_create && config.selects(&topic.name) || image.topic_by_id(topic.id).is_some()
         });
@@ -98,6 +106,9 @@ impl<E: Env> Backup<E> {
         for (end, (start, _, written)) in topics.iter_mut().flat_map(|topic| &mut topic.ends).zip(&heads) {
             (*end, generation) = (*start, generation.max(*written));
         }
+        if !unknown.is_empty() {
+            tracing::warn!(topics = ?unknown, "the recovery point lacks some excluded topics; check their names");
+        }
         Ok(Source {
             point,
             topics,
@@ -116,7 +127,7 @@ impl<E: Env> Backup<E> {
     ) -> Result<(PointEnd, u64, u32), Problem> {
         let (folder, end) = (keys::partition(topic.id, index as i32), topic.ends[index]);
         let reading = self.attempt(|| async {
-            let (head, offset) = self.remote.head_at_point(&folder, point.generation, end).await?;
+            let (head, offset) = self.remote.head_at_point(&folder, point.generation, end, !verifies).await?;
             if let Some(head) = head.as_ref().filter(|_| verifies) {
                 self.remote.require_objects(&folder, head).await?;
             }
@@ -125,7 +136,7 @@ impl<E: Env> Backup<E> {
         let (head, offset) = reading.await.map_err(|mut problem| {
             if verifies && problem.reason == RemoteErrorKind::Missing.name() {
                 problem.detail +=
-                    "; or leave the topic out with spec.restore.excludeTopics (ottla.restore.exclude.topics)";
+                    "; or leave the topic out with spec.restore.excludeTopics, --exclude-topic or ottla.restore.exclude.topics";
             }
             problem.of_partition(&topic.name, index)
         })?;

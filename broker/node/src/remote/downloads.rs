@@ -177,7 +177,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         self.report_unreadable(partition, end.plus(-1), error);
     }
 
-    fn report_unreadable(&self, partition: &P, offset: Offset, error: RemoteError) {
+    pub(super) fn report_unreadable(&self, partition: &P, offset: Offset, error: RemoteError) {
         if !error.kind.is_of_partition() {
             tracing::debug!(partition = %partition.at(), %error, "failed to read from the bucket; the client retries");
         } else if partition.remote().progress.lock().unreadable.replace((offset, error.clone())).is_none() {

@@ -174,6 +174,27 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         if !self.unused.is_empty() {
             self.commit().await?;
         }
+        if listing.next_page.is_none()
+            && with_log(self.partition, |log| log.config().backup_interval)?.is_some()
+        {
+            self.repair_backup().await?;
+        }
         Ok(listing.next_page.map_or(done, |page| Sweep { page: Some(page), ..sweep }))
+    }
+
+    /// Makes the next visit upload everything from a missing object on. A tiered log may delete those records meanwhile.
+    async fn repair_backup(&mut self) -> Result<(), RemoteError> {
+        let Some(entry) = self.remote.first_missing(&self.folder, &self.head).await? else { return Ok(()) };
+        let error = RemoteError::missing(&entry.data_key(&self.folder));
+        if with_log(self.partition, |log| log.config().tiering)?.is_some() {
+            self.remote.report_unreadable(self.partition, entry.end.plus(-1), error);
+            return Ok(());
+        }
+        tracing::warn!(partition = %self.partition.at(), object = entry.data_key(&self.folder),
+            "an object of the backup is missing; uploading its records again. Check the bucket's lifecycle rules");
+        with_log(self.partition, |log| log.set_uploaded(None))?;
+        self.truncate(entry.start.max(self.head.log_start)).await?;
+        self.commit().await?;
+        Err(RemoteError::retry("its backup is being repaired"))
     }
 }

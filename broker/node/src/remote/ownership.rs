@@ -190,7 +190,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 let message = format!(
                     "{} belongs to cluster {cluster_id} with the owner {name:?}, so this cluster only reads it; give \
                      each cluster its own prefix or, if the other one is gone, {}. That discards the bucket's records \
-                     that these brokers do not know",
+                     that these brokers do not know. To get them back from a backup instead, create a new cluster with \
+                     spec.restore or `ottla up --restore`",
                     self.config.bucket,
                     takeover_advice(generation)
                 );

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use env::{Env, PutCondition};
 use model::{Offset, TimestampMs};
-use remote::{Head, PointEnd, PointItem, RecoveryPoint, is_point_name, keys};
+use remote::{Entry, Head, PointEnd, PointItem, RecoveryPoint, is_point_name, keys};
 
 use super::lookup::head_key;
 use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage};
@@ -79,9 +79,14 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         folder: &str,
         generation: u32,
         end: PointEnd,
+        may_have_taken_over: bool,
     ) -> Result<(Option<Head>, Offset), RemoteError> {
         let key = head_key(folder);
         let head = self.store.get(&key, Head::decode).await?.map(|(head, ..)| head);
+        let generation = head
+            .as_ref()
+            .filter(|_| may_have_taken_over)
+            .map_or(generation, |it| it.writer.generation.max(generation));
         match end.within(generation, head.as_ref()) {
             Ok(offset) => Ok((head, offset)),
             Err(_) if head.is_none() => Err(RemoteError::missing(&key)),
@@ -89,8 +94,19 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         }
     }
 
-    /// Fails if an object of the head does not exist, unless its writer has replaced or expired it meanwhile.
+    /// Fails if an object of the head does not exist.
     pub(crate) async fn require_objects(&self, folder: &str, head: &Head) -> Result<(), RemoteError> {
+        self.first_missing(folder, head)
+            .await?
+            .map_or(Ok(()), |it| Err(RemoteError::missing(&it.data_key(folder))))
+    }
+
+    /// The first object that does not exist, unless its writer has replaced or expired it meanwhile.
+    pub(super) async fn first_missing(
+        &self,
+        folder: &str,
+        head: &Head,
+    ) -> Result<Option<Entry>, RemoteError> {
         // Random numbers take less memory than names.
         let (mut listed, mut page) = (BTreeSet::new(), None);
         while !head.objects.is_empty() {
@@ -112,10 +128,10 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 }
                 let current = current.as_ref().map_or(head, |stored| &stored.head);
                 if self.store.object_at(folder, current, entry.start).await? == Some(entry) {
-                    return Err(RemoteError::missing(&entry.data_key(folder)));
+                    return Ok(Some(entry));
                 }
             }
         }
-        Ok(())
+        Ok(None)
     }
 }

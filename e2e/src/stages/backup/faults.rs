@@ -118,7 +118,7 @@ pub(super) fn damage(lab: &mut Lab<'_>) -> Result<()> {
     const RESTORE: &str = "up --free-ports --restore BUCKET --ready-timeout 3s --data-dir";
     let folder = lose_cluster(lab)?;
     let (points, head) = (lab.ottla("backups list --url BUCKET -o name")?, format!("{folder}/head"));
-    let point = points.lines().last().context("no point")?;
+    let point = points.lines().last().and_then(|it| it.strip_prefix("recoverypoint/")).context("no point")?;
     let parts =
         ["complete", "topics-0", "metadata-0", "offsets-0"].map(|part| format!("points/{point}/{part}"));
     for key in parts.into_iter().chain([head.clone(), data_key(lab, &folder)?]) {

@@ -61,6 +61,23 @@ pub(super) fn drill(lab: &mut Lab<'_>) -> Result<()> {
     Ok(())
 }
 
+pub(super) fn retention(lab: &mut Lab<'_>) -> Result<()> {
+    let config = lab.spec["config"].clone();
+    lab.spec["config"]["log.retention.ms"] = 987_654_321.into();
+    let (original, _) = lab.original(1)?;
+    lab.next_point(&original)?;
+    original.stop(Signal::TERM)?;
+    lab.spec["config"] = config;
+    for expected in ["987654321", "3600000000"] {
+        lab.write_manifest(1, "")?;
+        let (restored, new) = lab.up("-f main.yaml --data-dir new --restore")?;
+        lab.exits(&format!("configs describe topic orders --all -b {new}"), 0, expected)?;
+        restored.stop(Signal::TERM)?;
+        lab.spec["config"]["log.retention.hours"] = 1000.into();
+    }
+    Ok(())
+}
+
 pub(super) fn takeover(lab: &mut Lab<'_>) -> Result<()> {
     let (original, old) = lab.original(3)?;
     lab.clients.produce_transactions(&old, "orders")?;
@@ -89,11 +106,15 @@ pub(super) fn deleted_topic(lab: &mut Lab<'_>) -> Result<()> {
     lab.next_point(&original)?;
     lab.ottla(&format!("topics delete gone --yes -b {old}"))?;
     lab.next_point(&original)?;
-    ensure!(lab.ottla("backups describe --url BUCKET -o name")? == "orders\n");
+    ensure!(lab.ottla("backups describe --url BUCKET -o name")? == "recoverypointtopic/orders\n");
     let points = lab.ottla("backups list --url BUCKET --topic gone -o name")?;
-    let point = points.lines().last().context("no point has the topic")?;
+    let point = points
+        .lines()
+        .last()
+        .and_then(|it| it.strip_prefix("recoverypoint/"))
+        .context("no point has the topic")?;
     lab.exits(&format!("backups verify {point} --url BUCKET"), 0, "Intact")?;
-    for wrong in ["--topic gone", "--point 2001-01-01T00:00:00Z"] {
+    for wrong in ["--topic gone", "--topic orders --exclude-topic orders", "--point 2001-01-01T00:00:00Z"] {
         lab.exits(&format!("up --free-ports --restore BUCKET {wrong}"), 1, "RecoveryPointNotFound")?;
     }
     lab.up(&format!("--restore BUCKET --topic gone --point {point}"))?.0.stop(Signal::TERM)?;
@@ -101,7 +122,7 @@ pub(super) fn deleted_topic(lab: &mut Lab<'_>) -> Result<()> {
     let (restored, new) = lab.up("--data-dir .ottla/restored")?;
     ensure!(
         restored.text("/restoredFrom")? == point
-            && lab.ottla(&format!("topics list -o name -b {new}"))? == "gone\n"
+            && lab.ottla(&format!("topics list -o name -b {new}"))? == "topic/gone\n"
     );
     same(&expected, &lab.clients.read(&new, "gone")?)
 }

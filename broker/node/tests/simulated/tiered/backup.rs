@@ -137,7 +137,8 @@ fn a_killed_broker_serves_while_the_store_hangs() {
         cluster.bucket.set_mode(BucketMode::Hangs);
         cluster.host(1).kill();
         cluster.boot(1);
-        cluster.world.sleep(15 * SECOND).await;
+        // Its former session expires first.
+        cluster.world.sleep(25 * SECOND).await;
         assert_eq!(cluster.fetch(0).await, (ErrorCode::None, true));
     });
 }
@@ -161,6 +162,20 @@ fn an_empty_disk_downloads_the_backup_and_never_serves_a_part() {
         cluster.write(100..101).await;
         assert_eq!(cluster.read().await, Vec::from_iter(0..101));
     });
+}
+
+#[test]
+fn a_missing_object_is_uploaded_again() {
+    for index in [0, 4] {
+        with_backup(async |cluster| {
+            cluster.write(0..100).await;
+            cluster.point().await;
+            let (key, _) = cluster.objects(".data").remove(index);
+            cluster.bucket.with_objects(|objects| objects.remove(&key));
+            cluster.world.sleep(120 * SECOND).await;
+            assert_eq!(cluster.restored("b", |_| {}).await.read().await, Vec::from_iter(0..100));
+        });
+    }
 }
 
 #[test]

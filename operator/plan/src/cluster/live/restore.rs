@@ -10,16 +10,10 @@ use crate::Reason;
 use crate::cluster::Facts;
 use crate::cluster::names::NODE_SPEC;
 use crate::object::{ObjectExt, StatefulSetExt};
+use crate::recovery::RETENTION_KEYS;
 
 /// The phase until a broker reports one.
 pub(in crate::cluster) const PENDING: &str = "Pending";
-
-/// The cluster-wide defaults that decide which records are deleted, each with the keys that it overrides.
-const RETENTION_KEYS: [&[&str]; 3] = [
-    &["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
-    &["log.retention.bytes"],
-    &["log.cleanup.policy"],
-];
 
 pub(in crate::cluster) fn probed(facts: &Facts) -> Option<&ProbedRecovery> {
     facts.health.as_ref()?.recovery.as_ref()
