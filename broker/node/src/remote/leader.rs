@@ -102,7 +102,8 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             false => Upload::Done,
         };
         if self.head != before {
-            self.commit().await?;
+            // The objects of this visit may now be orphans.
+            self.commit().await.inspect_err(|_| partition.remote().progress.lock().sweep = Sweep::default())?;
         }
         remote.set_uploaded(partition, &self.head, self.head.end(), log.generation).await?;
         let has_more =
