@@ -48,8 +48,7 @@ const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
     (Mistake::UploadPassesTheStableOffset, &["aborted read", "atomicity", "replicas differ", "exactly once"]),
     (Mistake::RemoteReadsOmitAborts, &["aborted read", "atomicity", "replicas differ", "exactly once"]),
     (Mistake::NewReplicaForgetsProducers, &["forgotten producer"]),
-    (Mistake::OffsetsAreSavedLast, &["restore"]),
-    (Mistake::CompactedBatchesAreAppendedToTheBackup, &["restore"]),
+    (Mistake::PointDoesNotAwaitUploads, &["restore"]),
     (Mistake::RevocationIsNotAwaited, &["two owners", "exactly once"]),
     (Mistake::StaleMemberEpochMayCommit, &["exactly once"]),
 ];
