@@ -10,6 +10,7 @@ mod configs;
 mod delegation_tokens;
 mod elections;
 mod features;
+mod group_kinds;
 mod groups;
 mod mirror;
 mod offsets;
@@ -19,6 +20,7 @@ mod quorum;
 mod quotas;
 mod reassignments;
 mod remote;
+mod share_offsets;
 mod topics;
 mod transactions;
 mod users;
@@ -31,6 +33,7 @@ pub use configs::{
 pub use delegation_tokens::DelegationToken;
 pub use elections::ElectionType;
 pub use features::{Feature, UpgradeType};
+pub use group_kinds::StreamsTasks;
 pub use groups::{DescribedGroup, DescribedMember, ListedGroup};
 pub use mirror::{MirrorChange, MirrorMark, MirrorTopic};
 pub(crate) use offsets::Committer;
@@ -40,6 +43,7 @@ pub use quorum::{ControllerListener, Quorum, QuorumReplica};
 pub use quotas::QuotaEntity;
 pub use reassignments::Reassignment;
 pub use remote::{BucketState, RemoteProblem, RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage};
+pub use share_offsets::{OffsetKind, ShareOffset, ShareOffsets};
 pub use topics::{CreateTopic, CreatedTopic, DescribedPartition, DescribedTopic, NewPartitions};
 pub use transactions::{
     ActiveProducer, DescribedTransaction, HangingTransaction, ListedTransaction, TransactionFilter,

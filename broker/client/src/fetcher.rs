@@ -533,7 +533,7 @@ impl<E: Env> Fetcher<E> {
 }
 
 /// The offset after the last complete batch, if there is one.
-fn next_offset(bytes: &Bytes, check_crcs: bool) -> Result<Option<Offset>, ::records::BatchError> {
+pub(crate) fn next_offset(bytes: &Bytes, check_crcs: bool) -> Result<Option<Offset>, ::records::BatchError> {
     let mut next = None;
     for batch in Batches::new(bytes) {
         let batch = batch?;

@@ -3,7 +3,8 @@
 //! The client has layers, and each can be used without those above it. [`Connection`] is one pipelined connection to one
 //! node. [`Client`] caches cluster metadata and routes to leaders, coordinators and the controller, with retries by error
 //! class under an overall deadline; the admin calls are its methods. [`Producer`], [`Fetcher`], [`GroupMember`] and
-//! [`Consumer`] build on it, as do [`BatchFetcher`] and [`BatchProducer`], which move whole batches.
+//! [`Consumer`] build on it, as do [`BatchFetcher`] and [`BatchProducer`], which move whole batches. [`ShareConsumer`]
+//! reads in a share group.
 //!
 //! It needs no runtime beyond `Env` and the channels of `tokio::sync`, so it also runs in the simulator. Every queue,
 //! cache and wait has a configured bound.
@@ -23,6 +24,7 @@ mod group;
 mod metadata;
 mod producer;
 mod retry;
+mod share;
 
 pub use admin::{
     ActiveProducer, AlterConfig, AlterConfigOp, BackupState, BucketState, ConfigEntry, ConfigResource,
@@ -30,9 +32,10 @@ pub use admin::{
     DescribedCluster, DescribedGroup, DescribedMember, DescribedPartition, DescribedTopic,
     DescribedTransaction, ElectionType, Feature, HangingTransaction, ListedGroup, ListedOffset,
     ListedTransaction, LogDir, LogDirReplica, MirrorChange, MirrorMark, MirrorTopic, NamedPoint,
-    NewPartitions, OffsetCommit, OffsetSpec, PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity,
+    NewPartitions, OffsetCommit, OffsetKind, OffsetSpec, PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity,
     Reassignment, Recovery, RemoteProblem, RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage,
-    RestoreState, ScramChange, ScramCredentials, TransactionFilter, UpgradeType,
+    RestoreState, ScramChange, ScramCredentials, ShareOffset, ShareOffsets, StreamsTasks, TransactionFilter,
+    UpgradeType,
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,
@@ -49,3 +52,4 @@ pub use fetcher::{Fetched, FetchedPartition, FetchedRecords, Fetcher, FetcherCon
 pub use group::{Assignment, Assignor, GroupConfig, GroupMember, GroupStatus, Rank, RankedMember};
 pub use metadata::{Broker, Metadata, Partition, Topic};
 pub use producer::{Acks, Delivered, Delivery, Producer, ProducerConfig, ProducerRecord, murmur2};
+pub use share::{Acquired, ShareConsumer};

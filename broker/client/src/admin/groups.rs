@@ -35,7 +35,7 @@ pub struct DescribedGroup {
     pub id: String,
     /// Its state; `Dead` for one that does not exist.
     pub state: String,
-    /// `Classic` or `Consumer`.
+    /// `Classic`, `Consumer`, `Share` or `Streams`.
     pub kind: &'static str,
     /// Its protocol type, such as `consumer`.
     pub protocol_type: String,
@@ -52,7 +52,7 @@ pub struct DescribedGroup {
 }
 
 /// A member of a group.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DescribedMember {
     /// Its id.
     pub id: String,
@@ -70,6 +70,8 @@ pub struct DescribedMember {
     pub epoch: Option<i32>,
     /// Whether it uses the consumer protocol; `None` in a classic group, or if not reported.
     pub is_upgraded: Option<bool>,
+    /// Its tasks, in a streams group.
+    pub tasks: Option<crate::StreamsTasks>,
 }
 
 impl<E: Env> Client<E> {
@@ -114,7 +116,7 @@ impl<E: Env> Client<E> {
         join_all(each).await
     }
 
-    async fn describe_group(&self, id: &str) -> Result<DescribedGroup, ClientError> {
+    pub(super) async fn describe_group(&self, id: &str) -> Result<DescribedGroup, ClientError> {
         match self.describe_consumer_group(id).await {
             // The broker does not support ConsumerGroupDescribe.
             Err(ClientError::Unsupported { .. }) => self.describe_classic_group(id).await,
@@ -200,6 +202,7 @@ fn from_consumer_group(group: ConsumerGroup, coordinator: NodeId) -> DescribedGr
         target_assignment: partitions(member.target_assignment),
         epoch: Some(member.member_epoch),
         is_upgraded: (member.member_type >= 0).then_some(member.member_type == 1),
+        tasks: None,
     });
     DescribedGroup {
         members: members.collect(),
@@ -228,6 +231,7 @@ fn from_classic_group(group: ClassicGroup, coordinator: NodeId) -> DescribedGrou
         target_assignment: Vec::new(),
         epoch: None,
         is_upgraded: None,
+        tasks: None,
     });
     DescribedGroup {
         members: members.collect(),
