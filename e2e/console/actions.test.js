@@ -14,6 +14,24 @@ const api = async (name, query, body) => (await call(url, name, { cluster: "shop
 const click = (page, name) => page.getByRole("button", { name, exact: true }).click();
 const SLOW = { skip: !process.env.OTTLA_FULL && "runs with --full" };
 
+test("a share group shows its lag, and is reset and deleted", async (t) => {
+  cli(["topics", "create", "jobs", "--partitions", "3"]);
+  for (const partition of "012") cli(["produce", "jobs", "--partition", partition], "job\n".repeat(4));
+  cli(["groups", "reset-offsets", "workers", "--share", "--topic", "jobs", "--to-earliest", "--execute"]);
+  cli(["consume", "jobs", "--share-group", "workers", "-n", "9", "--timeout", "60s"]);
+  await eventually(async () => assert.equal((await api("groups", { q: "workers" })).rows[0].lag, 3));
+  const page = await visit(t, `${url}/#/shop/groups/workers`);
+  await shows(page, "Start offset");
+  await inspect(page, "share-group");
+  await page.goto(`${url}/#/shop/groups/workers/reset?to=earliest`);
+  await shows(page, "reads 9 offsets again");
+  await click(page, "Reset 3 partitions on shop");
+  await shows(page, "Reset the offsets of 3 partitions.");
+  assert.equal((await api("group", { group: "workers" })).lag, 12);
+  assert.deepEqual(await api("delete-group", { group: "workers" }, { confirmation: "workers" }), {});
+  cli(["topics", "delete", "jobs"]);
+});
+
 test("a topic is created with configs, and a risky one needs a second confirmation", async (t) => {
   const page = await visit(t, `${url}/#/shop/topics`);
   await click(page, "Create a topic");

@@ -6,6 +6,7 @@ pub mod lag;
 pub mod link;
 pub mod log_range;
 pub mod objects;
+pub mod positions;
 pub mod record_line;
 pub mod reset;
 pub mod risks;

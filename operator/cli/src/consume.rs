@@ -2,6 +2,7 @@
 
 #[cfg(feature = "schemas")]
 mod decoding;
+mod share;
 mod start;
 mod watchdog;
 
@@ -46,7 +47,8 @@ const OUTPUT_BUFFER_BYTES: usize = 1 << 20;
   ottla consume orders --offset -5 --exit-at-end        # the last five of each partition
   ottla consume orders --from-time -1h -o json | head
   ottla consume orders --decode --keys                  # Avro, Protobuf and JSON Schema as JSON
-  ottla consume orders invoices --group billing --from-beginning")]
+  ottla consume orders invoices --group billing --from-beginning
+  ottla consume jobs --share-group workers -n 10")]
 pub struct Consume {
     #[command(flatten)]
     connect: Connect,
@@ -56,6 +58,9 @@ pub struct Consume {
     /// Join this consumer group: read the assigned partitions and commit the offsets of printed records
     #[arg(short, long, conflicts_with_all = ["partition", "offset", "from_time"])]
     group: Option<String>,
+    /// Join this share group, and accept the printed records
+    #[arg(long, value_name = "GROUP", conflicts_with_all = ["group", "partition", "offset", "from_time"])]
+    share_group: Option<String>,
     /// Start at the earliest offset instead of the latest (in a group: only for partitions without a committed offset)
     #[arg(short = 'B', long, conflicts_with_all = ["offset", "from_time"])]
     from_beginning: bool,
@@ -150,6 +155,7 @@ pub async fn run(env: Machine, args: Consume) -> Outcome {
 }
 
 async fn consume(env: Machine, args: &Consume) -> Outcome {
+    share::check(args)?;
     let read_time = |text| time::read_option("ottla consume", "--from-time", text, env.wall_clock());
     let from_time = args.from_time.as_deref().map(read_time).transpose()?;
     #[cfg(feature = "schemas")]
@@ -163,7 +169,7 @@ async fn consume(env: Machine, args: &Consume) -> Outcome {
         args.topics.join(","),
         client.config().bootstrap.join(",")
     );
-    let (consumer, ends) = tokio::select! {
+    let (reader, ends) = tokio::select! {
         biased;
         opened = open(&client, args, from_time) => opened?,
         failure = watchdog::idle(&client, args, env.now(), &subject) => return Err(failure),
@@ -177,7 +183,16 @@ async fn consume(env: Machine, args: &Consume) -> Outcome {
         decoding,
         args,
     };
-    consume_loop.run(&env, client, consumer).await
+    match reader {
+        Reader::Consumer(consumer) => consume_loop.run(&env, client, *consumer).await,
+        Reader::ShareGroup(group) => consume_loop.run_shared(&client, &group).await,
+    }
+}
+
+/// How the records are read.
+enum Reader {
+    Consumer(Box<Consumer<Machine>>),
+    ShareGroup(String),
 }
 
 /// Creates the consumer, and looks up the end offsets for `--exit-at-end`.
@@ -185,7 +200,7 @@ async fn open(
     client: &Client<Machine>,
     args: &Consume,
     from_time: Option<TimestampMs>,
-) -> Result<(Consumer<Machine>, Option<BTreeMap<TopicPartition, Offset>>), Failure> {
+) -> Result<(Reader, Option<BTreeMap<TopicPartition, Offset>>), Failure> {
     let mut partitions = Vec::new();
     for topic in &args.topics {
         let known = client.topic(topic).await?;
@@ -205,7 +220,11 @@ async fn open(
         }
         false => None,
     };
-    Ok((consumer(client.clone(), args, from_time, &partitions).await?, ends))
+    let reader = match &args.share_group {
+        Some(group) => Reader::ShareGroup(group.clone()),
+        None => Reader::Consumer(Box::new(consumer(client.clone(), args, from_time, &partitions).await?)),
+    };
+    Ok((reader, ends))
 }
 
 async fn consumer(
@@ -415,9 +434,9 @@ impl Consume {
     /// Names the rights that a consumer needs, if the cluster has denied one.
     fn explain_denial(&self, failure: Failure) -> Failure {
         let topics = self.topics.iter().flat_map(|topic| ["--topic", topic]);
-        let resources = shell::join(topics.chain(self.group.iter().flat_map(|group| ["--group", group])));
-        let right =
-            if self.group.is_some() { "READ on its topics and its group" } else { "READ on its topics" };
+        let group = self.group.as_ref().or(self.share_group.as_ref());
+        let resources = shell::join(topics.chain(group.into_iter().flat_map(|group| ["--group", group])));
+        let right = if group.is_some() { "READ on its topics and its group" } else { "READ on its topics" };
         failure.with_needed_right(&format!("a consumer needs {right}"), &format!("--consumer {resources}"))
     }
 

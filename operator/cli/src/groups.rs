@@ -1,11 +1,14 @@
 //! `ottla groups`: list, describe with lag, reset offsets, delete.
 
+mod delete_offsets;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::lag::{Backlog, overheads};
+use admin::positions::Positions;
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
-use client::{Client, ClientError, DescribedGroup, IsolationLevel, OffsetCommit, OffsetSpec};
+use client::{Client, ClientError, DescribedGroup, IsolationLevel, OffsetCommit, OffsetKind, OffsetSpec};
 use env::machine::Machine;
 use model::{ErrorCode, Offset, TopicPartition};
 use serde_json::json;
@@ -28,6 +31,7 @@ pub enum Groups {
     Describe(Describe),
     ResetOffsets(ResetOffsets),
     Delete(Delete),
+    DeleteOffsets(delete_offsets::DeleteOffsets),
 }
 
 /// The states of groups of all kinds.
@@ -93,7 +97,22 @@ pub async fn run(env: Machine, command: Groups) -> Outcome {
         Groups::List(args) => list(args.connect.client(env)?, args).await,
         Groups::Describe(args) => describe(args.connect.client(env)?, args).await,
         Groups::ResetOffsets(args) => reset_offsets::run(env, args).await,
+        Groups::DeleteOffsets(args) => delete_offsets::run(env, args).await,
         Groups::Delete(args) => delete(args.connect.client(env)?, args).await,
+    }
+}
+
+/// How a group stores its positions; `None` if it does not exist.
+pub async fn offset_kind(client: &Client<Machine>, id: &str) -> Result<Option<OffsetKind>, ClientError> {
+    match client.describe_any_group(id).await {
+        Ok(group) => Ok((group.state != "Dead").then(|| OffsetKind::of(group.kind))),
+        // An empty id can have offsets, but cannot be described.
+        Err(error)
+            if matches!(error.code(), Some(ErrorCode::GroupIdNotFound | ErrorCode::InvalidGroupId)) =>
+        {
+            Ok(None)
+        }
+        Err(error) => Err(error),
     }
 }
 
@@ -111,7 +130,7 @@ async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
             )),
             Ok(_) => None,
         };
-        let described = client.describe_groups(&ids).await;
+        let described = client.describe_any_groups(&ids).await;
         precheck::fail_on(described.into_iter().filter_map(problem), "no group was deleted")?;
     }
     report_outcomes(client.delete_groups(&ids).await, |id| format!("group {id} deleted"), |_, _| None)
@@ -162,17 +181,22 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
     };
     let mut rows = Vec::new();
     let mut unavailable = BTreeSet::new();
-    for (_, outcome) in client.describe_groups(&ids).await {
+    let described = client.describe_any_groups(&ids).await;
+    let has_tasks = described.iter().flat_map(|(_, group)| group).any(|group| group.kind == "Streams");
+    for (_, outcome) in described {
         let group = outcome?;
         match args.members {
-            true => rows.extend(member_rows(&group)),
+            true => rows.extend(member_rows(&group, has_tasks)),
             false => rows.extend(offset_rows(&group, &positions(&client, &group, &mut unavailable).await?)),
         }
     }
     let view = match args.members {
         true => View {
             kind: "Member",
-            columns: &["GROUP", "MEMBER", "HOST", "PARTITIONS", "ASSIGNED"],
+            columns: match has_tasks {
+                true => &["GROUP", "MEMBER", "HOST", "PARTITIONS", "ASSIGNED", "ACTIVE", "STANDBY"],
+                false => &["GROUP", "MEMBER", "HOST", "PARTITIONS", "ASSIGNED"],
+            },
             wide_columns: &["CLIENT", "INSTANCE", "STATE", "ASSIGNOR"],
             rows,
         },
@@ -195,9 +219,14 @@ async fn positions(
     group: &DescribedGroup,
     unavailable: &mut BTreeSet<TopicPartition>,
 ) -> Result<BTreeMap<TopicPartition, Position>, ClientError> {
-    let committed = client.fetch_offsets(&group.id, None).await?;
+    let Positions { offsets: committed, share } =
+        Positions::read(client, OffsetKind::of(group.kind), &group.id).await?;
+    for error in share.values().filter_map(|it| it.as_ref().err()) {
+        note(&format!("a start offset and lag are unknown: {error}"));
+    }
     let assigned = group.members.iter().filter_map(|member| member.assignment.as_ref()).flatten();
-    let partitions: BTreeSet<TopicPartition> = committed.keys().chain(assigned).cloned().collect();
+    let partitions: BTreeSet<TopicPartition> =
+        committed.keys().chain(share.keys()).chain(assigned).cloned().collect();
     let wanted =
         partitions.difference(unavailable).map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
     let mut ends = BTreeMap::new();
@@ -217,7 +246,7 @@ async fn positions(
     let backlog = |partition: &TopicPartition| {
         Some(Backlog {
             partition: partition.clone(),
-            from: committed.get(partition)?.offset,
+            from: committed.get(partition).filter(|_| share.is_empty())?.offset,
             end: end(partition)?,
         })
     };
@@ -229,11 +258,12 @@ async fn positions(
                 "warning: offset {from} in {partition} is beyond the end {end}, so the group may skip records; reset its offsets"
             ));
         }
+        let share_lag = share.get(&partition).and_then(|it| it.as_ref().ok()?.lag);
         let position = Position {
             committed: committed.get(&partition).cloned(),
             end: end(&partition),
-            lag: backlog.as_ref().map(|it| it.lag(&overheads)),
-            offset_lag: backlog.as_ref().map(Backlog::offsets),
+            lag: backlog.as_ref().map(|it| it.lag(&overheads)).or(share_lag),
+            offset_lag: backlog.as_ref().map(Backlog::offsets).or(share_lag),
         };
         (partition, position)
     };
@@ -248,11 +278,13 @@ fn offset_rows(group: &DescribedGroup, positions: &BTreeMap<TopicPartition, Posi
     let mut owners = BTreeMap::new();
     for member in &group.members {
         for partition in member.assignment.iter().flatten() {
-            owners.entry(partition).or_insert(member);
+            owners.entry(partition).or_insert_with(Vec::new).push(member);
         }
     }
     let row = |(partition, position): (&TopicPartition, &Position)| {
-        let member = owners.get(partition).copied();
+        let members = owners.get(partition).map_or(&[][..], Vec::as_slice);
+        let member = members.first();
+        let others = if members.len() > 1 { format!(",+{}", members.len() - 1) } else { String::new() };
         let committed = position.committed.as_ref();
         Row {
             name: format!("{}/{partition}", group.id),
@@ -264,7 +296,7 @@ fn offset_rows(group: &DescribedGroup, positions: &BTreeMap<TopicPartition, Posi
                 text(committed.map(|commit| commit.offset)),
                 text(position.end),
                 text(position.lag),
-                text(member.map(|member| &member.id)),
+                text(member.map(|member| &member.id)) + &others,
                 text(member.map(|member| &member.client_host)),
                 text(member.map(|member| &member.client_id)),
                 text(committed.map(|commit| &commit.metadata).filter(|metadata| !metadata.is_empty())),
@@ -280,6 +312,8 @@ fn offset_rows(group: &DescribedGroup, positions: &BTreeMap<TopicPartition, Posi
                 "endOffset": position.end.map(|end| end.0),
                 "lag": position.lag,
                 "offsetLag": position.offset_lag,
+                "type": group.kind,
+                "members": members.iter().map(|member| &member.id).collect::<Vec<_>>(),
                 "member": member.map(|member| member.id.clone()),
                 "host": member.map(|member| member.client_host.clone()),
                 "clientId": member.map(|member| member.client_id.clone()),
@@ -289,22 +323,29 @@ fn offset_rows(group: &DescribedGroup, positions: &BTreeMap<TopicPartition, Posi
     positions.iter().map(row).collect()
 }
 
-fn member_rows(group: &DescribedGroup) -> Vec<Row> {
+fn member_rows(group: &DescribedGroup, has_tasks: bool) -> Vec<Row> {
     let row = |member: &client::DescribedMember| {
         let assigned = member.assignment.as_deref().unwrap_or_default();
+        let tasks = member.tasks.as_ref();
+        let mut cells = vec![
+            group.id.clone(),
+            member.id.clone(),
+            member.client_host.clone(),
+            text(member.assignment.as_ref().map(Vec::len)),
+            join(assigned),
+        ];
+        if has_tasks {
+            cells.extend([tasks.map(|it| join(&it.active)), tasks.map(|it| join(&it.standby))].map(text));
+        }
+        cells.extend([
+            member.client_id.clone(),
+            text(member.instance_id.as_ref()),
+            group.state.clone(),
+            group.assignor.clone(),
+        ]);
         Row {
             name: format!("{}/{}", group.id, member.id),
-            cells: vec![
-                group.id.clone(),
-                member.id.clone(),
-                member.client_host.clone(),
-                text(member.assignment.as_ref().map(Vec::len)),
-                join(assigned),
-                member.client_id.clone(),
-                text(member.instance_id.as_ref()),
-                group.state.clone(),
-                group.assignor.clone(),
-            ],
+            cells,
             json: json!({
                 "group": group.id,
                 "state": group.state,
@@ -313,6 +354,10 @@ fn member_rows(group: &DescribedGroup) -> Vec<Row> {
                 "instanceId": member.instance_id,
                 "clientId": member.client_id,
                 "host": member.client_host,
+                "type": group.kind,
+                "processId": tasks.map(|it| &it.process_id),
+                "activeTasks": tasks.map(|it| &it.active),
+                "standbyTasks": tasks.map(|it| &it.standby),
                 "assigned": assigned.iter().map(|partition| {
                     json!({"topic": partition.topic, "partition": partition.partition.0})
                 }).collect::<Vec<_>>(),

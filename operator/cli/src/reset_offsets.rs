@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use admin::positions::Positions;
 use admin::reset::{ResetTo, bounds, new_offset};
 use clap::Args;
-use client::{Client, OffsetCommit};
+use client::{Client, OffsetCommit, OffsetKind};
 use env::Env;
 use env::machine::Machine;
 use model::{ErrorCode, TopicPartition};
@@ -55,6 +56,9 @@ pub struct ResetOffsets {
     /// Shift by this many records; a negative number shifts back
     #[arg(long, group = "target", value_name = "N", allow_hyphen_values = true)]
     shift_by: Option<i64>,
+    /// Create the group as a share group if it does not exist
+    #[arg(long)]
+    share: bool,
     /// Commit the new offsets instead of only showing them
     #[arg(long)]
     execute: bool,
@@ -72,8 +76,21 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
         _ if args.to_earliest => ResetTo::Earliest,
         _ => ResetTo::Latest,
     };
-    let committed = client.fetch_offsets(&args.group_id, None).await?;
-    let partitions = partitions(&client, &args, committed.keys()).await?;
+    let kind = match crate::groups::offset_kind(&client, &args.group_id).await? {
+        Some(OffsetKind::Committed) if args.share => {
+            let message =
+                format!("group {} is not a share group; omit --share, or use another id", args.group_id);
+            return Err(Failure::new(message, "ottla groups list"));
+        }
+        None if args.share => OffsetKind::Share,
+        kind => kind.unwrap_or(OffsetKind::Committed),
+    };
+    let current = match Positions::read(&client, kind, &args.group_id).await {
+        Err(error) if args.share && error.code() == Some(ErrorCode::GroupIdNotFound) => Positions::default(),
+        current => current?,
+    };
+    let partitions = partitions(&client, &args, current.partitions().into_iter()).await?;
+    current.require_known(&partitions)?;
     if partitions.is_empty() {
         let message = format!(
             "group {} has no committed offsets; check its id, or name topics with --topic",
@@ -81,7 +98,7 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
         );
         return Err(Failure::new(message, "ottla groups list"));
     }
-    let bounds = bounds(&client, &partitions, &committed, to).await?;
+    let bounds = bounds(&client, &partitions, &current.offsets, to).await?;
     let positions =
         bounds.iter().filter_map(|(partition, bounds)| Some((partition.clone(), new_offset(to, *bounds)?)));
     let offsets = log_range::report(positions.collect());
@@ -122,7 +139,7 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
         rows: plan.iter().map(row).collect(),
     };
     if args.execute {
-        let mut outcomes = client.commit_offsets(&args.group_id, &plan).await;
+        let mut outcomes = client.set_group_offsets(kind, &args.group_id, &plan).await;
         outcomes.retain(|(_, outcome)| outcome.is_err());
         // A group with members rejects every partition for the same reason.
         if let Some((_, Err(error))) = outcomes.first()
@@ -136,7 +153,7 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
     output::print(&view, args.output)?;
     if !args.execute {
         note("nothing was changed; add --execute to reset the offsets");
-        let described = client.describe_groups(std::slice::from_ref(&args.group_id)).await;
+        let described = client.describe_any_groups(std::slice::from_ref(&args.group_id)).await;
         let member_count: usize =
             described.iter().flat_map(|(_, g)| g).map(|group| group.members.len()).sum();
         if member_count > 0 {
@@ -148,7 +165,7 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
 
 /// Explains the error codes with which the coordinator rejects a commit for a group that has members.
 fn explain_commit_failure(failure: Failure, group: &str) -> Failure {
-    let codes = ["UNKNOWN_MEMBER_ID", "ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"];
+    let codes = ["UNKNOWN_MEMBER_ID", "ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS", "NON_EMPTY_GROUP"];
     if !codes.iter().any(|code| failure.message.contains(code)) {
         return failure;
     }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use admin::lag::Overheads;
 use admin::log_range::LogRange;
-use client::{Broker, ListedGroup, LogDir, Metadata, Partition, Reassignment};
+use client::{Broker, ListedGroup, LogDir, Metadata, Partition, Reassignment, ShareOffsets};
 use model::{NodeId, Offset, TopicPartition};
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -56,6 +56,8 @@ pub struct Snapshot {
 pub struct Group {
     pub listed: ListedGroup,
     pub committed: Option<BTreeMap<TopicPartition, Offset>>,
+    /// Empty unless it is a share group, whose start offsets are also in `committed`.
+    pub share: ShareOffsets,
     /// The partitions of its members, which may never commit.
     pub assigned: Option<BTreeSet<TopicPartition>>,
 }
@@ -127,27 +129,34 @@ impl Snapshot {
 
     /// A group's lag in each topic that it reads; `None` where its position or the end of a partition is unknown.
     pub fn lags<'a>(&self, group: &'a Group) -> BTreeMap<&'a str, Option<i64>> {
-        let mut positions: BTreeMap<_, _> = group.assigned.iter().flatten().map(|at| (at, None)).collect();
+        let mut positions: BTreeMap<_, _> =
+            group.assigned.iter().flatten().chain(group.share.keys()).map(|at| (at, None)).collect();
         positions.extend(group.committed.iter().flatten().map(|(at, offset)| (at, Some(*offset))));
         let mut lags = BTreeMap::new();
         for (at, committed) in positions {
             if self.metadata.topics.contains_key(&at.topic) {
                 let sum = lags.entry(at.topic.as_str()).or_insert(Some(0_i64));
-                *sum = total([*sum, self.lag(at, committed)]);
+                *sum = total([*sum, self.lag(group, at, committed)]);
             }
         }
         lags
     }
 
-    fn lag(&self, at: &TopicPartition, committed: Option<Offset>) -> Option<i64> {
+    fn lag(&self, group: &Group, at: &TopicPartition, committed: Option<Offset>) -> Option<i64> {
+        if group.share.contains_key(at) {
+            return admin::positions::share_lag(&group.share, at, *self.ranges.get(at)?);
+        }
         lag(at, committed, *self.ranges.get(at)?, &self.overheads)
     }
 
     /// A group's lag in the partitions in which it has committed an offset.
     pub fn committed_lag(&self, group: &Group) -> Option<i64> {
+        if group.share.values().any(|it| it.is_err()) {
+            return None;
+        }
         let committed =
             group.committed.as_ref()?.iter().filter(|(at, _)| self.metadata.topics.contains_key(&at.topic));
-        total(committed.map(|(at, offset)| self.lag(at, Some(*offset))))
+        total(committed.map(|(at, offset)| self.lag(group, at, Some(*offset))))
     }
 
     /// Why a topic may have more groups than are known.

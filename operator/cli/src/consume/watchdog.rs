@@ -14,7 +14,7 @@ use crate::failure::{Failure, note};
 /// How long a poll may be blocked before the group's coordinator is probed, and the interval of the probes.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// What joining may add to `--timeout`: brokers delay a new group's first rebalance, by 3 seconds by default.
-const JOIN_ALLOWANCE: Duration = Duration::from_secs(4);
+pub(super) const JOIN_ALLOWANCE: Duration = Duration::from_secs(4);
 
 /// Fails when a step that waits for `subject` is still blocked after `--timeout`. Never returns without that option.
 pub(super) async fn idle(client: &Client<Machine>, args: &Consume, since: Instant, subject: &str) -> Failure {

@@ -13,9 +13,6 @@ const CONSUMER_GROUPS: &str = "kafka-consumer-groups";
 /// with its arguments.
 #[rustfmt::skip] // a table: one row an action
 const ACTIONS: &[(&str, &str, &str, &str, &str)] = &[
-    (GROUPS, "--delete-offsets,delete-offsets,offset-delete,--delete --topic,delete --topic,delete -t",
-        "deleting a group's offsets for a topic", CONSUMER_GROUPS,
-        "--delete-offsets --bootstrap-server HOST:PORT --group GROUP --topic TOPIC[:PARTITIONS]"),
     (GROUPS, "--validate-regex", "validating a regular expression", CONSUMER_GROUPS, "--validate-regex REGEX"),
     ("storage", "version-mapping", "showing the feature levels of a release", "kafka-storage", "version-mapping"),
     ("storage", "feature-dependencies", "showing the dependencies of a feature", "kafka-storage",
@@ -53,6 +50,11 @@ pub(super) fn for_action(words: &VecDeque<String>) -> Option<Failure> {
         true => words.iter().any(|word| split_flag(word).0 == part),
         false => words.get(1).is_some_and(|second| second == part),
     };
+    // Offering the command without the topic would delete the whole group.
+    if is_among(GROUPS, first) && (has("delete") || has("--delete")) && (has("--topic") || has("-t")) {
+        let message = "deleting a group takes no topic; another command deletes its offsets in one";
+        return Some(Failure::usage(message, "ottla groups delete-offsets GROUP --topic TOPIC"));
+    }
     let (.., action, script, arguments) = ACTIONS.iter().find(|(names, selectors, ..)| {
         is_among(names, first) && selectors.split(',').any(|selector| selector.split_whitespace().all(has))
     })?;

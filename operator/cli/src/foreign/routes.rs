@@ -38,6 +38,8 @@ const ROUTES: &[(&str, &str, &str)] = &[
     (GROUPS, "--list", "groups list"),
     (GROUPS, "--describe", "groups describe"),
     (GROUPS, "--delete", "groups delete"),
+    (GROUPS, "--delete-offsets", "groups delete-offsets"),
+    (GROUPS, "offset-delete", "groups delete-offsets"),
     (GROUPS, "--reset-offsets", "groups reset-offsets"),
     (GROUPS, "", "groups"),
     ("configs config", "", "configs"),

@@ -65,6 +65,9 @@ topic produce t -k a -H b:c => produce t --key a --header b=c
 topic alter-config t --set a=1 --delete b => topics alter t --config a=1 --delete-config b
 topic add-partitions t --num 2 => topics alter t --partitions TOTAL
 topic trim-prefix t -o 5 -p 0 => topics delete-records t:0 --before-offset 5
+groups --delete-offsets --group g --topic t => groups delete-offsets g --topic t
+group offset-delete g -t t:0 => groups delete-offsets g -t t:0
+groups delete g --topic=t => groups delete-offsets GROUP --topic TOPIC
 group seek g --to start => groups reset-offsets g --to-earliest --all-topics
 acl list => acls list
 acl user create u -p x => users set u
@@ -112,16 +115,12 @@ fn a_command_that_would_do_something_else_is_not_offered() {
 
 #[test]
 fn what_only_a_script_does_points_to_its_link() {
-    let delete_offsets = "offsets for a topic: use `kafka-consumer-groups --delete-offsets";
     for (typed, named, script) in [
         ("topics --delete --topic ord.*", "take no patterns", "kafka-topics"),
         ("topics --list --topic a|b", "take no patterns", "kafka-topics"),
         ("topic delete -r ord.*", "take no patterns", "kafka-topics"),
         ("get-offsets --topic ord.*", "take no patterns", "kafka-get-offsets"),
         ("consume --whitelist ord.*", "take no patterns", "kafka-console-consumer"),
-        ("groups --delete-offsets --group g --topic t", delete_offsets, "kafka-consumer-groups"),
-        ("group offset-delete g -t t:0", delete_offsets, "kafka-consumer-groups"),
-        ("groups delete g --topic=t", delete_offsets, "kafka-consumer-groups"),
         ("groups --validate-regex a", "--validate-regex", "kafka-consumer-groups"),
         ("groups reset-offsets g --all-topics --to-current", "--to-current", "kafka-consumer-groups"),
         ("topics --describe --topics-with-overrides", "--topics-with-overrides", "kafka-topics"),

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 73] = [
+const COMMANDS: [&str; 74] = [
     "",
     "topics",
     "topics create",
@@ -32,6 +32,7 @@ const COMMANDS: [&str; 73] = [
     "groups describe",
     "groups reset-offsets",
     "groups delete",
+    "groups delete-offsets",
     "transactions",
     "transactions list",
     "transactions describe",
@@ -115,7 +116,7 @@ const INVALID_COMMANDS: [&str; 56] = [
     "configs describe broker mars",
     "storage format",
     "storage format --log-dir d --node-id 1",
-    "storage format --log-dir d --node-id 1 --standalone --feature share.version=1",
+    "storage format --log-dir d --node-id 1 --standalone --feature share.version=2",
     "groups list --state Nonsense",
     "groups reset-offsets g --topic t --to-offset -5",
     "dump-log /dev/null",

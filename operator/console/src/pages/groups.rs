@@ -3,7 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use client::{DescribedGroup, IsolationLevel};
+use admin::positions::{Positions, share_lag};
+use client::{DescribedGroup, IsolationLevel, OffsetKind};
 use model::TopicPartition;
 use serde_json::{Value, json};
 
@@ -45,33 +46,44 @@ pub async fn describe(call: &Call<'_>) -> Result<DescribedGroup> {
         Kind::NotFound
             .error(format!("There is no group {id}. It may have expired; choose one from the list."))
     };
-    match only(call.client.describe_groups(&[id.to_owned()]).await)
-        .map_err(needing(format!("Describe on group {id}")))
-    {
+    match call.client.describe_any_group(id).await.map_err(needing(format!("Describe on group {id}"))) {
         Ok(group) if group.state == "Dead" => Err(missing()),
         Err(error) if error.kind == Kind::NotFound => Err(missing()),
         described => described,
     }
 }
 
+pub async fn positions(call: &Call<'_>, group: &DescribedGroup) -> Result<Positions> {
+    Ok(Positions::read(&call.client, OffsetKind::of(group.kind), &group.id).await?)
+}
+
 pub async fn get(call: &Call<'_>) -> Result<Value> {
     let group = describe(call).await?;
-    let committed = call.client.fetch_offsets(&group.id, None).await?;
-    let members = group.members.iter();
-    let assigned: BTreeMap<&TopicPartition, &str> =
-        members.flat_map(|it| it.assignment.iter().flatten().map(|at| (at, it.client_id.as_str()))).collect();
-    let partitions: BTreeSet<&TopicPartition> = committed.keys().chain(assigned.keys().copied()).collect();
+    let Positions { offsets: committed, share } = positions(call, &group).await?;
+    let mut assigned = BTreeMap::<&TopicPartition, Vec<&str>>::new();
+    for member in &group.members {
+        for at in member.assignment.iter().flatten() {
+            assigned.entry(at).or_default().push(&member.client_id);
+        }
+    }
+    let partitions: BTreeSet<&TopicPartition> =
+        committed.keys().chain(share.keys()).chain(assigned.keys().copied()).collect();
     let partitions: Vec<TopicPartition> = partitions.into_iter().cloned().collect();
     if partitions.iter().any(|at| call.client.metadata().leader(&at.topic, at.partition).is_none()) {
         call.client.all_topics().await?;
     }
     let ranges = snapshot::ranges(&call.client, &partitions, IsolationLevel::ReadUncommitted).await;
     let metadata = call.client.metadata();
-    let backlogs =
-        committed.iter().filter_map(|(at, it)| Some(backlog(at, it.offset, *ranges.get(at)?))).collect();
+    let backlogs = committed
+        .iter()
+        .filter(|_| share.is_empty())
+        .filter_map(|(at, it)| Some(backlog(at, it.offset, *ranges.get(at)?)))
+        .collect();
     let overheads = snapshot::overheads(&call.session, &metadata, backlogs).await;
-    let lag_of =
-        |at: &TopicPartition| lag(at, committed.get(at).map(|it| it.offset), *ranges.get(at)?, &overheads);
+    let lag_of = |at: &TopicPartition| match share.contains_key(at) {
+        true => share_lag(&share, at, *ranges.get(at)?),
+        false => lag(at, committed.get(at).map(|it| it.offset), *ranges.get(at)?, &overheads),
+    };
     let rows = call.page(&partitions, |at| {
         json!({
             "topic": at.topic,
@@ -80,7 +92,9 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             "start": ranges.get(at).map(|it| it.start.0),
             "end": ranges.get(at).map(|it| it.end.0),
             "lag": lag_of(at),
-            "client": assigned.get(at),
+            "client": assigned.get(at).and_then(|clients| clients.last()),
+            "clientCount": assigned.get(at).map_or(0, Vec::len),
+            "error": share.get(at).and_then(|it| it.as_ref().err()).map(ToString::to_string),
         })
     });
     let members = group.members.iter().take(PAGE_ROWS).map(|member| {
@@ -89,6 +103,8 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             "client": member.client_id,
             "host": member.client_host,
             "partitions": member.assignment.as_ref().map(Vec::len),
+            "active": member.tasks.as_ref().map(|it| &it.active),
+            "standby": member.tasks.as_ref().map(|it| &it.standby),
         })
     });
     let history = call.session.snapshots.history.lock();
@@ -111,10 +127,11 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
 /// What a deletion would meet: members, and the mirror links that may write the group's offsets again.
 pub async fn preview_deletion(call: &Call<'_>) -> Result<Value> {
     let group = describe_empty(call).await?;
-    let (committed, snapshot) = (call.client.fetch_offsets(&group.id, None).await?, call.snapshot().await?);
+    let (positions, snapshot) = (positions(call, &group).await?, call.snapshot().await?);
+    let partitions = positions.partitions();
     let copies = super::copies::read(call, &snapshot, true).await.links;
-    let links: BTreeSet<&String> = committed.keys().filter_map(|at| copies.get(&at.topic)).collect();
-    Ok(json!({"offsets": committed.len(), "links": links}))
+    let links: BTreeSet<&String> = partitions.iter().filter_map(|at| copies.get(&at.topic)).collect();
+    Ok(json!({"offsets": partitions.len(), "links": links, "kind": group.kind}))
 }
 
 pub async fn delete(call: &Call<'_>) -> Result<Value> {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use admin::counted;
 use admin::reset::{ResetTo, bounds, new_offset};
-use client::OffsetCommit;
+use client::{OffsetCommit, OffsetKind};
 use model::{Offset, PartitionIndex, TimestampMs, TopicPartition};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -41,16 +41,17 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
         _ => return Err(Kind::Invalid.error("Reset to earliest, latest, offset, time or shift.")),
     };
     let group = groups::describe(call).await?;
-    let committed = call.client.fetch_offsets(&group.id, None).await?;
+    let current = groups::positions(call, &group).await?;
     let mut partitions: Vec<TopicPartition> = match call.text("topic") {
-        "" => committed.keys().cloned().collect(),
+        "" => current.partitions().into_iter().cloned().collect(),
         name => call.topic().await?.partitions.iter().map(|it| TopicPartition::new(name, it.index)).collect(),
     };
     if let Some(only) = call.number::<i32>("partition")? {
         partitions.retain(|at| at.partition.0 == only);
     }
+    current.require_known(&partitions)?;
     let (bounds, snapshot) =
-        (bounds(&call.client, &partitions, &committed, to).await?, call.snapshot().await?);
+        (bounds(&call.client, &partitions, &current.offsets, to).await?, call.snapshot().await?);
     let copies = super::copies::read(call, &snapshot, true).await.links;
     let change = |(at, bounds): (TopicPartition, admin::reset::Bounds)| {
         let position = new_offset(to, bounds)?;
@@ -69,7 +70,7 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
         return Err(Kind::Invalid
             .error("The group has no offset to reset there. Name a topic, or another partition."));
     }
-    Ok(json!({"changes": changes, "memberCount": group.members.len()}))
+    Ok(json!({"changes": changes, "memberCount": group.members.len(), "kind": group.kind}))
 }
 
 pub async fn commit(call: &Call<'_>) -> Result<Value> {
@@ -81,11 +82,12 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
             Kind::Conflict.error(format!("Group {id} has {members}. Stop its consumers, and preview again."))
         );
     }
-    let committed = call.client.fetch_offsets(id, None).await?;
+    let current = groups::positions(call, &group).await?;
     let mut offsets = BTreeMap::<TopicPartition, OffsetCommit>::new();
     for change in changes {
         let at = TopicPartition::new(change.topic, PartitionIndex(change.partition));
-        if committed.get(&at).map(|it| it.offset.to_string()) != change.from {
+        current.require_known(std::slice::from_ref(&at))?;
+        if current.offsets.get(&at).map(|it| it.offset.to_string()) != change.from {
             let message = format!(
                 "The offset of {at} has changed since the preview. Nothing was reset; preview again."
             );
@@ -96,7 +98,7 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
             offset.ok_or_else(|| Kind::Invalid.error(format!("The new offset of {at} is not valid.")))?;
         offsets.insert(at, Offset(offset).into());
     }
-    let outcomes = call.client.commit_offsets(id, &offsets).await;
+    let outcomes = call.client.set_group_offsets(OffsetKind::of(group.kind), id, &offsets).await;
     let done = outcomes.iter().filter(|(_, outcome)| outcome.is_ok()).count();
     if done > 0 {
         call.record_change("reset a group's offsets", id);

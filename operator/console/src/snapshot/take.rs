@@ -5,7 +5,11 @@ use std::time::Duration;
 
 use admin::lag::Backlog;
 use admin::log_range::LogRange;
-use client::{Client, ClientError, ConfigResource, IsolationLevel, LogDir, Metadata, OffsetSpec};
+use admin::positions::Positions;
+use client::{
+    Client, ClientError, ConfigResource, IsolationLevel, LogDir, Metadata, OffsetKind, OffsetSpec,
+    ShareOffsets,
+};
 use env::Env;
 use env::machine::Machine;
 use futures::future::join_all;
@@ -93,7 +97,10 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
 }
 
 fn backlogs(groups: &[Group], ranges: &BTreeMap<TopicPartition, LogRange>) -> BTreeSet<Backlog> {
-    let committed = groups.iter().flat_map(|group| group.committed.iter().flatten());
+    let committed = groups
+        .iter()
+        .filter(|group| group.share.is_empty())
+        .flat_map(|group| group.committed.iter().flatten());
     committed
         .filter_map(|(at, offset)| Some(backlog(at, *offset, *ranges.get(at)?)))
         .filter(|it| it.offsets() > 0)
@@ -181,24 +188,26 @@ async fn groups(client: &Client<Machine>) -> Result<Vec<Group>> {
     let listed = within(client, "all groups", client.list_groups(&[], &[]), Error::from).await?;
     let deadline = tokio::time::Instant::now() + PART_TIME_MAX;
     let with_offsets = |listed: client::ListedGroup| async move {
-        let mut committed = None;
+        let (kind, mut committed, mut share) = (OffsetKind::of(&listed.kind), None, ShareOffsets::new());
         if tokio::time::Instant::now() < deadline
-            && let Ok(Ok(offsets)) =
-                tokio::time::timeout_at(deadline, client.fetch_offsets(&listed.id, None)).await
+            && let Ok(Ok(positions)) =
+                tokio::time::timeout_at(deadline, Positions::read(client, kind, &listed.id)).await
         {
-            committed = Some(offsets.into_iter().map(|(at, commit)| (at, commit.offset)).collect());
+            share = positions.share;
+            committed = Some(positions.offsets.into_iter().map(|(at, commit)| (at, commit.offset)).collect());
         }
-        let mut assigned =
-            (listed.state == "Empty" || listed.protocol_type != "consumer").then(BTreeSet::new);
+        // A share group has state in every partition that it assigns.
+        let assigns = matches!(listed.protocol_type.as_str(), "consumer" | "streams");
+        let mut assigned = (listed.state == "Empty" || !assigns).then(BTreeSet::new);
         if assigned.is_none() && tokio::time::Instant::now() < deadline {
             assigned = tokio::time::timeout_at(deadline, assignment(client, &listed.id)).await.ok().flatten();
         }
-        Group { listed, committed, assigned }
+        Group { listed, committed, share, assigned }
     };
     Ok(stream::iter(listed).map(with_offsets).buffer_unordered(GROUPS_IN_FLIGHT_MAX).collect().await)
 }
 
 async fn assignment(client: &Client<Machine>, group: &str) -> Option<BTreeSet<TopicPartition>> {
-    let group = crate::error::only(client.describe_groups(&[group.to_owned()]).await).ok()?;
+    let group = client.describe_any_group(group).await.ok()?;
     Some(group.members.into_iter().filter_map(|member| member.assignment).flatten().collect())
 }

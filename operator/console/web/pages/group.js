@@ -11,9 +11,10 @@ import { resetTab } from "./reset.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Figure } from "../lib/format.js" */
-/** @import { Page } from "../lib/tables.js" */
+/** @import { Column, Page } from "../lib/tables.js" */
 /** @import { View } from "../lib/view.js" */
-/** @typedef {{topic: string, partition: number, committed: Figure, start: Figure, end: Figure, lag: Figure, client: string | null}} Position */
+/** @typedef {{topic: string, partition: number, committed: Figure, start: Figure, end: Figure, lag: Figure, client: string | null, clientCount: number, error: string | null}} Position */
+/** @typedef {{id: string, client: string, host: string, partitions: Figure, active: string[] | null, standby: string[] | null}} Member */
 /**
  * @typedef {object} Group
  * @property {string} state
@@ -23,7 +24,7 @@ import { resetTab } from "./reset.js";
  * @property {Figure} lag
  * @property {string[]} topics
  * @property {Page<Position>} partitions
- * @property {{id: string, client: string, host: string, partitions: Figure}[]} members
+ * @property {Member[]} members
  * @property {number} memberCount
  * @property {{timeMs: number, lag: Figure}[]} history
  */
@@ -36,7 +37,8 @@ import { resetTab } from "./reset.js";
 function offsets(view, group) {
   if (group.partitions.count === 0) return empty("No offsets", "The group has committed none in the topics that your user may see.");
   /** @type {(position: Position) => Content} */
-  const committed = ({ topic, partition, committed, start, end }) => {
+  const committed = ({ topic, partition, committed, start, end, error }) => {
+    if (error) return badge("warning", "Unknown", error);
     if (typeof committed !== "number") return UNKNOWN;
     const link = view.link(number(committed), ["topics", topic, "records"], { from: "offset", at: committed, partition });
     if (committed > (end ?? committed)) return [badge("warning", "Beyond the end", "The group may skip records; reset its offsets"), link];
@@ -44,6 +46,8 @@ function offsets(view, group) {
   };
   /** @type {(position: Position) => boolean} */
   const hasOverhead = ({ committed, start, end, lag }) => typeof lag === "number" && lag < (end ?? 0) - Math.max(committed ?? 0, start ?? 0);
+  const isShare = group.kind === "Share";
+  const finished = isShare ? "records after the start offset that the group has finished" : "transaction markers and aborted records";
   const first = Math.max(0, group.history.findIndex(({ lag }) => typeof lag === "number"));
   const history = group.history.slice(first).map(({ timeMs, lag }) => ({ timeMs, value: lag }));
   return [
@@ -54,14 +58,14 @@ function offsets(view, group) {
         { title: "Topic", style: "name", cell: ({ topic }) => view.link(topic, ["topics", topic]) },
         { title: "Partition", style: "number", cell: (it) => it.partition },
         { title: "Lag", style: "number", cell: (it) => number(it.lag) },
-        { title: "Committed offset", style: "number", cell: committed },
+        { title: isShare ? "Start offset" : "Committed offset", style: "number", cell: committed },
         { title: "End offset", style: "number", cell: (it) => number(it.end) },
-        { title: "Client", style: "name", cell: (it) => it.client ?? muted("none") },
+        { title: "Client", style: "name", cell: (it) => [it.client ?? muted("none"), it.clientCount > 1 && muted(` +${it.clientCount - 1}`)] },
       ],
       group.partitions,
       "partition",
     ),
-    group.partitions.rows.some(hasOverhead) && h("p", { class: "muted remark" }, "The lag leaves out transaction markers and aborted records."),
+    group.partitions.rows.some(hasOverhead) && h("p", { class: "muted remark" }, `The lag leaves out ${finished}.`),
   ];
 }
 
@@ -69,14 +73,20 @@ function offsets(view, group) {
  * @param {Group} group
  * @returns {Content}
  */
-function members({ members, memberCount }) {
+function members({ kind, members, memberCount }) {
   if (memberCount === 0) return empty("No members", "No consumer of this group is running.");
+  /** @type {Column<Member>[]} */
+  const tasks = [
+    { title: "Active tasks", style: "name", cell: (member) => member.active?.join(", ") || muted("none") },
+    { title: "Standby tasks", style: "name", cell: (member) => member.standby?.join(", ") || muted("none") },
+  ];
   const list = table(
     [
       { title: "Member", style: "name", cell: (member) => member.id },
       { title: "Client", style: "name", cell: (member) => member.client },
       { title: "Host", cell: (member) => member.host },
       { title: "Partitions", style: "number", cell: (member) => number(member.partitions) },
+      ...(kind === "Streams" ? tasks : []),
     ],
     members,
   );
@@ -97,8 +107,9 @@ async function openDeletion(view, group) {
   const warning = h("p", {}, "This deletes ", code(group), " from ", code(view.cluster), ". It cannot be undone.");
   openDialog("Delete the group", submit("Delete", "danger"), remove, warning, effects, field("Type the group's name", confirmation));
   try {
-    const { offsets, links } = /** @type {{offsets: number, links: string[]}} */ (await view.call("delete-group-preview", { group }, {}));
-    const loss = h("p", {}, `It loses ${counted(offsets, "committed offset")}, so its consumers would start where `, code("auto.offset.reset"), " says.");
+    const { offsets, links, kind } = /** @type {{offsets: number, links: string[], kind: string}} */ (await view.call("delete-group-preview", { group }, {}));
+    const [noun, config] = kind === "Share" ? ["start offset", "share.auto.offset.reset"] : ["committed offset", "auto.offset.reset"];
+    const loss = h("p", {}, `It loses ${counted(offsets, noun)}, so its consumers would start where `, code(config), " says.");
     fill(effects, loss, links.map((link) => notice("warning", `Mirror link ${link} may copy the group from its source again.`)));
   } catch (error) {
     fill(effects, notice("warning", asFailure(error).message));

@@ -34,7 +34,7 @@ function render(view, groups) {
     [
       { title: "Group", style: "name", sort: "", cell: ({ id }) => view.link(id || muted("empty id"), ["groups", id]) },
       { title: "State", sort: "state", cell: (group) => groupBadge(group.state) },
-      { title: "Type", style: "minor", cell: ({ kind, protocol }) => [kind, protocol && protocol !== "consumer" && muted(` ${protocol}`)] },
+      { title: "Type", style: "minor", cell: ({ kind, protocol }) => [kind, protocol && !["consumer", kind.toLowerCase()].includes(protocol) && muted(` ${protocol}`)] },
       { title: "Topics", style: "name", cell: topics },
       { title: "Lag", style: "number", sort: "lag", cell: (group) => number(group.topicCount > 0 ? group.lag : null) },
     ],

@@ -9,7 +9,7 @@ import { card, muted, notice } from "../lib/widgets.js";
 /** @import { Content } from "../lib/dom.js" */
 /** @import { View } from "../lib/view.js" */
 /** @typedef {{topic: string, partition: number, from: string | null, to: string, remark: string | null}} Change */
-/** @typedef {{changes: Change[], memberCount: number}} Preview */
+/** @typedef {{changes: Change[], memberCount: number, kind: string}} Preview */
 
 const ROWS_MAX = 1000;
 
@@ -33,7 +33,7 @@ function effect(again, skipped) {
  * @param {HTMLElement} place
  * @returns {Content}
  */
-function render(view, group, { changes, memberCount }, place) {
+function render(view, group, { changes, memberCount, kind }, place) {
   /** @type {(sign: bigint) => bigint} */
   const sum = (sign) => changes.map((change) => shift(change) * sign).reduce((all, one) => (one > 0 ? all + one : all), 0n);
   const commit = async () => {
@@ -46,7 +46,7 @@ function render(view, group, { changes, memberCount }, place) {
     [
       { title: "Topic", style: "name", cell: (change) => change.topic },
       { title: "Partition", style: "number", cell: (change) => change.partition },
-      { title: "Committed", style: "number", cell: (change) => change.from ?? UNKNOWN },
+      { title: kind === "Share" ? "Start offset" : "Committed", style: "number", cell: (change) => change.from ?? UNKNOWN },
       { title: "New", style: "number", cell: (change) => change.to },
       { title: "Effect", cell: (change) => [effect(-shift(change), shift(change)), change.remark && muted(` (${change.remark})`)] },
     ],
@@ -57,6 +57,7 @@ function render(view, group, { changes, memberCount }, place) {
   return card(
     "Preview",
     h("p", {}, `Nothing has changed yet. After the reset, the group ${effect(sum(-1n), sum(1n)) || "continues at these offsets"}.`),
+    kind === "Share" && h("p", {}, "It delivers every record from the new offsets on, including those that it has accepted or rejected."),
     rows,
     changes.length > ROWS_MAX && muted(`The first ${ROWS_MAX} partitions are shown.`),
     !view.writes ? readOnlyNotice() : memberCount > 0 ? hasMembers : form("stack", commit, h("div", {}, button)),

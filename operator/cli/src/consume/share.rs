@@ -1,0 +1,149 @@
+//! `ottla consume --share-group`. A record is accepted only after it was written to standard output.
+
+use client::{Acquired, Client, RetryClass, ShareConsumer};
+use env::Env;
+use env::machine::Machine;
+use local::Signals;
+use model::{ErrorCode, Offset};
+
+use super::{CLOSE_LIMIT, Consume, ConsumeLoop, OUTPUT_BUFFER_BYTES, watchdog};
+use crate::failure::{self, Failure, Outcome, note};
+use crate::{output, shell};
+
+/// The most records that are locked at a time.
+const RECORDS_MAX: u64 = 500;
+
+/// Refuses the options that are configs of a share group.
+pub(super) fn check(args: &Consume) -> Result<(), Failure> {
+    let (group, flag, config) = match &args.share_group {
+        Some(group) if args.from_beginning => (group, "--from-beginning", "share.auto.offset.reset=earliest"),
+        Some(group) if args.read_committed => {
+            (group, "--read-committed", "share.isolation.level=read_committed")
+        }
+        _ => return Ok(()),
+    };
+    let message = format!("{flag} cannot be used with --share-group, because the group's config decides it");
+    Err(Failure::usage(message, format!("ottla configs set group {} {config}", shell::quote(group))))
+}
+
+impl ConsumeLoop<'_> {
+    pub(super) async fn run_shared(&mut self, client: &Client<Machine>, group: &str) -> Outcome {
+        let mut signals = Signals::catch()
+            .map_err(|error| Failure::new(format!("cannot install signal handlers: {error}"), ""))?;
+        let mut consumer = ShareConsumer::new(client.clone(), group, self.args.topics.clone());
+        let outcome = self.read_shared(client, group, &mut consumer, &mut signals).await;
+        if outcome.is_err() {
+            // Closing must not wait for a second full timeout, or hide the first error.
+            env::timeout(client.env(), CLOSE_LIMIT, consumer.close()).await;
+            return outcome;
+        }
+        tokio::select! {
+            biased;
+            closed = consumer.close() => closed?,
+            () = signals.next_distinct(client.env()) => {
+                return Err(Failure::new("interrupted before leaving the group", "ottla groups list"));
+            }
+        }
+        outcome
+    }
+
+    async fn read_shared(
+        &mut self,
+        client: &Client<Machine>,
+        group: &str,
+        consumer: &mut ShareConsumer<Machine>,
+        signals: &mut Signals,
+    ) -> Outcome {
+        let (env, subject) = (client.env(), format!("group {group}"));
+        let mut last_record = env.now() + watchdog::JOIN_ALLOWANCE;
+        while self.remaining != Some(0) {
+            if consumer.is_assigned() {
+                last_record = last_record.min(env.now());
+            }
+            if self.has_timed_out(env.now(), last_record) {
+                let cause = consumer.retried_error().map(|error| format!("; last error: {error}"));
+                note(&format!("no record within --timeout{}", cause.unwrap_or_default()));
+                return Ok(failure::TIMEOUT);
+            }
+            let polled = tokio::select! {
+                biased;
+                () = signals.next() => break,
+                polled = self.poll_shared(client, group, consumer) => polled?,
+                failure = watchdog::idle(client, self.args, last_record, &subject) => return Err(failure),
+            };
+            let Some(mut acquired) = polled else { break };
+            let printed = self.print_shared(&mut acquired, signals).await;
+            if let Err(error) = consumer.acknowledge(&acquired).await {
+                note(&format!("warning: the group may deliver the last printed records again: {error}"));
+                let has_lost_locks = error.code() == Some(ErrorCode::InvalidRecordState);
+                if error.retry_class() == RetryClass::Never && !has_lost_locks {
+                    return Err(error.into());
+                }
+            }
+            printed?;
+            if !acquired.is_empty() {
+                last_record = env.now();
+            }
+        }
+        Ok(0)
+    }
+
+    /// The next records; `None` once the group has finished all that `--exit-at-end` waits for.
+    async fn poll_shared(
+        &self,
+        client: &Client<Machine>,
+        group: &str,
+        consumer: &mut ShareConsumer<Machine>,
+    ) -> Result<Option<Vec<Acquired>>, Failure> {
+        if let Some(ends) = self.ends.as_ref().filter(|_| consumer.is_assigned()) {
+            let offsets = client.describe_share_offsets(group).await?;
+            let start = |at| offsets.get(at)?.as_ref().ok()?.start;
+            // A new group gets its start offsets at its first fetch, and without them would skip what arrives next.
+            // Apache Kafka stores them only with the first acknowledgement.
+            let is_read = |(at, end): (_, &Offset)| match start(at) {
+                Some(start) => start >= *end,
+                None => consumer.is_idle_in(at) && matches!(offsets.get(at), Some(Ok(_))),
+            };
+            if ends.iter().all(is_read) {
+                return Ok(None);
+            }
+        }
+        let count = self.remaining.unwrap_or(RECORDS_MAX).min(RECORDS_MAX);
+        Ok(Some(consumer.poll(count as i32).await?))
+    }
+
+    /// Prints records, and marks those that were written as accepted.
+    async fn print_shared(
+        &mut self,
+        acquired: &mut [Acquired],
+        signals: &mut Signals,
+    ) -> Result<(), Failure> {
+        for one in acquired {
+            let (mut text, mut next, mut records) = (Vec::new(), Offset(0), one.records());
+            let outcome = loop {
+                let mut record = match records.next() {
+                    None => {
+                        next = one.end();
+                        break Ok(());
+                    }
+                    Some(_) if self.remaining == Some(0) => break Ok(()),
+                    Some(Ok(record)) => record,
+                    Some(Err(error)) => break Err(error.into()),
+                };
+                if let Err(failure) = self.format(one.partition(), &mut record, signals, &mut text).await {
+                    break Err(failure);
+                }
+                next = Offset(record.offset.0.saturating_add(1));
+                self.remaining = self.remaining.map(|remaining| remaining - 1);
+                if text.len() >= OUTPUT_BUFFER_BYTES {
+                    output::write_bytes(&std::mem::take(&mut text))?;
+                    one.accept_before(next);
+                }
+            };
+            output::write_bytes(&text)?;
+            one.accept_before(next);
+            outcome?;
+        }
+        Ok(())
+    }
+}
