@@ -1,4 +1,4 @@
-//! Copies the offsets of consumer groups. An offset on the target never lies past a record that the group has not read.
+//! Copies the offsets of groups. An offset on the target never lies past a record that the group has not read.
 //!
 //! In mode OffsetPreserving the worker with rank 0 does it for all partitions; in mode MirrorMaker2 each worker does it
 //! for its own, because it has their offset maps.
@@ -7,6 +7,7 @@ mod deleted;
 mod local_records;
 mod offset;
 mod pending;
+mod share;
 mod translate;
 mod trust;
 
@@ -16,15 +17,16 @@ use std::time::Duration;
 
 use api::kafka_mirror_link::LinkState;
 use api::mirror_worker::{Problem, Reason};
-use client::{ClientError, ListedGroup, OffsetCommit};
+use client::{ClientError, ListedGroup, OffsetCommit, OffsetKind};
 use env::Env;
 use futures::{FutureExt, StreamExt, stream};
 use model::{ErrorCode, TopicPartition};
 
 use crate::flush::flush;
-use crate::link::{Session, offsets_of};
+use crate::link::caches::Comparisons;
+use crate::link::{Session, has_members, positions_of};
 use crate::mm2;
-use crate::problem::{Side, cause, is_denied, of_link, some_of};
+use crate::problem::{Side, is_denied, of_link, some_of};
 use crate::returning::RETURNED_PREFIX;
 use crate::route::Route;
 use offset::{Copied, Translation};
@@ -41,8 +43,18 @@ const DIGESTS_MAX: usize = 250;
 pub(crate) struct Synced {
     pub(crate) problems: Vec<Problem>,
     warnings: Vec<Problem>,
+    left_out: share::LeftOut,
     /// After the last copy of a promotion, by topic: [`crate::mark::Info::groups`].
     pub(crate) digests: BTreeMap<String, Vec<u32>>,
+}
+
+impl Synced {
+    /// Notes that a request for one group has failed.
+    fn fail(&mut self, kind: OffsetKind, group: &str, side: Side, action: &str, error: &ClientError) {
+        if kind == OffsetKind::Committed || !self.left_out.note_offsets(group, side, error) {
+            self.problems.push(failure(side, action, error));
+        }
+    }
 }
 
 /// One group's offset in one partition.
@@ -113,11 +125,11 @@ async fn sync<E: Env>(
         Ok(listed) => *groups = listed,
         Err(error) => synced.problems.push(failure(Side::Source, "list the groups", &error)),
     }
-    groups.retain(|group| link.selects_group(group));
+    let selected = groups.iter().filter(|group| link.selects_group(group));
     let all: &Vec<TopicPartition> =
         &routes.values().filter(|_| is_final).flat_map(|route| route.source_partitions()).collect();
     let mut fetches = Vec::new();
-    for group in groups.iter() {
+    for group in selected {
         fetches.push(match is_final {
             true if pending.may_have(&group.id) => {
                 async move { (group, link.source.fetch_stable_offsets(&group.id, all).await) }.boxed()
@@ -126,11 +138,44 @@ async fn sync<E: Env>(
             false => async move { (group, link.source.fetch_offsets(&group.id, None).await) }.boxed(),
         });
     }
+    let fetched = stream::iter(fetches).buffered(CONCURRENT_GROUPS).collect().boxed().await;
+    let pass = Pass { kind: OffsetKind::Committed, started, is_final };
+    apply(session, routes, pass, fetched, &mut comparisons, &mut synced).boxed().await;
+    let fetched = share::fetch(session, routes, groups, &mut synced).boxed().await;
+    share::copy_configs(session, groups, &fetched, &mut synced).boxed().await;
+    if !fetched.is_empty() || session.store.has_prefix(translate::SHARE_PREFIX) {
+        let pass = Pass { kind: OffsetKind::Share, ..pass };
+        apply(session, routes, pass, fetched, &mut comparisons, &mut synced).boxed().await;
+    }
+    synced.warnings.extend(synced.left_out.warnings());
+    synced
+}
+
+/// The part of a round that copies one kind of offsets.
+#[derive(Clone, Copy)]
+struct Pass {
+    kind: OffsetKind,
+    /// When the round began, in milliseconds since 1970.
+    started: i64,
+    is_final: bool,
+}
+
+/// Each group with its offsets on the source.
+type Fetched<'a> = Vec<(&'a ListedGroup, Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError>)>;
+
+/// Makes the target follow the offsets that were fetched.
+async fn apply<E: Env>(
+    session: &Session<'_, E>,
+    routes: &BTreeMap<String, Arc<Route>>,
+    pass: Pass,
+    fetched: Fetched<'_>,
+    comparisons: &mut Comparisons,
+    synced: &mut Synced,
+) {
+    let (link, Pass { kind, is_final, .. }) = (session.link, pass);
     let (mut committed, mut active, mut present) = (Vec::new(), Vec::new(), deleted::Partitions::new());
     let has_link_back = !session.returning.lock().is_empty();
-    for (group, offsets) in
-        stream::iter(fetches).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
-    {
+    for (group, offsets) in fetched {
         match offsets {
             Ok(mut offsets) => {
                 present.insert(group.id.clone(), offsets.keys().cloned().collect());
@@ -158,7 +203,7 @@ async fn sync<E: Env>(
                 );
                 synced.problems.push(of_link(Reason::OpenTransaction, message));
             }
-            Err(error) => synced.problems.push(failure(Side::Source, "fetch offsets", &error)),
+            Err(error) => synced.fail(kind, &group.id, Side::Source, "fetch offsets", &error),
         }
     }
     if !active.is_empty() && session.leads() && link.keeps_offsets() {
@@ -170,12 +215,12 @@ async fn sync<E: Env>(
         synced.warnings.push(of_link(Reason::GroupActiveOnSource, message));
     }
     let mut gone = match synced.problems.is_empty() {
-        true => deleted::find(session, routes, &present).boxed().await,
+        true => deleted::find(session, routes, kind, &present).boxed().await,
         false => deleted::Partitions::new(),
     };
     let partitions =
         committed.iter().flat_map(|(_, offsets)| offsets.keys()).chain(gone.values().flatten()).collect();
-    let trust = trust::assess(&mut comparisons, session, routes, &partitions).boxed().await;
+    let trust = trust::assess(comparisons, session, routes, &partitions).boxed().await;
     let unconfirmed =
         Vec::from_iter(trust.iter().filter(|(_, it)| **it == Trust::Unconfirmed).map(|(at, _)| at));
     if !unconfirmed.is_empty() {
@@ -187,11 +232,10 @@ async fn sync<E: Env>(
     }
     // A source that was restored has lost offsets that nobody deleted.
     gone.values_mut().for_each(|partitions| partitions.retain(|at| trust.get(at) == Some(&Trust::Trusted)));
-    deleted::remove(session, routes, &gone, &mut synced).boxed().await;
-    if let Err(problem) = copy(session, routes, committed, &trust, started, &mut synced).await {
+    deleted::remove(session, routes, kind, &gone, synced).boxed().await;
+    if let Err(problem) = copy(session, routes, committed, &trust, pass, synced).await {
         synced.problems.push(problem);
     }
-    synced
 }
 
 type Committed<'a> = Vec<(&'a String, BTreeMap<TopicPartition, OffsetCommit>)>;
@@ -201,11 +245,11 @@ async fn copy<E: Env>(
     routes: &BTreeMap<String, Arc<Route>>,
     committed: Committed<'_>,
     trust: &BTreeMap<TopicPartition, Trust>,
-    started: i64,
+    pass: Pass,
     synced: &mut Synced,
 ) -> Result<(), Problem> {
     let link = session.link;
-    let translated = translate(session, routes, committed, trust, synced).await?;
+    let translated = translate(session, routes, pass.kind, committed, trust, synced).await?;
     if translated.is_empty() {
         return Ok(());
     }
@@ -221,25 +265,21 @@ async fn copy<E: Env>(
     // one.
     let all =
         || translated.iter().flat_map(|(group, offsets)| offsets.iter().map(move |offset| (*group, offset)));
-    note(session, all().filter(|(_, offset)| !offset.offsets.is_rewind()).collect(), started).await?;
+    note(session, all().filter(|(_, offset)| !offset.offsets.is_rewind()).collect(), pass).await?;
     let mut commits = Vec::new();
     for (group, offsets) in &translated {
-        commits.push(async move { (*group, commit(session, group, offsets).await) }.boxed());
+        commits.push(async move { (*group, commit(session, pass.kind, group, offsets).await) }.boxed());
     }
     let (mut active, mut failed) = (Vec::new(), BTreeSet::new());
     for (group, outcome) in
         stream::iter(commits).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
     {
-        use ErrorCode::{IllegalGeneration, RebalanceInProgress, StaleMemberEpoch, UnknownMemberId};
         let Err(error) = outcome else { continue };
-        if matches!(
-            cause(&error).code(),
-            Some(UnknownMemberId | IllegalGeneration | RebalanceInProgress | StaleMemberEpoch)
-        ) {
+        if has_members(&error) {
             active.push(group);
         } else {
             failed.insert(group);
-            synced.problems.push(failure(Side::Target, "commit offsets", &error));
+            synced.fail(pass.kind, group, Side::Target, "commit offsets", &error);
         }
     }
     if !active.is_empty() {
@@ -252,7 +292,7 @@ async fn copy<E: Env>(
     note(
         session,
         all().filter(|(group, offset)| offset.offsets.is_rewind() && !failed.contains(group)).collect(),
-        started,
+        pass,
     )
     .await
 }
@@ -261,14 +301,15 @@ async fn copy<E: Env>(
 async fn note<E: Env>(
     session: &Session<'_, E>,
     mut offsets: Vec<(&String, &Translated)>,
-    started: i64,
+    Pass { kind, started, .. }: Pass,
 ) -> Result<(), Problem> {
     let link = session.link;
     offsets.retain(|(_, offset)| !offset.is_stored || offset.offsets.previous != Some(offset.offsets.new));
     if offsets.is_empty() {
         return Ok(());
     }
-    if let Some(names) = &link.mm2 {
+    // Readers of checkpoints take them for those of consumer groups.
+    if let Some(names) = link.mm2.as_ref().filter(|_| kind == OffsetKind::Committed) {
         let checkpoint = |(group, offset): &(&String, &Translated)| {
             let Copied(source, target, _) = offset.offsets.new;
             mm2::formats::checkpoint(group, &offset.target, (source, target), &offset.commit.metadata)
@@ -299,15 +340,16 @@ async fn note<E: Env>(
 /// Commits what is to replace the group's offsets on the target. The coordinator refuses it if the group has members.
 async fn commit<E: Env>(
     session: &Session<'_, E>,
+    kind: OffsetKind,
     group: &str,
     offsets: &[Translated],
 ) -> Result<(), ClientError> {
     let target = &session.link.target;
-    let current = offsets_of(target, group).await?;
+    let current = positions_of(target, kind, group, &|at| offsets.iter().any(|it| it.target == *at)).await?;
     let changed = offsets
         .iter()
         .filter(|offset| offset.offsets.replaces(current.get(&offset.target).map(|commit| commit.offset.0)));
     let commits: BTreeMap<_, _> =
         changed.map(|offset| (offset.target.clone(), offset.commit.clone())).collect();
-    target.commit_offsets(group, &commits).await.into_iter().try_for_each(|(_, outcome)| outcome)
+    target.set_group_offsets(kind, group, &commits).await.into_iter().try_for_each(|(_, outcome)| outcome)
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use api::kafka_mirror_link::MirrorMode;
 use api::mirror_worker::{Endpoint, MirrorMaker2Names, WorkerConfig};
-use client::{Client, ClientConfig, ClientError, ListedGroup, OffsetCommit, Rank, RankedMember};
+use client::{Client, ClientConfig, ClientError, ListedGroup, OffsetCommit, OffsetKind, Rank, RankedMember};
 use env::Env;
 use model::{ErrorCode, Instant, TopicPartition};
 use parking_lot::Mutex;
@@ -48,6 +48,42 @@ pub(crate) async fn offsets_of<E: Env>(
     }
 }
 
+/// [`offsets_of`] for any kind of group. Fails if a start offset that `is_needed` is unknown, and omits other such ones.
+pub(crate) async fn positions_of<E: Env>(
+    client: &Client<E>,
+    kind: OffsetKind,
+    group: &str,
+    is_needed: &(dyn Fn(&TopicPartition) -> bool + Sync),
+) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
+    if kind == OffsetKind::Committed {
+        return offsets_of(client, group).await;
+    }
+    let described = match client.describe_share_offsets(group).await {
+        Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => BTreeMap::new(),
+        described => described?,
+    };
+    let mut offsets = BTreeMap::new();
+    for (at, offset) in described {
+        match offset {
+            Ok(offset) => offsets.extend(offset.start.map(|start| (at, start.into()))),
+            Err(error) if is_needed(&at) => return Err(error),
+            Err(_) => {}
+        }
+    }
+    Ok(offsets)
+}
+
+/// Whether a coordinator has refused to set a group's offsets because the group has members.
+pub(crate) fn has_members(error: &ClientError) -> bool {
+    use ErrorCode::{
+        IllegalGeneration, NonEmptyGroup, RebalanceInProgress, StaleMemberEpoch, UnknownMemberId,
+    };
+    matches!(
+        error.code(),
+        Some(UnknownMemberId | IllegalGeneration | RebalanceInProgress | StaleMemberEpoch | NonEmptyGroup)
+    )
+}
+
 /// A link, for as long as its file is unchanged.
 pub(crate) struct Link<E: Env> {
     pub(crate) source: Client<E>,
@@ -74,7 +110,7 @@ impl<E: Env> Link<E> {
         self.config.settings.mode == MirrorMode::OffsetPreserving
     }
 
-    /// Whether the link copies the offsets of a group of the source.
+    /// Whether the link copies the committed offsets of a group of the source.
     pub(crate) fn selects_group(&self, ListedGroup { id, protocol_type, .. }: &ListedGroup) -> bool {
         ["", "consumer", "streams"].contains(&protocol_type.as_str()) && self.selects_group_id(id)
     }

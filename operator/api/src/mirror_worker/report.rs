@@ -215,6 +215,8 @@ pub enum Reason {
     GroupActiveOnTarget,
     /// Warning: the target keeps copied offsets that the source has deleted.
     GroupOffsetsKept,
+    /// Warning: the start offsets or configs of share groups cannot be copied.
+    ShareGroupsNotCopied,
     /// Warning: a config of the source was not copied.
     ConfigNotCopied,
     /// Warning: a copy has fewer replicas than its source.

@@ -3,21 +3,20 @@
 use std::collections::BTreeMap;
 
 use api::mirror_worker::{Problem, Reason};
-use client::{ClientError, OffsetCommit};
+use client::{ClientError, ListedGroup, OffsetCommit, OffsetKind};
 use env::Env;
 use futures::{FutureExt, StreamExt, stream};
-use model::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicPartition};
+use model::{LeaderEpoch, Offset, PartitionIndex, TopicPartition};
 
 use super::Failback;
 use super::plan::Cut;
-use crate::link::{Link, offsets_of};
-use crate::problem::{Side, cause, of_link, some_of};
+use crate::link::{Link, has_members, positions_of};
+use crate::problem::{Side, is_unsupported, of_link, some_of};
 
 const CONCURRENT_GROUPS: usize = 8;
 
 /// Fails while such a group has members. It covers the groups that the link does not copy, as far as it may describe them.
 pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Result<(), Problem> {
-    use ErrorCode::{IllegalGeneration, RebalanceInProgress, StaleMemberEpoch, UnknownMemberId};
     let limit = |Cut { range, next, .. }: &Cut| {
         (TopicPartition::new(&range.topic, PartitionIndex(range.partition)), Offset(*next))
     };
@@ -29,20 +28,13 @@ pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Resul
     let groups = link.target.list_groups(&[], &[]).await.map_err(failed)?;
     let (mut commits, mut active) = (Vec::new(), Vec::new());
     for group in groups.iter().filter(|group| link.config.target.allows(&group.id)) {
-        commits.push(async move { (&group.id, lower_one(link, &group.id, cuts).await) }.boxed());
+        commits.push(async move { (&group.id, lower_one(link, group, cuts).await) }.boxed());
     }
     for (group, outcome) in
         stream::iter(commits).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
     {
         match outcome {
-            Err(error)
-                if matches!(
-                    cause(&error).code(),
-                    Some(UnknownMemberId | IllegalGeneration | RebalanceInProgress | StaleMemberEpoch)
-                ) =>
-            {
-                active.push(group)
-            }
+            Err(error) if has_members(&error) => active.push(group),
             outcome => outcome.map_err(failed)?,
         }
     }
@@ -59,14 +51,24 @@ pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Resul
 
 async fn lower_one<E: Env>(
     link: &Link<E>,
-    group: &str,
+    group: &ListedGroup,
     cuts: &BTreeMap<TopicPartition, Offset>,
 ) -> Result<(), ClientError> {
-    let mut commits = BTreeMap::new();
-    for (at, commit) in offsets_of(&link.target, group).await? {
-        if let Some(&offset) = cuts.get(&at).filter(|cut| commit.offset > **cut) {
+    let (kind, mut commits) = (OffsetKind::of(&group.kind), BTreeMap::new());
+    let current = match positions_of(&link.target, kind, &group.id, &|at| cuts.contains_key(at)).await {
+        Err(error) if kind == OffsetKind::Share && is_unsupported(&error) => return Ok(()),
+        current => current?,
+    };
+    for (at, commit) in current {
+        // A share group may have finished records beyond the cut, wherever it starts. Setting its offset forgets them.
+        if let Some(&cut) = cuts.get(&at).filter(|cut| commit.offset > **cut || kind == OffsetKind::Share) {
+            let offset = commit.offset.min(cut);
             commits.insert(at, OffsetCommit { offset, leader_epoch: LeaderEpoch::NONE, ..commit });
         }
     }
-    link.target.commit_offsets(group, &commits).await.into_iter().try_for_each(|(_, outcome)| outcome)
+    link.target
+        .set_group_offsets(kind, &group.id, &commits)
+        .await
+        .into_iter()
+        .try_for_each(|(_, outcome)| outcome)
 }

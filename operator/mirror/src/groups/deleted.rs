@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use api::mirror_worker::Reason;
-use client::ClientError;
+use client::{ClientError, OffsetKind};
 use env::Env;
 use futures::{FutureExt, StreamExt, stream};
 use model::{ErrorCode, PartitionIndex, TopicPartition};
@@ -12,7 +12,7 @@ use model::{ErrorCode, PartitionIndex, TopicPartition};
 use super::offset::Copied;
 use super::translate::{key, key_prefix};
 use super::{CONCURRENT_GROUPS, Synced, failure};
-use crate::link::{Session, offsets_of};
+use crate::link::{Session, offsets_of, positions_of};
 use crate::problem::{Side, cause, is_denied, is_unsupported, of_link, some_of};
 use crate::route::Route;
 
@@ -23,11 +23,12 @@ pub(super) type Partitions = BTreeMap<String, BTreeSet<TopicPartition>>;
 pub(super) async fn find<E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
+    kind: OffsetKind,
     present: &Partitions,
 ) -> Partitions {
     let (link, mut gone) = (session.link, Partitions::new());
     for route in routes.values() {
-        for suffix in session.store.suffixes(&key_prefix(route)) {
+        for suffix in session.store.suffixes(&key_prefix(kind, route)) {
             let Some((Ok(index), group)) =
                 suffix.split_once('/').map(|(index, group)| (index.parse(), group))
             else {
@@ -44,7 +45,7 @@ pub(super) async fn find<E: Env>(
     }
     // A list also lacks a group whose coordinator is moving, or that the link may no longer describe.
     for (group, partitions) in &mut gone {
-        let offsets = offsets_of(&link.source, group).await;
+        let offsets = positions_of(&link.source, kind, group, &|at| partitions.contains(at)).await;
         partitions.retain(|at| offsets.as_ref().is_ok_and(|offsets| !offsets.contains_key(at)));
     }
     // An answer also lacks the topics that were just deleted, or that the link may no longer describe.
@@ -62,15 +63,15 @@ pub(super) async fn find<E: Env>(
 pub(super) async fn remove<E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
+    kind: OffsetKind,
     gone: &Partitions,
     synced: &mut Synced,
 ) {
     let (mut removals, mut kept) = (Vec::new(), Vec::new());
     for (group, partitions) in gone.iter().filter(|(_, partitions)| !partitions.is_empty()) {
-        let keys =
-            partitions.iter().map(|at| (routes[&at.topic].target_of(at), key(&routes[&at.topic], at, group)));
-        let keys = keys.collect();
-        removals.push(async move { (group, remove_of_group(session, group, keys).await) }.boxed());
+        removals.push(
+            async move { (group, remove_of_group(session, routes, kind, group, partitions).await) }.boxed(),
+        );
     }
     for (group, outcome) in
         stream::iter(removals).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
@@ -91,44 +92,100 @@ pub(super) async fn remove<E: Env>(
     }
 }
 
-/// `keys` has the state's key for each partition of the target. A group that consumers there have used keeps its offsets.
+/// `gone` are partitions of the source. A group that consumers on the target have used keeps its offsets.
 async fn remove_of_group<E: Env>(
     session: &Session<'_, E>,
+    routes: &BTreeMap<String, Arc<Route>>,
+    kind: OffsetKind,
     group: &str,
-    keys: BTreeMap<TopicPartition, String>,
+    gone: &BTreeSet<TopicPartition>,
 ) -> Result<(), ClientError> {
     use ErrorCode::{GroupIdNotFound, GroupSubscribedToTopic, NonEmptyGroup};
+    let entry =
+        |at: &TopicPartition| (routes[&at.topic].target_of(at), key(kind, &routes[&at.topic], at, group));
+    let keys: Keys = gone.iter().map(entry).collect();
+    let outcome = match kind {
+        OffsetKind::Committed => delete_committed(session, group, &keys).await,
+        OffsetKind::Share => {
+            let topics = BTreeSet::from_iter(gone.iter().map(|at| &at.topic));
+            let all: Keys = topics
+                .into_iter()
+                .flat_map(|name| routes[name].source_partitions())
+                .map(|at| entry(&at))
+                .collect();
+            delete_shared(session, group, &all).await
+        }
+    };
+    match outcome {
+        Ok(true) => tracing::info!(group, "deleted offsets that the source no longer has"),
+        Ok(false) => {}
+        Err(error)
+            if matches!(
+                cause(&error).code(),
+                Some(GroupIdNotFound | GroupSubscribedToTopic | NonEmptyGroup)
+            ) => {}
+        Err(error) => return Err(error),
+    }
+    for at in keys.keys() {
+        session.link.monitor.lock().checkpoints.remove(&(group.to_owned(), at.clone()));
+    }
+    session.store.remove(keys.into_values().collect()).await
+}
+
+/// The state's key for each partition of the target.
+type Keys = BTreeMap<TopicPartition, String>;
+
+/// A share group deletes only whole topics, so `keys` has all their partitions, also those of other workers.
+async fn delete_shared<E: Env>(
+    session: &Session<'_, E>,
+    group: &str,
+    keys: &Keys,
+) -> Result<bool, ClientError> {
+    let target = &session.link.target;
+    let current = match target.describe_share_offsets(group).await {
+        Err(error) if is_unsupported(&error) => return Ok(false),
+        current => current?,
+    };
+    session.store.catch_up().await?;
+    let mut topics = BTreeSet::new();
+    for (at, key) in keys {
+        let Some(offset) = current.get(at).cloned().transpose()? else { continue };
+        let copied = session.store.get::<Copied>(key).map(|copied| copied.1);
+        if offset.start.is_some_and(|start| Some(start.0) != copied) {
+            return Ok(false);
+        }
+        topics.insert(at.topic.clone());
+    }
+    let outcomes = match current.keys().all(|at| topics.contains(&at.topic)) {
+        _ if topics.is_empty() => return Ok(false),
+        true => target.delete_groups(&[group.to_owned()]).await,
+        false => target.delete_share_offsets(group, &Vec::from_iter(topics)).await,
+    };
+    outcomes.into_iter().try_for_each(|(_, outcome)| outcome).map(|()| true)
+}
+
+/// Returns whether it has deleted offsets.
+async fn delete_committed<E: Env>(
+    session: &Session<'_, E>,
+    group: &str,
+    keys: &Keys,
+) -> Result<bool, ClientError> {
     let target = &session.link.target;
     let current = offsets_of(target, group).await?;
     let partitions: Vec<TopicPartition> =
         keys.keys().filter(|at| current.contains_key(*at)).cloned().collect();
     let is_copied =
         |at| session.store.get::<Copied>(&keys[at]).is_some_and(|copied| copied.1 == current[at].offset.0);
-    if !partitions.is_empty() && partitions.iter().all(is_copied) {
-        let outcome = match partitions.len() == current.len() {
-            true => target
-                .delete_groups(&[group.to_owned()])
-                .await
-                .into_iter()
-                .try_for_each(|(_, outcome)| outcome),
-            false => target
-                .delete_offsets(group, &partitions)
-                .await
-                .into_iter()
-                .try_for_each(|(_, outcome)| outcome),
-        };
-        match outcome {
-            Ok(()) => tracing::info!(group, "deleted offsets that the source no longer has"),
-            Err(error)
-                if matches!(
-                    cause(&error).code(),
-                    Some(GroupIdNotFound | GroupSubscribedToTopic | NonEmptyGroup)
-                ) => {}
-            Err(error) => return Err(error),
+    if partitions.is_empty() || !partitions.iter().all(is_copied) {
+        return Ok(false);
+    }
+    let outcome = match partitions.len() == current.len() {
+        true => {
+            target.delete_groups(&[group.to_owned()]).await.into_iter().try_for_each(|(_, outcome)| outcome)
         }
-    }
-    for at in keys.keys() {
-        session.link.monitor.lock().checkpoints.remove(&(group.to_owned(), at.clone()));
-    }
-    session.store.remove(keys.into_values().collect()).await
+        false => {
+            target.delete_offsets(group, &partitions).await.into_iter().try_for_each(|(_, outcome)| outcome)
+        }
+    };
+    outcome.map(|()| true)
 }

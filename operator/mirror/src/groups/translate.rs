@@ -5,14 +5,14 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use api::mirror_worker::Problem;
-use client::{ClientError, OffsetCommit, OffsetSpec};
+use client::{ClientError, OffsetCommit, OffsetKind, OffsetSpec};
 use env::Env;
 use model::{LeaderEpoch, Offset, TopicPartition};
 
 use super::offset::{self, Copied, Translation};
 use super::trust::Trust;
 use super::{Committed, Synced, Translated, failure, local_records};
-use crate::link::{Session, offsets_of};
+use crate::link::{Session, positions_of};
 use crate::partition::Progress;
 use crate::problem::Side;
 use crate::route::Route;
@@ -47,12 +47,16 @@ async fn logs<E: Env>(
     logs
 }
 
-pub(super) fn key_prefix(route: &Route) -> String {
-    format!("group/{}/", route.copy_id)
+/// Share groups have their own keys, which a worker of an earlier release ignores.
+pub(super) const SHARE_PREFIX: &str = "share-group/";
+
+pub(super) fn key_prefix(kind: OffsetKind, route: &Route) -> String {
+    let prefix = if kind == OffsetKind::Share { SHARE_PREFIX } else { "group/" };
+    format!("{prefix}{}/", route.copy_id)
 }
 
-pub(super) fn key(route: &Route, at: &TopicPartition, group: &str) -> String {
-    format!("{}{}/{group}", key_prefix(route), at.partition)
+pub(super) fn key(kind: OffsetKind, route: &Route, at: &TopicPartition, group: &str) -> String {
+    format!("{}{}/{group}", key_prefix(kind, route), at.partition)
 }
 
 /// A group's offsets on the target in the topics where it has not moved since they were the source of a promotion. Those
@@ -60,17 +64,18 @@ pub(super) fn key(route: &Route, at: &TopicPartition, group: &str) -> String {
 async fn unmoved<E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
+    kind: OffsetKind,
     group: &str,
     offsets: &BTreeMap<TopicPartition, OffsetCommit>,
 ) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
     let is_first = |at: &TopicPartition| {
         let route = routes.get(&at.topic).filter(|route| !route.promoted_groups.is_empty());
-        route.is_some_and(|route| session.store.get::<Copied>(&key(route, at, group)).is_none())
+        route.is_some_and(|route| session.store.get::<Copied>(&key(kind, route, at, group)).is_none())
     };
     if !offsets.keys().any(is_first) {
         return Ok(BTreeMap::new());
     }
-    let mut current = offsets_of(&session.link.target, group).await?;
+    let mut current = positions_of(&session.link.target, kind, group, &|at| offsets.contains_key(at)).await?;
     let digests = offset::digests(group, &current);
     current.retain(|at, _| {
         routes.get(&at.topic).is_some_and(|route| route.promoted_groups.contains(&digests[&at.topic]))
@@ -81,6 +86,7 @@ async fn unmoved<E: Env>(
 pub(super) async fn translate<'a, E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
+    kind: OffsetKind,
     committed: Committed<'a>,
     trust: &BTreeMap<TopicPartition, Trust>,
     synced: &mut Synced,
@@ -102,8 +108,15 @@ pub(super) async fn translate<'a, E: Env>(
     let logs = logs(session, &copies, synced).await;
     let (mut translated, mut markers, mut stopped) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
     for (group, offsets) in committed {
-        let unmoved = unmoved(session, routes, group, &offsets).await;
-        let unmoved = unmoved.map_err(|error| failure(Side::Target, "fetch offsets", &error))?;
+        let unmoved = match unmoved(session, routes, kind, group, &offsets).await {
+            Ok(unmoved) => unmoved,
+            Err(error)
+                if kind == OffsetKind::Share && synced.left_out.note_offsets(group, Side::Target, &error) =>
+            {
+                continue;
+            }
+            Err(error) => return Err(failure(Side::Target, "fetch offsets", &error)),
+        };
         let mut of_group = Vec::new();
         for (at, commit) in offsets {
             let (Some(route), source, progress) =
@@ -111,14 +124,16 @@ pub(super) async fn translate<'a, E: Env>(
             else {
                 continue;
             };
-            let (key, target) = (key(route, &at, group), route.target_of(&at));
+            let (key, target) = (key(kind, route, &at, group), route.target_of(&at));
             let Some(log) = logs.get(&target) else { continue };
             let stored: Option<Copied> = session.store.get(&key);
             let mapped = match (trust.get(&at), progress) {
                 (Some(Trust::Stopped), _) => Some(stored.unwrap_or(Copied(0, log.start, 0))),
                 (Some(Trust::Trusted), None) => link.keeps_offsets().then_some(Copied(source, source, 0)),
                 (Some(Trust::Trusted), Some(progress)) => {
-                    progress.map.translate(source).map(|it| Copied(source, it, progress.rewinds))
+                    // Without an offset, a share group would start at the end.
+                    let start = (kind == OffsetKind::Share).then_some(log.start);
+                    progress.map.translate(source).or(start).map(|it| Copied(source, it, progress.rewinds))
                 }
                 _ => None,
             };

@@ -196,7 +196,7 @@ impl Cluster {
         self.alter(ConfigResource::broker(None), key, Some(value)).await;
     }
 
-    async fn alter(&self, resource: ConfigResource, key: &str, value: Option<&str>) {
+    pub async fn alter(&self, resource: ConfigResource, key: &str, value: Option<&str>) {
         let op = if value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
         let change = AlterConfig { name: key.to_owned(), op, value: value.map(str::to_owned) };
         let changes = [(resource, vec![change])].into();

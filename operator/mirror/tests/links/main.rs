@@ -23,6 +23,7 @@ mod promotions;
 mod rights;
 mod schemas;
 mod selection;
+mod share_groups;
 mod source_transactions;
 mod switching;
 mod transactor;

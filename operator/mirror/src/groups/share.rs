@@ -1,0 +1,176 @@
+//! What share groups need besides the copying of offsets: their configs, and warnings where a cluster refuses them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use api::mirror_worker::{Problem, Reason};
+use client::{AlterConfig, AlterConfigOp, ClientError, ConfigResource, ListedGroup, OffsetKind, RetryClass};
+use env::Env;
+use futures::{FutureExt, StreamExt, stream};
+use model::ErrorCode;
+
+use super::{CONCURRENT_GROUPS, Fetched, Synced, failure};
+use crate::link::Session;
+use crate::problem::{Side, cause, is_denied, is_unsupported, of_link, some_of};
+use crate::route::Route;
+
+/// Followed by a group's id, the key of its configs as they were last copied.
+const CONFIGS_PREFIX: &str = "share-configs/";
+
+type Configs = BTreeMap<String, String>;
+
+/// Refusals that only an administrator can end. They are warnings, so that they hold up nothing else. For what is not
+/// copied and the remedy, it has the first error and the groups.
+#[derive(Default)]
+pub(super) struct LeftOut(BTreeMap<(&'static str, &'static str), (String, BTreeSet<String>)>);
+
+impl LeftOut {
+    /// Notes a failed request for start offsets, and returns `false` if it is not such a refusal.
+    pub(super) fn note_offsets(&mut self, group: &str, side: Side, error: &ClientError) -> bool {
+        let remedy = match side {
+            Side::Source if is_unsupported(error) => "enable share.version 1 on the source",
+            Side::Target if is_unsupported(error) => "enable share.version 1 on the target",
+            Side::Source if is_denied(error) => "grant Describe on them and their topics on the source",
+            Side::Target if is_denied(error) => "grant Read on them and on the copies on the target",
+            Side::Target if error.code() == Some(ErrorCode::GroupIdNotFound) => {
+                "delete the target's groups of another type that have these ids"
+            }
+            _ => return false,
+        };
+        self.note(("start offsets", remedy), group, error);
+        true
+    }
+
+    fn note(&mut self, key: (&'static str, &'static str), group: &str, error: &ClientError) {
+        let (_, groups) = self.0.entry(key).or_insert_with(|| (cause(error).to_string(), BTreeSet::new()));
+        groups.insert(group.to_owned());
+    }
+
+    pub(super) fn warnings(&self) -> impl Iterator<Item = Problem> {
+        self.0.iter().map(|((what, remedy), (error, groups))| {
+            let message = format!(
+                "the {what} of share groups {} are not copied, so they may skip records on the target \
+                 ({error}); {remedy}, or add them to groups.exclude",
+                some_of(groups)
+            );
+            of_link(Reason::ShareGroupsNotCopied, message)
+        })
+    }
+}
+
+/// The start offsets of the selected share groups that read a copied topic. One that is unknown holds up no other.
+pub(super) async fn fetch<'a, E: Env>(
+    session: &Session<'_, E>,
+    routes: &BTreeMap<String, Arc<Route>>,
+    groups: &'a [ListedGroup],
+    synced: &mut Synced,
+) -> Fetched<'a> {
+    let (link, mut requests, mut fetched) = (session.link, Vec::new(), Fetched::new());
+    for group in groups {
+        if OffsetKind::of(&group.kind) == OffsetKind::Share && link.selects_group_id(&group.id) {
+            requests
+                .push(async move { (group, link.source.describe_share_offsets(&group.id).await) }.boxed());
+        }
+    }
+    for (group, described) in
+        stream::iter(requests).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
+    {
+        let mut offsets = match described {
+            Ok(offsets) => offsets,
+            Err(error) => {
+                fetched.push((group, Err(error)));
+                continue;
+            }
+        };
+        offsets.retain(|at, _| routes.contains_key(&at.topic));
+        if let Some(error) = offsets.values().find_map(|it| it.as_ref().err()) {
+            synced.fail(OffsetKind::Share, &group.id, Side::Source, "fetch offsets", error);
+        }
+        if !offsets.is_empty() {
+            let starts = offsets.into_iter().filter_map(|(at, it)| Some((at, it.ok()?.start?.into())));
+            fetched.push((group, Ok(starts.collect())));
+        }
+    }
+    fetched
+}
+
+/// Copies the changes of the `share.*` configs that are set on the fetched groups. Comparing them with the last copy,
+/// and not with the target, keeps links in opposite directions from undoing a change.
+pub(super) async fn copy_configs<E: Env>(
+    session: &Session<'_, E>,
+    listed: &[ListedGroup],
+    fetched: &Fetched<'_>,
+    synced: &mut Synced,
+) {
+    if !session.leads() {
+        return;
+    }
+    let resources: Vec<_> =
+        fetched.iter().filter(|(_, it)| it.is_ok()).map(|(it, _)| ConfigResource::group(&it.id)).collect();
+    let (store, mut records) = (&session.store, Vec::new());
+    for (resource, entries) in session.link.source.describe_configs(&resources, None, false).await {
+        let desired: Configs = match entries {
+            Ok(entries) => entries
+                .into_iter()
+                .filter(|it| it.source.is_own() && it.name.starts_with("share."))
+                .filter_map(|it| Some((it.name, it.value?)))
+                .collect(),
+            Err(error) => {
+                fail(synced, &resource.name, Side::Source, &error);
+                continue;
+            }
+        };
+        let key = format!("{CONFIGS_PREFIX}{}", resource.name);
+        let before: Configs = store.get(&key).unwrap_or_default();
+        let after = alter(session, &resource, before.clone(), &desired, synced).await;
+        records.extend((after != before).then(|| store.record(key, &after)));
+    }
+    let mut gone = BTreeSet::from_iter(store.suffixes(CONFIGS_PREFIX));
+    for group in listed {
+        gone.remove(&group.id);
+    }
+    let mut stored = if records.is_empty() { Ok(()) } else { store.put(&records).await };
+    if !gone.is_empty() && synced.problems.is_empty() {
+        let keys = gone.iter().map(|group| format!("{CONFIGS_PREFIX}{group}")).collect();
+        stored = stored.and(store.remove(keys).await);
+    }
+    synced
+        .problems
+        .extend(stored.err().map(|error| failure(Side::Target, "write to the state topic", &error)));
+}
+
+/// Changes one config at a time, so that a value that the target refuses holds up no other. Returns what is copied now.
+async fn alter<E: Env>(
+    session: &Session<'_, E>,
+    group: &ConfigResource,
+    mut copied: Configs,
+    desired: &Configs,
+    synced: &mut Synced,
+) -> Configs {
+    let mut names = BTreeSet::from_iter(copied.keys().chain(desired.keys()).cloned());
+    names.retain(|name| copied.get(name) != desired.get(name));
+    for name in names {
+        let value = desired.get(&name).cloned();
+        let op = if value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
+        let change =
+            [(group.clone(), vec![AlterConfig { name: name.clone(), op, value: value.clone() }])].into();
+        let outcomes = session.link.target.incremental_alter_configs(&change, false).await;
+        match (outcomes.into_iter().try_for_each(|(_, outcome)| outcome), value) {
+            (Ok(()), Some(value)) => drop(copied.insert(name, value)),
+            (Ok(()), None) => drop(copied.remove(&name)),
+            (Err(error), _) => fail(synced, &group.name, Side::Target, &error),
+        }
+    }
+    copied
+}
+
+fn fail(synced: &mut Synced, group: &str, side: Side, error: &ClientError) {
+    let is_refused = error.code().is_some() && cause(error).retry_class() == RetryClass::Never;
+    let remedy = match side {
+        Side::Source if is_denied(error) => "grant DescribeConfigs on them on the source",
+        Side::Target if is_denied(error) => "grant AlterConfigs on them on the target",
+        _ if is_refused || is_unsupported(error) => "set values that both clusters accept",
+        _ => return synced.problems.push(failure(side, "copy the configs of share groups", error)),
+    };
+    synced.left_out.note(("configs", remedy), group, error);
+}
