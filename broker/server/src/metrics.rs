@@ -22,6 +22,7 @@ mod log_dirs;
 mod process;
 mod remote;
 mod request_times;
+mod share_groups;
 #[cfg(test)]
 mod tests;
 mod workers;
@@ -409,6 +410,9 @@ fn groups(text: &mut Text, view: &NodeView) {
     for (state, count) in coordinator::ConsumerGroupState::ALL.into_iter().zip(groups.consumer) {
         family.sample(&[("state", &state.name())], count);
     }
+    text.gauge("ottla_share_groups", "Share groups that this node coordinates.").sample(&[], groups.share);
+    text.gauge("ottla_streams_groups", "Streams groups that this node coordinates.")
+        .sample(&[], groups.streams);
 }
 
 fn transactions(text: &mut Text, view: &NodeView) {
@@ -513,6 +517,7 @@ fn consumer_lag(text: &mut Text, view: &NodeView, positions: &GroupPositions) {
         "Committed offsets that the lag series lack, because no leader has reported the partition's end.",
     )
     .sample(&[], unknown_count);
+    share_groups::series(text, &positions.share_groups, &high_watermarks);
 }
 
 /// MBeans `raft-metrics`, `broker-metadata-metrics` and `MetadataLoader`.

@@ -97,6 +97,15 @@ fn partition(topic: &str, index: i32, high_watermark: i64) -> PartitionView {
 
 fn positions() -> GroupPositions {
     GroupPositions {
+        share_groups: vec![GroupOffsetsView {
+            group_id: "workers".into(),
+            member_count: 3,
+            offsets: vec![
+                (Arc::from("orders"), 0, 70),
+                (Arc::from("orders"), 2, 3),
+                (Arc::from("deleted"), 0, 9),
+            ],
+        }],
         groups: vec![GroupOffsetsView {
             group_id: "bill\"ing\\\n".into(),
             member_count: 2,
@@ -161,7 +170,15 @@ fn view() -> NodeView {
         session_lock_wait_count: 0,
         transactions: transactions::TransactionCounts { ids: 3, open: 1, oldest_start: None },
         oldest_transaction_age_ms: 1500,
-        groups: GroupCounts { total: 2, stable: 1, empty: 1, offsets: 3, ..GroupCounts::default() },
+        groups: GroupCounts {
+            total: 2,
+            stable: 1,
+            empty: 1,
+            offsets: 3,
+            share: 1,
+            streams: 4,
+            ..GroupCounts::default()
+        },
         metadata_version: Some(image::MetadataVersion(29)),
         quorum_state: QuorumState {
             role: QuorumRole::Leader,
@@ -282,6 +299,17 @@ fn offsets_and_lag() {
     page.check("ottla_consumergroup_lag_unknown_partitions", 1.0);
     assert_eq!(page.count("kafka_consumergroup_lag"), 3, "none for a partition without a leader");
     assert_eq!(page.count("kafka_consumergroup_current_offset"), 4);
+}
+
+#[test]
+fn share_groups_have_a_lag_where_the_end_is_known() {
+    let page = page(&view(), &Metrics::default());
+    page.check("ottla_share_groups", 1.0);
+    page.check("ottla_streams_groups", 4.0);
+    page.check(r#"ottla_share_group_members{group="workers"}"#, 3.0);
+    page.check(r#"ottla_share_group_lag{group="workers",topic="orders",partition="0"}"#, 30.0);
+    page.check(r#"ottla_share_group_lag{group="workers",topic="orders",partition="2"}"#, 5.0);
+    assert_eq!(page.count("ottla_share_group_lag"), 2);
 }
 
 #[test]
