@@ -8,8 +8,11 @@ pub const KRAFT_VERSION: &str = "kraft.version";
 pub const ELR: &str = "eligible.leader.replicas.version";
 const GROUP_VERSION: &str = "group.version";
 const TRANSACTION_VERSION: &str = "transaction.version";
-/// A feature, its default level, and the lowest `metadata.version` with that default (4.0-IV0 and 4.0-IV2).
-const DEFAULTS: [(&str, i16, i16); 2] = [(GROUP_VERSION, 1, 22), (TRANSACTION_VERSION, 2, 24)];
+const SHARE_VERSION: &str = "share.version";
+const STREAMS_VERSION: &str = "streams.version";
+/// A feature, its default level, and the lowest `metadata.version` with that default (4.0-IV0, 4.0-IV2, 4.2-IV0, 4.2-IV1).
+const DEFAULTS: [(&str, i16, i16); 4] =
+    [(GROUP_VERSION, 1, 22), (TRANSACTION_VERSION, 2, 24), (SHARE_VERSION, 1, 28), (STREAMS_VERSION, 1, 29)];
 /// The lowest `metadata.version` that allows eligible leader replicas (4.0-IV1).
 pub const ELR_ALLOWED_FROM: i16 = 23;
 /// The lowest `metadata.version` at which they are enabled by default (4.1-IV0).
@@ -22,8 +25,8 @@ const FEATURES: [(&str, RangeInclusive<i16>); 8] = [
     (KRAFT_VERSION, 0..=1),
     (METADATA_VERSION, 17..=METADATA_VERSION_DEFAULT),
     (controller::REMOTE_FEATURE, 0..=1),
-    ("share.version", 0..=0),
-    ("streams.version", 0..=0),
+    (SHARE_VERSION, 0..=1),
+    (STREAMS_VERSION, 0..=1),
     (TRANSACTION_VERSION, 0..=2),
 ];
 const METADATA_VERSION_DEFAULT: i16 = 30;
@@ -96,7 +99,7 @@ mod tests {
     #[test]
     fn unsupported_levels_are_rejected() {
         assert_eq!(feature(" group.version = 0 "), Ok(("group.version".to_owned(), 0)));
-        for bad in ["share.version=1", "metadata.version=31", "unknown=1", "group.version", "group.version=x"]
+        for bad in ["share.version=2", "metadata.version=31", "unknown=1", "group.version", "group.version=x"]
         {
             assert!(feature(bad).is_err(), "{bad}");
         }

@@ -131,6 +131,24 @@ fn the_release_version_sets_the_feature_levels() {
 }
 
 #[test]
+fn share_and_streams_groups_are_enabled_from_the_same_releases_as_in_kafka() {
+    for (options, expected) in [
+        ("", [1, 1]),
+        ("-r 4.2", [1, 1]),
+        ("-r 4.2-IV0", [1, 0]),
+        ("-r 4.1", [0, 0]),
+        ("-r 4.1 -f streams.version=1", [0, 1]),
+        ("-f share.version=0", [0, 1]),
+    ] {
+        let node = Node::new(STATIC);
+        node.format(options).unwrap();
+        let features = &node.info()["features"];
+        let levels = ["share.version", "streams.version"].map(|name| features[name].as_i64().unwrap_or(0));
+        assert_eq!(levels, expected, "{options}");
+    }
+}
+
+#[test]
 fn the_cluster_id_is_stored_as_typed() {
     for (id, stored) in [
         ("ShopClusterNumberOne0k", "ShopClusterNumberOne0k"),
