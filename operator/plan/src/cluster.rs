@@ -31,7 +31,7 @@ pub use compare::Plan;
 pub use compare::node_ports::node_port_conflict;
 pub use compare::racks::nodes_of_rackless_pods;
 pub use compare::revisions::{revised_pods, rolled_out_sets};
-pub use decide::features::{FeatureChange, may_strand_groups};
+pub use decide::features::{FeatureChange, strandable_group_types};
 pub use facts::{Facts, Inputs};
 pub use live::certificates::{Certificates, Issued, Step};
 pub use live::configuration::BrokerConfigs;

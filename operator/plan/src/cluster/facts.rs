@@ -47,8 +47,8 @@ pub struct Facts {
     pub configs: Option<BrokerConfigs>,
     /// The feature levels that a broker reports; `None` if no broker is reachable.
     pub features: Option<BTreeMap<String, FeatureStatus>>,
-    /// The groups of the consumer protocol, if [`super::may_strand_groups`], or why the brokers did not list them.
-    pub consumer_groups: Result<Vec<String>, String>,
+    /// The group ids for each of the [`super::strandable_group_types`], or why the brokers did not list them.
+    pub strandable_groups: Result<BTreeMap<String, Vec<String>>, String>,
     /// What follows from the newest probe of the nodes; `None` before the first.
     pub health: Option<Assessment>,
     /// The Kubernetes events about the [`super::event_subjects`], oldest first.
@@ -105,7 +105,7 @@ impl Facts {
             certificates: None,
             configs: None,
             features: None,
-            consumer_groups: Ok(Vec::new()),
+            strandable_groups: Ok(BTreeMap::new()),
             health: None,
             events: Vec::new(),
             refused_configs: BTreeMap::new(),

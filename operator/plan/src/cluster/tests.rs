@@ -82,7 +82,7 @@ impl World {
             operator_image: "ottla:1".to_owned(),
             upgrades_clusters: true,
             features: None,
-            consumer_groups: Ok(Vec::new()),
+            strandable_groups: Ok(BTreeMap::new()),
             image_pull_secrets: Vec::new(),
             operator_namespace: "ottla".to_owned(),
             node_labels: BTreeMap::new(),

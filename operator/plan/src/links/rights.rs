@@ -81,7 +81,7 @@ impl KafkaMirrorLink {
         match side {
             Side::Source => {
                 rules.allow(Topic, topics.clone(), &[Read, DescribeConfigs]);
-                rules.allow(Group, groups, &[Describe]);
+                rules.allow(Group, groups, &[Describe, DescribeConfigs]);
                 if grant.is_none() && settings.mode == MirrorMode::OffsetPreserving {
                     // To warn if the filters leave it out.
                     rules.allow(Topic, [Names::Literal(SCHEMAS_TOPIC.to_owned())], &[Describe]);
@@ -121,7 +121,7 @@ impl KafkaMirrorLink {
                     topics.clone(),
                     &[Create, Read, Write, DescribeConfigs, AlterConfigs, Alter],
                 );
-                rules.allow(Group, groups, &[Read, Delete]);
+                rules.allow(Group, groups, &[Read, Delete, AlterConfigs]);
                 let origins = (settings.mode == MirrorMode::MirrorMaker2).then(|| origins_topic(&self.id()));
                 let own = [state_topic(&self.id())].into_iter().chain(origins);
                 rules.allow(Topic, own.map(Names::Literal), &[Create, Read, Write]);

@@ -16,10 +16,17 @@ pub(super) async fn describe<E: Env>(client: &Client<E>) -> Option<BTreeMap<Stri
     Some(features.into_iter().map(|(name, feature)| (name, status(feature))).collect())
 }
 
-/// The ids of the groups that have last used the consumer protocol.
-pub(super) async fn consumer_groups<E: Env>(client: &Client<E>) -> Result<Vec<String>, ClientError> {
-    let groups = client.list_groups(&[], &["consumer".to_owned()]).await?.into_iter();
-    Ok(groups.filter(|group| group.kind.eq_ignore_ascii_case("consumer")).map(|group| group.id).collect())
+/// The ids of the groups of these types, by type.
+pub(super) async fn strandable_groups<E: Env>(
+    client: &Client<E>,
+    types: &[String],
+) -> Result<BTreeMap<String, Vec<String>>, ClientError> {
+    let mut ids: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    // 0.2.0 gives this state to the groups that it does not serve. They must not hold up its upgrade.
+    for group in client.list_groups(&[], types).await?.into_iter().filter(|group| group.state != "Unknown") {
+        ids.entry(group.kind.to_ascii_lowercase()).or_default().push(group.id);
+    }
+    Ok(ids)
 }
 
 /// Makes all changes or none, since one feature may need a level of another.

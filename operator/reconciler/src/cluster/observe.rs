@@ -112,11 +112,13 @@ pub(super) async fn observe<E: Env>(
         Some(client) => features::describe(client).await,
         None => None,
     };
-    let consumer_groups =
-        match client.as_ref().filter(|_| features.is_some() && plan::cluster::may_strand_groups(&base)) {
-            Some(client) => features::consumer_groups(client).await.map_err(|error| error.to_string()),
-            None => Ok(Vec::new()),
-        };
+    let group_types = plan::cluster::strandable_group_types(&base);
+    let strandable_groups = match client.as_ref().filter(|_| features.is_some() && !group_types.is_empty()) {
+        Some(client) => {
+            features::strandable_groups(client, &group_types).await.map_err(|error| error.to_string())
+        }
+        None => Ok([].into()),
+    };
     let objects = base.objects.into_iter().chain(listener_objects).collect();
     let facts = Facts {
         objects,
@@ -125,7 +127,7 @@ pub(super) async fn observe<E: Env>(
         certificates: Some(certificates),
         configs,
         features,
-        consumer_groups,
+        strandable_groups,
         health,
         events,
         ..base

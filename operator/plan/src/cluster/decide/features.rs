@@ -11,7 +11,31 @@ use crate::Reason;
 use crate::cluster::live::pods;
 use crate::cluster::{Concern, Facts, Problem};
 
-const GROUP_VERSION: &str = "group.version";
+/// A type of group that older images can neither serve nor delete.
+struct Protocol {
+    /// The group type of ListGroups.
+    name: &'static str,
+    feature: &'static str,
+    remedy: &'static str,
+}
+
+const PROTOCOLS: [Protocol; 3] = [
+    Protocol {
+        name: "consumer",
+        feature: "group.version",
+        remedy: "start a consumer of each with group.protocol=classic, which keeps its offsets, or delete them",
+    },
+    Protocol {
+        name: "share",
+        feature: "share.version",
+        remedy: "stop their consumers and delete them, which discards their positions",
+    },
+    Protocol {
+        name: "streams",
+        feature: "streams.version",
+        remedy: "stop each application and start it with group.protocol=classic, which keeps its offsets, or delete them",
+    },
+];
 
 /// A change of a feature level. Its displayed text is compared with the one in the stored status.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,23 +72,33 @@ pub(in crate::cluster) fn holds_image(facts: &Facts) -> bool {
     changes(facts).iter().any(|change| change.to < change.from) || stranded_groups(facts).is_some()
 }
 
-/// Whether the image changes while the consumer protocol is to be off, as in a rollback to an image without it.
-/// [`Facts::consumer_groups`] is needed only then.
-pub fn may_strand_groups(facts: &Facts) -> bool {
-    facts.cluster.spec.features.get(GROUP_VERSION) == Some(&0)
-        && facts.status.image.as_ref().is_some_and(|image| *image != facts.image())
+/// The protocols that are to be off while the image changes, as in a rollback to an image without them.
+fn dropped_protocols(facts: &Facts) -> impl Iterator<Item = &'static Protocol> {
+    let has_new_image = facts.status.image.as_ref().is_some_and(|image| *image != facts.image());
+    PROTOCOLS.iter().filter(move |protocol| {
+        has_new_image && facts.cluster.spec.features.get(protocol.feature) == Some(&0)
+    })
 }
 
-/// Names the groups that such an image could neither serve nor delete.
+/// The types of the groups that [`Facts::strandable_groups`] needs; usually none.
+pub fn strandable_group_types(facts: &Facts) -> Vec<String> {
+    dropped_protocols(facts).map(|protocol| protocol.name.to_owned()).collect()
+}
+
+/// Names the groups that such an image could neither serve nor delete, one protocol at a time.
 pub(in crate::cluster) fn stranded_groups(facts: &Facts) -> Option<Problem> {
+    dropped_protocols(facts).find_map(|protocol| stranded_groups_of(facts, protocol))
+}
+
+fn stranded_groups_of(facts: &Facts, Protocol { name, feature, remedy }: &Protocol) -> Option<Problem> {
     const NAMED_MAX: usize = 10;
     let stalled = |message: String| Problem::stalled(Reason::FeatureRefused, message).of(Concern::Features);
-    let groups = match may_strand_groups(facts).then_some(&facts.consumer_groups)? {
-        Ok(groups) => Some(groups).filter(|groups| !groups.is_empty())?,
+    let groups = match &facts.strandable_groups {
+        Ok(groups) => groups.get(*name).filter(|groups| !groups.is_empty())?,
         Err(error) => {
             return Some(stalled(format!(
-                "image {} waits, because it may lack the consumer protocol, and the groups that use it cannot be \
-                 listed: {error}; to continue without this check, remove {GROUP_VERSION} from spec.features",
+                "image {} waits, because it may lack the {name} protocol, and the groups that use it cannot be \
+                 listed: {error}; to continue without this check, remove {feature} from spec.features",
                 facts.image()
             )));
         }
@@ -74,8 +108,7 @@ pub(in crate::cluster) fn stranded_groups(facts: &Facts) -> Option<Problem> {
     let more =
         groups.len().checked_sub(NAMED_MAX).filter(|more| *more > 0).map(|more| format!(" and {more} more"));
     let message = format!(
-        "image {} waits, because it may lack the consumer protocol, which these groups have last used: {}{}; start a \
-         consumer of each with group.protocol=classic, which keeps its offsets, or delete them",
+        "image {} waits, because it may lack the {name} protocol, which these groups have last used: {}{}; {remedy}",
         facts.image(),
         named.join(", "),
         more.unwrap_or_default()

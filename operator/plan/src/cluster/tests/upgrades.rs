@@ -87,16 +87,27 @@ fn a_level_waits_for_approval() {
 }
 
 #[test]
-fn a_rollback_waits_for_the_groups_of_the_consumer_protocol() {
+fn a_rollback_waits_for_the_groups_of_each_disabled_protocol() {
+    rollback_waits("group.version", "consumer", "share");
+    rollback_waits("share.version", "share", "streams");
+    rollback_waits("streams.version", "streams", "consumer");
+}
+
+fn rollback_waits(feature: &str, protocol: &str, enabled_protocol: &str) {
     let mut world = ready_cluster();
     world.facts.cluster.spec.image = Some("ottla:0".to_owned());
-    world.facts.cluster.spec.features = [("group.version".to_owned(), 0)].into();
-    world.facts.consumer_groups = Err("broker 2 timed out".to_owned());
+    world.facts.cluster.spec.features = [(feature.to_owned(), 0)].into();
+    world.facts.strandable_groups = Err("broker 2 timed out".to_owned());
     world.reconcile();
     assert!(!world.reconcile().restarts.iter().any(|restart| may_restart(&world.facts, restart)));
     assert!(world.message().contains("cannot be listed: broker 2 timed out"));
+    assert!(world.message().contains(&format!("remove {feature} from")));
     let mut may_restart_any = |groups: &[&str]| {
-        world.facts.consumer_groups = Ok(groups.iter().map(ToString::to_string).collect());
+        world.facts.strandable_groups = Ok([
+            (protocol.to_owned(), groups.iter().map(ToString::to_string).collect()),
+            (enabled_protocol.to_owned(), vec!["other".to_owned()]),
+        ]
+        .into());
         world.reconcile();
         let plan = world.reconcile();
         (

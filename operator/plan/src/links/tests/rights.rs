@@ -58,7 +58,7 @@ fn a_link_gets_only_the_rights_that_its_filters_need() {
     let source = [
         "Topic shop.… [Read, DescribeConfigs]",
         "Topic audit [Read, DescribeConfigs]",
-        "Group web [Describe]",
+        "Group web [Describe, DescribeConfigs]",
         "Topic _schemas [Describe]",
         "Topic __ottla-origins.… [Read]",
         "Cluster - [Describe]",
@@ -67,7 +67,7 @@ fn a_link_gets_only_the_rights_that_its_filters_need() {
     let target = [
         "Topic shop.… [Create, Read, Write, DescribeConfigs, AlterConfigs, Alter]",
         "Topic audit [Create, Read, Write, DescribeConfigs, AlterConfigs, Alter]",
-        "Group web [Read, Delete]",
+        "Group web [Read, Delete, AlterConfigs]",
         "Topic __ottla-mirror.dr.copy [Create, Read, Write]",
         "Group __ottla-mirror.dr.copy [Read]",
         "Topic __ottla-origins.… [Read]",
@@ -140,8 +140,8 @@ fn another_namespace_needs_a_grant_and_stays_within_it() {
 
     let granted = [
         "Topic shop.… [Read, DescribeConfigs]",
-        "Group cart.… [Describe]",
-        "Group shop.… [Describe]",
+        "Group cart.… [Describe, DescribeConfigs]",
+        "Group shop.… [Describe, DescribeConfigs]",
         "Topic __ottla-origins.… [Read]",
     ];
     let fields = format!("{ACLS}, {}", grant("shop., cart.", "Read"));
