@@ -8,7 +8,7 @@ import org.apache.kafka.streams.kstream.Produced;
 
 /**
  * Counts the words of the topic `lines` into the topic `counts` with Kafka Streams, and exits if Streams fails.
- * Arguments: the bootstrap servers, the application id and the state directory.
+ * Arguments: the bootstrap servers, the application id, the state directory, and optionally the group protocol.
  */
 public final class WordCount {
     public static void main(String[] arguments) {
@@ -24,8 +24,12 @@ public final class WordCount {
         config.put("commit.interval.ms", 500);
         config.put("repartition.purge.interval.ms", 5000);
         config.put("producer.transaction.timeout.ms", 20_000);
-        config.put("consumer.session.timeout.ms", 10_000);
-        config.put("consumer.heartbeat.interval.ms", 1000);
+        String protocol = arguments.length > 3 ? arguments[3] : "classic";
+        config.put("group.protocol", protocol);
+        if (protocol.equals("classic")) {
+            config.put("consumer.session.timeout.ms", 10_000);
+            config.put("consumer.heartbeat.interval.ms", 1000);
+        }
 
         StreamsBuilder builder = new StreamsBuilder();
         builder.<String, String>stream("lines")

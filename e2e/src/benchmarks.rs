@@ -26,6 +26,7 @@ mod registry;
 mod replication;
 mod report;
 mod security;
+mod share_groups;
 mod switches;
 mod targets;
 mod tiered;

@@ -34,6 +34,7 @@ pub mod programs;
 pub mod prometheus;
 pub mod require;
 pub mod scripts;
+pub mod share;
 pub mod simulator;
 pub mod steps;
 pub mod tally;

@@ -75,6 +75,7 @@ mod scenarios;
 mod scripts;
 mod secure;
 mod security;
+mod share_groups;
 mod sim;
 mod sim_links;
 mod sim_mutations;

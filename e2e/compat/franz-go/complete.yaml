@@ -61,15 +61,5 @@ clusters:
           env: {KGO_SEEDS: "{tls_bootstrap}", KGO_TEST_TLS: "ca:{secrets}/ca.pem"}
         tests: [TestPing, TestIssue865, TestClient_ProduceLargeMessages]
 exclusions:
-  - test: TestConsumeRegexShareSkipsInternal
-    reason: Ottla has no share groups (KIP-932)
-  - test: TestShareGroup
-    reason: Ottla has no share groups (KIP-932)
-  - test: TestShareGroupAckOnClose
-    reason: Ottla has no share groups (KIP-932)
-  - test: TestShareGroupETL
-    reason: Ottla has no share groups (KIP-932)
-  - test: TestShareGroupOffsetsAdmin
-    reason: Ottla has no share groups (KIP-932)
   - test: TestIssueProduceBrokerTooOldFailsRecords
     reason: it skips itself if ApiVersions lists Produce from version 0, as Apache Kafka 4.3.1 also does

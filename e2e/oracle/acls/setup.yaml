@@ -27,3 +27,12 @@
 - {name: a group is to be deleted, api: ConsumerGroupHeartbeat, body: {groupId: orders-deleted, memberId: m1, memberEpoch: 0, rebalanceTimeoutMs: 60000, topicPartitions: [], serverAssignor: range, subscribedTopicNames: [orders]}}
 - {name: its only consumer leaves, api: ConsumerGroupHeartbeat, body: {groupId: orders-deleted, memberId: m1, memberEpoch: -1}}
 - {name: the group is deleted, api: DeleteGroups, shows: ['"errorCode":0'], body: {groupsNames: [orders-deleted]}}
+
+# A share group and a streams group, also for stored.yaml.
+- {name: the share coordinator is elected, api: FindCoordinator, awaited: true, body: {keyType: 2, coordinatorKeys: ["orders:9QAAAAAAAAAAAAAAAAAAAA:0"]}}
+- {name: the share coordinator has loaded, api: ReadShareGroupStateSummary, awaited: true, body: {groupId: orders-share, topics: [{topicId: "{id:orders}", partitions: [{partition: 0}]}]}}
+- {name: a share group has start offsets, api: AlterShareGroupOffsets, body: {groupId: orders-share, topics: [{topicName: orders, partitions: [{partitionIndex: 0, startOffset: 1}, {partitionIndex: 1, startOffset: 0}]}, {topicName: orders-eu, partitions: [{partitionIndex: 0, startOffset: 1}, {partitionIndex: 1, startOffset: 0}]}, {topicName: audit, partitions: [{partitionIndex: 0, startOffset: 1}, {partitionIndex: 1, startOffset: 0}]}]}}
+- {name: its start offsets are stored, api: DescribeShareGroupOffsets, shows: ['audit', '"startOffset":1'], body: {groups: [{groupId: orders-share, topics: null}]}}
+- {name: a streams group has no initial delay, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 32, resourceName: orders-streams, configs: [{name: streams.assignment.interval.ms, configOperation: 0, value: "0"}, {name: streams.initial.rebalance.delay.ms, configOperation: 0, value: "0"}]}]}}
+- {name: its settings are applied, api: DescribeConfigs, shows: ['"value":"0"'], body: {resources: [{resourceType: 32, resourceName: orders-streams, configurationKeys: [streams.initial.rebalance.delay.ms]}]}}
+- {name: a streams member joins, api: StreamsGroupHeartbeat, shows: ['"partitions":[0,1]'], body: {groupId: orders-streams, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [orders]}]}}}

@@ -15,3 +15,5 @@
 - {name: a stored static member gets the partition, api: ConsumerGroupHeartbeat, shows: ['"partitions":[0]'], body: {groupId: orders-live, memberId: m2, memberEpoch: 3, instanceId: i}}
 - {name: a stored classic member must rejoin, api: Heartbeat, shows: ['"errorCode":27'], body: {groupId: orders-live, memberId: k3, generationId: 4}}
 - {name: the group after the change of coordinator, api: ConsumerGroupDescribe, shows: ['Reconciling'], body: {groupIds: [orders-live]}}
+- {name: stored start offsets, api: DescribeShareGroupOffsets, awaited: true, shows: ['audit', '"startOffset":1'], body: {groups: [{groupId: orders-share, topics: null}]}}
+- {name: a stored streams group, api: StreamsGroupDescribe, shows: ['"partitions":[0,1]'], body: {groupIds: [orders-streams]}}

@@ -42,6 +42,7 @@ public final class AnswersOracle {
         "DescribeProducers", "DescribeTransactions", "ListTransactions",
         "FindCoordinator", "ListConfigResources", "ListGroups", "ListOffsets",
         "ListPartitionReassignments", "Metadata", "InitProducerId", "OffsetCommit", "OffsetFetch",
+        "DescribeShareGroupOffsets", "ShareGroupDescribe", "StreamsGroupDescribe",
         "OffsetForLeaderEpoch", "DescribeAcls", "DescribeClientQuotas", "DescribeUserScramCredentials");
     /** Not an API but many requests: every key of a resource with every value. */
     private static final String SWEEP = "ConfigValues";
@@ -50,7 +51,8 @@ public final class AnswersOracle {
     /** Not an API: checks that the ACL matrix has covered every API of a listener. */
     private static final String UNTESTED = "UntestedApis";
     /** The fields with free text, which differs between the brokers. */
-    private static final Set<String> SENTENCES = Set.of("errorMessage", "documentation", "batchIndexErrorMessage");
+    private static final Set<String> SENTENCES = Set.of("errorMessage", "documentation", "batchIndexErrorMessage",
+        "acknowledgeErrorMessage", "statusDetail");
 
     public static void main(String[] arguments) throws Exception {
         Broker kafka = new Broker(addresses(arguments[0]));

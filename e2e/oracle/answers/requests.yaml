@@ -625,7 +625,7 @@
 - {name: what is left, api: Metadata, body: {topics: null}}
 
 # ---- what a broker asks wrongly that is registered and leads; it is made up
-- {name: a broker registers, api: BrokerRegistration, listener: controller, body: {brokerId: 7, clusterId: b3R0bGEtZTJlLWNsdXN0ZQ, incarnationId: "9QAAAAAAAAAAAAAAAAAAAA", logDirs: ["9gAAAAAAAAAAAAAAAAAAAA"], listeners: [{name: PLAINTEXT, host: localhost, port: 9}], features: [{name: metadata.version, minSupportedVersion: 7, maxSupportedVersion: 30}, {name: kraft.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: eligible.leader.replicas.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: group.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: transaction.version, minSupportedVersion: 0, maxSupportedVersion: 2}]}, ignore: [brokerEpoch], because: logs have other ends}
+- {name: a broker registers, api: BrokerRegistration, listener: controller, body: {brokerId: 7, clusterId: b3R0bGEtZTJlLWNsdXN0ZQ, incarnationId: "9QAAAAAAAAAAAAAAAAAAAA", logDirs: ["9gAAAAAAAAAAAAAAAAAAAA"], listeners: [{name: PLAINTEXT, host: localhost, port: 9}], features: [{name: metadata.version, minSupportedVersion: 7, maxSupportedVersion: 30}, {name: kraft.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: eligible.leader.replicas.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: share.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: streams.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: group.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: transaction.version, minSupportedVersion: 0, maxSupportedVersion: 2}]}, ignore: [brokerEpoch], because: logs have other ends}
 - {name: it has caught up, api: BrokerHeartbeat, listener: controller, body: {brokerId: 7, brokerEpoch: "{epoch}", currentMetadataOffset: 1000000}}
 - {name: it gets a topic, api: CreateTopics, listener: controller, body: {timeoutMs: 10000, topics: [{name: led, numPartitions: -1, replicationFactor: -1, assignments: [{partitionIndex: 0, brokerIds: [7]}]}]}, ignore: [configs], because: they are compared above}
 - {name: an ISR of an unknown topic, api: AlterPartition, listener: controller, body: {brokerId: 7, brokerEpoch: "{epoch}", topics: [{topicId: "9QAAAAAAAAAAAAAAAAAAAA", partitions: [{partitionIndex: 0, newIsrWithEpochs: [{brokerId: 7, brokerEpoch: "{epoch}"}]}]}]}}
@@ -847,6 +847,3 @@
 - {name: RenewDelegationToken over PLAINTEXT, api: RenewDelegationToken, versions: [1, 2], body: {hmac: {text: unknown}}}
 - {name: ExpireDelegationToken over PLAINTEXT, api: ExpireDelegationToken, versions: [1, 2], body: {hmac: {text: unknown}}}
 - {name: DescribeDelegationToken over PLAINTEXT, api: DescribeDelegationToken, versions: [1, 3], body: {owners: null}}
-
-# ---- what is not built
-- {name: a coordinator of share groups, api: FindCoordinator, versions: [6], body: {keyType: 2, coordinatorKeys: ["g1:9QAAAAAAAAAAAAAAAAAAAA:0"]}, differs: share groups are not built yet}

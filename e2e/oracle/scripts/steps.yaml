@@ -228,9 +228,11 @@
 - run: storage info -c {input}
   input: "process.roles=broker\nnode.id=1\ncontroller.listener.names=C\nlistener.security.protocol.map=C:PLAINTEXT,PLAINTEXT:PLAINTEXT\ncontroller.quorum.voters=2@a:1\nlog.dirs={dir}/one/__cluster_metadata-0,{dir}/none\n"
 - {run: storage random-uuid, only: '\n'}
+- run: storage version-mapping -r 4.2-IV0
+- run: storage version-mapping -r 4.3
 - run: storage version-mapping -r 4.0
 - run: storage version-mapping -r 3.8
-- run: storage feature-dependencies -f eligible.leader.replicas.version=1 -f metadata.version=25 -f group.version=1
+- run: storage feature-dependencies -f eligible.leader.replicas.version=1 -f metadata.version=25 -f group.version=1 -f share.version=1 -f streams.version=1
 
 - {gate: true, run: broker-api-versions}
 - {gate: true, run: cluster cluster-id}

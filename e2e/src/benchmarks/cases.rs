@@ -10,8 +10,8 @@ use super::replication::{self, Batches};
 use super::report::Metric;
 use super::{
     Reading, Scale, cluster, connections, events, first_start, isolation, logs, mirror, nearest_replica,
-    offsets, partitions, rebalances, registry, security, switches, tiered, transactions, validation,
-    warm_broker, workers,
+    offsets, partitions, rebalances, registry, security, share_groups, switches, tiered, transactions,
+    validation, warm_broker, workers,
 };
 use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
@@ -307,6 +307,18 @@ pub const CASES: &[Case] = &[
         name: "tiered-restore",
         about: "One broker with 1,000 partitions of 1 MB is replaced, until each has returned its first batch and accepted a new one. The restore takes over tiered partitions on an empty volume. The baseline copies a stopped broker's volume on the same disk, flushes it, and starts on it.",
         run: tiered::restore::run,
+    },
+    Case {
+        number: "37",
+        name: "share-groups",
+        about: "Three brokers: share groups of 1, 8 and 64 members accept a million 1,024-byte records, in batches of 100, from one partition with replication factor 3. `ShareConsumerPerformance` polls 500 records at a time, under the default limit of 2,000 locks.",
+        run: |context, kind, scale| share_groups::run(context, kind, scale, "batch_optimized"),
+    },
+    Case {
+        number: "37a",
+        name: "share-groups-record-limit",
+        about: "Case 37 with `share.acquire.mode=record_limit`.",
+        run: |context, kind, scale| share_groups::run(context, kind, scale, "record_limit"),
     },
 ];
 

@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 use super::cases::{CASES, Case};
 
 /// Each part takes at most 20 minutes on two cores.
-const PARTS: [(&str, &[&str]); 7] = [
+const PARTS: [(&str, &[&str]); 8] = [
     ("part-kubernetes", &["replicas-small-batches-tls", "replicas-tls"]),
     ("part-replication", &["replicas", "replicas-small-batches", "failover", "failover-default-timeouts"]),
     ("part-latency", &["latency", "cold-reader", "stalled-write", "nearest-replica", "transactions"]),
@@ -46,6 +46,7 @@ const PARTS: [(&str, &[&str]); 7] = [
             "tiered-restore",
         ],
     ),
+    ("part-share", &["share-groups", "share-groups-record-limit"]),
     (
         "part-rest",
         &[

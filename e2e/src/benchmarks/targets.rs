@@ -2,7 +2,7 @@
 
 use super::{
     connections, events, isolation, logs, mirror, nearest_replica, rebalances, registry, replication,
-    switches, tiered, transactions,
+    share_groups, switches, tiered, transactions,
 };
 
 /// The bound for one of Ottla's figures.
@@ -97,4 +97,16 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("36c", tiered::REPLICA, Is(5.0)),
     ("36d", tiered::P99_RATIO, Is(1.0)),
     ("36e", tiered::restore::FROM_BUCKET, Is(30.0)),
+    ("37", share_groups::CPU[0], TimesKafka(0.25)),
+    ("37", share_groups::CPU[1], TimesKafka(0.25)),
+    ("37", share_groups::CPU[2], TimesKafka(0.25)),
+    ("37", share_groups::RATE[0], AtLeastKafka(1.0)),
+    ("37", share_groups::RATE[1], AtLeastKafka(1.0)),
+    ("37", share_groups::RATE[2], AtLeastKafka(1.0)),
+    ("37a", share_groups::CPU[0], TimesKafka(0.25)),
+    ("37a", share_groups::CPU[1], TimesKafka(0.25)),
+    ("37a", share_groups::CPU[2], TimesKafka(0.25)),
+    ("37a", share_groups::RATE[0], AtLeastKafka(1.0)),
+    ("37a", share_groups::RATE[1], AtLeastKafka(1.0)),
+    ("37a", share_groups::RATE[2], AtLeastKafka(1.0)),
 ];

@@ -41,12 +41,12 @@ impl fmt::Display for Kind {
     }
 }
 
-/// The feature levels that a cluster is formatted with. Unimplemented features are at 0.
+/// The feature levels that a cluster is formatted with.
 pub const FEATURES: [&str; 5] = [
     "transaction.version=2",
     "group.version=1",
-    "share.version=0",
-    "streams.version=0",
+    "share.version=1",
+    "streams.version=1",
     "eligible.leader.replicas.version=1",
 ];
 
@@ -105,6 +105,8 @@ impl Volume {
             ("controller.listener.names", "CONTROLLER".to_owned()),
             ("log.dirs", self.log_dir().display().to_string()),
             ("offsets.topic.replication.factor", "1".to_owned()),
+            ("share.coordinator.state.topic.replication.factor", "1".to_owned()),
+            ("share.coordinator.state.topic.min.isr", "1".to_owned()),
             ("transaction.state.log.replication.factor", "1".to_owned()),
             ("transaction.state.log.min.isr", "1".to_owned()),
             ("group.initial.rebalance.delay.ms", "0".to_owned()),

@@ -25,6 +25,11 @@ auto.create.topics.enable=false
 broker.heartbeat.interval.ms=500
 broker.session.timeout.ms=4000
 group.initial.rebalance.delay.ms=0
+group.streams.initial.rebalance.delay.ms=0
+group.streams.heartbeat.interval.ms=1000
+group.streams.min.heartbeat.interval.ms=1000
+group.streams.session.timeout.ms=10000
+group.streams.min.session.timeout.ms=10000
 transaction.abort.timed.out.transaction.cleanup.interval.ms=1000
 ";
 

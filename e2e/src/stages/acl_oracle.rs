@@ -13,7 +13,8 @@ use crate::harness::context::Context;
 use crate::harness::listeners::{AUTHORIZER, Listeners};
 use crate::harness::tally::{Checks, Tally};
 
-const SETTINGS: [(&str, &str); 6] = [
+const SETTINGS: [(&str, &str); 9] = [
+    ("share.coordinator.state.topic.num.partitions", "1"),
     ("offsets.topic.num.partitions", "1"),
     ("transaction.state.log.num.partitions", "1"),
     // On a busy machine the whole matrix leaves some connections idle for longer than the default.
@@ -21,6 +22,8 @@ const SETTINGS: [(&str, &str); 6] = [
     // The members of setup.yaml send no heartbeats, and their assignments must not depend on timing.
     ("group.consumer.max.session.timeout.ms", "3600000"),
     ("group.consumer.session.timeout.ms", "3600000"),
+    ("group.streams.max.session.timeout.ms", "3600000"),
+    ("group.streams.session.timeout.ms", "3600000"),
     ("group.consumer.assignment.interval.ms", "0"),
 ];
 const LISTENERS: [(&str, &str); 2] = [("SASL", "SASL_PLAINTEXT"), ("SASL_CONTROLLER", "SASL_PLAINTEXT")];

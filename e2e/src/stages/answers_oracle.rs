@@ -1,6 +1,6 @@
 //! The stage `answers-oracle`: compares the responses to admin requests with Apache Kafka's.
 //!
-//! Two new brokers run side by side and get the requests of `e2e/oracle/answers/requests.yaml` in order.
+//! Two new brokers run side by side and get the requests of `e2e/oracle/answers/*.yaml` in order.
 //! `AnswersOracle.java` compares the responses field by field. An intended difference has its reason in that file, and
 //! fails the check once the responses are equal, so that the file stays accurate.
 
@@ -18,8 +18,11 @@ use crate::harness::tally::{Checks, Tally};
 
 const LIMIT: Duration = Duration::from_secs(1800);
 /// Fewer partitions than by default, because each broker creates these topics while a request waits.
-const SETTINGS: [(&str, &str); 2] =
-    [("offsets.topic.num.partitions", "4"), ("transaction.state.log.num.partitions", "2")];
+const SETTINGS: [(&str, &str); 3] = [
+    ("share.coordinator.state.topic.num.partitions", "1"),
+    ("offsets.topic.num.partitions", "4"),
+    ("transaction.state.log.num.partitions", "2"),
+];
 
 /// One request to both brokers.
 #[derive(Debug, Default, Deserialize, Serialize)]
@@ -72,7 +75,10 @@ pub type Addresses = BTreeMap<&'static str, String>;
 
 /// Every request is a check.
 pub fn run(context: &Context) -> Result<Tally> {
-    let requests = read(context, "answers/requests.yaml")?;
+    let mut requests = Vec::new();
+    for file in ["requests", "share-groups", "streams-groups"] {
+        requests.extend(read(context, &format!("answers/{file}.yaml"))?);
+    }
     let mut checks = Checks::new();
     let kafka = Broker::start(context, Kind::Kafka, &SETTINGS)?;
     let other = Broker::start(context, context.broker_kind(), &SETTINGS)?;

@@ -2,10 +2,11 @@
 //! and forth, while transactions and their offsets are open and a group uses the consumer protocol (KIP-848).
 //!
 //! Node 1 is Apache Kafka. Every transaction writes to partitions that each node leads, so markers and the verification of
-//! partitions cross between the two in both directions.
+//! partitions cross between the two in both directions. [`share_and_streams`] hands over the other types of groups.
 
 mod group;
 mod placement;
+mod share_and_streams;
 mod transactions;
 
 use std::fmt;
@@ -19,6 +20,7 @@ use self::transactions::Transactions;
 use crate::harness::broker::Kind;
 use crate::harness::context::Context;
 use crate::harness::exactly_once::Testbed;
+use crate::harness::share::Queue;
 use crate::harness::tally::{Checks, Tally};
 
 const SETTINGS: &str = "offsets.topic.num.partitions=1
@@ -26,6 +28,9 @@ transaction.state.log.num.partitions=1
 auto.leader.rebalance.enable=false
 group.consumer.heartbeat.interval.ms=500
 group.consumer.min.heartbeat.interval.ms=500
+group.share.heartbeat.interval.ms=500
+group.share.min.heartbeat.interval.ms=500
+share.coordinator.state.topic.num.partitions=1
 log.cleaner.dedupe.buffer.size=4194304
 ";
 
@@ -80,6 +85,14 @@ fn run_moves(context: &Context, testbed: &mut Testbed, checks: &mut Checks) -> R
         levels.insert(1, (1, ONE_WAY_ROUND.to_vec()));
     }
     testbed.cluster.replace(&[KAFKA], Kind::Kafka, context)?;
+    let mut queue = Queue::start(context, Some(&testbed.cluster.network))?;
+    queue.bootstrap = testbed.cluster.bootstrap();
+    checks.check("the three roles of a share group", share_and_streams::share_group(&mut queue));
+    checks.check(
+        "the coordinator of a streams group",
+        share_and_streams::streams_group(context, testbed, &mut queue),
+    );
+    drop(queue);
     let mut transactions = Transactions::new(testbed)?;
     let mut group = Group::join(testbed)?;
     for (level, moves) in levels {

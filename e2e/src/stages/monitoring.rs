@@ -144,6 +144,11 @@ fn healthy(lab: &Lab) -> Result<()> {
         &["consume", "orders", "--group", "billing", "--from-beginning", "--exit-at-end"],
         "",
     )?;
+    shop.ottla(
+        "main",
+        &["groups", "reset-offsets", "workers", "--share", "--topic", "orders", "--to-earliest", "--execute"],
+        "",
+    )?;
     let prometheus = scrape::start(lab)?;
     produce(&shop)?;
     // The lag is complete although the group's coordinator leads only some of the partitions.

@@ -11,7 +11,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use client::{Client, ClientConfig, UpgradeType};
 use serde_json::json;
 
 use crate::harness::broker::{Broker, Kind, Volume};
@@ -39,10 +38,6 @@ pub fn run(context: &Context) -> Result<Tally> {
     check_files(context.kafka()?, &mut checks, &format!("kafka then {ours}"), &volume)?;
     checks.check("logs move between directories on both brokers", move_logs(context, ours));
     if ours == Kind::Ottla {
-        checks.check(
-            "a broker takes over unused features, and refuses share groups that were used",
-            unimplemented_features(context, volume),
-        );
         checks.check("Apache Kafka serves a mirror topic with gaps", mirror::open_by_kafka(context));
     }
     Ok(checks.tally())
@@ -101,37 +96,6 @@ fn move_logs(context: &Context, ours: Kind) -> Result<()> {
         (volume, ..) = broker.stop(&[])?;
     }
     Ok(())
-}
-
-/// Apache Kafka enables share groups and streams groups, and has the topic that the first share consumer creates. Ottla
-/// must exit and name the downgrade. After that downgrade it starts, with streams groups still enabled.
-fn unimplemented_features(context: &Context, volume: Volume) -> Result<()> {
-    const LIMIT: Duration = Duration::from_secs(60);
-    const UNSUPPORTED_LEVEL: i32 = 14;
-    let update = |kafka: &Broker, features: &[&str], change| -> Result<()> {
-        let config = ClientConfig { bootstrap: vec![kafka.bootstrap()], ..ClientConfig::default() };
-        let levels = features.iter().map(|name| ((*name).to_owned(), change)).collect();
-        env::machine::run(1, |machine| async move {
-            Client::new(machine, config)?.update_features(&levels).await
-        })??;
-        Ok(())
-    };
-    let kafka = volume.start(context, Kind::Kafka)?;
-    update(&kafka, &["share.version", "streams.version"], (1, UpgradeType::Upgrade))?;
-    kafka.create_topic("__share_group_state", 1, &[])?;
-    let volume = kafka.kill()?;
-    let output = process::run("ottla-broker", &mut volume.command(context, Kind::Ottla)?, LIMIT)?;
-    let is_named = output.text().contains("downgrade --feature share.version=0");
-    ensure!(
-        output.status.code() == Some(UNSUPPORTED_LEVEL) && is_named,
-        "{}: {}",
-        output.status,
-        output.text()
-    );
-    let kafka = volume.start(context, Kind::Kafka)?;
-    update(&kafka, &["share.version"], (0, UpgradeType::SafeDowngrade))?;
-    let (volume, ..) = kafka.stop(&[])?;
-    volume.start(context, Kind::Ottla)?.kill().map(drop)
 }
 
 /// `first` formats and uses a volume, `second` opens it, serves the same and adds to it, and `first` opens it again. Each

@@ -1,5 +1,5 @@
 //! The stage `streams`: two instances of a Kafka Streams word count with `exactly_once_v2` give exact counts, although they
-//! and the brokers are killed during transactions.
+//! and the brokers are killed during transactions. It runs once with each group protocol.
 
 use std::path::{Path, PathBuf};
 
@@ -8,17 +8,26 @@ use model::{PartitionIndex, TopicPartition};
 use serde_json::{Value, json};
 
 use crate::harness::context::Context;
-use crate::harness::exactly_once::kills::{self, Application, Instance, Producer};
+use crate::harness::exactly_once::Testbed;
+use crate::harness::exactly_once::kills::{self, Application, Producer};
 use crate::harness::exactly_once::word_count::{self, APPLICATION, INPUT, OUTPUT, PARTITION_COUNT};
-use crate::harness::exactly_once::{self, Testbed};
 use crate::harness::tally::{Checks, Tally};
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
+    for protocol in ["streams", "classic"] {
+        println!("  group.protocol={protocol}");
+        checks.add(run_with(context, protocol)?);
+    }
+    Ok(checks.tally())
+}
+
+fn run_with(context: &Context, protocol: &str) -> Result<Tally> {
+    let mut checks = Checks::new();
     let mut testbed = Testbed::start(context, kills::SETTINGS)?;
     testbed.cluster.create_topic(INPUT, PARTITION_COUNT)?;
     testbed.cluster.create_topic(OUTPUT, PARTITION_COUNT)?;
-    let mut application = start(context, &testbed)?;
+    let mut application = start(context, &testbed, protocol)?;
     testbed.call::<()>("feed-topic", json!({"topic": INPUT}))?;
     let has_passed = application.survives_kills(context, &mut testbed, &mut checks)
         && checks.check("every word is counted exactly once", check_counts(&mut testbed))
@@ -29,17 +38,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     Ok(checks.tally())
 }
 
-fn start(context: &Context, testbed: &Testbed) -> Result<Application> {
-    let java = exactly_once::program(context, "WordCount")?;
+fn start(context: &Context, testbed: &Testbed, protocol: &str) -> Result<Application> {
     let dirs: [PathBuf; 2] = [context.scratch("streams")?, context.scratch("streams")?];
-    let mut instances = Vec::new();
-    for (index, dir) in dirs.iter().enumerate() {
-        let mut command = testbed.cluster.network.wrap(&java);
-        command.arg(testbed.cluster.bootstrap()).arg(APPLICATION).arg(dir);
-        // A killed JVM does not delete the library that RocksDB has unpacked.
-        command.env("ROCKSDB_SHAREDLIB_DIR", dir);
-        instances.push(Instance::start(format!("Streams instance {index}"), command, dir.join("log"))?);
-    }
+    let instances =
+        dirs.iter().map(|dir| word_count::start(context, testbed, protocol, dir)).collect::<Result<_>>()?;
     let output = |index| TopicPartition::new(OUTPUT, PartitionIndex(index));
     Ok(Application {
         instances,

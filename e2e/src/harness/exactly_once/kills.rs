@@ -248,9 +248,8 @@ impl Application {
     fn group_coordinator(&self, testbed: &Testbed) -> Result<u8> {
         let group = self.group.to_owned();
         testbed.cluster.with_client(|client| async move {
-            let (_, described) =
-                client.describe_groups(&[group]).await.pop().context("no group was described")?;
-            Ok(u8::try_from(described?.coordinator.0)?)
+            let listed = client.list_groups(&[], &[]).await?.into_iter().find(|listed| listed.id == group);
+            Ok(u8::try_from(listed.with_context(|| format!("group {group} is not listed"))?.coordinator.0)?)
         })
     }
 

@@ -1,11 +1,14 @@
 //! The topics of `e2e/exactly-once/WordCount.java`, and the check of its results.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::Record;
+use super::kills::Instance;
+use super::{Record, Testbed};
+use crate::harness::context::Context;
 use crate::harness::mirror::clients::same;
 use crate::harness::mirror::eventually;
 
@@ -17,6 +20,15 @@ pub const REPARTITION: &str = "word-count-words-repartition";
 
 /// Runs a command of `ExactlyOnceClients.java` on one cluster.
 pub type Call<'a> = &'a mut dyn FnMut(&str, Value) -> Result<Value>;
+
+/// Starts an instance with this `group.protocol`. Its state and its log are in `dir`.
+pub fn start(context: &Context, testbed: &Testbed, protocol: &str, dir: &Path) -> Result<Instance> {
+    let mut command = testbed.cluster.network.wrap(&super::program(context, "WordCount")?);
+    command.arg(testbed.cluster.bootstrap()).arg(APPLICATION).arg(dir).arg(protocol);
+    // A killed JVM does not delete the library that RocksDB has unpacked.
+    command.env("ROCKSDB_SHAREDLIB_DIR", dir);
+    Instance::start(format!("the Streams instance in {}", dir.display()), command, dir.join("log"))
+}
 
 fn read(call: Call<'_>, topic: &str) -> Result<Vec<Record>> {
     Ok(serde_json::from_value(call("read", json!({"topic": topic, "isolation": "read_committed"}))?)?)

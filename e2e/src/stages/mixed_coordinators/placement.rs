@@ -18,7 +18,7 @@ pub const OTTLA: u8 = 2;
 
 /// The coordinators' topics, with one partition each.
 const TRANSACTION_STATE: &str = "__transaction_state";
-const CONSUMER_OFFSETS: &str = "__consumer_offsets";
+pub const CONSUMER_OFFSETS: &str = "__consumer_offsets";
 
 /// The node of each coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,0 +1,27 @@
+# Streams groups. These requests follow those of share-groups.yaml; requests.yaml describes the fields.
+
+- {name: settings of a streams group, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 32, resourceName: t1, configs: [{name: streams.assignment.interval.ms, configOperation: 0, value: "0"}, {name: streams.initial.rebalance.delay.ms, configOperation: 0, value: "0"}]}]}}
+- {name: settings of another streams group, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 32, resourceName: t2, configs: [{name: streams.assignment.interval.ms, configOperation: 0, value: "0"}, {name: streams.initial.rebalance.delay.ms, configOperation: 0, value: "0"}]}]}}
+- {name: the streams settings are applied, api: DescribeConfigs, shows: ['"value":"0"'], body: {resources: [{resourceType: 32, resourceName: t2, configurationKeys: [streams.initial.rebalance.delay.ms]}]}}
+- {name: a missing streams group, api: StreamsGroupDescribe, body: {groupIds: [t1]}}
+- {name: a streams heartbeat for a missing group, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 1}}
+- {name: a streams member without a topology, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: []}}
+- {name: a static streams member, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 0, instanceId: i, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [jobs]}]}}}
+- {name: a topology with a pattern, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopicRegex: ["j.*"]}]}}}
+- {name: a topology with an internal topic, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [__consumer_offsets]}]}}}
+- {name: a topology with a bad topic name, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: ["no/slash"]}]}}}
+- {name: a streams member joins, api: StreamsGroupHeartbeat, shows: ['"partitions":[0]'], body: {groupId: t1, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [jobs]}]}}}
+- {name: it reports its task, api: StreamsGroupHeartbeat, shows: ['"errorCode":0'], body: {groupId: t1, memberId: m1, memberEpoch: 2, activeTasks: [{subtopologyId: "0", partitions: [0]}], standbyTasks: [], warmupTasks: []}}
+- {name: the streams group, api: StreamsGroupDescribe, shows: ['Stable'], body: {groupIds: [t1], includeAuthorizedOperations: true}}
+- {name: streams groups in the list, api: ListGroups, shows: ['t1'], body: {typesFilter: [streams]}}
+- {name: a streams heartbeat with a wrong epoch, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 99}}
+- {name: a streams heartbeat of an unknown member, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m9, memberEpoch: 2}}
+- {name: a member with another topology, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m2, memberEpoch: 0, processId: p-m2, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [assigned]}]}}}
+- {name: a share consumer joins a streams group, api: ShareGroupHeartbeat, body: {groupId: t1, memberId: m2, memberEpoch: 0, subscribedTopicNames: [jobs]}}
+- {name: a streams member commits, api: OffsetCommit, versions: [9], shows: ['"errorCode":0'], body: {groupId: t1, memberId: m1, generationIdOrMemberEpoch: 2, topics: [{name: jobs, partitions: [{partitionIndex: 0, committedOffset: 1}]}]}}
+- {name: delete a streams group with members, api: DeleteGroups, body: {groupsNames: [t1]}}
+- {name: a shutdown request, api: StreamsGroupHeartbeat, shows: ['"statusCode":4'], body: {groupId: t1, memberId: m1, memberEpoch: 2, shutdownApplication: true}}
+- {name: the streams member leaves, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: -1}}
+- {name: delete a streams group, api: DeleteGroups, shows: ['"errorCode":0'], body: {groupsNames: [t1]}}
+- {name: a missing source topic, api: StreamsGroupHeartbeat, shows: ['"statusCode":1'], body: {groupId: t2, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [nowhere]}]}}}
+- {name: a streams group that is not ready, api: StreamsGroupDescribe, shows: ['NotReady'], body: {groupIds: [t2]}}
