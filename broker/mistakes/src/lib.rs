@@ -26,6 +26,8 @@ pub enum Area {
     ConsumerProtocol,
     /// `remote`, with uploads, downloads and local retention in `node` and `storage`.
     TieredStorage,
+    /// `share`, with share and streams groups in `coordinator` and `node`.
+    ShareAndStreams,
 }
 
 macro_rules! mistakes {
@@ -191,6 +193,18 @@ mistakes! {
         PointDoesNotAwaitUploads
         /// A recovery point saves the group offsets after the ends of the partitions.
         OffsetsAreSavedLast
+    }
+    ShareAndStreams {
+        /// An acknowledgement is confirmed before it is stored.
+        AcknowledgementIsNotAwaited
+        /// A locked record can be acquired again.
+        LocksAreIgnored
+        /// A new leader takes the holes in a share group's state for finished records.
+        HolesAreArchived
+        /// The state log of share groups is pruned up to its newest snapshot.
+        NeededSnapshotsArePruned
+        /// A task is assigned before its previous owner has revoked it.
+        TaskRevocationIsNotAwaited
     }
     Coordinator {
         /// Offset commits are accepted from members of an old generation and from removed members.
