@@ -20,7 +20,7 @@ pub(crate) use broker_rules::validate_broker_change;
 pub use broker_rules::{connection_overrides, is_security_key};
 pub use effective::{ConfigEntry, ConfigSource, EffectiveConfig, NodeConfigs, Synonym};
 pub use group_limits::validate_group_configs;
-pub use key::{ConfigDefault, ConfigKey, InvalidValue, UpdateMode, Valid};
+pub use key::{ConfigDefault, ConfigKey, InvalidValue, UpdateMode, Valid, reset_duration_ms};
 pub use model::{ConfigType, ConfigValue};
 pub use support::{
     applies_at_run_time, applies_per_listener, documentation, group_key_has_effect, has_effect, is_ignored,

@@ -1,7 +1,7 @@
 //! Feature levels: the supported ranges, the finalized levels, and UpdateFeatures.
 //!
 //! The supported levels are `metadata.version` 17 (3.7-IV2) to 30 (4.3-IV0), `transaction.version` 0 to 2, and 0 and 1 of
-//! the other features. Level 1 of share groups and streams groups is only tolerated; see [`UNIMPLEMENTED_FEATURES`].
+//! the other features.
 
 use std::collections::BTreeMap;
 
@@ -20,9 +20,8 @@ pub const KRAFT_VERSION_FEATURE: &str = "kraft.version";
 /// The feature that selects the transaction protocol and the format of the transaction coordinator's records.
 pub const TRANSACTION_FEATURE: &str = "transaction.version";
 
-/// Features whose APIs are not served. Apache Kafka enables them by default, and they change nothing until a client uses
-/// them, so a node runs in a cluster that has them at level 1. It never raises them itself.
-pub const UNIMPLEMENTED_FEATURES: [&str; 2] = ["share.version", "streams.version"];
+/// In a registration, says that the broker serves share and streams groups. Earlier versions advertise their features too.
+pub const GROUP_KINDS_FEATURE: &str = "ottla.group.kinds.version";
 
 /// UpdateFeatures' upgrade types.
 const UPGRADE: i8 = 1;
@@ -88,15 +87,20 @@ pub fn check_finalized_features(image: &MetadataImage, has_bucket: bool) -> Resu
     Ok(())
 }
 
-/// Whether `node` is about to replace or join Apache Kafka brokers whose share groups are enabled and have been used. Once
-/// it has registered as an Ottla broker this is false, so that no client can keep it from restarting.
-pub fn would_strand_share_groups(image: &MetadataImage, node: model::NodeId) -> bool {
-    let brokers = &image.cluster.brokers;
-    let is_new = !brokers.contains_key(&node);
-    let mut compared = brokers.iter().filter(|(id, _)| is_new || **id == node);
-    image.features.level("share.version") > 0
-        && image.topic("__share_group_state").is_some()
-        && compared.any(|(_, broker)| !broker.features.contains_key(crate::MIRROR_FEATURE))
+/// Checks that every broker serves share and streams groups.
+///
+/// # Errors
+/// Names one that only tolerates their features. Apache Kafka has none of Ottla's markers.
+pub fn check_group_kinds(image: &MetadataImage) -> Result<(), String> {
+    let mut brokers = image.cluster.brokers.values();
+    match brokers.find(|it| {
+        it.features.contains_key(crate::MIRROR_FEATURE) && !it.features.contains_key(GROUP_KINDS_FEATURE)
+    }) {
+        Some(broker) => {
+            Err(format!("broker {} runs a version before Ottla 0.3.0; upgrade or unregister it", broker.id))
+        }
+        None => Ok(()),
+    }
 }
 
 /// Checks that a node's supported ranges include every finalized level.
@@ -246,8 +250,11 @@ fn update_feature(
     if level == current {
         return Ok(Vec::new());
     }
-    if level > current && UNIMPLEMENTED_FEATURES.contains(&feature) {
-        return reject("this version of Ottla does not implement the feature; leave it at level 0".into());
+    if level > current
+        && ["share.version", "streams.version"].contains(&feature)
+        && let Err(reason) = check_group_kinds(context.image)
+    {
+        return reject(reason);
     }
     if feature == REMOTE_FEATURE
         && let Err(reason) = tiering::check_level_change(&context.configs(), level)

@@ -60,8 +60,8 @@ pub use delegation_tokens::{
 pub use directories::decide_assign_replicas_to_dirs;
 pub use elections::{decide_elect_leaders, failed_election};
 pub use features::{
-    KRAFT_VERSION_FEATURE, TRANSACTION_FEATURE, UNIMPLEMENTED_FEATURES, UnsupportedFeature,
-    check_finalized_features, decide_update_features, supported_features, would_strand_share_groups,
+    GROUP_KINDS_FEATURE, KRAFT_VERSION_FEATURE, TRANSACTION_FEATURE, UnsupportedFeature,
+    check_finalized_features, check_group_kinds, decide_update_features, supported_features,
 };
 pub use heartbeats::Heartbeats;
 pub use loggers::{LOG_LEVEL_KEY, LOGGERS, LogLevel, LogLevels, ROOT_LOGGER, TargetLevels};

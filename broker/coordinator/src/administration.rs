@@ -14,6 +14,7 @@ use crate::consumer::ConsumerGroupState;
 use crate::consumer_protocol;
 use crate::coordinator::GroupCoordinator;
 use crate::decision::Decision;
+use crate::draft::GroupKind;
 use crate::group::{Group, GroupState};
 use crate::record::GroupRecord;
 use crate::request::{GroupResponse, RequestContext};
@@ -23,11 +24,9 @@ const DESCRIBE_GROUPS_KNOWS_MISSING_GROUPS: i16 = 6;
 /// The state of a group that does not exist.
 const DEAD: &str = "Dead";
 /// The group type of classic groups in ListGroups.
-const CLASSIC: &str = "classic";
+pub(crate) const CLASSIC: &str = "classic";
 /// The group type of groups of the consumer protocol.
-const CONSUMER: &str = "consumer";
-/// The state that clients use for one that they do not recognize.
-const UNKNOWN: &str = "Unknown";
+pub(crate) const CONSUMER: &str = "consumer";
 
 impl GroupCoordinator {
     /// Describes one group for DescribeGroups. The caller fills in the authorized operations.
@@ -35,8 +34,7 @@ impl GroupCoordinator {
     /// The protocol, metadata and assignments are shown only for stable groups. The result reflects every accepted
     /// decision, so it must wait for the commit as [`crate::PendingReplies`] do.
     pub fn describe_group(&self, group_id: &str, version: i16) -> DescribedGroup {
-        let foreign = self.foreign_kind(group_id).map(|kind| kind.name());
-        if let Some(kind) = foreign.or(self.consumer_group(group_id).map(|_| CONSUMER)) {
+        if let Some(kind) = self.type_of(group_id).filter(|kind| *kind != CLASSIC) {
             return missing(
                 group_id,
                 version,
@@ -67,8 +65,6 @@ impl GroupCoordinator {
     }
 
     /// The groups that match the state and type filters, sorted by id. Filters ignore case, and an empty one matches all.
-    ///
-    /// Share and streams groups are listed with the state Unknown.
     pub fn list_groups(&self, request: &ListGroupsRequest) -> Vec<ListedGroup> {
         let lower =
             |texts: &[String]| texts.iter().map(|text| text.trim().to_lowercase()).collect::<BTreeSet<_>>();
@@ -76,28 +72,29 @@ impl GroupCoordinator {
         let passes = |filter: &BTreeSet<String>, name: &str| {
             filter.is_empty() || filter.contains(&name.to_lowercase())
         };
-        let classic =
-            self.groups().filter(|(id, _)| self.foreign_kind(id).is_none()).map(|(id, group)| ListedGroup {
-                group_id: id.to_string(),
-                protocol_type: group.protocol_type.as_deref().unwrap_or_default().to_owned(),
-                group_state: group.state.name().to_owned(),
-                group_type: CLASSIC.to_owned(),
-            });
+        let classic = self.groups().map(|(id, group)| ListedGroup {
+            group_id: id.to_string(),
+            protocol_type: group.protocol_type.as_deref().unwrap_or_default().to_owned(),
+            group_state: group.state.name().to_owned(),
+            group_type: CLASSIC.to_owned(),
+        });
         let consumer = self.consumer_groups().iter().map(|(id, group)| ListedGroup {
             group_id: id.to_string(),
             protocol_type: consumer_protocol::PROTOCOL_TYPE.to_owned(),
             group_state: group.state().name().to_owned(),
             group_type: CONSUMER.to_owned(),
         });
-        let foreign = self.foreign_groups().map(|(id, kind)| ListedGroup {
+        let share = self.share_groups.iter().map(|(id, group)| (id, GroupKind::Share, group.state()));
+        let streams = self.streams_groups.iter().map(|(id, group)| (id, GroupKind::Streams, group.state()));
+        let others = share.chain(streams).map(|(id, kind, state)| ListedGroup {
             group_id: id.to_string(),
             protocol_type: kind.name().to_owned(),
-            group_state: UNKNOWN.to_owned(),
+            group_state: state.to_owned(),
             group_type: kind.name().to_owned(),
         });
         let mut groups: Vec<ListedGroup> = classic
             .chain(consumer)
-            .chain(foreign)
+            .chain(others)
             .filter(|group| passes(&states, &group.group_state) && passes(&types, &group.group_type))
             .collect();
         groups.sort_by(|a, b| a.group_id.cmp(&b.group_id));
@@ -115,15 +112,15 @@ impl GroupCoordinator {
         for group_id in request.groups_names.iter().filter(|group_id| seen.insert(group_id.as_str())) {
             let classic = self.group(group_id).map(|(_, group)| group.state == GroupState::Empty);
             let is_empty = classic.or_else(|| Some(self.consumer_group(group_id)?.is_empty()));
-            let error = match is_empty {
-                _ if self.foreign_kind(group_id).is_some() => ErrorCode::UnsupportedVersion,
-                None => ErrorCode::GroupIdNotFound,
-                Some(false) => ErrorCode::NonEmptyGroup,
-                Some(true) => {
-                    records.extend(self.group_tombstones(group_id));
-                    ErrorCode::None
-                }
-            };
+            let error =
+                match is_empty.or_else(|| Some(self.streams_groups.get(&**group_id)?.members.is_empty())) {
+                    None => ErrorCode::GroupIdNotFound,
+                    Some(false) => ErrorCode::NonEmptyGroup,
+                    Some(true) => {
+                        records.extend(self.group_tombstones(group_id));
+                        ErrorCode::None
+                    }
+                };
             results.push(DeletableGroupResult {
                 group_id: group_id.clone(),
                 error_code: error.code(),
@@ -175,6 +172,10 @@ pub struct GroupCounts {
     pub stable: usize,
     /// Groups of the consumer protocol, in the order of [`ConsumerGroupState::ALL`]. The counts above do not include them.
     pub consumer: [usize; ConsumerGroupState::ALL.len()],
+    /// Share groups.
+    pub share: usize,
+    /// Streams groups.
+    pub streams: usize,
     /// Committed offsets, of all groups.
     pub offsets: usize,
 }
@@ -202,7 +203,9 @@ impl GroupCoordinator {
         let classic = self.groups().map(|(group_id, group)| (group_id, group.member_count()));
         let consumer =
             self.consumer_groups().iter().map(|(group_id, group)| (group_id, group.member_count()));
-        for (group_id, member_count) in classic.chain(consumer).filter(|(_, count)| *count > 0) {
+        let streams = self.streams_groups.iter().map(|(group_id, group)| (group_id, group.members.len()));
+        for (group_id, member_count) in classic.chain(consumer).chain(streams).filter(|(_, count)| *count > 0)
+        {
             views.entry(group_id).or_insert_with(|| empty(group_id)).member_count = member_count;
         }
         for (group_id, topics) in self.offsets().groups() {
@@ -216,7 +219,12 @@ impl GroupCoordinator {
 
     /// Counts groups and offsets by scanning them all.
     pub fn counts(&self) -> GroupCounts {
-        let mut counts = GroupCounts { offsets: self.offsets().count(), ..GroupCounts::default() };
+        let mut counts = GroupCounts {
+            share: self.share_groups.len(),
+            streams: self.streams_groups.len(),
+            offsets: self.offsets().count(),
+            ..GroupCounts::default()
+        };
         for group in self.groups().map(|(_, group)| group as &Group) {
             counts.total += 1;
             match group.state {

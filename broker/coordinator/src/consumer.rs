@@ -33,18 +33,22 @@ pub use job::{Job, JobResult};
 pub use pattern::TopicPattern;
 pub use record::ConsumerRecord;
 
-pub(crate) use group::ConsumerGroup;
-pub(crate) use heartbeat::heartbeat_failure;
-pub(crate) use offset_validation::CommitKind;
-pub(crate) use transition::MemberTimer;
+pub(crate) use group::{ConsumerGroup, INITIAL_EPOCH};
+pub(crate) use heartbeat::{ID_BYTES_MAX, heartbeat_failure};
+pub(crate) use member::{JOIN_EPOCH, LEAVE_EPOCH, Partition, Partitions, by_topic, of_topic};
+pub(crate) use offset_validation::{CommitKind, OFFSET_COMMIT_MEMBER_EPOCH};
+pub(crate) use transition::{MemberTimer, fnv};
 
-/// What consumer groups need to know about the cluster.
+/// What groups need to know about the cluster.
 pub trait ClusterMetadata {
     /// All topics.
     fn topics(&self) -> &TopicsImage;
 
     /// The effective configs of a group.
     fn group_settings(&self, group_id: &str) -> ConsumerGroupSettings;
+
+    /// The same of a share or streams group.
+    fn kind_settings(&self, kind: crate::GroupKind, group_id: &str) -> crate::KindSettings;
 }
 
 /// The configs that each group can override.
@@ -75,7 +79,7 @@ pub(crate) struct Rejection {
     pub(crate) message: String,
 }
 
-fn reject<T>(code: ErrorCode, message: impl Into<String>) -> Result<T, Rejection> {
+pub(crate) fn reject<T>(code: ErrorCode, message: impl Into<String>) -> Result<T, Rejection> {
     Err(Rejection { code, message: message.into() })
 }
 
@@ -86,6 +90,6 @@ impl From<Rejection> for ErrorCode {
 }
 
 /// A timeout from a request or a record; a negative one is zero.
-fn millis(milliseconds: i32) -> Duration {
+pub(crate) fn millis(milliseconds: i32) -> Duration {
     Duration::from_millis(u64::try_from(milliseconds).unwrap_or(0))
 }

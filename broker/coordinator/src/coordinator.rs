@@ -18,15 +18,18 @@ use std::time::Duration;
 use imbl::OrdMap;
 use model::{ErrorCode, Instant, Offset, ProducerId};
 
+use crate::administration::{CLASSIC, CONSUMER};
 use crate::config::GroupCoordinatorConfig;
-use crate::consumer::{ConsumerGroup, ConsumerRecord};
+use crate::consumer::{ConsumerGroup, ConsumerRecord, MemberTimer, Rejection, millis};
 use crate::decision::{Change, Decision, PendingReplies};
+use crate::draft::{self, ById, GroupKind};
 use crate::expiry::Expired;
-use crate::foreign::ForeignGroups;
 use crate::group::{Group, GroupState};
 use crate::offsets::Offsets;
-use crate::record::{ForeignGroupKind, GroupRecord, LogRecord};
+use crate::record::GroupRecord;
 use crate::request::{GroupRequest, GroupResponse, Now, Reply, RequestContext, TopicLookup};
+use crate::share::ShareGroup;
+use crate::streams::StreamsGroup;
 use crate::timers::{Timer, Timers};
 use crate::transition::Transition;
 use crate::{join, membership};
@@ -38,11 +41,12 @@ const TIMER_RETRY: Duration = Duration::from_millis(500);
 #[derive(Clone, Debug)]
 pub struct GroupCoordinator {
     config: Arc<GroupCoordinatorConfig>,
-    /// The classic groups. No id is in both maps.
+    /// The classic groups. No id is in two maps.
     groups: OrdMap<Arc<str>, Arc<Group>>,
     consumer_groups: OrdMap<Arc<str>, Arc<ConsumerGroup>>,
+    pub(crate) share_groups: ById<ShareGroup>,
+    pub(crate) streams_groups: ById<StreamsGroup>,
     offsets: Offsets,
-    foreign: ForeignGroups,
     timers: Timers,
     /// Counts accepted decisions, to detect a caller that accepts a stale one.
     revision: u64,
@@ -66,17 +70,10 @@ impl GroupCoordinator {
             groups: OrdMap::new(),
             consumer_groups: OrdMap::new(),
             offsets: Offsets::default(),
-            foreign: ForeignGroups::default(),
+            share_groups: OrdMap::new(),
+            streams_groups: OrdMap::new(),
             timers: Timers::default(),
             revision: 0,
-        }
-    }
-
-    /// Applies a record. Records must be applied in log order.
-    pub fn apply(&mut self, record: &LogRecord, position: RecordPosition) {
-        match record {
-            LogRecord::Supported(record) => self.apply_group_record(record, position),
-            LogRecord::Foreign(record) => self.foreign.apply(record),
         }
     }
 
@@ -85,14 +82,12 @@ impl GroupCoordinator {
         self.offsets.end_transaction(producer_id, is_commit);
     }
 
-    fn apply_group_record(&mut self, record: &GroupRecord, position: RecordPosition) {
+    /// Applies a record. Records must be applied in log order.
+    pub fn apply(&mut self, record: &GroupRecord, position: RecordPosition) {
         match record {
             GroupRecord::Offset { key, value } => {
                 let group_id = key.group.as_str();
-                if value.is_some()
-                    && !self.groups.contains_key(group_id)
-                    && !self.consumer_groups.contains_key(group_id)
-                {
+                if value.is_some() && self.type_of(group_id).is_none() {
                     // A simple consumer group: it only commits offsets, and has no members.
                     self.put_group(Arc::from(key.group.as_str()), Group::empty(model::TimestampMs::NONE));
                 }
@@ -103,6 +98,16 @@ impl GroupCoordinator {
             }
             GroupRecord::Group { group_id, value: None } => self.remove_group(group_id),
             GroupRecord::Consumer(record) => self.apply_consumer_record(record),
+            GroupRecord::Kind(kind, part) => {
+                // In a compacted log, the group's offsets may come first and have created a classic group.
+                if part.value.is_some() {
+                    self.remove_group(record.group_id());
+                }
+                match kind {
+                    GroupKind::Share => draft::apply(&mut self.share_groups, record.group_id(), part),
+                    GroupKind::Streams => draft::apply(&mut self.streams_groups, record.group_id(), part),
+                }
+            }
         }
     }
 
@@ -124,11 +129,6 @@ impl GroupCoordinator {
     /// Starts the coordinator once all committed records are applied. Every member gets a full session timeout.
     pub fn start(&mut self, now: Now) {
         for (group_id, group) in self.groups.clone() {
-            if self.foreign.kind(&group_id).is_some() {
-                // Only the offsets of a share or streams group are managed here.
-                self.groups.remove(&group_id);
-                continue;
-            }
             let is_over_capacity = group.member_count() > self.config.group_max_size;
             let mut transition = Transition::new(&self.config, now, group_id, Group::clone(&group));
             for member_id in transition.group.member_ids() {
@@ -144,6 +144,20 @@ impl GroupCoordinator {
         }
         for group_id in self.consumer_groups.clone().keys() {
             self.change(self.start_consumer_group(group_id, now));
+        }
+        let mut schedule = |group_id: &Arc<str>, member_id: &Arc<str>, kind, delay| {
+            let timer = Timer::Member { group_id: group_id.clone(), member_id: member_id.clone(), kind };
+            self.timers.schedule(timer, now.instant + delay);
+        };
+        let session = self.config.consumer.session_timeout_max;
+        for (group_id, group) in &self.share_groups {
+            group.members.keys().for_each(|id| schedule(group_id, id, MemberTimer::Session, session));
+        }
+        for (group_id, group) in &self.streams_groups {
+            group.members.keys().for_each(|id| schedule(group_id, id, MemberTimer::Session, session));
+            for (id, member) in group.members.iter().filter(|(id, _)| group.is_revoking(id)) {
+                schedule(group_id, id, MemberTimer::Revocation, millis(member.rebalance_timeout_ms));
+            }
         }
         let search = Timer::OffsetExpiry { after: None };
         self.timers.schedule(search, now.instant + self.config.offsets_retention_check_interval);
@@ -181,7 +195,22 @@ impl GroupCoordinator {
         if let Some(decision) = self.decide_classic_member(context, request, now) {
             return decision;
         }
+        let rejected = |Rejection { code, message }| {
+            self.respond(context, request.failed(context.version, code).with_message(message))
+        };
         match request {
+            GroupRequest::ShareGroupHeartbeat(it) => {
+                self.decide_share_heartbeat(context, it, now).unwrap_or_else(rejected)
+            }
+            GroupRequest::StreamsGroupHeartbeat(it) => {
+                self.decide_streams_heartbeat(context, it, now).unwrap_or_else(rejected)
+            }
+            GroupRequest::AlterShareGroupOffsets(it) => {
+                self.decide_alter_share_offsets(context, it, now).unwrap_or_else(rejected)
+            }
+            GroupRequest::DeleteShareGroupOffsets(it) => {
+                self.decide_delete_share_offsets(context, it, now).unwrap_or_else(rejected)
+            }
             GroupRequest::ConsumerGroupHeartbeat(heartbeat) => {
                 self.decide_consumer_heartbeat(context, heartbeat, now)
             }
@@ -189,7 +218,9 @@ impl GroupCoordinator {
                 if let Err(error) = join::validate(&self.config, join) {
                     return self.reject(context, request, error);
                 }
-                if self.foreign_kind(&join.group_id).is_some() {
+                if self.share_groups.contains_key(&*join.group_id)
+                    || self.streams_groups.get(&*join.group_id).is_some_and(|it| !it.members.is_empty())
+                {
                     return self.reject(context, request, ErrorCode::InconsistentGroupProtocol);
                 }
                 let is_new_group = !self.groups.contains_key(join.group_id.as_str());
@@ -197,13 +228,9 @@ impl GroupCoordinator {
                     return self.reject(context, request, ErrorCode::UnknownMemberId);
                 }
                 let mut transition = self.transition(&join.group_id, now);
-                // An empty consumer group becomes a classic group, and keeps its offsets.
-                for record in self
-                    .consumer_group(&join.group_id)
-                    .iter()
-                    .flat_map(|empty| empty.tombstones(&join.group_id))
-                {
-                    transition.record(record.into());
+                // An empty consumer or streams group becomes a classic group, and keeps its offsets.
+                if is_new_group && self.type_of(&join.group_id).is_some() {
+                    self.deletion_of(&join.group_id).into_iter().for_each(|record| transition.record(record));
                 }
                 transition.join(context, join, is_new_group);
                 transition.into_decision(self.revision, None)
@@ -244,7 +271,13 @@ impl GroupCoordinator {
             }
             GroupRequest::OffsetCommit(commit) => self.decide_offset_commit(context, commit, now, topics),
             GroupRequest::OffsetDelete(delete) => self.decide_offset_delete(context, delete, topics),
-            GroupRequest::DeleteGroups(delete) => self.decide_delete_groups(context, delete),
+            GroupRequest::DeleteGroups(delete) => match &delete.groups_names[..] {
+                [id] if self.share_groups.contains_key(&**id) => {
+                    let success = request.failed(context.version, ErrorCode::None);
+                    self.decide_delete_share_group(context, id, success, now).unwrap_or_else(rejected)
+                }
+                _ => self.decide_delete_groups(context, delete),
+            },
         }
     }
 
@@ -272,7 +305,15 @@ impl GroupCoordinator {
                 });
             }
             Timer::Member { group_id, member_id, kind } => {
-                let mut decision = self.on_member_timer(group_id, member_id, *kind, now);
+                let mut decision = if let Ok(mut draft) = self.draft::<ShareGroup>(group_id, false, now) {
+                    draft.remove_member(member_id, kind.reason());
+                    draft.finish()
+                } else if let Ok(mut draft) = self.draft::<StreamsGroup>(group_id, false, now) {
+                    draft.remove_member(member_id, kind.reason());
+                    draft.finish()
+                } else {
+                    self.on_member_timer(group_id, member_id, *kind, now)
+                };
                 decision.changes.insert(0, cancel);
                 return Some(Decision { timer: Some(timer), ..decision });
             }
@@ -308,13 +349,14 @@ impl GroupCoordinator {
             let is_in_changes = match record {
                 GroupRecord::Group { value, .. } => value.is_some(),
                 GroupRecord::Consumer(record) => !record.deletes_group(),
+                GroupRecord::Kind(_, record) => !record.deletes_group(),
                 GroupRecord::Offset { .. } => false,
             };
             if is_in_changes {
                 continue;
             }
             let offset = first_offset.plus(i64::try_from(index).unwrap_or(i64::MAX));
-            self.apply_group_record(record, RecordPosition { offset, producer_id: decision.producer_id });
+            self.apply(record, RecordPosition { offset, producer_id: decision.producer_id });
         }
         PendingReplies::new(decision.replies)
     }
@@ -334,6 +376,8 @@ impl GroupCoordinator {
                 Change::ConsumerGroup { group_id, group } => {
                     self.consumer_groups.insert(group_id, group);
                 }
+                Change::ShareGroup { group_id, group } => drop(self.share_groups.insert(group_id, group)),
+                Change::StreamsGroup { group_id, group } => drop(self.streams_groups.insert(group_id, group)),
                 Change::Schedule { timer, deadline } => self.timers.schedule(timer, deadline),
                 Change::Cancel { timer } => self.timers.cancel(&timer),
             }
@@ -342,6 +386,7 @@ impl GroupCoordinator {
 
     fn put_group(&mut self, group_id: Arc<str>, group: Group) {
         self.consumer_groups.remove(&group_id);
+        self.streams_groups.remove(&group_id);
         self.groups.insert(group_id, Arc::new(group));
     }
 
@@ -377,6 +422,7 @@ impl GroupCoordinator {
             changes: Vec::new(),
             replies: Vec::new(),
             jobs: Vec::new(),
+            state_change: None,
             timer: None,
             producer_id: ProducerId::NONE,
         }
@@ -413,42 +459,53 @@ impl GroupCoordinator {
         &self.consumer_groups
     }
 
-    /// The ids of the classic and consumer groups after this one, or of all, in order.
+    /// The ids of the groups that can have offsets after this one, or of all, in order.
     pub(crate) fn group_ids_after(&self, after: Option<&Arc<str>>) -> impl Iterator<Item = &Arc<str>> {
         use std::ops::Bound::{Excluded, Unbounded};
         let range = (after.map_or(Unbounded, |after| Excluded(after.clone())), Unbounded);
         let mut classic = self.groups.range::<_, Arc<str>>(range.clone()).map(|(id, _)| id).peekable();
-        let mut consumer = self.consumer_groups.range::<_, Arc<str>>(range).map(|(id, _)| id).peekable();
+        let mut consumer =
+            self.consumer_groups.range::<_, Arc<str>>(range.clone()).map(|(id, _)| id).peekable();
+        let mut streams = self.streams_groups.range::<_, Arc<str>>(range).map(|(id, _)| id).peekable();
         std::iter::from_fn(move || {
-            let next = consumer.peek().copied();
-            classic.next_if(|id| next.is_none_or(|next| *id < next)).or_else(|| consumer.next())
+            let next = *[classic.peek(), consumer.peek(), streams.peek()].into_iter().flatten().min()?;
+            classic.next_if_eq(&next).or_else(|| consumer.next_if_eq(&next)).or_else(|| streams.next())
         })
     }
 
     /// Whether a member of the group may read the topic.
     pub(crate) fn is_subscribed(&self, group_id: &str, topic: &str) -> bool {
+        if let Some(group) = self.streams_groups.get(group_id) {
+            return group.is_subscribed_to(topic);
+        }
         match self.consumer_group(group_id) {
             Some(group) => group.is_subscribed_to(topic),
             None => self.group(group_id).is_some_and(|(_, group)| group.is_subscribed_to(topic)),
         }
     }
 
-    /// The records that delete a group of either kind, but not its offsets.
+    /// The records that delete such a group, but not its offsets.
     pub(crate) fn deletion_of(&self, group_id: &str) -> Vec<GroupRecord> {
         match self.consumer_group(group_id) {
             Some(group) => group.tombstones(group_id).into_iter().map(GroupRecord::from).collect(),
+            None if self.streams_groups.contains_key(group_id) => StreamsGroup::tombstones(group_id),
             None => vec![GroupRecord::Group { group_id: group_id.to_owned(), value: None }],
         }
     }
 
     /// What kind of group this is, if it is a share or streams group.
-    pub fn foreign_kind(&self, group_id: &str) -> Option<ForeignGroupKind> {
-        self.foreign.kind(group_id)
+    pub(crate) fn kind_of(&self, group_id: &str) -> Option<GroupKind> {
+        let streams = || self.streams_groups.get(group_id).map(|_| GroupKind::Streams);
+        self.share_groups.get(group_id).map(|_| GroupKind::Share).or_else(streams)
     }
 
-    /// The share and streams groups in the log, which are preserved but not coordinated.
-    pub fn foreign_groups(&self) -> impl Iterator<Item = (&Arc<str>, ForeignGroupKind)> {
-        self.foreign.iter()
+    /// The type of a group, as in ListGroups.
+    pub(crate) fn type_of(&self, group_id: &str) -> Option<&'static str> {
+        let consumer = || self.consumer_group(group_id).map(|_| CONSUMER);
+        self.group(group_id)
+            .map(|_| CLASSIC)
+            .or_else(consumer)
+            .or_else(|| self.kind_of(group_id).map(GroupKind::name))
     }
 
     pub(crate) fn deadline_of(&self, timer: &Timer) -> Option<Instant> {

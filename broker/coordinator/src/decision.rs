@@ -13,6 +13,8 @@ use crate::consumer::{ConsumerGroup, Job};
 use crate::group::Group;
 use crate::record::GroupRecord;
 use crate::request::Reply;
+use crate::share::{ShareGroup, StateChange};
+use crate::streams::StreamsGroup;
 use crate::timers::Timer;
 
 /// Records to append, with the state changes and replies that depend on them. It must be accepted or dropped before the
@@ -25,6 +27,7 @@ pub struct Decision {
     pub(crate) changes: Vec<Change>,
     pub(crate) replies: Vec<Reply>,
     pub(crate) jobs: Vec<Job>,
+    pub(crate) state_change: Option<StateChange>,
     /// The timer that caused this decision; it is retried if the append fails.
     pub(crate) timer: Option<Timer>,
     /// The producer whose transaction the records belong to, or [`ProducerId::NONE`].
@@ -36,6 +39,8 @@ pub struct Decision {
 pub(crate) enum Change {
     Group { group_id: Arc<str>, group: Group },
     ConsumerGroup { group_id: Arc<str>, group: Arc<ConsumerGroup> },
+    ShareGroup { group_id: Arc<str>, group: Arc<ShareGroup> },
+    StreamsGroup { group_id: Arc<str>, group: Arc<StreamsGroup> },
     Schedule { timer: Timer, deadline: Instant },
     Cancel { timer: Timer },
 }
@@ -51,6 +56,11 @@ impl Decision {
         std::mem::take(&mut self.jobs)
     }
 
+    /// What to request of the share coordinators once the decision is committed.
+    pub fn take_state_change(&mut self) -> Option<StateChange> {
+        self.state_change.take()
+    }
+
     pub(crate) fn respond(revision: u64, reply: Reply) -> Self {
         Decision {
             revision,
@@ -58,6 +68,7 @@ impl Decision {
             changes: Vec::new(),
             replies: vec![reply],
             jobs: Vec::new(),
+            state_change: None,
             timer: None,
             producer_id: ProducerId::NONE,
         }

@@ -95,6 +95,7 @@ impl GroupCoordinator {
             let is_needed = has_offsets
                 || classic.is_some_and(|group| group.state != GroupState::Empty || group.pending_count() > 0)
                 || self.consumer_group(group_id).is_some_and(|group| !group.is_empty())
+                || self.streams_groups.get(group_id).is_some_and(|group| !group.members.is_empty())
                 || self.offsets().pending_of_group(group_id).next().is_some();
             if !is_needed {
                 tombstones.extend(self.deletion_of(group_id));

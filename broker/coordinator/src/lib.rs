@@ -1,4 +1,4 @@
-//! Groups of the classic and the consumer protocol, and committed offsets.
+//! Classic, consumer, share and streams groups, and committed offsets.
 //!
 //! A [`GroupCoordinator`] holds the groups of one partition of `__consumer_offsets`; [`model::group_partition`] maps a
 //! group to its partition. It is a state machine over that partition's records. Requests and timers produce a
@@ -12,8 +12,8 @@ mod consumer;
 mod consumer_protocol;
 mod coordinator;
 mod decision;
+mod draft;
 mod expiry;
-mod foreign;
 mod group;
 mod join;
 mod membership;
@@ -23,6 +23,9 @@ pub mod offset_fetch;
 mod offsets;
 mod record;
 mod request;
+mod share;
+mod spread;
+mod streams;
 mod timers;
 mod transition;
 pub mod txn_offset_commit;
@@ -38,11 +41,13 @@ pub use consumer::{
 };
 pub use coordinator::{GroupCoordinator, RecordPosition};
 pub use decision::{Decision, PendingReplies};
+pub use draft::{GroupKind, KindSettings};
 pub use group::GroupState;
 pub use misplaced::MisplacedOffset;
 pub use offsets::CommittedOffset;
-pub use record::{ForeignGroupKind, ForeignRecord, GroupRecord, LogRecord};
+pub use record::{GroupRecord, KindRecord};
 pub use request::{
     GroupRequest, GroupResponse, Now, Reply, RequestContext, RequestToken, TopicInfo, TopicLookup,
     error_of_append,
 };
+pub use share::{StateChange, is_share_member_id};

@@ -30,11 +30,11 @@ pub struct MisplacedOffset {
 }
 
 impl GroupCoordinator {
-    /// The classic and consumer groups with committed or pending offsets for which `is_own` does not hold.
+    /// The groups with committed or pending offsets for which `is_own` does not hold.
     pub fn misplaced_groups(&self, is_own: impl Fn(&str) -> bool) -> BTreeSet<Arc<str>> {
         let committed = self.offsets().groups().map(|(group_id, _)| group_id);
         let all = committed.chain(self.offsets().pending().map(|(group_id, ..)| group_id));
-        all.filter(|group_id| !is_own(group_id) && self.foreign_kind(group_id).is_none()).cloned().collect()
+        all.filter(|group_id| !is_own(group_id)).cloned().collect()
     }
 
     /// As many of a group's offsets as fit into one commit; `None` while an open transaction may still replace some.

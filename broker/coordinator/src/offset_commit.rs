@@ -82,12 +82,20 @@ impl GroupCoordinator {
         if !has_valid_partition {
             return self.respond(context, GroupResponse::OffsetCommit(response));
         }
-        if self.foreign_kind(&request.group_id).is_some() {
-            return reject(ErrorCode::UnsupportedVersion);
+        if self.share_groups.contains_key(&*request.group_id) {
+            return reject(ErrorCode::GroupIdNotFound);
+        }
+        let (kind, epoch) =
+            (CommitKind::Plain { version: context.version }, request.generation_id_or_member_epoch);
+        if let Some(group) = self.streams_groups.get(&*request.group_id) {
+            return match group.validate_offset_commit(&request.member_id, epoch, kind, &records) {
+                Ok(()) => {
+                    Decision { records, ..self.respond(context, GroupResponse::OffsetCommit(response)) }
+                }
+                Err(error) => reject(error),
+            };
         }
         if let Some(group) = self.consumer_group(&request.group_id) {
-            let (kind, epoch) =
-                (CommitKind::Plain { version: context.version }, request.generation_id_or_member_epoch);
             return match group.validate_offset_commit(
                 &request.member_id,
                 epoch,
@@ -168,11 +176,11 @@ impl GroupCoordinator {
         if request.group_id.is_empty() {
             return reject(ErrorCode::InvalidGroupId);
         }
-        if self.foreign_kind(&request.group_id).is_some() {
-            return reject(ErrorCode::UnsupportedVersion);
+        if self.share_groups.contains_key(&*request.group_id) {
+            return reject(ErrorCode::GroupIdNotFound);
         }
         match self.group(&request.group_id) {
-            None if self.consumer_group(&request.group_id).is_none() => {
+            None if self.type_of(&request.group_id).is_none() => {
                 return reject(ErrorCode::GroupIdNotFound);
             }
             Some((_, group)) if group.state != GroupState::Empty && !group.uses_consumer_protocol() => {

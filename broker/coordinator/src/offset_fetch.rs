@@ -141,6 +141,12 @@ impl GroupCoordinator {
         topics: &dyn TopicLookup,
     ) -> OffsetFetchResponseGroup {
         mistakes::inject!(PendingOffsetsAreIgnored => let require_stable = false);
+        if let Some(streams_group) = self.streams_groups.get(&*group.group_id)
+            && let Err(error) =
+                streams_group.validate_offset_fetch(group.member_id.as_deref(), group.member_epoch)
+        {
+            return group_error(group, version, error);
+        }
         if let Some(consumer_group) = self.consumer_group(&group.group_id)
             && let Err(error) =
                 consumer_group.validate_offset_fetch(group.member_id.as_deref(), group.member_epoch)

@@ -10,34 +10,29 @@ use wire::{
 };
 
 use crate::consumer::ConsumerRecord;
+use crate::draft::GroupKind;
 
 const OFFSET_COMMIT_VALUE_VERSION: i16 = 4;
 const OFFSET_COMMIT_VALUE_VERSION_WITH_EXPIRY: i16 = 1;
 const GROUP_METADATA_VALUE_VERSION: i16 = 3;
 
-/// A decoded record of `__consumer_offsets`.
+/// A record of a share or streams group. All values have version 0.
 #[derive(Clone, Debug, PartialEq)]
-pub enum LogRecord {
-    /// A record of a classic or consumer group, or of a committed offset.
-    Supported(GroupRecord),
-    /// A record of a share or streams group.
-    Foreign(ForeignRecord),
+pub struct KindRecord {
+    pub(crate) key: GroupRecordKey,
+    /// `None` is a tombstone.
+    pub(crate) value: Option<GroupRecordValue>,
 }
 
-/// A record of a share or streams group. It is preserved in the log, but never written by this coordinator.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ForeignRecord {
-    /// The group type.
-    pub kind: ForeignGroupKind,
-    /// The group's id.
-    pub group_id: String,
-    /// The whole key.
-    pub key: Bytes,
-    /// Whether the record is a tombstone.
-    pub is_tombstone: bool,
+impl KindRecord {
+    /// Whether this is the last tombstone of a group.
+    pub(crate) fn deletes_group(&self) -> bool {
+        matches!(self.key, GroupRecordKey::ShareGroupMetadata(_) | GroupRecordKey::StreamsGroupMetadata(_))
+            && self.value.is_none()
+    }
 }
 
-/// A record of a classic or consumer group, or of a committed offset.
+/// A decoded record of `__consumer_offsets`.
 #[derive(Clone, Debug, PartialEq)]
 pub enum GroupRecord {
     /// A committed offset, or its deletion.
@@ -56,51 +51,29 @@ pub enum GroupRecord {
     },
     /// A part of a group of the consumer protocol, or its deletion.
     Consumer(Box<ConsumerRecord>),
+    /// The same of a share or streams group.
+    Kind(GroupKind, Box<KindRecord>),
 }
 
-/// The group types that are preserved in the log, but not coordinated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ForeignGroupKind {
-    /// Share groups (KIP-932).
-    Share,
-    /// Streams groups (KIP-1071).
-    Streams,
-}
-
-impl ForeignGroupKind {
-    /// The name in ListGroups.
-    pub fn name(self) -> &'static str {
-        match self {
-            ForeignGroupKind::Share => "share",
-            ForeignGroupKind::Streams => "streams",
-        }
-    }
-}
-
-impl LogRecord {
+impl GroupRecord {
     /// Decodes a record's key and value.
     ///
     /// # Errors
     /// `UnknownType` for an unknown key type, which Kafka skips with a warning. Other errors mean that the record is
     /// corrupt or has a newer version.
-    pub fn decode(key: Bytes, value: Option<Bytes>) -> Result<LogRecord, DecodeError> {
-        let decoded = GroupRecordKey::decode(key.clone())?;
-        if let Some((kind, group_id)) = foreign_group(&decoded) {
-            return Ok(LogRecord::Foreign(ForeignRecord {
-                kind,
-                group_id,
-                key,
-                is_tombstone: value.is_none(),
-            }));
-        }
+    pub fn decode(key: Bytes, value: Option<Bytes>) -> Result<GroupRecord, DecodeError> {
+        let decoded = GroupRecordKey::decode(key)?;
         let value = match value {
             Some(value) => Some(GroupRecordValue::decode(decoded.key_type(), value)?),
             None => None,
         };
         if ConsumerRecord::group_of(&decoded).is_some() {
-            return Ok(LogRecord::Supported(ConsumerRecord::new(decoded, value).into()));
+            return Ok(ConsumerRecord::new(decoded, value).into());
         }
-        Ok(LogRecord::Supported(match (decoded, value) {
+        if let Some((kind, _)) = group_of(&decoded) {
+            return Ok(GroupRecord::Kind(kind, Box::new(KindRecord { key: decoded, value })));
+        }
+        Ok(match (decoded, value) {
             (GroupRecordKey::GroupMetadata(key), value) => GroupRecord::Group {
                 group_id: key.group,
                 value: match value {
@@ -133,17 +106,16 @@ impl LogRecord {
                     number: i64::from(other.key_type()),
                 });
             }
-        }))
+        })
     }
-}
 
-impl GroupRecord {
     /// The group that the record belongs to.
     pub fn group_id(&self) -> &str {
         match self {
             GroupRecord::Offset { key, .. } => &key.group,
             GroupRecord::Group { group_id, .. } => group_id,
             GroupRecord::Consumer(record) => record.group_id(),
+            GroupRecord::Kind(_, record) => group_of(&record.key).map_or("", |(_, group_id)| group_id),
         }
     }
 
@@ -154,6 +126,9 @@ impl GroupRecord {
     pub fn encode(&self) -> Result<(Bytes, Option<Bytes>), EncodeError> {
         match self {
             GroupRecord::Consumer(record) => record.encode(),
+            GroupRecord::Kind(_, record) => {
+                Ok((record.key.encode()?, record.value.as_ref().map(|value| value.encode(0)).transpose()?))
+            }
             GroupRecord::Offset { key, value } => {
                 let key = GroupRecordKey::OffsetCommit(key.clone()).encode()?;
                 let value = match value {
@@ -182,8 +157,8 @@ impl GroupRecord {
     }
 }
 
-fn foreign_group(key: &GroupRecordKey) -> Option<(ForeignGroupKind, String)> {
-    use ForeignGroupKind::{Share, Streams};
+fn group_of(key: &GroupRecordKey) -> Option<(GroupKind, &str)> {
+    use GroupKind::{Share, Streams};
     let (kind, group_id) = match key {
         GroupRecordKey::ShareGroupMemberMetadata(key) => (Share, &key.group_id),
         GroupRecordKey::ShareGroupMetadata(key) => (Share, &key.group_id),
@@ -199,5 +174,5 @@ fn foreign_group(key: &GroupRecordKey) -> Option<(ForeignGroupKind, String)> {
         GroupRecordKey::StreamsGroupTopology(key) => (Streams, &key.group_id),
         _ => return None,
     };
-    Some((kind, group_id.clone()))
+    Some((kind, group_id))
 }

@@ -79,10 +79,20 @@ pub enum GroupRequest {
     LeaveGroup(LeaveGroupRequest),
     /// Has passed [`validate_consumer_heartbeat`](crate::validate_consumer_heartbeat).
     ConsumerGroupHeartbeat(wire::ConsumerGroupHeartbeatRequest),
+    ShareGroupHeartbeat(wire::ShareGroupHeartbeatRequest),
+    AlterShareGroupOffsets(wire::AlterShareGroupOffsetsRequest),
+    DeleteShareGroupOffsets(wire::DeleteShareGroupOffsetsRequest),
+    StreamsGroupHeartbeat(Box<wire::StreamsGroupHeartbeatRequest>),
     OffsetCommit(OffsetCommitRequest),
     OffsetDelete(OffsetDeleteRequest),
-    /// Lists only groups that belong to this coordinator.
+    /// Lists only groups that belong to this coordinator, and a share group only alone.
     DeleteGroups(DeleteGroupsRequest),
+}
+
+macro_rules! failure {
+    ($response:ident, $error:expr) => {
+        wire::$response { error_code: $error.code(), ..Default::default() }
+    };
 }
 
 impl GroupRequest {
@@ -106,6 +116,19 @@ impl GroupRequest {
             GroupRequest::ConsumerGroupHeartbeat(_) => {
                 GroupResponse::ConsumerGroupHeartbeat(heartbeat_failure(error, None))
             }
+            GroupRequest::ShareGroupHeartbeat(_) => {
+                GroupResponse::ShareGroupHeartbeat(failure!(ShareGroupHeartbeatResponse, error))
+            }
+            GroupRequest::AlterShareGroupOffsets(_) => {
+                GroupResponse::AlterShareGroupOffsets(failure!(AlterShareGroupOffsetsResponse, error))
+            }
+            GroupRequest::DeleteShareGroupOffsets(_) => {
+                GroupResponse::DeleteShareGroupOffsets(failure!(DeleteShareGroupOffsetsResponse, error))
+            }
+            GroupRequest::StreamsGroupHeartbeat(_) => GroupResponse::StreamsGroupHeartbeat(
+                failure!(StreamsGroupHeartbeatResponse, error),
+                Vec::new(),
+            ),
             GroupRequest::OffsetCommit(request) => GroupResponse::OffsetCommit(commit_error(request, error)),
             GroupRequest::OffsetDelete(_) => GroupResponse::OffsetDelete(OffsetDeleteResponse {
                 error_code: error.code(),
@@ -158,6 +181,14 @@ pub enum GroupResponse {
     Heartbeat(HeartbeatResponse),
     LeaveGroup(LeaveGroupResponse),
     ConsumerGroupHeartbeat(wire::ConsumerGroupHeartbeatResponse),
+    ShareGroupHeartbeat(wire::ShareGroupHeartbeatResponse),
+    AlterShareGroupOffsets(wire::AlterShareGroupOffsetsResponse),
+    DeleteShareGroupOffsets(wire::DeleteShareGroupOffsetsResponse),
+    /// With the topics that the caller creates for the client. The first status then is about them.
+    StreamsGroupHeartbeat(
+        wire::StreamsGroupHeartbeatResponse,
+        Vec<wire::create_topics_request::CreatableTopic>,
+    ),
     OffsetCommit(OffsetCommitResponse),
     TxnOffsetCommit(wire::TxnOffsetCommitResponse),
     OffsetDelete(OffsetDeleteResponse),
@@ -165,8 +196,20 @@ pub enum GroupResponse {
 }
 
 impl GroupResponse {
+    /// Explains the error of a request of share or streams groups.
+    pub fn with_message(mut self, message: String) -> Self {
+        match &mut self {
+            Self::ShareGroupHeartbeat(it) => it.error_message = Some(message),
+            Self::AlterShareGroupOffsets(it) => it.error_message = Some(message),
+            Self::DeleteShareGroupOffsets(it) => it.error_message = Some(message),
+            Self::StreamsGroupHeartbeat(it, _) => it.error_message = Some(message),
+            _ => {}
+        }
+        self
+    }
+
     /// Fails a response whose records were not committed. Existing errors are kept.
-    pub(crate) fn fail(&mut self, error: ErrorCode) {
+    pub fn fail(&mut self, error: ErrorCode) {
         let code = error.code();
         let fail = |field: &mut i16| {
             if *field == ErrorCode::None.code() {
@@ -189,6 +232,16 @@ impl GroupResponse {
             GroupResponse::Heartbeat(response) => fail(&mut response.error_code),
             // Also an error: a member must not be fenced by records that may be lost.
             GroupResponse::ConsumerGroupHeartbeat(response) => *response = heartbeat_failure(error, None),
+            GroupResponse::ShareGroupHeartbeat(it) => *it = failure!(ShareGroupHeartbeatResponse, error),
+            GroupResponse::AlterShareGroupOffsets(it) => {
+                *it = failure!(AlterShareGroupOffsetsResponse, error)
+            }
+            GroupResponse::DeleteShareGroupOffsets(it) => {
+                *it = failure!(DeleteShareGroupOffsetsResponse, error)
+            }
+            GroupResponse::StreamsGroupHeartbeat(it, topics) => {
+                (*it, *topics) = (failure!(StreamsGroupHeartbeatResponse, error), Vec::new())
+            }
             GroupResponse::LeaveGroup(response) => {
                 fail(&mut response.error_code);
                 response.members.clear();

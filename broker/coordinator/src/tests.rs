@@ -3,6 +3,7 @@
 mod administration;
 mod cluster;
 mod consumer_groups;
+mod group_kinds;
 mod membership;
 mod offsets;
 mod ownership;
@@ -406,7 +407,7 @@ impl Harness {
         let mut coordinator = GroupCoordinator::new(Arc::new(self.config.clone()));
         for (offset, (key, value)) in self.log.iter().enumerate() {
             let record =
-                LogRecord::decode(key.clone(), value.clone()).expect("written records can be decoded");
+                GroupRecord::decode(key.clone(), value.clone()).expect("written records can be decoded");
             let position = RecordPosition { offset: Offset(offset as i64), producer_id: ProducerId::NONE };
             coordinator.apply(&record, position);
         }

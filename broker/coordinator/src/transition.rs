@@ -59,6 +59,7 @@ impl<'a> Transition<'a> {
             changes,
             replies: self.replies,
             jobs: Vec::new(),
+            state_change: None,
             timer,
             producer_id: model::ProducerId::NONE,
         }

@@ -120,12 +120,15 @@ impl GroupCoordinator {
         request: &TxnOffsetCommitRequest,
         records: &[GroupRecord],
     ) -> Result<(), ErrorCode> {
-        if self.foreign_kind(&request.group_id).is_some() {
-            return Err(ErrorCode::UnsupportedVersion);
+        if self.share_groups.contains_key(&*request.group_id) {
+            return Err(ErrorCode::GroupIdNotFound);
         }
         let generation = request.generation_id_or_member_epoch;
+        let kind = CommitKind::Transactional { has_instance_id: request.group_instance_id.is_some() };
+        if let Some(group) = self.streams_groups.get(&*request.group_id) {
+            return group.validate_offset_commit(&request.member_id, generation, kind, records);
+        }
         if let Some(group) = self.consumer_group(&request.group_id) {
-            let kind = CommitKind::Transactional { has_instance_id: request.group_instance_id.is_some() };
             return group.validate_offset_commit(
                 &request.member_id,
                 generation,

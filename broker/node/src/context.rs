@@ -111,6 +111,16 @@ impl<E: Env> NodeContext<E> {
         });
     }
 
+    /// The effective value of a broker key that is a number with a default, and not negative.
+    pub(crate) fn setting(&self, image: &MetadataImage, key: &str) -> u64 {
+        match self.configs(image).effective_broker(key) {
+            Some(model::ConfigValue::Short(number)) => number.unsigned_abs().into(),
+            Some(model::ConfigValue::Int(number)) => number.unsigned_abs().into(),
+            Some(model::ConfigValue::Long(number)) => number.unsigned_abs(),
+            _ => unreachable!("{key} is a number with a default"),
+        }
+    }
+
     /// Spawns a task that is cancelled when the node stops.
     pub(crate) fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
         self.spawn_on(&self.env, name, task);

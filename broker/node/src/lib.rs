@@ -28,6 +28,7 @@ mod network;
 mod raft;
 mod remote;
 mod replicas;
+mod shares;
 
 pub use config::{
     ClientTrust, ClusterConfig, ControllerAddress, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole,

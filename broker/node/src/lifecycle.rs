@@ -61,12 +61,6 @@ pub enum StartError {
     /// The cluster has finalized a level that this version does not support.
     #[error(transparent)]
     UnsupportedFeature(#[from] UnsupportedFeature),
-    /// The node would replace an Apache Kafka broker whose share groups it cannot serve.
-    #[error(
-        "this cluster has used share groups, which Ottla does not support; start Apache Kafka on this node again, stop the \
-         share consumers, and run: kafka-features --bootstrap-server HOST:PORT downgrade --feature share.version=0"
-    )]
-    ShareGroupsInUse,
     /// The node would announce its first local offsets, and Apache Kafka would delete the tiered records before them.
     #[error(
         "Ottla cannot read Apache Kafka's tiered storage, and serving these topics with remote.storage.enable=true could \
@@ -218,9 +212,6 @@ impl<E: Env> Node<E> {
         // The cluster that this node joins may have other feature levels than its own log had.
         check_finalized_features(&self.metadata.image(), self.context.config.remote.is_some())?;
         config_remarks::log_unused_bucket(&self.context.configs(&self.metadata.image()));
-        if controller::would_strand_share_groups(&self.metadata.image(), self.context.config.node_id) {
-            return Err(StartError::ShareGroupsInUse);
-        }
         self.warn_about_dynamic_security_keys();
         self.membership.register_controller().await?;
         let Some(broker) = &self.broker else { return Ok(()) };

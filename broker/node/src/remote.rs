@@ -29,7 +29,6 @@ mod upload;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use controller::config::ConfigValue;
 use env::Env;
 use model::{LeaderEpoch, Uuid};
 use parking_lot::Mutex;
@@ -129,11 +128,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
     /// The current value of a broker key that is a positive number.
     pub(crate) fn setting(&self, key: &str) -> u64 {
-        match self.node.configs(&self.metadata.image()).effective_broker(key) {
-            Some(ConfigValue::Int(number)) => number.unsigned_abs().into(),
-            Some(ConfigValue::Long(number)) => number.unsigned_abs(),
-            _ => unreachable!("{key} is a number with a default"),
-        }
+        self.node.setting(&self.metadata.image(), key)
     }
 
     /// Reports a failed read of the local log, which may start a repair.

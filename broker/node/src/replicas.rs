@@ -14,6 +14,7 @@ mod read_positions;
 mod remote_recovery;
 mod repair;
 mod throttle;
+mod time_lookup;
 mod truncation;
 mod watch;
 
@@ -43,7 +44,9 @@ pub(crate) use fetch_session::{
 };
 pub(crate) use partition::{LeaderAppend, Partition, PartitionError};
 pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST, LATEST_TIERED, connect_to_broker};
-pub(crate) use read::{FetchParams, PartitionRead, read_allowed};
+pub(crate) use purgatory::{FetchWaiter, WaiterList};
+pub(crate) use read::{FetchParams, PartitionRead, read_allowed, read_shared};
+pub(crate) use time_lookup::by_time;
 
 /// The log manager of a broker, whose logs are owned by partitions.
 pub(crate) type Logs<E> = LogManager<E, Partition<E>>;

@@ -155,6 +155,8 @@ pub struct GroupOffset {
     pub epoch: LeaderEpoch,
     /// The client's metadata string.
     pub metadata: String,
+    /// Whether it is the start offset of a share group.
+    pub is_share: bool,
 }
 
 impl PointItem for GroupOffset {
@@ -167,6 +169,7 @@ impl PointItem for GroupOffset {
         out.put_i64(self.offset.0);
         out.put_i32(self.epoch.0);
         codec::put_text(out, &self.metadata);
+        out.put_u8(self.is_share.into());
     }
 
     fn get(fields: &mut &[u8]) -> Result<Self, FormatError> {
@@ -177,6 +180,7 @@ impl PointItem for GroupOffset {
             offset: Offset(fields.try_get_i64()?),
             epoch: LeaderEpoch(fields.try_get_i32()?),
             metadata: codec::get_text(fields)?,
+            is_share: fields.try_get_u8()? != 0,
         })
     }
 }

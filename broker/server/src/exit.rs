@@ -54,9 +54,7 @@ fn code_of(error: &StartError) -> ExitCode {
             LogDirError::Duplicate(..) => ExitCode::Other,
             LogDirError::File(error) => code_of_file_error(error),
         },
-        StartError::UnsupportedFeature(_) | StartError::ShareGroupsInUse | StartError::TieredTopics(_) => {
-            ExitCode::UnsupportedLevel
-        }
+        StartError::UnsupportedFeature(_) | StartError::TieredTopics(_) => ExitCode::UnsupportedLevel,
         StartError::Metadata(error) => match error {
             MetadataLogError::File(error) => code_of_file_error(error),
             MetadataLogError::Open(storage::OpenError::Storage(error)) => code_of_storage_error(error),

@@ -28,8 +28,8 @@ suggests a known key only for a likely typo.
 - Enabling an unsupported feature that would be unsafe to ignore (a Java \
 plug-in, tiered storage) is a fatal error.
 - Any other key that has no effect in Ottla is listed in a warning, unless it is set to its default. If the \
-key only tunes a feature whose requests the broker rejects anyway (share groups, \
-streams groups), it is listed in a notice instead. DescribeConfigs says \"no effect\" in the documentation of such a key, \
+key only tunes the internals of Kafka, such as its \
+share coordinator, it is listed in a notice instead. DescribeConfigs says \"no effect\" in the documentation of such a key, \
 and so does the log when it is set dynamically.
 
 ## File format

@@ -5,7 +5,7 @@ use std::io::Result;
 use std::path::{Path, PathBuf};
 
 use bytes::{BufMut, Bytes, BytesMut};
-use coordinator::{GroupRecord, LogRecord};
+use coordinator::GroupRecord;
 use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs, Uuid};
 use records::{Batch, BatchBuilder, Compression};
 use storage::{LeaderEpochs, ProducerState};
@@ -81,6 +81,7 @@ pub fn remote_objects() {
     }]);
     let (_, metadata) = point.add_part(&[remote::SavedRecord(text().into())]);
     let (_, offsets) = point.add_part(&[remote::GroupOffset {
+        is_share: false,
         group: text(),
         topic: text(),
         partition: 0,
@@ -335,6 +336,15 @@ pub fn keyed_records() {
     });
 }
 
+/// A snapshot of a share group's state.
+pub fn share_state() {
+    let Some(dir) = folder() else { return };
+    let batch =
+        wire::share_snapshot_value::StateBatch { first_offset: 2, last_offset: 5, ..Default::default() };
+    let value = wire::ShareSnapshotValue { state_batches: vec![batch; 3], ..Default::default() };
+    write(&dir, "snapshot", &wire::encode_versioned(&value, 0).expect("a seed's value"));
+}
+
 /// A transaction in each state, in both versions of the record.
 pub fn transaction_log() {
     let Some(dir) = folder() else { return };
@@ -446,10 +456,7 @@ fn consumer_group() -> Vec<GroupRecord> {
     ];
     let record = |(key, value): (Key, Value)| {
         let (key, value) = (key.encode().expect("a seed's key"), value.encode(0).expect("a seed's value"));
-        match LogRecord::decode(key, Some(value)) {
-            Ok(LogRecord::Supported(record)) => record,
-            other => panic!("a seed is not a record of a consumer group: {other:?}"),
-        }
+        GroupRecord::decode(key, Some(value)).expect("a seed's record")
     };
     records.map(record).into()
 }

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use bytes::{Buf, Bytes};
-use coordinator::{GroupCoordinator, GroupCoordinatorConfig, LogRecord, Now, RecordPosition};
+use coordinator::{GroupCoordinator, GroupCoordinatorConfig, GroupRecord, Now, RecordPosition};
 use libfuzzer_sys::fuzz_target;
 use model::{Instant, Offset, ProducerId, TimestampMs};
 use ottla_fuzz::seeds;
@@ -30,12 +30,9 @@ fuzz_target!(init: seeds::group_log(), |input: &[u8]| {
             coordinator.apply_end_transaction(PRODUCER, flags & ABORTED == 0);
         }
         let value = (flags & TOMBSTONE == 0).then_some(value);
-        let Ok(record) = LogRecord::decode(key, value) else { continue };
-        if let LogRecord::Supported(record) = &record {
-            let (key, value) = record.encode().expect("what was read can be written");
-            let again = LogRecord::decode(key, value).expect("what was written can be read");
-            assert_eq!(again, LogRecord::Supported(record.clone()));
-        }
+        let Ok(record) = GroupRecord::decode(key, value) else { continue };
+        let (key, value) = record.encode().expect("what was read can be written");
+        assert_eq!(GroupRecord::decode(key, value).expect("what was written can be read"), record);
         let producer_id = if flags & TRANSACTIONAL != 0 { PRODUCER } else { ProducerId::NONE };
         coordinator.apply(&record, RecordPosition { offset, producer_id });
         offset = offset.plus(1);
@@ -45,6 +42,8 @@ fuzz_target!(init: seeds::group_log(), |input: &[u8]| {
     for group in coordinator.list_groups(&wire::ListGroupsRequest::default()) {
         let described = coordinator.describe_group(&group.group_id, 6);
         assert_eq!(described.error_code == 0, group.group_type == "classic", "{described:?}");
+        coordinator.describe_share_group(&group.group_id, &Default::default());
+        coordinator.describe_streams_group(&group.group_id, &Default::default());
         if group.group_type == "consumer" {
             assert_eq!(coordinator.describe_consumer_group(&group.group_id, &Default::default()).error_code, 0);
         }

@@ -11,7 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{process, programs};
 
-const TARGETS: [&str; 19] = [
+const TARGETS: [&str; 20] = [
     "requests",
     "responses",
     "record_batches",
@@ -20,6 +20,7 @@ const TARGETS: [&str; 19] = [
     "cli_input",
     "group_log",
     "topic_pattern",
+    "share_state",
     "transaction_log",
     "storage_files",
     "remote_objects",

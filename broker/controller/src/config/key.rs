@@ -243,6 +243,20 @@ fn is_offset_reset(text: &str) -> bool {
     matches!(text, "earliest" | "latest") || text.strip_prefix("by_duration:").is_some_and(is_duration)
 }
 
+/// The milliseconds of a valid `by_duration:PnDTnHnMn.nS`.
+pub fn reset_duration_ms(text: &str) -> Option<i64> {
+    let parts =
+        text.strip_prefix("by_duration:").filter(|it| is_duration(it))?.split_inclusive(char::is_alphabetic);
+    let seconds = parts.filter_map(|part| {
+        let (number, unit) = part.split_at(part.len() - 1);
+        Some(
+            number.parse::<f64>().ok()?
+                * [86_400.0, 3_600.0, 60.0, 1.0]["DHMS".find(&unit.to_uppercase())?],
+        )
+    });
+    Some((seconds.sum::<f64>() * 1e3) as i64)
+}
+
 /// ISO 8601 `PnDTnHnMn.nS` with at least one part, as Java reads it; negative ones are rejected.
 fn is_duration(text: &str) -> bool {
     let Some(rest) = text.strip_prefix(['P', 'p']) else { return false };

@@ -37,6 +37,8 @@ const APPLIED_LIVE: &[&str] = &[
     "cordoned.log.dirs",
     "follower.replication.throttled.rate",
     "group.consumer.assignment.interval.ms",
+    "group.share.assignment.interval.ms",
+    "group.streams.assignment.interval.ms",
     "leader.replication.throttled.rate",
     "log.cleaner.backoff.ms",
     "log.cleaner.dedupe.buffer.size",
@@ -65,9 +67,9 @@ pub fn applies_at_run_time(key: &ConfigKey) -> bool {
     key.update != UpdateMode::ReadOnly && (APPLIED_LIVE.contains(&key.name) || is_topic_default())
 }
 
-/// Whether a group key has an effect in this version, which has neither share groups nor streams groups.
+/// Whether a group key has an effect in this version.
 pub fn group_key_has_effect(key: &ConfigKey) -> bool {
-    key.name.starts_with("consumer.")
+    key.has_effect()
 }
 
 /// Whether a broker key has its effect with the prefix `listener.name.<listener>.` too.

@@ -392,8 +392,8 @@ fn feature_levels_change_only_within_the_supported_ranges() {
         ("nofeature", 1, 1, rejected),
         ("transaction.version", 3, 1, rejected),
         ("group.version", 2, 1, rejected),
-        ("share.version", 1, 1, rejected),
-        ("streams.version", 1, 1, rejected),
+        ("share.version", 2, 1, rejected),
+        ("streams.version", 2, 1, rejected),
         ("metadata.version", 31, 1, rejected),
         ("metadata.version", 7, 2, rejected),
         ("metadata.version", 29, 2, rejected),
@@ -413,7 +413,7 @@ fn feature_levels_change_only_within_the_supported_ranges() {
     }
     assert_eq!(update(&mut world, "transaction.version", 2, 1), ErrorCode::None);
     assert_eq!(update(&mut world, "group.version", 1, 1), ErrorCode::None);
-    world.image.features.levels.insert("share.version".into(), 1);
+    assert_eq!(update(&mut world, "share.version", 1, 1), ErrorCode::None);
     assert_eq!(update(&mut world, "share.version", 0, 2), ErrorCode::None);
     // An older level can be upgraded, and downgraded if the record format did not change.
     world.image.features.levels.insert(METADATA_VERSION_FEATURE.into(), 24);

@@ -56,7 +56,7 @@ impl GroupCoordinator {
 
     /// The message of GROUP_ID_NOT_FOUND.
     pub(super) fn not_a_consumer_group(&self, group_id: &str) -> String {
-        if self.group(group_id).is_some() || self.foreign_kind(group_id).is_some() {
+        if self.type_of(group_id).is_some() {
             format!("Group {group_id} is not a consumer group.")
         } else {
             format!("Group {group_id} not found.")

@@ -18,7 +18,7 @@ use super::record::ConsumerRecord;
 use super::{Rejection, reject};
 
 /// The epochs of a new group. A member that joins before any assignment gets it, because epoch 0 means joining.
-pub(super) const INITIAL_EPOCH: i32 = 1;
+pub(crate) const INITIAL_EPOCH: i32 = 1;
 
 /// The state of a consumer group, as clients see it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

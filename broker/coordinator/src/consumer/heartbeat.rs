@@ -27,7 +27,7 @@ const CLIENT_CHOOSES_MEMBER_ID: i16 = 1;
 const WAITING_INTERVAL_MIN: Duration = Duration::from_millis(100);
 const WAITING_INTERVAL_MAX: Duration = Duration::from_millis(500);
 /// The longest id: ids are part of record keys and of classic groups' records, whose strings have a 16-bit length.
-const ID_BYTES_MAX: usize = i16::MAX as usize;
+pub(crate) const ID_BYTES_MAX: usize = i16::MAX as usize;
 
 /// Validates the parts of a heartbeat that do not depend on the group. The caller does this before
 /// [`GroupCoordinator::decide`] and outside its lock, because it compiles the regular expression.
@@ -139,7 +139,7 @@ impl GroupCoordinator {
         if let Some(transition) = self.consumer_transition(group_id, now) {
             return Ok(transition);
         }
-        if request.member_epoch != JOIN_EPOCH || self.foreign_kind(group_id).is_some() {
+        if request.member_epoch != JOIN_EPOCH || self.kind_of(group_id).is_some() {
             return reject(ErrorCode::GroupIdNotFound, self.not_a_consumer_group(group_id));
         }
         let mut transition =

@@ -12,20 +12,20 @@ use wire::{ConsumerGroupCurrentMemberAssignmentValue, ConsumerGroupMemberMetadat
 use crate::group::Protocols;
 
 /// The member epoch of a client that joins.
-pub(super) const JOIN_EPOCH: i32 = 0;
+pub(crate) const JOIN_EPOCH: i32 = 0;
 /// The member epoch of a client that leaves.
-pub(super) const LEAVE_EPOCH: i32 = -1;
+pub(crate) const LEAVE_EPOCH: i32 = -1;
 /// The member epoch of a static member that has left and keeps its partitions until its session expires.
 pub(super) const STATIC_LEAVE_EPOCH: i32 = -2;
 
 /// A topic id and a partition index.
-pub(super) type Partition = (Uuid, i32);
-pub(super) type Partitions = BTreeSet<Partition>;
+pub(crate) type Partition = (Uuid, i32);
+pub(crate) type Partitions = BTreeSet<Partition>;
 /// Partitions, each with the member epoch in which the member got it (KIP-1251).
 pub(super) type HeldPartitions = BTreeMap<Partition, i32>;
 
 /// Groups sorted partitions by topic.
-pub(super) fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a Partition>) -> Vec<(Uuid, Vec<i32>)> {
+pub(crate) fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a Partition>) -> Vec<(Uuid, Vec<i32>)> {
     let mut topics: Vec<(Uuid, Vec<i32>)> = Vec::new();
     for (topic_id, index) in partitions {
         match topics.last_mut() {
@@ -37,7 +37,7 @@ pub(super) fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a Partition>) 
 }
 
 /// The partitions of one topic.
-pub(super) fn of_topic(topic_id: Uuid, indexes: &[i32]) -> impl Iterator<Item = Partition> {
+pub(crate) fn of_topic(topic_id: Uuid, indexes: &[i32]) -> impl Iterator<Item = Partition> {
     indexes.iter().map(move |index| (topic_id, *index))
 }
 

@@ -6,7 +6,7 @@ use super::group::ConsumerGroup;
 use super::member::Member;
 
 /// The first OffsetCommit that carries a member epoch.
-const OFFSET_COMMIT_MEMBER_EPOCH: i16 = 9;
+pub(crate) const OFFSET_COMMIT_MEMBER_EPOCH: i16 = 9;
 
 /// The request that commits offsets.
 #[derive(Clone, Copy, Debug)]

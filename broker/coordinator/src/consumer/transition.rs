@@ -31,6 +31,18 @@ pub(crate) enum MemberTimer {
     Sync,
 }
 
+impl MemberTimer {
+    /// Why its member is removed.
+    pub(crate) fn reason(self) -> &'static str {
+        match self {
+            MemberTimer::Session => "it missed its heartbeats for the session timeout",
+            MemberTimer::Revocation => "it did not revoke its partitions within the rebalance timeout",
+            MemberTimer::Join => "it did not send JoinGroup within the rebalance timeout",
+            MemberTimer::Sync => "it did not send SyncGroup within the rebalance timeout",
+        }
+    }
+}
+
 pub(super) struct ConsumerTransition<'a> {
     pub(super) coordinator: &'a GroupCoordinator,
     pub(super) config: &'a GroupCoordinatorConfig,
@@ -73,13 +85,7 @@ impl GroupCoordinator {
             return self.decide_records(Vec::new());
         };
         if let Some(member) = transition.group.member(member_id).cloned() {
-            let reason = match timer {
-                MemberTimer::Session => "it missed its heartbeats for the session timeout",
-                MemberTimer::Revocation => "it did not revoke its partitions within the rebalance timeout",
-                MemberTimer::Join => "it did not send JoinGroup within the rebalance timeout",
-                MemberTimer::Sync => "it did not send SyncGroup within the rebalance timeout",
-            };
-            transition.remove_member(&member, reason);
+            transition.remove_member(&member, timer.reason());
             transition.after_removals(None);
         }
         transition.into_decision()
@@ -316,6 +322,11 @@ fn metadata_hash(topics: &[&TopicImage]) -> i64 {
     }
     let bytes_of =
         |topic: &&TopicImage| topic.id.0.into_iter().chain((topic.partitions.len() as u32).to_be_bytes());
+    fnv(topics.iter().flat_map(bytes_of))
+}
+
+/// A hash that is the same in every process.
+pub(crate) fn fnv(bytes: impl Iterator<Item = u8>) -> i64 {
     let step = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
-    topics.iter().flat_map(bytes_of).fold(0xcbf2_9ce4_8422_2325, step) as i64
+    bytes.fold(0xcbf2_9ce4_8422_2325, step) as i64
 }

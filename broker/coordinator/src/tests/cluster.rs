@@ -57,4 +57,8 @@ impl ClusterMetadata for Cluster {
     fn group_settings(&self, _: &str) -> ConsumerGroupSettings {
         self.settings
     }
+
+    fn kind_settings(&self, _: GroupKind, _: &str) -> KindSettings {
+        KindSettings { timing: self.settings, size_max: 10, standby_count: 1, initial_delay: Duration::ZERO }
+    }
 }

@@ -1,4 +1,4 @@
-//! Apache Kafka's records are read, ours have the same bytes, and those of non-classic groups are preserved.
+//! Apache Kafka's records are read, and ours have the same bytes.
 
 use super::*;
 
@@ -19,8 +19,8 @@ fn hex(text: &str) -> Bytes {
     (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
 }
 
-fn decode(key: &str, value: Option<&str>) -> LogRecord {
-    LogRecord::decode(hex(key), value.map(hex)).unwrap()
+fn decode(key: &str, value: Option<&str>) -> GroupRecord {
+    GroupRecord::decode(hex(key), value.map(hex)).unwrap()
 }
 
 #[test]
@@ -33,7 +33,7 @@ fn kafkas_records_are_read_and_written_back_byte_for_byte() {
         (KAFKA_GROUP_KEY, Some(KAFKA_STABLE_GROUP)),
         (KAFKA_GROUP_KEY, None),
     ] {
-        let LogRecord::Supported(record) = decode(key, value) else { panic!("a record of ours") };
+        let record = decode(key, value);
         assert_eq!(record.encode().unwrap(), (hex(key), value.map(hex)));
     }
 }
@@ -56,15 +56,12 @@ fn kafkas_group_is_taken_over() {
     let restarted = harness.join(Join::new("sg1x").instance("i1"));
     assert_eq!((restarted.generation_id, restarted.skip_assignment), (1, true));
     // Other than its member ids and time, what we write is what Kafka wrote.
-    let LogRecord::Supported(GroupRecord::Group { value: Some(kafka), .. }) =
-        decode(KAFKA_GROUP_KEY, Some(KAFKA_STABLE_GROUP))
+    let GroupRecord::Group { value: Some(kafka), .. } = decode(KAFKA_GROUP_KEY, Some(KAFKA_STABLE_GROUP))
     else {
         panic!("a group")
     };
     let (key, value) = harness.log.last().unwrap().clone();
-    let LogRecord::Supported(GroupRecord::Group { value: Some(ours), .. }) =
-        LogRecord::decode(key, value).unwrap()
-    else {
+    let GroupRecord::Group { value: Some(ours), .. } = GroupRecord::decode(key, value).unwrap() else {
         panic!("a group")
     };
     let mut expected = kafka.clone();
@@ -92,13 +89,13 @@ fn the_oldest_commits_are_read() {
 
 #[test]
 fn corrupt_and_unknown_records_give_different_errors() {
-    let unknown = LogRecord::decode(hex("7fff0001"), Some(hex("0000")));
+    let unknown = GroupRecord::decode(hex("7fff0001"), Some(hex("0000")));
     assert!(matches!(unknown, Err(DecodeError::UnknownType { .. })), "{unknown:?}");
     for end in 0..KAFKA_COMMIT.len() / 2 {
         let value = hex(KAFKA_COMMIT).slice(..end);
-        assert!(LogRecord::decode(hex(KAFKA_COMMIT_KEY), Some(value)).is_err(), "truncated at {end}");
+        assert!(GroupRecord::decode(hex(KAFKA_COMMIT_KEY), Some(value)).is_err(), "truncated at {end}");
     }
-    let newer = LogRecord::decode(hex(KAFKA_GROUP_KEY), Some(hex("0063")));
+    let newer = GroupRecord::decode(hex(KAFKA_GROUP_KEY), Some(hex("0063")));
     assert!(matches!(newer, Err(DecodeError::UnknownVersion { .. })), "{newer:?}");
 }
 
@@ -111,7 +108,7 @@ fn flipped_bits_never_load_an_inconsistent_group() {
         for bit in 0..8 {
             let mut changed = value.to_vec();
             changed[at] ^= 1 << bit;
-            let Ok(record) = LogRecord::decode(key.clone(), Some(Bytes::from(changed))) else { continue };
+            let Ok(record) = GroupRecord::decode(key.clone(), Some(Bytes::from(changed))) else { continue };
             groups += 1;
             let mut harness = Harness::new();
             harness
@@ -127,7 +124,7 @@ fn flipped_bits_never_load_an_inconsistent_group() {
 
 #[test]
 fn an_inconsistent_group_record_is_repaired() {
-    let LogRecord::Supported(GroupRecord::Group { group_id, value: Some(mut value) }) =
+    let GroupRecord::Group { group_id, value: Some(mut value) } =
         decode(KAFKA_GROUP_KEY, Some(KAFKA_STABLE_GROUP))
     else {
         panic!("a group")
@@ -136,60 +133,11 @@ fn an_inconsistent_group_record_is_repaired() {
     value.leader = Some("nobody".to_owned());
     value.protocol = None;
     let mut harness = Harness::new();
-    let record = LogRecord::Supported(GroupRecord::Group { group_id, value: Some(value) });
+    let record = GroupRecord::Group { group_id, value: Some(value) };
     harness.coordinator.apply(&record, RecordPosition { offset: Offset(0), producer_id: ProducerId::NONE });
     let (_, group) = harness.coordinator.group("sg1x").unwrap();
     group.check();
     assert_eq!((group.member_count(), group.protocol.as_deref()), (1, Some("")));
-}
-
-fn share_group_key(group_id: &str) -> GroupRecordKey {
-    GroupRecordKey::ShareGroupMetadata(ShareGroupMetadataKey { group_id: group_id.to_owned() })
-}
-
-/// Requests for a share group get clear errors and never overwrite it. Its offsets can be read.
-#[test]
-fn groups_of_other_kinds_are_left_alone() {
-    let mut harness = Harness::new();
-    harness.commit(9, "new", (-1, ""), ("t", 0, 5));
-    let member = ShareGroupMemberMetadataKey { group_id: "new".to_owned(), member_id: "m".to_owned() };
-    let keys = [share_group_key("new"), GroupRecordKey::ShareGroupMemberMetadata(member)];
-    for key in &keys {
-        harness.log.push((key.encode().unwrap(), Some(Bytes::from_static(b"not read"))));
-    }
-    harness.fail_over();
-    let written = harness.log.len();
-    assert_eq!(harness.coordinator.foreign_kind("new"), Some(ForeignGroupKind::Share));
-    assert_eq!(harness.fetch("new", "t", 0), 5);
-    assert_eq!(harness.join(Join::new("new")).error_code, ErrorCode::InconsistentGroupProtocol.code());
-    assert_eq!(harness.heartbeat("new", 1, "m"), ErrorCode::UnknownMemberId);
-    assert_eq!(harness.leave("new", &[("m", None)]), [ErrorCode::UnknownMemberId]);
-    assert_eq!(harness.commit(9, "new", (1, "m"), ("t", 0, 9)), ErrorCode::UnsupportedVersion);
-    assert_eq!(harness.commit(9, "new", (-1, ""), ("t", 0, 9)), ErrorCode::UnsupportedVersion);
-    let delete = DeleteGroupsRequest { groups_names: vec!["new".to_owned()] };
-    let token = harness.send(2, GroupRequest::DeleteGroups(delete));
-    let Some(GroupResponse::DeleteGroups(deleted)) = harness.take_response(token) else {
-        panic!("no response")
-    };
-    assert_eq!(deleted.results[0].error_code, ErrorCode::UnsupportedVersion.code());
-    let described = harness.coordinator.describe_group("new", 6);
-    assert_eq!(described.error_code, ErrorCode::GroupIdNotFound.code());
-    assert_eq!(described.error_message.as_deref(), Some("Group new is a share group, not a classic group."));
-    let listed = harness.coordinator.list_groups(&ListGroupsRequest::default());
-    assert_eq!(
-        (listed.len(), listed[0].group_type.as_str(), listed[0].group_state.as_str()),
-        (1, "share", "Unknown")
-    );
-    harness.advance_ms(30 * 24 * 60 * 60 * 1_000);
-    assert_eq!((harness.log.len(), harness.fetch("new", "t", 0)), (written, 5));
-
-    // When its last record is deleted, the name is free.
-    for key in &keys {
-        harness.log.push((key.encode().unwrap(), None));
-    }
-    harness.fail_over();
-    assert_eq!(harness.coordinator.foreign_kind("new"), None);
-    assert_eq!(harness.stable_group("new", 1)[0].generation_id, 1);
 }
 
 /// Transactional offsets take effect at their marker, unless a later commit replaced them.
@@ -197,10 +145,7 @@ fn groups_of_other_kinds_are_left_alone() {
 fn transactional_offsets_wait_for_their_marker() {
     let commit = |offset: i64| {
         let key = OffsetCommitKey { group: "g".to_owned(), topic: "t".to_owned(), partition: 0 };
-        LogRecord::Supported(GroupRecord::Offset {
-            key,
-            value: Some(OffsetCommitValue { offset, ..Default::default() }),
-        })
+        GroupRecord::Offset { key, value: Some(OffsetCommitValue { offset, ..Default::default() }) }
     };
     let at =
         |offset, producer_id| RecordPosition { offset: Offset(offset), producer_id: ProducerId(producer_id) };

@@ -1,28 +1,30 @@
 //! The group coordinator on the shared runtime: one state machine for each partition of `__consumer_offsets`.
 
 mod backup;
+mod cluster;
 mod misplaced;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
-use controller::config::NodeConfigs;
 use coordinator::{
-    ClusterMetadata, ConsumerGroupSettings, Decision, GroupCoordinator, GroupCoordinatorConfig, GroupCounts,
-    GroupRecord, GroupRequest, GroupResponse, Job, LogRecord, Now, PendingReplies, RecordPosition, Reply,
-    RequestContext, RequestToken, TopicInfo, TopicLookup, error_of_append,
+    Decision, GroupCoordinator, GroupCoordinatorConfig, GroupCounts, GroupRecord, GroupRequest,
+    GroupResponse, Job, Now, PendingReplies, RecordPosition, Reply, RequestContext, RequestToken,
+    StateChange, error_of_append,
 };
 use env::Env;
-use image::{MetadataImage, TopicsImage};
-use model::{ConfigValue, ErrorCode, Instant, Offset, PartitionIndex, ProducerId, Uuid};
+use image::MetadataImage;
+use model::{ErrorCode, Instant, Offset, PartitionIndex, ProducerId, Uuid};
 use wire::{DecodeError, EncodeError};
 
+use super::ShareStore;
 use super::runtime::{CoordinatorRuntime, EncodedRecord, Shard, StateMachine, WriteError};
 use crate::context::NodeContext;
 use crate::raft::{Applying, MetadataCache};
 use crate::replicas::{Partition, ReplicaManager};
+use cluster::ImageCluster;
+pub(crate) use cluster::{ImageTopics, number};
 use misplaced::OffsetMover;
 
 /// The topic that stores groups and offsets.
@@ -33,6 +35,7 @@ pub(crate) struct Groups<E: Env> {
     node: Arc<NodeContext<E>>,
     metadata: Arc<MetadataCache>,
     pub(super) runtime: Arc<CoordinatorRuntime<E, GroupCoordinator>>,
+    pub(crate) store: Arc<ShareStore<E>>,
 }
 
 /// The client that sent a request, as recorded for group members.
@@ -48,10 +51,10 @@ pub(crate) struct Caller<'a> {
 pub(crate) type TopicFilter = Box<dyn Fn(&str) -> bool + Send>;
 
 impl<E: Env> Groups<E> {
-    pub(super) fn new(replicas: &ReplicaManager<E>) -> Self {
+    pub(super) fn new(replicas: &ReplicaManager<E>, store: Arc<ShareStore<E>>) -> Self {
         let ReplicaManager { node, metadata, .. } = replicas;
         let runtime = Arc::new(CoordinatorRuntime::new(replicas, Arc::new(node.config.groups.clone())));
-        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), runtime }
+        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), runtime, store }
     }
 
     /// Loads a partition of the offsets topic, and then moves the offsets that belong to another one.
@@ -69,20 +72,30 @@ impl<E: Env> Groups<E> {
         image: &MetadataImage,
         on_decided: impl FnOnce(),
     ) -> GroupResponse {
-        let shard = match self.runtime.shard_of(group_id, image).await {
-            Ok(shard) => shard,
-            Err(error) => return request.failed(caller.version, error),
-        };
+        match self.runtime.shard_of(group_id, image).await {
+            Ok(shard) => self.handle_at(&shard, caller, request, image, on_decided).await,
+            Err(error) => request.failed(caller.version, error),
+        }
+    }
+
+    async fn handle_at(
+        &self,
+        shard: &Arc<Shard<E, GroupCoordinator>>,
+        caller: &Caller<'_>,
+        request: GroupRequest,
+        image: &MetadataImage,
+        on_decided: impl FnOnce(),
+    ) -> GroupResponse {
         let env = &self.node.env;
         let random = u128::from(env.random_u64()) << 64 | u128::from(env.random_u64());
-        let mut jobs = Vec::new();
-        let written = self.runtime.write(&shard, |coordinator, token, now| {
+        let (mut jobs, mut change) = (Vec::new(), None);
+        let written = self.runtime.write(shard, |coordinator, token, now| {
             let Caller { version, client_id, client_host, .. } = caller;
             let cluster = &self.cluster(image);
             let context =
                 RequestContext { token, version: *version, client_id, client_host, random, cluster };
             let mut decision = coordinator.decide(&context, &request, now, &ImageTopics(image));
-            jobs = decision.take_jobs();
+            (jobs, change) = (decision.take_jobs(), decision.take_state_change());
             decision
         });
         let pending = match written.await {
@@ -93,12 +106,52 @@ impl<E: Env> Groups<E> {
             Err(WriteError::Append(error)) => return request.append_failed(caller.version, error),
         };
         for job in jobs {
-            self.start_job(&shard, job, (caller.topic_filter)());
+            self.start_job(shard, job, (caller.topic_filter)());
         }
+        // A member learns of its partitions with a later heartbeat.
+        let changed = change
+            .map(|change| self.start_change(shard, change))
+            .filter(|_| !matches!(request, GroupRequest::ShareGroupHeartbeat(_)));
         let abandoned = request.failed(caller.version, ErrorCode::NotCoordinator);
         drop(request);
         on_decided();
-        pending.response().await.unwrap_or(abandoned)
+        let mut response = pending.response().await.unwrap_or(abandoned);
+        if let Some(changed) = changed
+            && let Err(message) = changed.await
+        {
+            response.fail(ErrorCode::CoordinatorNotAvailable);
+            return response.with_message(message);
+        }
+        response
+    }
+
+    /// Changes the stored state of a share group once its intent is committed, and records the result.
+    fn start_change(
+        &self,
+        shard: &Arc<Shard<E, GroupCoordinator>>,
+        change: StateChange,
+    ) -> futures::future::BoxFuture<'static, Result<(), String>> {
+        let (store, runtime, shard) = (Arc::clone(&self.store), Arc::clone(&self.runtime), Arc::clone(shard));
+        Box::pin(self.node.spawn_with_output("share-state-change", async move {
+            let is_awaited = || runtime.read(&shard, |coordinator| coordinator.awaits_change(&change));
+            let unrecorded = || Err(format!("failed to write to {OFFSETS_TOPIC}"));
+            let applied =
+                if is_awaited().await == Ok(true) { store.apply(&change).await } else { unrecorded() };
+            let mut has_succeeded = Some(applied.is_ok());
+            runtime
+                .write_each(&shard, |coordinator, now| {
+                    coordinator.on_state_changed(&change, has_succeeded.take()?, now)
+                })
+                .await;
+            applied.inspect_err(|error| {
+                tracing::warn!(
+                    group_id = &*change.group_id,
+                    error,
+                    "failed to change the state of a share group; its client retries"
+                );
+            })?;
+            if is_awaited().await == Ok(false) { Ok(()) } else { unrecorded() }
+        }))
     }
 
     /// Runs a job outside the shard's lock, and records its result. If that fails, a later heartbeat starts it again.
@@ -145,6 +198,8 @@ impl<E: Env> Groups<E> {
             sum.completing_rebalance += counts.completing_rebalance;
             sum.stable += counts.stable;
             sum.consumer.iter_mut().zip(counts.consumer).for_each(|(sum, count)| *sum += count);
+            sum.share += counts.share;
+            sum.streams += counts.streams;
             sum.offsets += counts.offsets;
         });
         sum
@@ -157,9 +212,10 @@ impl<E: Env> Groups<E> {
             let (runtime, topics, applying) =
                 (Arc::clone(&self.runtime), Arc::clone(&topics), applying.clone());
             self.node.spawn("delete-offsets", async move {
-                let next = |coordinator: &GroupCoordinator, _| {
+                let next = |coordinator: &GroupCoordinator, now| {
                     Some(coordinator.on_topics_deleted(&topics))
                         .filter(|decision| !decision.records().is_empty())
+                        .or_else(|| coordinator.forget_shared_topics(&topics, now))
                 };
                 runtime.write_each(&shard, next).await;
                 drop(applying);
@@ -186,7 +242,7 @@ impl StateMachine for GroupCoordinator {
         value: Option<Bytes>,
         position: RecordPosition,
     ) -> Result<(), DecodeError> {
-        LogRecord::decode(key, value).map(|record| self.apply(&record, position))
+        GroupRecord::decode(key, value).map(|record| self.apply(&record, position))
     }
 
     fn replay_marker(&mut self, producer_id: ProducerId, is_commit: bool) {
@@ -194,14 +250,6 @@ impl StateMachine for GroupCoordinator {
     }
 
     fn on_loaded(&mut self, now: Now) {
-        if let Some((group, kind)) = self.foreign_groups().next() {
-            tracing::warn!(
-                group = &**group,
-                kind = kind.name(),
-                count = self.foreign_groups().count(),
-                "loaded share or streams groups, which Ottla does not serve; their records are kept, but their members cannot join"
-            );
-        }
         self.start(now);
     }
 
@@ -250,52 +298,4 @@ impl StateMachine for GroupCoordinator {
 
 fn by_token(replies: Vec<Reply>) -> Vec<(RequestToken, GroupResponse)> {
     replies.into_iter().map(|reply| (reply.token, reply.response)).collect()
-}
-
-/// The topics and group configs of a metadata image.
-pub(super) struct ImageCluster<'a> {
-    topics: &'a TopicsImage,
-    configs: NodeConfigs<'a>,
-}
-
-impl ClusterMetadata for ImageCluster<'_> {
-    fn topics(&self) -> &TopicsImage {
-        self.topics
-    }
-
-    fn group_settings(&self, group_id: &str) -> ConsumerGroupSettings {
-        let millis = |name, default| match self.configs.group_value(group_id, name) {
-            Some(ConfigValue::Int(milliseconds)) => Duration::from_millis(milliseconds.unsigned_abs().into()),
-            _ => default,
-        };
-        let defaults = ConsumerGroupSettings::default();
-        let session_timeout = millis("consumer.session.timeout.ms", defaults.session_timeout);
-        let heartbeat_interval = millis("consumer.heartbeat.interval.ms", defaults.heartbeat_interval);
-        ConsumerGroupSettings {
-            session_timeout,
-            heartbeat_interval: if heartbeat_interval < session_timeout {
-                heartbeat_interval
-            } else {
-                session_timeout / 3
-            },
-            assignment_interval: millis("consumer.assignment.interval.ms", defaults.assignment_interval),
-        }
-    }
-}
-
-/// Looks up topics in a metadata image.
-pub(crate) struct ImageTopics<'a>(pub(crate) &'a MetadataImage);
-
-impl TopicLookup for ImageTopics<'_> {
-    fn by_name(&self, name: &str) -> Result<TopicInfo, ErrorCode> {
-        self.0.topic(name).map(|topic| info(topic)).ok_or(ErrorCode::UnknownTopicOrPartition)
-    }
-
-    fn by_id(&self, id: Uuid) -> Result<TopicInfo, ErrorCode> {
-        self.0.topic_by_id(id).map(|topic| info(topic)).ok_or(ErrorCode::UnknownTopicId)
-    }
-}
-
-fn info(topic: &image::TopicImage) -> TopicInfo {
-    TopicInfo { name: topic.name.to_string(), id: topic.id, partition_count: topic.partitions.len() as i32 }
 }

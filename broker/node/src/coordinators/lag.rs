@@ -8,6 +8,7 @@ use std::time::Duration;
 use coordinator::GroupOffsetsView;
 use env::Env;
 use model::{ErrorCode, Instant, NodeId, PartitionIndex};
+use share::ShareKey;
 use wire::ListOffsetsRequest;
 use wire::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 
@@ -30,6 +31,8 @@ type Key = (Arc<str>, i32);
 pub struct GroupPositions {
     /// The groups, with their committed offsets.
     pub groups: Vec<GroupOffsetsView>,
+    /// The share groups. Each offset is the start offset plus the finished records after it, as far as they are known.
+    pub share_groups: Vec<GroupOffsetsView>,
     /// The high watermarks of those of their partitions that other brokers lead, as far as they have responded.
     pub remote_ends: BTreeMap<Key, i64>,
 }
@@ -50,27 +53,54 @@ impl<E: Env> LagReader<E> {
     /// The offsets are read first, so that none is beyond the end of its partition.
     pub(crate) async fn read(&self, coordinators: &Groups<E>) -> GroupPositions {
         let (env, image) = (&self.node.env, self.metadata.image());
-        let (mut groups, mut by_leader) = (Vec::new(), BTreeMap::<NodeId, BTreeSet<Key>>::new());
+        let (mut groups, mut share_groups, mut keys) = (Vec::new(), BTreeMap::new(), Vec::new());
         let visit = coordinators.runtime.for_each_until(env.now() + WAIT_MAX, |coordinator| {
-            let views = coordinator.offsets_view();
-            for (topic, index, _) in views.iter().flat_map(|group| &group.offsets) {
-                let partition =
-                    image.topic(topic).and_then(|topic| topic.partitions.get(&PartitionIndex(*index)));
-                let leader = partition.map_or(NodeId::NONE, |partition| partition.leader);
-                if ![NodeId::NONE, self.node.config.node_id].contains(&leader) {
-                    by_leader.entry(leader).or_default().insert((Arc::clone(topic), *index));
-                }
+            groups.extend(coordinator.offsets_view());
+            for (id, member_count, partitions) in coordinator.share_groups_from("") {
+                share_groups.insert(
+                    Arc::clone(id),
+                    GroupOffsetsView { group_id: Arc::clone(id), member_count, offsets: Vec::new() },
+                );
+                keys.extend(partitions.iter().map(|&(topic_id, partition)| ShareKey {
+                    group_id: Arc::clone(id),
+                    topic_id,
+                    partition,
+                }));
             }
-            groups.extend(views);
         });
         visit.await;
-        let deadline = env.now() + WAIT_MAX;
-        let ends =
-            by_leader.into_iter().map(|(leader, keys)| self.ends(leader, Vec::from_iter(keys), deadline));
+        for (key, state) in keys.iter().zip(coordinators.store.summaries(&keys, WAIT_MAX).await) {
+            let known = image.topic_by_id(key.topic_id).zip(state.ok().and_then(|it| it.position()));
+            if let Some((group, (topic, position))) = share_groups.get_mut(&key.group_id).zip(known) {
+                group.offsets.push((Arc::clone(&topic.name), key.partition, position));
+            }
+        }
+        let mut read = BTreeSet::new();
+        for group in groups.iter().chain(share_groups.values()) {
+            read.extend(group.offsets.iter().map(|(topic, index, _)| (Arc::clone(topic), *index)));
+            records::pause().await;
+        }
         GroupPositions {
             groups,
-            remote_ends: futures::future::join_all(ends).await.into_iter().flatten().collect(),
+            share_groups: share_groups.into_values().collect(),
+            remote_ends: self.remote_ends(read).await,
         }
+    }
+
+    /// The high watermarks of those partitions that other brokers lead, as far as they respond.
+    pub(crate) async fn remote_ends(&self, keys: BTreeSet<Key>) -> BTreeMap<Key, i64> {
+        let (image, mut by_leader) = (self.metadata.image(), BTreeMap::<NodeId, Vec<Key>>::new());
+        for (topic, index) in keys {
+            let partition =
+                image.topic(&topic).and_then(|topic| topic.partitions.get(&PartitionIndex(index)));
+            let leader = partition.map_or(NodeId::NONE, |partition| partition.leader);
+            if ![NodeId::NONE, self.node.config.node_id].contains(&leader) {
+                by_leader.entry(leader).or_default().push((topic, index));
+            }
+        }
+        let deadline = self.node.env.now() + WAIT_MAX;
+        let ends = by_leader.into_iter().map(|(leader, keys)| self.ends(leader, keys, deadline));
+        futures::future::join_all(ends).await.into_iter().flatten().collect()
     }
 
     async fn ends(&self, leader: NodeId, keys: Vec<Key>, deadline: Instant) -> Vec<(Key, i64)> {

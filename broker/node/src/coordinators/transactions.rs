@@ -1,6 +1,5 @@
 //! The transaction coordinator on the shared runtime: one state machine for each partition of `__transaction_state`.
 
-mod batcher;
 mod completion;
 mod registration;
 mod state_machine;
@@ -18,10 +17,10 @@ use wire::add_partitions_to_txn_request::AddPartitionsToTxnTransaction;
 use wire::write_txn_markers_request::WritableTxnMarker;
 use wire::{describe_transactions_response, list_transactions_response};
 
+use super::batcher::RequestBatcher;
 use super::producer_ids::ProducerIds;
 use super::runtime::{CoordinatorRuntime, Shard, WriteError};
 use crate::replicas::ReplicaManager;
-use batcher::RequestBatcher;
 use state_machine::{Completion, ShardContext, TransactionShard, write_error};
 
 pub(crate) use registration::TransactionPartitions;

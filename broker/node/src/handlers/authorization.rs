@@ -5,6 +5,7 @@
 mod access;
 mod cluster;
 mod configs;
+mod group_kinds;
 mod groups;
 mod mirror;
 mod partitions;

@@ -16,7 +16,8 @@ use crate::config::ListenerRole;
 /// retries. Coordinators and CreateTopics have an error for that instead.
 pub(super) fn must_await_restore<E: Env>(call: &Call<E>) -> bool {
     use ApiKey::*;
-    const CHANGES: [ApiKey; 14] = [
+    const CHANGES: [ApiKey; 15] = [
+        ShareFetch,
         Produce,
         InitProducerId,
         WriteTxnMarkers,

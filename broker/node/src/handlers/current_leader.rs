@@ -18,19 +18,19 @@ const PRODUCE_VERSION: i16 = 10;
 const FETCH_VERSION: i16 = 16;
 
 /// The leaders that one response names. It reads the metadata only if there are any.
-struct Leaders<'a, E: Env> {
+pub(super) struct Leaders<'a, E: Env> {
     replicas: &'a ReplicaManager<E>,
     image: Option<Arc<MetadataImage>>,
     named: BTreeSet<NodeId>,
 }
 
 impl<'a, E: Env> Leaders<'a, E> {
-    fn new(replicas: &'a ReplicaManager<E>) -> Self {
+    pub(super) fn new(replicas: &'a ReplicaManager<E>) -> Self {
         Self { replicas, image: None, named: BTreeSet::new() }
     }
 
     /// The id and epoch of a partition's leader, or -1 for what is unknown. The topic has a name or an id.
-    fn find(&mut self, name: &str, id: Uuid, partition: i32) -> (i32, i32) {
+    pub(super) fn find(&mut self, name: &str, id: Uuid, partition: i32) -> (i32, i32) {
         let image = self.image.get_or_insert_with(|| self.replicas.metadata.image());
         let topic = if id == Uuid::ZERO { image.topic(name) } else { image.topic_by_id(id) };
         let Some(registration) = topic.and_then(|topic| topic.partitions.get(&PartitionIndex(partition)))
@@ -42,7 +42,7 @@ impl<'a, E: Env> Leaders<'a, E> {
     }
 
     /// The id, host, port and rack of each named leader that is unfenced and has the client's listener.
-    fn endpoints<T>(
+    pub(super) fn endpoints<T>(
         &self,
         listener: &str,
         endpoint: impl Fn(i32, String, i32, Option<String>) -> T,

@@ -7,11 +7,14 @@ use wire::find_coordinator_response::Coordinator;
 use wire::{FindCoordinatorRequest, FindCoordinatorResponse};
 
 use super::Call;
+use super::metadata::implicit_topic;
 use super::topics::create_implicitly;
-use crate::coordinators::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC, offsets_topic, transactions_topic};
+use crate::coordinators::{OFFSETS_TOPIC, SHARE_TOPIC, TRANSACTIONS_TOPIC};
 
 /// The first version with several keys.
 const BATCHED_VERSION: i16 = 4;
+/// The first version with share coordinators.
+const SHARE_VERSION: i16 = 6;
 const GROUP: i8 = 0;
 const TRANSACTION: i8 = 1;
 const SHARE: i8 = 2;
@@ -49,16 +52,17 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
         error_code: error.code(),
         error_message: Some(message.to_owned()),
     };
-    let config = &call.node().config;
     let (name, prefix, users) = match key_type {
         GROUP => (OFFSETS_TOPIC, "offsets.topic", "consumer groups"),
         TRANSACTION => (TRANSACTIONS_TOPIC, "transaction.state.log", "transactions"),
-        // The error must not be retriable, or clients would retry forever.
+        SHARE if call.version() >= SHARE_VERSION && share::ShareKey::parse(&key).is_some() => {
+            (SHARE_TOPIC, "share.coordinator.state.topic", "share groups")
+        }
         SHARE => {
             return refused(
                 key,
                 ErrorCode::InvalidRequest,
-                "share groups are not supported in this version of Ottla",
+                "a share coordinator needs version 6, and a key GROUP:TOPIC_ID:PARTITION",
             );
         }
         _ => return refused(key, ErrorCode::InvalidRequest, "unknown coordinator type"),
@@ -67,7 +71,7 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
         return refused(key, ErrorCode::CoordinatorNotAvailable, controller::RESTORING);
     }
     if call.image().topic(name).is_none() {
-        let topic = if key_type == GROUP { offsets_topic(config) } else { transactions_topic(config) };
+        let topic = implicit_topic(call.node(), name);
         let replication_factor = topic.replication_factor;
         let created = create_implicitly(call, topic).await;
         if !matches!(created, ErrorCode::None | ErrorCode::TopicAlreadyExists) {

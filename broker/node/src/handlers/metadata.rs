@@ -12,7 +12,8 @@ use wire::{MetadataRequest, MetadataResponse};
 use super::Call;
 use super::response_size::at_most;
 use super::topics::create_implicitly;
-use crate::config::{NodeConfig, PeerDomain};
+use crate::config::PeerDomain;
+use crate::context::NodeContext;
 
 /// From this version on a null list asks for all topics; before, an empty one does.
 const NULL_IS_ALL_VERSION: i16 = 1;
@@ -113,7 +114,7 @@ async fn one_topic<E: Env>(
     if !may_create {
         return missing(name, ErrorCode::UnknownTopicOrPartition);
     }
-    let created = create_implicitly(call, implicit_topic(&call.node().config, &name)).await;
+    let created = create_implicitly(call, implicit_topic(call.node(), &name)).await;
     let image = call.image();
     match (created, image.topic(&name)) {
         (ErrorCode::None | ErrorCode::TopicAlreadyExists, Some(known)) => {
@@ -133,10 +134,14 @@ async fn one_topic<E: Env>(
 }
 
 /// The definition of an auto-created topic.
-pub(super) fn implicit_topic(
-    node_config: &NodeConfig,
+pub(super) fn implicit_topic<E: Env>(
+    node: &NodeContext<E>,
     name: &str,
 ) -> wire::create_topics_request::CreatableTopic {
+    let node_config = &node.config;
+    if name == crate::coordinators::SHARE_TOPIC {
+        return crate::coordinators::share_topic(node);
+    }
     if name == crate::coordinators::OFFSETS_TOPIC {
         return crate::coordinators::offsets_topic(node_config);
     }

@@ -82,9 +82,12 @@ fn demand(api: ApiKey, shape: Shape, bytes_max: usize) -> Option<Demand> {
         // The size depends on the resources, so the handler enforces the limit.
         ApiKey::DescribeConfigs => bytes + shape.entry_count * TOPIC_CONFIG_BYTES,
         ApiKey::WriteTxnMarkers => bytes + shape.nested_count.min(MARKER_COUNT_MAX) * WAITING_MARKER_BYTES,
-        ApiKey::OffsetFetch | ApiKey::DescribeGroups | ApiKey::ConsumerGroupDescribe => {
-            bytes + GROUP_READ_BYTES
-        }
+        ApiKey::OffsetFetch
+        | ApiKey::DescribeGroups
+        | ApiKey::ConsumerGroupDescribe
+        | ApiKey::ShareGroupDescribe
+        | ApiKey::StreamsGroupDescribe
+        | ApiKey::DescribeShareGroupOffsets => bytes + GROUP_READ_BYTES,
         _ => bytes,
     };
     Some(Demand {
@@ -102,7 +105,7 @@ fn costs(api: ApiKey) -> Costs {
         WriteTxnMarkers => (2 * RESULT_BYTES, RESULT_BYTES, false),
         // Each partition becomes a record.
         OffsetCommit | TxnOffsetCommit | OffsetDelete => (RESULT_BYTES, RESULT_BYTES * 5 / 2, true),
-        Produce | Fetch => (RESULT_BYTES, RESULT_BYTES, false),
+        Produce | Fetch | ShareFetch | ShareAcknowledge => (RESULT_BYTES, RESULT_BYTES, false),
         Metadata
         | OffsetFetch
         | ListOffsets
@@ -111,6 +114,7 @@ fn costs(api: ApiKey) -> Costs {
         | DescribeConfigs
         | AlterPartition
         | ListPartitionReassignments
+        | ShareGroupHeartbeat
         | ConsumerGroupHeartbeat => (RESULT_BYTES, SMALL_RESULT_BYTES, false),
         _ => (RESULT_BYTES, RESULT_BYTES, true),
     };
@@ -131,6 +135,11 @@ fn is_urgent(api: ApiKey) -> bool {
             | OffsetCommit
             | Heartbeat
             | ConsumerGroupHeartbeat
+            | ShareGroupHeartbeat
+            | StreamsGroupHeartbeat
+            | ShareFetch
+            | ShareAcknowledge
+            | WriteShareGroupState
             | InitProducerId
             | AddPartitionsToTxn
             | AddOffsetsToTxn

@@ -15,12 +15,14 @@ use crate::handlers as h;
 use crate::network::Demand;
 use crate::network::dispatch::{Outcome, RequestContext, start};
 use crate::replicas::ReplicaManager;
+use crate::shares::Shares;
 
 /// The parts of a node with the broker role.
 #[derive(Clone)]
 pub(crate) struct BrokerParts<E: Env> {
     pub(crate) replicas: Arc<ReplicaManager<E>>,
     pub(crate) coordinators: Arc<Coordinators<E>>,
+    pub(crate) shares: Arc<Shares<E>>,
     /// `None` without a bucket.
     pub(crate) backup: Option<Arc<Backup<E>>>,
 }
@@ -179,6 +181,65 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::MirrorAppend => authorize(call, body, |call, request, reply| {
                 h::mirror_append::handle(Arc::clone(replicas), call, request, reply)
             }),
+            _ => self.route_group_kinds(call, body),
+        }
+    }
+
+    /// The APIs of share and streams groups.
+    fn route_group_kinds(&self, call: Call<E>, body: Decoder) -> Routed<E> {
+        let Self { shares, coordinators, .. } = self;
+        match call.head.api_key {
+            ApiKey::ShareFetch => authorize(call, body, |call, request, reply| {
+                start(h::share_fetch::fetch(Arc::clone(shares), call, request, reply))
+            }),
+            ApiKey::ShareAcknowledge => respond_with(shares, call, body, h::share_fetch::acknowledge),
+            ApiKey::DescribeShareGroupOffsets => {
+                respond(call, body, |call, request| h::share_offsets::describe(self.clone(), call, request))
+            }
+            ApiKey::ShareGroupHeartbeat => respond_with(coordinators, call, body, h::share_groups::heartbeat),
+            ApiKey::ShareGroupDescribe => respond_with(coordinators, call, body, h::share_groups::describe),
+            ApiKey::AlterShareGroupOffsets => {
+                respond_with(coordinators, call, body, h::share_groups::alter_offsets)
+            }
+            ApiKey::DeleteShareGroupOffsets => {
+                respond_with(coordinators, call, body, h::share_groups::delete_offsets)
+            }
+            ApiKey::StreamsGroupHeartbeat => {
+                respond_with(coordinators, call, body, h::streams_groups::heartbeat)
+            }
+            ApiKey::StreamsGroupDescribe => {
+                respond_with(coordinators, call, body, h::streams_groups::describe)
+            }
+            ApiKey::InitializeShareGroupState => respond_with(
+                coordinators,
+                call,
+                body,
+                h::share_groups::state::<E, wire::InitializeShareGroupStateRequest>,
+            ),
+            ApiKey::ReadShareGroupState => respond_with(
+                coordinators,
+                call,
+                body,
+                h::share_groups::state::<E, wire::ReadShareGroupStateRequest>,
+            ),
+            ApiKey::WriteShareGroupState => respond_with(
+                coordinators,
+                call,
+                body,
+                h::share_groups::state::<E, wire::WriteShareGroupStateRequest>,
+            ),
+            ApiKey::DeleteShareGroupState => respond_with(
+                coordinators,
+                call,
+                body,
+                h::share_groups::state::<E, wire::DeleteShareGroupStateRequest>,
+            ),
+            ApiKey::ReadShareGroupStateSummary => respond_with(
+                coordinators,
+                call,
+                body,
+                h::share_groups::state::<E, wire::ReadShareGroupStateSummaryRequest>,
+            ),
             _ => Ok(Outcome::Close),
         }
     }
@@ -223,7 +284,14 @@ fn is_node_request<E: Env>(call: &Call<E>) -> bool {
     use ApiKey::*;
     match call.head.api_key {
         Fetch => call.peer.listener.role == ListenerRole::Controller,
-        WriteTxnMarkers | CheckBackupPartitions | CopyGroupOffsets => call.may_replicate(),
+        WriteTxnMarkers
+        | CheckBackupPartitions
+        | CopyGroupOffsets
+        | InitializeShareGroupState
+        | ReadShareGroupState
+        | WriteShareGroupState
+        | DeleteShareGroupState
+        | ReadShareGroupStateSummary => call.may_replicate(),
         AddPartitionsToTxn => call.version() >= h::transactions::BATCHED_VERSION && call.may_replicate(),
         Vote
         | BeginQuorumEpoch

@@ -19,6 +19,7 @@ use crate::network::{BoundListener, ClientQuotas, ScramCredentials, SocketServer
 use crate::raft::{ActiveController, ControllerChannel, MetadataCache, MetadataLog};
 use crate::remote::RemoteStorage;
 use crate::replicas::{Assigner, ReplicaManager};
+use crate::shares::Shares;
 
 impl<E: Env> Node<E> {
     /// Starts no task.
@@ -46,7 +47,12 @@ impl<E: Env> Node<E> {
                 &controller,
             ));
             let coordinators = Arc::new(Coordinators::new(&replicas, &controller));
-            BrokerParts { backup: Backup::new(&replicas, &coordinators, &controller), coordinators, replicas }
+            BrokerParts {
+                shares: Shares::new(&replicas, &coordinators),
+                backup: Backup::new(&replicas, &coordinators, &controller),
+                coordinators,
+                replicas,
+            }
         });
 
         let assigner =

@@ -3,11 +3,10 @@
 //! Formatting writes that file on every node, but only the first leader of an empty metadata log uses it. On a node
 //! that joins a cluster, the cluster's feature levels count and those of the file do not.
 
-use controller::{UNIMPLEMENTED_FEATURES, bootstrap_records, check_finalized_features};
+use controller::{bootstrap_records, check_finalized_features};
 use env::Env;
 use image::{MetadataImage, MetadataVersion};
 use storage::{FileError, LogDir, list_snapshots, metadata_partition_dir, read_bootstrap};
-use wire::MetadataRecord;
 
 use super::StartError;
 use crate::config::{ListenerRole, NodeConfig};
@@ -17,16 +16,12 @@ use crate::raft::Records;
 pub(super) struct Bootstrap {
     /// The records.
     pub(super) records: Records,
-    /// The features that the file enables and the records do not, as `name=level`.
-    disabled: Vec<String>,
     /// Whether the node may be a voter while its log is empty.
     may_start_cluster: bool,
     has_bucket: bool,
 }
 
 impl Bootstrap {
-    /// Reads the file. `kafka-storage format` enables by default features that this version does not implement; a
-    /// cluster without data loses nothing by starting without them.
     pub(super) async fn read<E: Env>(
         env: &E,
         config: &NodeConfig,
@@ -34,34 +29,19 @@ impl Bootstrap {
     ) -> Result<Self, FileError> {
         let has_bucket = config.remote.is_some();
         if !config.has_role(ListenerRole::Controller) {
-            return Ok(Self {
-                records: Vec::new(),
-                disabled: Vec::new(),
-                may_start_cluster: false,
-                has_bucket,
-            });
+            return Ok(Self { records: Vec::new(), may_start_cluster: false, has_bucket });
         }
         let mut records: Records = match read_bootstrap(env, log_dir.path()).await? {
             Some(records) => records.into_iter().map(|record| (record, 0)).collect(),
             None => bootstrap_records(MetadataVersion::MAX, &Default::default()),
         };
-        let mut disabled = Vec::new();
-        records.retain(|(record, _)| {
-            let MetadataRecord::FeatureLevel(feature) = record else { return true };
-            let is_missing =
-                feature.feature_level > 0 && UNIMPLEMENTED_FEATURES.contains(&feature.name.as_str());
-            if is_missing {
-                disabled.push(format!("{}={}", feature.name, feature.feature_level));
-            }
-            !is_missing
-        });
         if config.remote.as_ref().is_some_and(|remote| remote.restore.is_some()) {
             records.extend(controller::restore_bootstrap_records());
         }
         // The first voters of a dynamic quorum are in a snapshot that formatting writes.
         let may_start_cluster = config.static_voters.contains_key(&config.node_id)
             || !list_snapshots(env, &metadata_partition_dir(log_dir.path())).await?.is_empty();
-        Ok(Self { records, disabled, may_start_cluster, has_bucket })
+        Ok(Self { records, may_start_cluster, has_bucket })
     }
 
     /// Refuses unsupported levels, whether they are in the log or this node may write them into an empty one.
@@ -72,12 +52,6 @@ impl Bootstrap {
         let mut image = image.clone();
         self.records.iter().for_each(|(record, _)| image.apply(record));
         check_finalized_features(&image, self.has_bucket)?;
-        if !self.disabled.is_empty() {
-            tracing::warn!(
-                features = self.disabled.join(","),
-                "bootstrap.checkpoint enables unsupported features; if this node starts a new cluster, they are at level 0"
-            );
-        }
         Ok(())
     }
 }

@@ -361,6 +361,9 @@ fn features<T>(has_bucket: bool, make: impl Fn(String, i16, i16) -> T) -> Vec<T>
     supported_features(has_bucket)
         .into_iter()
         .map(|(name, range)| make(name.to_owned(), range.min, range.max))
-        .chain([make(controller::MIRROR_FEATURE.to_owned(), 0, controller::MIRROR_FEATURE_LEVEL)])
+        .chain([
+            make(controller::MIRROR_FEATURE.to_owned(), 0, controller::MIRROR_FEATURE_LEVEL),
+            make(controller::GROUP_KINDS_FEATURE.to_owned(), 0, 1),
+        ])
         .collect()
 }

@@ -31,6 +31,8 @@ pub(crate) struct Peer {
     pub(crate) muted_until: Mutex<Option<Instant>>,
     /// Selects the memory budget of its requests.
     pub(crate) kind: Mutex<PeerKind>,
+    /// What ends its share sessions when it is dropped.
+    pub(crate) session_owner: std::sync::OnceLock<Box<dyn std::any::Any + Send + Sync>>,
     pub(super) memory: RequestMemory,
     /// Notified when the connection must close, to free the responses that it has not read.
     pub(super) evicted: Arc<Notify>,
@@ -67,6 +69,7 @@ impl Peer {
             has_negotiated: AtomicBool::new(false),
             muted_until: Mutex::default(),
             kind: Mutex::new(PeerKind::Unknown),
+            session_owner: Default::default(),
             memory,
             evicted: Arc::default(),
         }

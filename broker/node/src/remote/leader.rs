@@ -103,7 +103,9 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         };
         if self.head != before {
             // The objects of this visit may now be orphans.
-            self.commit().await.inspect_err(|_| partition.remote().progress.lock().sweep = Sweep::default())?;
+            self.commit()
+                .await
+                .inspect_err(|_| partition.remote().progress.lock().sweep = Sweep::default())?;
         }
         remote.set_uploaded(partition, &self.head, self.head.end(), log.generation).await?;
         let has_more =

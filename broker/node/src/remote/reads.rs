@@ -107,6 +107,37 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         RemoteRead::Batches(parts, aborted)
     }
 
+    /// Like [`RemoteStorage::read`], for a reader that may use only a part. A block stays until the next one is read.
+    pub(crate) fn peek(
+        self: &Arc<Self>,
+        partition: &Arc<P>,
+        (lineage, local_start): Position,
+        request: &ReadRequest,
+    ) -> RemoteRead {
+        let mut table = self.blocks.table.lock();
+        let start = table.find((lineage, request.offset)).map_or(request.offset, |(key, _)| key.1);
+        let previous = table
+            .find((lineage, start.plus(-1)))
+            .filter(|(_, it)| matches!(it.content, Content::Ready { .. }))
+            .map(|(key, _)| key);
+        let has_advanced = previous.and_then(|key| table.slots.remove(&key)).is_some();
+        drop(table);
+        if has_advanced && self.blocks.has_spare(self.config.block_bytes()) {
+            self.read_ahead(partition, (lineage, request.offset), local_start, 1);
+        }
+        match self.ready_block((lineage, request.offset)) {
+            Some(Ok(block)) => RemoteRead::Batches(
+                vec![select(&block.batches, request, block.end).0],
+                block.aborted.to_vec(),
+            ),
+            Some(Err(read)) => read,
+            None => {
+                self.start_lookup(partition, (lineage, request.offset), None);
+                RemoteRead::Pending
+            }
+        }
+    }
+
     /// The downloaded block with this offset, or what a fetch gets instead; `None` if nobody has requested it.
     fn ready_block(&self, position: Position) -> Option<Result<ReadyBlock, RemoteRead>> {
         let mut table = self.blocks.table.lock();

@@ -61,6 +61,50 @@ pub(crate) async fn read_allowed<E: Env, F: Future<Output = ()>>(
     reads
 }
 
+/// Reads a leader's log for a share fetch, without waiting. A redelivery is verified, because corruption may be its cause.
+pub(crate) async fn read_shared<E: Env>(
+    replicas: &ReplicaManager<E>,
+    fetch: &PartitionFetch,
+    reads_committed: bool,
+    is_redelivery: bool,
+) -> PartitionRead<E> {
+    let (follower, reads_followers, preferred_brokers, acl_version, deposed_count) = Default::default();
+    let conditions = &ReadConditions {
+        reads_committed,
+        follower,
+        reads_followers,
+        preferred_brokers,
+        acl_version,
+        deposed_count,
+    };
+    let read = PartitionQuery {
+        replicas,
+        fetch,
+        conditions,
+        watcher: None,
+        bytes_left: u64::MAX,
+        at_least_one: true,
+        peeks: true,
+    }
+    .read()
+    .await;
+    let Some(partition) = read.partition.as_ref().filter(|_| is_redelivery && read.end_offset.is_some())
+    else {
+        return read;
+    };
+    let offset = Offset(fetch.fetch_offset);
+    let must_verify = partition.read_positions.lock().record(
+        offset,
+        Offset::UNKNOWN,
+        read.size_bytes,
+        replicas.node.env.now(),
+    );
+    if must_verify && let Err(error) = storage::verify_again(&**partition, offset, read.size_bytes).await {
+        return failed_read(replicas, partition, &error);
+    }
+    read
+}
+
 /// Reads all partitions repeatedly until there are enough bytes, an error, or the deadline passes. A fetch that holds
 /// request memory stops waiting when other requests need it, so that one client's `max_wait_ms` cannot block them.
 async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
@@ -179,7 +223,9 @@ async fn read_all<E: Env>(
         }
         let (conditions, watcher) = (&limits.conditions, context.watcher(index));
         let read =
-            PartitionQuery { replicas, fetch, conditions, watcher, bytes_left, at_least_one }.read().await;
+            PartitionQuery { replicas, fetch, conditions, watcher, bytes_left, at_least_one, peeks: false }
+                .read()
+                .await;
         bytes_left = bytes_left.saturating_sub(read.size_bytes);
         aborted_count += read.aborted.as_ref().map_or(0, Vec::len);
         if aborted_count > ABORTED_COUNT_MAX {

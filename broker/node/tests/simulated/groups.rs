@@ -68,7 +68,7 @@ fn groups_are_loaded_once_there_is_a_file_handle() {
 
 /// The error must not be retriable, or clients would retry forever.
 #[test]
-fn share_groups_are_rejected_with_a_non_retriable_error() {
+fn a_malformed_share_key_is_rejected_with_a_non_retriable_error() {
     let world = World::new(1);
     let host = world.host(HOST);
     let client = client_of(&world);
@@ -80,7 +80,7 @@ fn share_groups_are_rejected_with_a_non_retriable_error() {
         let single = FindCoordinatorRequest { key: "id".to_owned(), key_type, ..Default::default() };
         let found = connection.send(&single, 3).unwrap().wait().await.unwrap();
         assert_eq!(found.error_code, ErrorCode::InvalidRequest.code());
-        assert!(found.error_message.unwrap().contains("not supported"));
+        assert!(found.error_message.unwrap().contains("GROUP:TOPIC_ID:PARTITION"));
         let batched = FindCoordinatorRequest {
             coordinator_keys: vec!["id".to_owned()],
             key_type,
@@ -88,6 +88,6 @@ fn share_groups_are_rejected_with_a_non_retriable_error() {
         };
         let found = connection.send(&batched, 6).unwrap().wait().await.unwrap().coordinators.remove(0);
         assert_eq!(found.error_code, ErrorCode::InvalidRequest.code());
-        assert!(found.error_message.unwrap().contains("not supported"));
+        assert!(found.error_message.unwrap().contains("GROUP:TOPIC_ID:PARTITION"));
     });
 }

@@ -327,7 +327,7 @@ pub const UNSUPPORTED: &[(&str, &str)] = &[
     ("create.topic.policy.class.name", "policies are"),
 ];
 
-/// The prefixes of keys that are safe to ignore: they tune features whose requests the broker rejects anyway.
+/// The prefixes of keys that are safe to ignore: they tune Kafka's implementation.
 const HARMLESS: &[&str] = &["group.share.", "group.streams.", "share.coordinator."];
 
 /// Checks every name and value. The error lists the invalid values and then the unknown keys, each in the order of the
@@ -430,8 +430,10 @@ fn remarks(entries: &[(&String, &Property)]) -> Vec<Remark> {
             .push(Remark::Warning(format!("keys without an effect in this version: {}", ignored.join(", "))));
     }
     if !harmless.is_empty() {
-        remarks
-            .push(Remark::Notice(format!("ignoring keys of unsupported features: {}", harmless.join(", "))));
+        remarks.push(Remark::Notice(format!(
+            "ignoring keys that only tune Apache Kafka: {}",
+            harmless.join(", ")
+        )));
     }
     remarks
 }

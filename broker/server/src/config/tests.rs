@@ -307,9 +307,7 @@ fn kafkas_example_configuration() {
         transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\nlog.retention.hours=168\n\
         log.segment.bytes=1073741824\nlog.retention.check.interval.ms=300000\n";
     let settings = read(text).unwrap();
-    let notice = "ignoring keys of unsupported features: share.coordinator.state.topic.replication.factor, \
-                  share.coordinator.state.topic.min.isr";
-    assert_eq!(settings.remarks, [Remark::Notice(notice.into())]);
+    assert_eq!(settings.remarks, []);
     assert_eq!(settings.node.static_config.len(), 25, "every key as given, and broker.id");
 }
 

@@ -1,4 +1,4 @@
-//! Empty directories as `kafka-storage format` leaves them, with feature levels that Ottla does not support.
+//! Empty directories as `kafka-storage format` leaves them.
 
 use super::*;
 
@@ -30,17 +30,11 @@ fn node(id: i32, cluster_id: &str, levels: &[(&str, i16)], lines: &str) -> Place
     place
 }
 
-fn disabled_features(broker: &Broker) -> Option<&str> {
-    let is_warning = |event: &&Value| event["level"] == "WARN" && event["features"].is_string();
-    broker.log.iter().find(is_warning)?["features"].as_str()
-}
-
 #[test]
-fn a_new_cluster_starts_without_unsupported_features_and_a_broker_joins_at_its_levels() {
+fn a_new_cluster_starts_with_kafkas_features_and_a_broker_joins_at_its_levels() {
     const TYPED_ID: &str = "shop: Zürich ";
     let first = node(1, TYPED_ID, &KAFKA_LEVELS, "");
     let controller = first.start(&[]);
-    assert_eq!(disabled_features(&controller), Some("share.version=1,streams.version=1"));
     let lines = format!(
         "process.roles=broker\nlisteners=PLAINTEXT://127.0.0.1:0\ncontroller.quorum.voters=1@127.0.0.1:{}\n",
         controller.ports["CONTROLLER"]
@@ -48,7 +42,6 @@ fn a_new_cluster_starts_without_unsupported_features_and_a_broker_joins_at_its_l
     let second =
         node(2, TYPED_ID, &[("metadata.version", 31), ("group.version", 1), ("future.version", 1)], &lines);
     let broker = second.start(&[]);
-    assert_eq!(disabled_features(&broker), None);
     let cluster = broker.with_client(Duration::from_secs(60), |client| async move {
         client.describe_cluster().await.unwrap()
     });

@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 use super::{files_matching, names_after};
 
 /// The top-level modules, from the bottom.
-const LAYERS: [&str; 12] = [
+const LAYERS: [&str; 13] = [
     "config",
     "metrics",
     "context",
@@ -16,6 +16,7 @@ const LAYERS: [&str; 12] = [
     "remote",
     "replicas",
     "coordinators",
+    "shares",
     "backup",
     "network",
     "handlers",

@@ -1,14 +1,19 @@
 //! Reads the offsets of one partition of `__consumer_offsets` for a recovery point, and commits those of a restore.
 
-use coordinator::{GroupCoordinator, GroupRequest, GroupResponse, RequestContext};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use coordinator::{GroupCoordinator, GroupRequest, GroupResponse};
 use env::Env;
 use futures::{StreamExt, TryStreamExt};
+use image::MetadataImage;
 use model::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, group_partition};
 use remote::{GroupOffset, decode_items};
+use share::ShareKey;
 use wire::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use wire::{CopyGroupOffsetsRequest, OffsetCommitRequest};
 
-use super::{Groups, ImageTopics, OFFSETS_TOPIC};
+use super::{Caller, Groups, ImageTopics, OFFSETS_TOPIC, TopicFilter};
 use crate::coordinators::runtime::Shard;
 use crate::replicas::Logs;
 
@@ -35,7 +40,11 @@ impl<E: Env> Groups<E> {
             if !image.is_restoring() || !offsets.iter().all(|it| is_own(&it.group)) {
                 return Err(ErrorCode::InvalidRequest);
             }
-            let requests = Vec::from_iter(offsets.chunk_by(|a, b| a.group == b.group).map(commit_request));
+            let requests = Vec::from_iter(
+                offsets
+                    .chunk_by(|a, b| a.group == b.group)
+                    .map(|all| if all[0].is_share { alter_request(all) } else { commit_request(all) }),
+            );
             let commits = futures::stream::iter(requests).map(|request| self.commit(&shard, request));
             commits.buffered(CONCURRENT_COMMITS).try_collect::<()>().await?;
             return logs
@@ -46,56 +55,117 @@ impl<E: Env> Groups<E> {
         }
         let last = (&*request.after_group, &*request.after_topic, request.after_partition);
         let read = |state: &GroupCoordinator| {
-            let (topics, mut page, mut size_bytes) = (ImageTopics(&image), Vec::new(), 0);
-            for ((group, topic, partition), it) in
-                state.offsets_after(last, &topics).filter(|(key, _)| is_own(key.0))
-            {
-                let (group, topic, metadata) = (group.to_owned(), topic.to_owned(), it.metadata.to_string());
-                let offset = GroupOffset {
+            let topics = ImageTopics(&image);
+            let start_offset = |(group, topic, partition): (&str, &str, i32)| {
+                let (group, topic, offset, epoch) =
+                    (group.to_owned(), topic.to_owned(), Offset::UNKNOWN, LeaderEpoch::NONE);
+                GroupOffset {
                     group,
                     topic,
                     partition,
-                    offset: Offset(it.offset),
-                    epoch: LeaderEpoch(it.leader_epoch),
-                    metadata,
-                };
-                size_bytes += remote::PointItem::size_bytes(&offset);
-                page.push(offset);
-                if size_bytes >= PAGE_BYTES {
-                    break;
+                    offset,
+                    epoch,
+                    metadata: String::new(),
+                    is_share: true,
                 }
-            }
-            page
+            };
+            let committed =
+                state.offsets_after(last, &topics).filter(|(key, _)| is_own(key.0)).map(|(key, it)| {
+                    GroupOffset {
+                        offset: Offset(it.offset),
+                        epoch: LeaderEpoch(it.leader_epoch),
+                        metadata: it.metadata.to_string(),
+                        is_share: false,
+                        ..start_offset(key)
+                    }
+                });
+            let shared = state.share_groups_from(last.0).filter(|(id, ..)| is_own(id)).flat_map(
+                |(id, _, partitions)| {
+                    BTreeSet::from_iter(partitions.iter().filter_map(|(topic, index)| {
+                        Some((&**id, &*image.topic_by_id(*topic)?.name, *index))
+                    }))
+                },
+            );
+            let mut both =
+                [first_page(committed), first_page(shared.filter(|key| *key > last).map(start_offset))]
+                    .concat();
+            both.sort_by(|a, b| a.group.cmp(&b.group));
+            first_page(both)
         };
-        self.runtime.read(&shard, read).await
+        let mut page = self.runtime.read(&shard, read).await?;
+        self.add_start_offsets(&mut page, &image).await.map(|()| page)
     }
 
     /// As an administrator would, so the retention of the offsets starts anew.
     async fn commit(
         &self,
-        shard: &Shard<E, GroupCoordinator>,
+        shard: &Arc<Shard<E, GroupCoordinator>>,
         request: GroupRequest,
     ) -> Result<(), ErrorCode> {
-        let image = self.metadata.image();
-        let written = self.runtime.write(shard, |coordinator, token, now| {
-            let cluster = &self.cluster(&image);
-            let context = RequestContext {
-                token,
-                version: COMMIT_VERSION,
-                client_id: "",
-                client_host: "",
-                random: 0,
-                cluster,
+        let topic_filter = &|| -> TopicFilter { Box::new(|_| true) };
+        let caller =
+            Caller { version: COMMIT_VERSION, client_id: "", client_host: String::new(), topic_filter };
+        let codes: Vec<i16> =
+            match self.handle_at(shard, &caller, request, &self.metadata.image(), || ()).await {
+                GroupResponse::OffsetCommit(it) => {
+                    it.topics.iter().flat_map(|it| &it.partitions).map(|it| it.error_code).collect()
+                }
+                GroupResponse::AlterShareGroupOffsets(it) => it
+                    .responses
+                    .iter()
+                    .flat_map(|it| &it.partitions)
+                    .map(|it| it.error_code)
+                    .chain([it.error_code])
+                    .collect(),
+                other => unreachable!("the coordinator returned a response of another API: {other:?}"),
             };
-            coordinator.decide(&context, &request, now, &ImageTopics(&image))
-        });
-        let pending = written.await.map_err(|_| ErrorCode::CoordinatorNotAvailable)?;
-        let Some(GroupResponse::OffsetCommit(response)) = pending.response().await else {
-            return Err(ErrorCode::NotCoordinator);
-        };
-        let failed = response.topics.iter().flat_map(|topic| &topic.partitions).find(|it| it.error_code != 0);
-        failed.map_or(Ok(()), |it| Err(ErrorCode::from_code(it.error_code)))
+        codes.into_iter().find(|code| *code != 0).map_or(Ok(()), |code| Err(ErrorCode::from_code(code)))
     }
+
+    /// Reads the start offsets of a page's share groups. One that is not set yet stays negative.
+    async fn add_start_offsets(
+        &self,
+        page: &mut [GroupOffset],
+        image: &MetadataImage,
+    ) -> Result<(), ErrorCode> {
+        let keys = Vec::from_iter(page.iter().filter(|it| it.is_share).map(|it| ShareKey {
+            group_id: it.group.as_str().into(),
+            topic_id: image.topic(&it.topic).map(|topic| topic.id).unwrap_or_default(),
+            partition: it.partition,
+        }));
+        let states = self.store.summaries(&keys, self.node.config.request_timeout / 2).await;
+        for (offset, state) in page.iter_mut().filter(|it| it.is_share).zip(states) {
+            offset.offset = Offset(state?.start_offset);
+        }
+        Ok(())
+    }
+}
+
+fn first_page(offsets: impl IntoIterator<Item = GroupOffset>) -> Vec<GroupOffset> {
+    let mut size_bytes = 0;
+    let fits = |offset: &GroupOffset| {
+        let has_room = size_bytes < PAGE_BYTES;
+        size_bytes += remote::PointItem::size_bytes(offset);
+        has_room
+    };
+    offsets.into_iter().take_while(fits).collect()
+}
+
+fn alter_request(offsets: &[GroupOffset]) -> GroupRequest {
+    use wire::alter_share_group_offsets_request::*;
+    let partition = |it: &GroupOffset| AlterShareGroupOffsetsRequestPartition {
+        partition_index: it.partition,
+        start_offset: it.offset.0,
+    };
+    let topics =
+        offsets.chunk_by(|a, b| a.topic == b.topic).map(|offsets| AlterShareGroupOffsetsRequestTopic {
+            topic_name: offsets[0].topic.clone(),
+            partitions: offsets.iter().filter(|it| it.offset.0 >= 0).map(partition).collect(),
+        });
+    GroupRequest::AlterShareGroupOffsets(AlterShareGroupOffsetsRequest {
+        group_id: offsets[0].group.clone(),
+        topics: topics.collect(),
+    })
 }
 
 fn commit_request(offsets: &[GroupOffset]) -> GroupRequest {

@@ -28,7 +28,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         key: &str,
         image: &MetadataImage,
     ) -> Result<Arc<Shard<E, S>>, ErrorCode> {
-        if self.node.is_restoring(image) {
+        // Only brokers use the share coordinator, and a restore needs it.
+        if self.node.is_restoring(image) && S::TOPIC != crate::coordinators::SHARE_TOPIC {
             return Err(ErrorCode::CoordinatorLoadInProgress);
         }
         let newer = match image.topic(S::TOPIC) {

@@ -12,9 +12,9 @@ use transactions::Markers;
 use wire::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 use wire::{WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 
-use super::batcher::Entry;
 use super::state_machine::Completion;
 use super::{Transactions, registration_of};
+use crate::coordinators::batcher::Entry;
 use crate::coordinators::{Coordinators, Groups, write_markers};
 
 const BACKOFF_MIN: Duration = Duration::from_millis(10);

@@ -9,8 +9,8 @@ use transactions::{Producer, Request, TransactionVersion};
 use wire::AddPartitionsToTxnRequest;
 use wire::add_partitions_to_txn_request::{AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction};
 
-use super::batcher::Entry;
 use super::{TRANSACTIONS_TOPIC, Transactions, partition_of, registration_of};
+use crate::coordinators::batcher::Entry;
 
 /// The partitions that a producer writes to in its current transaction.
 #[derive(Clone, Copy)]

@@ -24,7 +24,7 @@ pub(crate) enum Budget {
     Logins,
     /// The requests of followers and of the quorum, which need no other request to complete.
     Replication,
-    /// Transaction markers and verification.
+    /// Transaction markers and verification, and the state of share groups.
     Transactions,
     /// The other requests of nodes to a controller, including those that they forward.
     Controller,
@@ -78,7 +78,17 @@ impl Budget {
             (ListenerRole::Broker, Some(Fetch | OffsetForLeaderEpoch | ListOffsets)) => {
                 Some(Self::Replication)
             }
-            (ListenerRole::Broker, Some(WriteTxnMarkers)) => Some(Self::Transactions),
+            (
+                ListenerRole::Broker,
+                Some(
+                    WriteTxnMarkers
+                    | InitializeShareGroupState
+                    | ReadShareGroupState
+                    | WriteShareGroupState
+                    | DeleteShareGroupState
+                    | ReadShareGroupStateSummary,
+                ),
+            ) => Some(Self::Transactions),
             (ListenerRole::Broker, Some(AddPartitionsToTxn)) if version >= VERIFICATION_VERSION => {
                 Some(Self::Transactions)
             }

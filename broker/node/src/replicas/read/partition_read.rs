@@ -88,6 +88,8 @@ pub(super) struct PartitionQuery<'a, E: Env> {
     pub(super) watcher: Option<(&'a Arc<Changes>, u64)>,
     pub(super) bytes_left: u64,
     pub(super) at_least_one: bool,
+    /// Whether the client may get only some of the batches.
+    pub(super) peeks: bool,
 }
 
 /// Batches, with the aborted transactions among them for `read_committed`.
@@ -187,7 +189,12 @@ impl<E: Env> PartitionQuery<'_, E> {
         let local_start = (remote.lineage(partition, log), log.local_start_offset());
         let nothing = self.nothing([log.log_start_offset(), log.last_stable_offset(), log.high_watermark()]);
         drop(locked);
-        match remote.read(partition, local_start, request) {
+        let read = if self.peeks {
+            remote.peek(partition, local_start, request)
+        } else {
+            remote.read(partition, local_start, request)
+        };
+        match read {
             RemoteRead::Unreadable => unreadable,
             RemoteRead::Pending => PartitionRead { ends_wait: false, is_downloading: true, ..nothing },
             RemoteRead::Batches(batches, _) if batches.is_empty() => {

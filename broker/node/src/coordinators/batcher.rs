@@ -1,8 +1,8 @@
-//! Combines the requests of concurrent transactions to one broker.
+//! Combines concurrent requests to one broker, for transactions and share groups.
 //!
 //! An entry is sent at once while few requests are in flight. Otherwise it waits for one of them to end, and shares the
 //! next request with the other entries that have arrived meanwhile. A slow request stops counting, so that a
-//! stalled partition delays only the transactions in the same request.
+//! stalled partition delays only the entries in the same request.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::pin::pin;
@@ -28,12 +28,17 @@ const ENTRY_COUNT_MAX: usize = 256;
 /// No entry is added to a request that has this many partitions.
 const PARTITION_COUNT_MAX: usize = 10_000;
 
-/// One transaction's part of a request.
+/// One caller's part of a request.
 pub(super) trait Entry: Send + Sync + Sized + 'static {
     type Request: wire::Request<Response: Send + Sync> + Send + Sync;
 
     /// Whether a response could not tell the results of the two apart.
     fn has_same_key(&self, other: &Self) -> bool;
+
+    /// Whether one request can carry both.
+    fn combines_with(&self, _other: &Self) -> bool {
+        true
+    }
 
     fn partition_count(&self) -> usize;
 
@@ -81,7 +86,7 @@ impl<E: Env, T: Entry> RequestBatcher<E, T> {
     }
 
     fn spawn_sender(self: &Arc<Self>, broker: NodeId) {
-        self.node.spawn("send-transaction-requests", Arc::clone(self).send_waiting(broker));
+        self.node.spawn("send-combined-requests", Arc::clone(self).send_waiting(broker));
     }
 
     /// Starts a task in place of one whose request is slow. Returns `false` if too many are.
@@ -143,7 +148,7 @@ impl<T: Entry> Queue<T> {
             if sender.is_closed() {
                 continue;
             }
-            if entries.iter().any(|other| other.has_same_key(&entry)) {
+            if entries.iter().any(|other| other.has_same_key(&entry) || !other.combines_with(&entry)) {
                 self.waiting.push_front((entry, sender));
                 break;
             }

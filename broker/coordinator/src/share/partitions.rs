@@ -1,0 +1,174 @@
+//! The partitions for which a group has state with the share coordinators. Each change has three steps: its intent is
+//! recorded, the caller carries it out, and its result is recorded. After a failover, the client's next request repeats it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use image::{TopicImage, TopicsImage};
+use model::Uuid;
+use wire::share_group_state_partition_metadata_value::{TopicInfo, TopicPartitionsInfo};
+use wire::{GroupRecordValue as Value, ShareGroupStatePartitionMetadataValue as Record};
+
+use super::ShareGroup;
+use crate::consumer::{Partition, Partitions, by_topic, of_topic};
+use crate::coordinator::GroupCoordinator;
+use crate::decision::Decision;
+use crate::draft::Draft;
+use crate::request::Now;
+
+/// When a change without a result is presumed lost.
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(30);
+const FAILURE_BACKOFF: Duration = Duration::from_secs(1);
+
+/// Requests to the share coordinators, which the caller sends once their decision is committed.
+#[derive(Debug, Default)]
+pub struct StateChange {
+    /// The group.
+    pub group_id: Arc<str>,
+    /// Higher than that of any earlier change.
+    pub state_epoch: i32,
+    /// The partitions to initialize, with their start offsets. With -1, `share.auto.offset.reset` decides.
+    pub initialized: BTreeMap<Partition, i64>,
+    /// The partitions whose state is deleted.
+    pub deleted: Partitions,
+    pub(super) deletes_group: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct StatePartitions {
+    pub(super) initialized: Partitions,
+    initializing: Partitions,
+    deleting: BTreeSet<Uuid>,
+    /// Of all three.
+    pub(super) names: BTreeMap<Uuid, String>,
+}
+
+pub(super) fn in_topic(partitions: &Partitions, topic_id: Uuid) -> impl Iterator<Item = Partition> {
+    partitions.range((topic_id, 0)..=(topic_id, i32::MAX)).copied()
+}
+
+pub(super) fn all_of(topic: &TopicImage) -> impl Iterator<Item = Partition> {
+    topic.partitions.keys().map(|index| (topic.id, index.0))
+}
+
+impl StatePartitions {
+    pub(super) fn of(record: &Record) -> Self {
+        let flat = |topics: &[TopicPartitionsInfo]| {
+            topics.iter().flat_map(|it| of_topic(it.topic_id, &it.partitions)).collect()
+        };
+        let names = record
+            .initialized_topics
+            .iter()
+            .chain(&record.initializing_topics)
+            .map(|it| (it.topic_id, it.topic_name.clone()));
+        Self {
+            initialized: flat(&record.initialized_topics),
+            initializing: flat(&record.initializing_topics),
+            deleting: record.deleting_topics.iter().map(|it| it.topic_id).collect(),
+            names: names
+                .chain(record.deleting_topics.iter().map(|it| (it.topic_id, it.topic_name.clone())))
+                .collect(),
+        }
+    }
+
+    /// Without the topics that have no name.
+    fn to_record(&self) -> Record {
+        let named = |(topic_id, partitions)| {
+            Some(TopicPartitionsInfo { topic_id, topic_name: self.names.get(&topic_id)?.clone(), partitions })
+        };
+        let deleting = self
+            .deleting
+            .iter()
+            .filter_map(|id| Some(TopicInfo { topic_id: *id, topic_name: self.names.get(id)?.clone() }));
+        Record {
+            initializing_topics: by_topic(&self.initializing).into_iter().filter_map(named).collect(),
+            initialized_topics: by_topic(&self.initialized).into_iter().filter_map(named).collect(),
+            deleting_topics: deleting.collect(),
+        }
+    }
+
+    /// The partitions of a topic that have no state, with their start offsets. Added partitions have only new records.
+    pub(super) fn missing<'a>(&'a self, topic: &'a TopicImage) -> impl Iterator<Item = (Partition, i64)> {
+        let start_offset = if in_topic(&self.initialized, topic.id).next().is_some() { 0 } else { -1 };
+        all_of(topic)
+            .filter(|partition| !self.initialized.contains(partition))
+            .map(move |partition| (partition, start_offset))
+    }
+}
+
+impl Draft<ShareGroup> {
+    pub(super) fn is_changing(&self) -> bool {
+        self.group.changing.is_some_and(|(_, until)| self.now.instant < until)
+    }
+
+    pub(super) fn begin(&mut self, change: StateChange, topics: &TopicsImage) {
+        self.bump_epoch(self.group.metadata_hash);
+        let mut next = StatePartitions::clone(&self.group.partitions);
+        for (topic_id, _) in by_topic(change.initialized.keys()) {
+            next.names.extend(topics.by_id.get(&topic_id).map(|topic| (topic_id, topic.name.to_string())));
+            next.deleting.remove(&topic_id);
+        }
+        next.initializing.extend(change.initialized.keys());
+        next.deleting.extend(change.deleted.iter().map(|(topic_id, _)| topic_id));
+        for partitions in [&mut next.initialized, &mut next.initializing] {
+            partitions.retain(|(topic_id, _)| !next.deleting.contains(topic_id));
+        }
+        self.write_partitions(&next);
+        let (group_id, state_epoch) = (Arc::clone(&self.group_id), self.group.epoch);
+        self.group.changing = Some((state_epoch, self.now.instant + CHANGE_TIMEOUT));
+        self.decision.state_change = Some(StateChange { group_id, state_epoch, ..change });
+    }
+
+    fn write_partitions(&mut self, partitions: &StatePartitions) {
+        let key = wire::ShareGroupStatePartitionMetadataKey { group_id: self.group_id.to_string() };
+        self.write(key, Some(Value::ShareGroupStatePartitionMetadata(partitions.to_record())));
+    }
+}
+
+impl GroupCoordinator {
+    /// Whether no success of a change is recorded, and no other change has begun.
+    pub fn awaits_change(&self, change: &StateChange) -> bool {
+        self.share_groups
+            .get(&change.group_id)
+            .and_then(|group| group.changing)
+            .is_some_and(|(epoch, _)| epoch == change.state_epoch)
+    }
+
+    /// Records the result of a change, unless that comes too late.
+    pub fn on_state_changed(&self, change: &StateChange, has_succeeded: bool, now: Now) -> Option<Decision> {
+        let mut draft = self
+            .draft::<ShareGroup>(&change.group_id, false, now)
+            .ok()
+            .filter(|_| self.awaits_change(change))?;
+        draft.group.changing = (!has_succeeded).then(|| (change.state_epoch, now.instant + FAILURE_BACKOFF));
+        if has_succeeded && change.deletes_group && draft.group.members.is_empty() {
+            // In the order that Kafka's loader requires.
+            let group_id = || change.group_id.to_string();
+            draft.write(wire::ShareGroupTargetAssignmentMetadataKey { group_id: group_id() }, None);
+            draft.write(wire::ShareGroupStatePartitionMetadataKey { group_id: group_id() }, None);
+            draft.write(wire::ShareGroupMetadataKey { group_id: group_id() }, None);
+        } else if has_succeeded {
+            let mut next = StatePartitions::clone(&draft.group.partitions);
+            next.initializing.retain(|partition| !change.initialized.contains_key(partition));
+            next.initialized.extend(change.initialized.keys());
+            next.deleting.retain(|topic_id| in_topic(&change.deleted, *topic_id).next().is_none());
+            draft.write_partitions(&next);
+        }
+        Some(draft.finish())
+    }
+
+    /// Makes the next share group that has one of these deleted topics forget them.
+    pub fn forget_shared_topics(&self, topics: &BTreeMap<String, Uuid>, now: Now) -> Option<Decision> {
+        let is_deleted = |(id, name): (&Uuid, &String)| topics.get(name) == Some(id);
+        let (group_id, group) =
+            self.share_groups.iter().find(|(_, group)| group.partitions.names.iter().any(is_deleted))?;
+        let (mut draft, mut next) = (
+            self.draft_of(group_id, ShareGroup::clone(group), now),
+            StatePartitions::clone(&group.partitions),
+        );
+        next.names.retain(|id, name| !is_deleted((id, name)));
+        draft.write_partitions(&next);
+        Some(draft.finish())
+    }
+}

@@ -1,0 +1,81 @@
+//! Spreads the tasks evenly over the members, and keeps each where its state is.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::StreamsGroup;
+use super::layout::Layout;
+use super::tasks::{Role, Tasks};
+use crate::spread::spread;
+
+impl StreamsGroup {
+    /// Each member's target, which is empty while the topology has a problem.
+    pub(super) fn assign(&self, layout: &Layout, standby_count: usize) -> Vec<(Arc<str>, Tasks)> {
+        // The first thread of every process comes first, so that few tasks still reach all processes.
+        let mut thread_counts = BTreeMap::<&str, usize>::new();
+        let mut members = Vec::from_iter(self.members.iter().map(|(id, member)| {
+            (
+                *thread_counts.entry(&member.process_id).and_modify(|count| *count += 1).or_default(),
+                &member.process_id,
+                id,
+            )
+        }));
+        members.sort();
+        let counts = layout.task_counts.iter().filter(|_| layout.problem.is_none());
+        let tasks =
+            Vec::from_iter(counts.flat_map(|(id, count)| (0..*count).map(move |partition| (id, partition))));
+        let mut held = Vec::new();
+        for (member, target) in
+            members.iter().enumerate().filter_map(|(member, (.., id))| Some((member, self.targets.get(*id)?)))
+        {
+            held.extend(target.iter().filter_map(|(role, id, partition)| {
+                Some((*role, *partition, tasks.binary_search(&(id, *partition)).ok()?, member))
+            }));
+        }
+        // By partition, so that a member with too many gives up some tasks of each subtopology.
+        held.sort();
+        let wishes = || held.iter().map(|&(.., task, member)| (task, member));
+        let active = spread(tasks.len(), members.len(), wishes());
+
+        let (mut copies, mut loads) =
+            (Vec::from_iter(active.iter().map(|member| vec![*member])), vec![0; members.len()]);
+        active.iter().for_each(|member| loads[*member] += 1);
+        let copy_count = |task: usize| {
+            if layout.stateful.contains(tasks[task].0) {
+                thread_counts.len().min(1 + standby_count)
+            } else {
+                1
+            }
+        };
+        let quota = (0..tasks.len()).map(copy_count).sum::<usize>().div_ceil(members.len().max(1));
+        let is_apart = |copies: &[usize], member: usize| {
+            copies.iter().all(|other| members[*other].1 != members[member].1)
+        };
+        for (task, member) in wishes() {
+            if copies[task].len() < copy_count(task)
+                && loads[member] < quota
+                && is_apart(&copies[task], member)
+            {
+                copies[task].push(member);
+                loads[member] += 1;
+            }
+        }
+        let mut by_load = BTreeSet::from_iter(loads.into_iter().zip(0..));
+        let mut targets = Vec::from_iter(members.iter().map(|(.., id)| (Arc::clone(id), Tasks::new())));
+        for (task, mut copies) in copies.into_iter().enumerate() {
+            while copies.len() < copy_count(task)
+                && let Some(&(load, member)) = by_load.iter().find(|(_, member)| is_apart(&copies, *member))
+            {
+                by_load.remove(&(load, member));
+                by_load.insert((load + 1, member));
+                copies.push(member);
+            }
+            for (member, role) in
+                copies.into_iter().zip([Role::Active].into_iter().chain(std::iter::repeat(Role::Standby)))
+            {
+                targets[member].1.insert((role, Arc::clone(tasks[task].0), tasks[task].1));
+            }
+        }
+        targets
+    }
+}

@@ -1,0 +1,76 @@
+//! What the handlers of share and streams groups have in common.
+
+use coordinator::{GroupKind, GroupRequest, GroupResponse};
+use env::Env;
+use model::{ConfigValue, ErrorCode};
+
+use super::Call;
+use super::groups::send_to_coordinator;
+use crate::coordinators::Coordinators;
+
+const PROTOCOLS: &str = "group.coordinator.rebalance.protocols";
+
+/// The message of UNSUPPORTED_VERSION, if such groups are disabled.
+pub(super) fn why_disabled<E: Env>(call: &Call<E>, kind: GroupKind) -> Option<String> {
+    let (image, name) = (call.image(), kind.name());
+    let is_listed = || matches!(call.node().configs(&image).effective_broker(PROTOCOLS), Some(ConfigValue::List(all)) if all.iter().any(|it| it.eq_ignore_ascii_case(name)));
+    let reason = if image.features.level(&format!("{name}.version")) < 1 {
+        format!("raise the feature {name}.version to 1")
+    } else if kind == GroupKind::Streams && !is_listed() {
+        format!("add {name} to {PROTOCOLS}")
+    } else {
+        controller::check_group_kinds(&image).err()?
+    };
+    Some(format!("This cluster does not serve {name} groups yet: {reason}."))
+}
+
+/// Passes a request to its group's coordinator, unless such groups are disabled.
+pub(super) async fn send<E: Env>(
+    coordinators: &Coordinators<E>,
+    call: &Call<E>,
+    kind: GroupKind,
+    group_id: String,
+    request: GroupRequest,
+) -> GroupResponse {
+    match why_disabled(call, kind) {
+        Some(message) => request.failed(call.version(), ErrorCode::UnsupportedVersion).with_message(message),
+        None => send_to_coordinator(coordinators, call, &group_id, request).await,
+    }
+}
+
+/// Defines `describe`, the handler of ShareGroupDescribe or StreamsGroupDescribe.
+macro_rules! describe_handler {
+    ($kind:expr, $request:ident, $module:ident::$response:ident, $read:ident) => {
+        pub(crate) async fn describe<E: Env>(
+            coordinators: Arc<Coordinators<E>>,
+            call: Call<E>,
+            request: wire::$request,
+        ) -> wire::$response {
+            let (image, disabled) = (call.image(), super::group_kinds::why_disabled(&call, $kind));
+            let mut response = wire::$response::default();
+            for group_id in super::groups::at_most_twice(request.group_ids, |id| Some(id)) {
+                let read = |it: &coordinator::GroupCoordinator| it.$read(&group_id, &image.topics);
+                let described = match disabled {
+                    Some(_) => Err(ErrorCode::UnsupportedVersion),
+                    None if group_id.is_empty() => Err(ErrorCode::InvalidGroupId),
+                    None => coordinators.groups.with_coordinator(&group_id, &image, read).await,
+                };
+                let mut described = described.unwrap_or_else(|error| {
+                    let (error_code, error_message) = (error.code(), disabled.clone());
+                    wire::$module::DescribedGroup {
+                        group_id,
+                        error_code,
+                        error_message,
+                        ..Default::default()
+                    }
+                });
+                if request.include_authorized_operations && described.error_code == 0 {
+                    described.authorized_operations = super::groups::GROUP_OPERATIONS;
+                }
+                response.groups.push(described);
+            }
+            response
+        }
+    };
+}
+pub(super) use describe_handler;

@@ -1,0 +1,61 @@
+//! The requests of share groups to the group coordinator, and of brokers to the share coordinator.
+
+use std::sync::Arc;
+
+use coordinator::{GroupKind, GroupRequest, GroupResponse};
+use env::Env;
+use futures::StreamExt;
+use model::ErrorCode;
+use share::StateApi;
+
+use super::Call;
+use super::group_kinds::{describe_handler, send};
+use super::response_size::{REPEAT_COUNT_MAX, at_most};
+use crate::coordinators::Coordinators;
+
+const CONCURRENT_OPERATIONS: usize = 256;
+
+macro_rules! handler {
+    ($name:ident, $request:ident, $variant:ident) => {
+        pub(crate) async fn $name<E: Env>(
+            coordinators: Arc<Coordinators<E>>,
+            call: Call<E>,
+            request: wire::$request,
+        ) -> <wire::$request as wire::Request>::Response {
+            let (group_id, request) = (request.group_id.clone(), GroupRequest::$variant(request));
+            match send(&coordinators, &call, GroupKind::Share, group_id, request).await {
+                GroupResponse::$variant(response) => response,
+                other => unreachable!("the coordinator returned a response of another API: {other:?}"),
+            }
+        }
+    };
+}
+
+handler!(heartbeat, ShareGroupHeartbeatRequest, ShareGroupHeartbeat);
+handler!(alter_offsets, AlterShareGroupOffsetsRequest, AlterShareGroupOffsets);
+handler!(delete_offsets, DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsets);
+describe_handler!(
+    GroupKind::Share,
+    ShareGroupDescribeRequest,
+    share_group_describe_response::ShareGroupDescribeResponse,
+    describe_share_group
+);
+
+pub(crate) async fn state<E: Env, R: StateApi>(
+    coordinators: Arc<Coordinators<E>>,
+    call: Call<E>,
+    request: R,
+) -> R::Response {
+    let (store, is_allowed) = (&coordinators.groups.store, call.may_replicate());
+    let (mut operations, mut is_within_limit) = (request.operations(), at_most(REPEAT_COUNT_MAX));
+    operations.retain(|(key, _)| !key.group_id.is_empty() && is_within_limit((key.topic_id, key.partition)));
+    let outcomes = futures::stream::iter(operations).map(|(key, operation)| async move {
+        let outcome = if is_allowed {
+            store.handle(&key, &operation).await
+        } else {
+            Err(ErrorCode::ClusterAuthorizationFailed)
+        };
+        (key, outcome)
+    });
+    R::response(&outcomes.buffered(CONCURRENT_OPERATIONS).collect::<Vec<_>>().await)
+}

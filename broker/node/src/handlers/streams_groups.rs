@@ -1,0 +1,71 @@
+//! StreamsGroupHeartbeat and StreamsGroupDescribe (KIP-1071).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use coordinator::{GroupKind, GroupRequest, GroupResponse};
+use env::Env;
+use model::ErrorCode;
+use wire::create_topics_request::CreatableTopic;
+use wire::{ApiKey, CreateTopicsRequest, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
+
+use super::Call;
+use super::group_kinds::{describe_handler, send};
+use crate::coordinators::Coordinators;
+
+const CREATE_TOPICS_VERSION: i16 = 7;
+/// Later heartbeats create the others.
+const CREATED_COUNT_MAX: usize = 32;
+const CREATION_LIMIT: Duration = Duration::from_secs(5);
+/// The heartbeat interval once topics are created.
+const CREATED_INTERVAL_MS: i32 = 200;
+
+describe_handler!(
+    GroupKind::Streams,
+    StreamsGroupDescribeRequest,
+    streams_group_describe_response::StreamsGroupDescribeResponse,
+    describe_streams_group
+);
+
+pub(crate) async fn heartbeat<E: Env>(
+    coordinators: Arc<Coordinators<E>>,
+    call: Call<E>,
+    request: StreamsGroupHeartbeatRequest,
+) -> StreamsGroupHeartbeatResponse {
+    let (group_id, request) =
+        (request.group_id.clone(), GroupRequest::StreamsGroupHeartbeat(Box::new(request)));
+    let GroupResponse::StreamsGroupHeartbeat(mut response, topics) =
+        send(&coordinators, &call, GroupKind::Streams, group_id, request).await
+    else {
+        unreachable!("the coordinator returned a response of another API");
+    };
+    if let Some(status) = response.status.iter_mut().flatten().next().filter(|_| !topics.is_empty()) {
+        match Box::pin(create(call, topics)).await {
+            Ok(()) => {
+                response.heartbeat_interval_ms = response.heartbeat_interval_ms.min(CREATED_INTERVAL_MS)
+            }
+            Err(reason) => status.status_detail += &format!(" Failed to create {reason}"),
+        }
+    }
+    response
+}
+
+/// Creates internal topics as if the client had requested it, with its rights and quota.
+async fn create<E: Env>(mut call: Call<E>, mut topics: Vec<CreatableTopic>) -> Result<(), String> {
+    (call.context.head.api_key, call.context.head.api_version) =
+        (ApiKey::CreateTopics, CREATE_TOPICS_VERSION);
+    if let Some(topic) =
+        call.access().and_then(|access| topics.iter().find(|it| !access.check_topic_creation(&it.name)))
+    {
+        return Err(format!("{}: the client needs CREATE on that topic.", topic.name));
+    }
+    topics.truncate(CREATED_COUNT_MAX);
+    let (env, request) = (call.node().env.clone(), CreateTopicsRequest { topics, ..Default::default() });
+    let response = env::timeout(&env, CREATION_LIMIT, super::topics::create(call, request)).await;
+    response.ok_or("them: the controller does not respond.")?.topics.into_iter().try_for_each(|it| {
+        match ErrorCode::from_code(it.error_code) {
+            ErrorCode::None | ErrorCode::TopicAlreadyExists => Ok(()),
+            error => Err(format!("{}: {}", it.name, it.error_message.unwrap_or(error.to_string()))),
+        }
+    })
+}
