@@ -289,6 +289,12 @@ fn format(plan: &Plan, node_id: NodeId) -> Format {
             ("group.version".to_owned(), plan.group_version),
         ]
         .into_iter()
+        .chain(
+            ["share.version", "streams.version"]
+                .into_iter()
+                .filter(|_| plan.workload == crate::Workload::Queue)
+                .map(|name| (name.to_owned(), 1)),
+        )
         .chain(plan.is_tiered.then(|| ("ottla.remote.version".to_owned(), 1)))
         .collect(),
         controllers: match plan.controllers().any(|id| id == node_id) && !plan.has_static_voters {

@@ -60,6 +60,8 @@ pub enum Workload {
     Basic,
     /// Transactional producers, and exactly-once processors in a group of both protocols.
     Transactional,
+    /// The basic workload, a share group and a streams group. No seed selects it.
+    Queue,
 }
 
 /// The flush policy, which determines the faults that must lose no records.
@@ -282,6 +284,28 @@ impl Plan {
         ]);
         if self.flush == Flush::EveryRecord {
             static_config.insert("log.flush.interval.messages".to_owned(), "1".to_owned());
+        }
+        if self.workload == Workload::Queue {
+            let session_ms = CONSUMER_SESSION_TIMEOUT.as_millis();
+            static_config.extend(
+                [
+                    ("group.share.delivery.count.limit", 10),
+                    ("group.share.heartbeat.interval.ms", 300),
+                    ("group.share.partition.max.record.locks", 300),
+                    ("group.share.record.lock.duration.ms", session_ms),
+                    ("group.share.session.timeout.ms", session_ms),
+                    ("group.streams.assignment.interval.ms", 200),
+                    ("group.streams.heartbeat.interval.ms", 300),
+                    ("group.streams.initial.rebalance.delay.ms", 200),
+                    ("group.streams.num.standby.replicas", 1),
+                    ("group.streams.session.timeout.ms", session_ms),
+                    ("share.coordinator.snapshot.update.records.per.snapshot", 20),
+                    ("share.coordinator.state.topic.min.isr", self.isr_min as u128),
+                    ("share.coordinator.state.topic.num.partitions", 2),
+                    ("share.coordinator.state.topic.prune.interval.ms", 2000),
+                ]
+                .map(|(key, value)| (key.to_owned(), value.to_string())),
+            );
         }
         if self.has_backup {
             static_config.insert("ottla.remote.backup.enable".to_owned(), "true".to_owned());

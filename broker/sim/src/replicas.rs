@@ -76,8 +76,8 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
         let committed = replicas.iter().map(|replica| replica.high_watermark).min().unwrap_or_default();
         let start = replicas.iter().map(|replica| replica.start).max();
         let bounds = start.unwrap_or_default()..committed;
-        let is_compacted =
-            model::is_internal_topic(&at.topic) || [COMPACTED_TOPIC, LEDGER_TOPIC].contains(&&*at.topic);
+        let is_compacted = ["__consumer_offsets", "__transaction_state", COMPACTED_TOPIC, LEDGER_TOPIC]
+            .contains(&&*at.topic);
         // If a key has a newer uncommitted value, a replica may already have compacted the older one away.
         let newer = replicas.iter().filter(|_| is_compacted);
         let newer = newer.flat_map(|replica| records(replica, committed..Offset(i64::MAX)));

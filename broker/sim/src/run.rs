@@ -24,11 +24,11 @@ use crate::restore::Disaster;
 use crate::tiered;
 use crate::trace::TraceHash;
 use crate::workload::{
-    LEDGER_DELETE_RETENTION, Original, Reassignments, SharedTopic, Table, Topics, Transactions,
+    LEDGER_DELETE_RETENTION, Original, Queue, Reassignments, SharedTopic, Table, Topics, Transactions,
     WorkloadContext, await_empty_group, change_topics, change_voters, check_group_offsets, check_progress,
     check_rebalances, check_sequence_gap_is_rejected, commit_and_peek, consume_in_group, delete_old_records,
-    drain, move_logs, poll_log_offsets, read_replicas, reassign_replicas, relax_isr_min, tail_partitions,
-    write_idempotent, write_plain,
+    drain, move_logs, poll_log_offsets, read_replicas, reassign_replicas, relax_isr_min,
+    start_streams_members, tail_partitions, write_idempotent, write_plain,
 };
 
 /// How long faults are injected.
@@ -162,6 +162,11 @@ pub fn run_in(
         if has_basic_readers {
             start_other_workloads(&context, &expected, &events, &trimmed);
         }
+        let queue = (checks_reads && plan.workload == Workload::Queue).then(|| Queue::new(&context, &events));
+        if let Some(queue) = &queue {
+            queue.start().await;
+            start_streams_members(&context, &events);
+        }
         if has_basic_readers && plan.lossy_brokers_max() == 0 {
             context.env.spawn("relax", relax_isr_min(context.clone(), COMPACTED_TOPIC));
         }
@@ -231,6 +236,9 @@ pub fn run_in(
         }
         check_progress(&context, &cluster, &plan).await;
         cluster.rolling_restart().await;
+        if let Some(queue) = &queue {
+            queue.drain().await;
+        }
         if checks_reads {
             read_everything(&context, &shared, &expected).await;
         }

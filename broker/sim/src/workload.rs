@@ -3,13 +3,16 @@
 //! A failed operation has an unknown outcome, unless the error says that it had no effect; the workload then continues
 //! with the next one. Acknowledged operations are recorded in the [`History`], which checks the guarantees.
 
+mod coordinator;
 mod group;
 mod progress;
+mod queue;
 mod read;
 mod reassign;
 mod rebalance;
 mod restored;
 mod table;
+mod tasks;
 mod topics;
 mod transactions;
 mod voters;
@@ -25,11 +28,13 @@ use model::{Instant, LeaderEpoch, Offset, PartitionIndex, TopicPartition};
 
 pub(crate) use group::{await_empty_group, check_group_offsets, commit_and_peek, consume_in_group};
 pub(crate) use progress::check_progress;
+pub(crate) use queue::Queue;
 pub(crate) use read::{drain, poll_log_offsets, read_replicas, tail_partitions};
 pub(crate) use reassign::{Reassignments, move_logs, reassign_replicas};
 pub(crate) use rebalance::check_rebalances;
 pub(crate) use restored::{Original, Promise};
 pub(crate) use table::Table;
+pub(crate) use tasks::start_streams_members;
 pub(crate) use topics::{TRANSIENT_TOPIC_PREFIX, Topics, change_topics, relax_isr_min};
 pub(crate) use transactions::{LEDGER_DELETE_RETENTION, LEDGER_TOPIC, Transactions};
 pub(crate) use voters::change_voters;

@@ -75,6 +75,14 @@ pub fn run(context: &Context) -> Result<Tally> {
         TRANSACTIONAL_OPERATIONS.iter().all(|kind| summary.operations.contains_key(*kind)),
         format_args!("the operations are {:?}", summary.operations),
     );
+    let queue = simulator.run(context.by_depth(2, 100, 2_000), &["--workload", "queue"])?;
+    let Summary { failed, operations, .. } = self::summary(&queue)?;
+    let is_covered = ["share-fetch", "streams-heartbeat"].iter().all(|kind| operations.contains_key(*kind));
+    checks.that(
+        "share and streams groups keep their invariants",
+        failed.is_empty() && is_covered,
+        format_args!("{:?} after {operations:?}", verdicts(&queue)),
+    );
     let (first, again) = (hashes(&output), hashes(&again));
     let differing: Vec<&u64> = again.keys().filter(|seed| first.get(seed) != again.get(seed)).collect();
     checks.that(

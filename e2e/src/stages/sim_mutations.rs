@@ -124,7 +124,8 @@ fn check_basic(
     let (mut count, mut missed) = (0, Vec::new());
     for mistake in mistakes.iter().filter(is_basic) {
         count += 1;
-        if detect(simulator, *mistake, "basic", seeds_count)?.is_none() {
+        let workload = if mistake.area() == mistakes::Area::ShareAndStreams { "queue" } else { "basic" };
+        if detect(simulator, *mistake, workload, seeds_count)?.is_none() {
             missed.push(mistake);
         }
     }

@@ -166,6 +166,7 @@ fn line(report: &RunReport) -> String {
     };
     let workload = match report.plan.workload {
         Workload::Basic => "basic",
+        Workload::Queue => "queue",
         Workload::Transactional => "transactional",
     };
     format!(

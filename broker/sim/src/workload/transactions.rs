@@ -4,7 +4,6 @@
 //!
 //! While faults are injected, the clients misbehave too: they crash, stall, and go on after they have been replaced.
 
-mod coordinator;
 mod history;
 mod member;
 mod owners;

@@ -10,11 +10,11 @@ use model::{ErrorCode, Instant, PartitionIndex, TopicPartition};
 use wire::ConsumerGroupHeartbeatRequest;
 use wire::consumer_group_heartbeat_request::TopicPartitions;
 
-use super::coordinator::Coordinator;
 use super::{GROUP, Transactions};
 use crate::plan::CONSUMER_SESSION_TIMEOUT;
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
+use crate::workload::coordinator::Coordinator;
 use crate::workload::group;
 
 const HEARTBEAT_VERSION: i16 = 1;

@@ -10,7 +10,6 @@ use model::{Offset, PartitionIndex, TopicPartition};
 use wire::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
 use wire::{OffsetFetchRequest, OffsetFetchResponse};
 
-use super::coordinator::{BACKOFF, Coordinator, first_error};
 use super::member::{Member, Membership};
 use super::producer::{Protocol, TransactionalProducer};
 use super::reader::{check_committed, committed_fetcher};
@@ -19,6 +18,7 @@ use crate::plan::CONSUMER_SESSION_TIMEOUT;
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
 use crate::value::Value;
+use crate::workload::coordinator::{BACKOFF, Coordinator, first_error};
 
 /// `transaction.timeout.ms`: longer than a session, so that a transaction can outlive its member.
 const TIMEOUT: Duration = Duration::from_secs(6);

@@ -16,7 +16,6 @@ use wire::{
     InitProducerIdRequest, TxnOffsetCommitRequest, TxnOffsetCommitResponse,
 };
 
-use super::coordinator::{BACKOFF, Coordinator, first_error, is_retriable};
 use super::history::TransactionId;
 use super::member::Membership;
 use super::{GROUP, LEDGER_TOPIC, OPEN_LIMIT, Transactions};
@@ -24,6 +23,7 @@ use crate::rng::Rng;
 use crate::sim_env::SimEnv;
 use crate::value::Value;
 use crate::workload::DEADLINE;
+use crate::workload::coordinator::{BACKOFF, Coordinator, first_error, is_retriable};
 use crate::workload::write::{ProduceOptions, produce_with};
 
 /// Records of the ledger share this many keys, and one in [`TOMBSTONE_ONE_IN`] deletes its key.

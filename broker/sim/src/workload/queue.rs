@@ -1,0 +1,206 @@
+//! Members of a share group, which accept, release and abandon records. Every record is delivered, none returns after a
+//! confirmed accept, and no two members hold one under the same leader.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::{AlterConfig, AlterConfigOp, Client, ConfigResource, Lane};
+use env::Env;
+use model::{Instant, LeaderEpoch, NodeId, TopicPartition};
+use parking_lot::Mutex;
+use records::Batches;
+use wire::share_fetch_request::{AcknowledgementBatch, FetchPartition, FetchTopic};
+use wire::{ShareFetchRequest, ShareGroupHeartbeatRequest};
+
+use super::coordinator::Coordinator;
+use super::{REQUEST_TIMEOUT, SharedTopic, WorkloadContext};
+use crate::plan::CONSUMER_SESSION_TIMEOUT as LOCK_DURATION;
+use crate::sim_env::SimEnv;
+
+const GROUP: &str = "workers";
+const ACCEPT: i8 = 1;
+const RELEASE: i8 = 2;
+const DELIVERY_COUNT_MAX: i16 = 10;
+/// How long a healthy cluster may deliver nothing while records are unfinished.
+const DRAIN_LIMIT: Duration = Duration::from_secs(30);
+
+#[derive(Default)]
+struct Record {
+    /// When each of its fetches was sent, and when the response came.
+    deliveries: Vec<(Instant, Instant, LeaderEpoch)>,
+    accepted_at: Option<Instant>,
+}
+
+#[derive(Clone)]
+pub(crate) struct Queue {
+    context: WorkloadContext,
+    topic: SharedTopic,
+    /// By partition and offset.
+    records: Arc<Mutex<BTreeMap<(i32, i64), Record>>>,
+}
+
+impl Queue {
+    pub(crate) fn new(context: &WorkloadContext, topic: &SharedTopic) -> Self {
+        Self { context: context.clone(), topic: topic.clone(), records: Arc::default() }
+    }
+
+    pub(crate) async fn start(&self) {
+        let reset = AlterConfig {
+            name: "share.auto.offset.reset".to_owned(),
+            op: AlterConfigOp::Set,
+            value: Some("earliest".to_owned()),
+        };
+        let altered = self
+            .context
+            .client()
+            .incremental_alter_configs(&[(ConfigResource::group(GROUP), vec![reset])].into(), false)
+            .await;
+        altered.into_iter().for_each(|(_, it)| it.expect("a healthy cluster takes a config"));
+        self.context.env.sleep(super::REACTION_MAX).await;
+        for member in 0..=self.topic.partitions_count + 1 {
+            self.context.start("share-fetch", self.clone().run(format!("worker-{member}")));
+        }
+    }
+
+    async fn run(self, member_id: String) {
+        let (context, mut rng, client) = (&self.context, self.context.rng(), self.context.client());
+        let (mut coordinator, subscribed_topic_names) =
+            (Coordinator::of_group(context, &client, GROUP), Some(vec![self.topic.name.clone()]));
+        let mut heartbeat = ShareGroupHeartbeatRequest {
+            group_id: GROUP.to_owned(),
+            member_id,
+            subscribed_topic_names,
+            ..Default::default()
+        };
+        while context.is_running() {
+            let response = coordinator.call_once(&heartbeat, 1, |it| it.error_code).await.unwrap_or_default();
+            heartbeat.member_epoch = response.member_epoch;
+            for index in
+                response.assignment.unwrap_or_default().topic_partitions.pop().unwrap_or_default().partitions
+            {
+                self.consume(&client, &heartbeat.member_id, index).await;
+            }
+            context.pause(&mut rng, Duration::from_millis(200)).await;
+        }
+    }
+
+    /// Whether a broker has been the partition's leader since that epoch. A deposed one delivers from its old state.
+    async fn is_current(&self, at: &TopicPartition, (leader, epoch): (NodeId, LeaderEpoch)) -> bool {
+        self.context.env.sleep(2 * crate::cluster::POLL_INTERVAL).await;
+        let agreement = &self.context.agreement;
+        agreement.leader_epoch(at) == Some(epoch)
+            && agreement.checker.partitions.lock().leader(at) == Some(leader)
+    }
+
+    /// One session, with one fetch and its acknowledgement. Returns `None` unless that succeeds.
+    async fn consume(&self, client: &Client<SimEnv>, member_id: &str, index: i32) -> Option<()> {
+        let (context, env, mut rng) = (&self.context, &self.context.env, self.context.rng());
+        let (topic, at) =
+            (client.topic(&self.topic.name).await.ok()?, self.topic.partitions().nth(index as usize)?);
+        let leader = topic.partitions.get(index as usize).map(|it| (it.leader, it.leader_epoch))?;
+        let (connection, sent) = (client.broker(leader.0, Lane::Fetch).await.ok()?, env.now());
+        let mut request = ShareFetchRequest {
+            group_id: Some(GROUP.to_owned()),
+            member_id: Some(member_id.to_owned()),
+            max_wait_ms: 300,
+            max_records: rng.range(1..200) as i32,
+            share_acquire_mode: rng.below(2) as i8,
+            topics: vec![FetchTopic {
+                topic_id: topic.id,
+                partitions: vec![FetchPartition { partition_index: index, ..Default::default() }],
+            }],
+            ..Default::default()
+        };
+        let data =
+            connection.request(&request, REQUEST_TIMEOUT).await.ok()?.responses.pop()?.partitions.pop()?;
+        let (received, bytes) = (env.now(), data.records?.as_bytes()?.clone());
+        let headers = Vec::from_iter(Batches::new(&bytes).flatten().map(|it| it.header));
+        let offsets =
+            Vec::from_iter(data.acquired_records.iter().flat_map(|it| it.first_offset..=it.last_offset));
+        assert!(
+            data.acquired_records.iter().all(|it| it.delivery_count <= DELIVERY_COUNT_MAX),
+            "delivery limit: {at} {:?}",
+            data.acquired_records
+        );
+        offsets.first()?;
+        let is_current = self.is_current(&at, leader).await;
+        for offset in &offsets {
+            assert!(
+                headers.iter().any(|it| (it.base_offset.0..it.next_offset().0).contains(offset)),
+                "undelivered: {at}@{offset} is acquired, but not sent"
+            );
+            let mut records = self.records.lock();
+            let record = records.entry((index, *offset)).or_default();
+            assert!(
+                !is_current || record.accepted_at.is_none_or(|at| at >= sent),
+                "redelivered: {at}@{offset} was accepted at {:?}",
+                record.accepted_at
+            );
+            record.deliveries.extend(is_current.then_some((sent, received, leader.1)));
+        }
+        if context.is_running() && rng.one_in(40) {
+            return None;
+        }
+        let releases = context.is_running() && rng.one_in(4);
+        let kinds =
+            Vec::from_iter(offsets.iter().map(|_| if releases && rng.one_in(5) { RELEASE } else { ACCEPT }));
+        let batch = |(offset, kind): (&i64, &i8)| AcknowledgementBatch {
+            first_offset: *offset,
+            last_offset: *offset,
+            acknowledge_types: vec![*kind],
+        };
+        request.topics[0].partitions[0].acknowledgement_batches =
+            offsets.iter().zip(&kinds).map(batch).collect();
+        (request.share_session_epoch, request.max_records) = (*rng.choose(&[1, -1]), 0);
+        let held_until = env.now().min(sent + LOCK_DURATION / 2);
+        // The session still exists, so it has kept its locks.
+        let data =
+            connection.request(&request, REQUEST_TIMEOUT).await.ok()?.responses.pop()?.partitions.pop()?;
+        let (confirmed_at, is_current) =
+            ((data.acknowledge_error_code == 0).then(|| env.now()), self.is_current(&at, leader).await);
+        for (offset, kind) in offsets.into_iter().zip(kinds) {
+            let mut records = self.records.lock();
+            let record = records.entry((index, offset)).or_default();
+            let other = record
+                .deliveries
+                .iter()
+                .find(|it| is_current && it.0 > received && it.1 < held_until && it.2 == leader.1);
+            assert!(
+                other.is_none(),
+                "two locks: {at}@{offset} went to another member at {other:?}, while {member_id} held it"
+            );
+            record.accepted_at = record.accepted_at.or(confirmed_at.filter(|_| kind == ACCEPT));
+        }
+        confirmed_at.map(|_| context.succeeded("share-fetch"))
+    }
+
+    /// Consumes until the group has no lag, once the producers have stopped.
+    pub(crate) async fn drain(&self) {
+        let (client, env) = (self.context.client(), &self.context.env);
+        for at in self.topic.partitions() {
+            let (end, mut deadline) = (self.context.committed_count(|it| *it == at), env.now() + DRAIN_LIMIT);
+            loop {
+                let described =
+                    client.describe_share_offsets(GROUP).await.ok().and_then(|mut all| all.remove(&at)?.ok());
+                if described
+                    .as_ref()
+                    .is_some_and(|it| (it.start, it.lag) == (Some(model::Offset(end)), Some(0)))
+                {
+                    break;
+                }
+                assert!(
+                    env.now() < deadline,
+                    "undelivered: {at} ends at {end}, and the group stays at {described:?}"
+                );
+                match self.consume(&client, "last", at.partition.0).await {
+                    Some(()) => deadline = env.now() + DRAIN_LIMIT,
+                    None => env.sleep(Duration::from_millis(100)).await,
+                }
+            }
+            let skipped =
+                (0..end).find(|offset| !self.records.lock().contains_key(&(at.partition.0, *offset)));
+            assert!(skipped.is_none(), "undelivered: no member got {at}@{skipped:?}");
+        }
+    }
+}
