@@ -413,7 +413,8 @@ fn feature_levels_change_only_within_the_supported_ranges() {
     }
     assert_eq!(update(&mut world, "transaction.version", 2, 1), ErrorCode::None);
     assert_eq!(update(&mut world, "group.version", 1, 1), ErrorCode::None);
-    assert_eq!(update(&mut world, "share.version", 1, 1), ErrorCode::None);
+    assert_eq!(update(&mut world, "share.version", 1, 1), rejected, "the brokers register as 0.2.0 does");
+    world.image.features.levels.insert("share.version".into(), 1);
     assert_eq!(update(&mut world, "share.version", 0, 2), ErrorCode::None);
     // An older level can be upgraded, and downgraded if the record format did not change.
     world.image.features.levels.insert(METADATA_VERSION_FEATURE.into(), 24);

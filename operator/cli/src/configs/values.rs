@@ -126,7 +126,7 @@ mod tests {
             (Broker, "ssl.client.auth", Some("restart")),
             (Broker, "log.retentoin.ms", Some("spelling")),
             (Group, "consumer.session.timeout.ms", None),
-            (Group, "share.isolation.level", Some("only stored")),
+            (Group, "share.isolation.level", None),
             (ClientMetrics, "interval.ms", Some("only stored")),
         ] {
             let found = why_ignored(kind, name);
