@@ -1,7 +1,5 @@
 //! What needs no KDC. The stage `kerberos` runs one.
 
-use std::time::Duration;
-
 use security::kerberos::issuer::Issuer;
 use security::kerberos::{EncryptionType, KdcError, ReplayCache};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -30,7 +28,8 @@ async fn every_kdc_is_tried_and_named() {
         let (mut stream, _) = web.accept().await.unwrap();
         stream.read_u32().await.unwrap();
         stream.write_all(b"HTTP/1.1 400").await.unwrap();
-        tokio::time::sleep(Duration::from_secs(60)).await;
+        // Keeps the connection open until the test ends.
+        std::future::pending::<()>().await;
     });
     let settings = KerberosSettings {
         principal: "app@A".into(),
