@@ -155,6 +155,11 @@ impl Encoder {
         Ok(())
     }
 
+    /// A string that is truncated if it is too long, as a message that quotes a client's text can be.
+    pub fn error_message(&mut self, text: &str, flexible: bool) -> Result<(), EncodeError> {
+        self.string(&text[..text.floor_char_boundary(i16::MAX as usize)], flexible)
+    }
+
     /// A null string.
     pub fn null_string(&mut self, flexible: bool) {
         if flexible { self.unsigned_varint(0) } else { self.i16(-1) }

@@ -273,6 +273,9 @@ fn encode_field(schema: &Schema, owner: &str, field: &Field) -> String {
         Type::Int64 => format!("e.i64({}{item});", if by_ref { "*" } else { "" }),
         Type::Float64 => format!("e.f64({}{item});", if by_ref { "*" } else { "" }),
         Type::Uuid => format!("e.uuid({}{item});", if by_ref { "*" } else { "" }),
+        Type::String if name.ends_with("error_message") => {
+            format!("e.error_message({}{item}, {flexible})?;", if by_ref { "" } else { "&" })
+        }
         Type::String => format!("e.string({}{item}, {flexible})?;", if by_ref { "" } else { "&" }),
         Type::Bytes => format!("e.bytes({}{item}, {flexible})?;", if by_ref { "" } else { "&" }),
         Type::Records => format!("e.records({}{item}, {flexible})?;", if by_ref { "" } else { "&" }),

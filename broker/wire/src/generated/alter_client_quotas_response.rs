@@ -74,7 +74,7 @@ impl EntryData {
         match &self.error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         e.array_len(self.entity.len(), flexible)?;

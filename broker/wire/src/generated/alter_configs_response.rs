@@ -81,7 +81,7 @@ impl AlterConfigsResourceResponse {
         match &self.error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         e.i8(self.resource_type);

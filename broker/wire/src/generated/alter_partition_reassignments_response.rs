@@ -49,7 +49,7 @@ impl Message for AlterPartitionReassignmentsResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.array_len(self.responses.len(), true)?;
@@ -118,7 +118,7 @@ impl ReassignablePartitionResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.no_tagged_fields();

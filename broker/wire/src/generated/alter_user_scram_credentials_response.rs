@@ -65,7 +65,7 @@ impl AlterUserScramCredentialsResult {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.no_tagged_fields();

@@ -96,7 +96,7 @@ impl DescribedGroup {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.string(&self.group_id, true)?;

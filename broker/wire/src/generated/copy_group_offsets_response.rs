@@ -32,7 +32,7 @@ impl Message for CopyGroupOffsetsResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.bytes(&self.offsets, true)?;

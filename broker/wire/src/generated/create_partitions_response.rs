@@ -69,7 +69,7 @@ impl CreatePartitionsTopicResult {
         match &self.error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         if flexible {

@@ -116,7 +116,7 @@ impl CreatableTopicResult {
         match &self.error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         if version >= 5 {

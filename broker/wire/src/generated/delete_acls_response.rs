@@ -74,7 +74,7 @@ impl DeleteAclsFilterResult {
         match &self.error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         e.array_len(self.matching_acls.len(), flexible)?;
@@ -151,7 +151,7 @@ impl DeleteAclsMatchingAcl {
         match &self.error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         e.i8(self.resource_type);

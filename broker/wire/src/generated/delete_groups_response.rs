@@ -70,7 +70,7 @@ impl DeletableGroupResult {
             match &self.error_message {
                 None => e.null_string(flexible),
                 Some(value) => {
-                    e.string(value, flexible)?;
+                    e.error_message(value, flexible)?;
                 }
             }
         }

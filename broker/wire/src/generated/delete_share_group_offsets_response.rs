@@ -32,7 +32,7 @@ impl Message for DeleteShareGroupOffsetsResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.array_len(self.responses.len(), true)?;
@@ -73,7 +73,7 @@ impl DeleteShareGroupOffsetsResponseTopic {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.no_tagged_fields();

@@ -87,7 +87,7 @@ impl DeletableTopicResult {
             match &self.error_message {
                 None => e.null_string(flexible),
                 Some(value) => {
-                    e.string(value, flexible)?;
+                    e.error_message(value, flexible)?;
                 }
             }
         }

@@ -49,7 +49,7 @@ impl Message for DescribeAccessResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.string(&self.principal, true)?;

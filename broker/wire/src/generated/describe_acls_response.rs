@@ -47,7 +47,7 @@ impl Message for DescribeAclsResponse {
         match &self.error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         e.array_len(self.resources.len(), flexible)?;

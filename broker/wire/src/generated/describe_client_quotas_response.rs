@@ -47,7 +47,7 @@ impl Message for DescribeClientQuotasResponse {
         match &self.error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         match &self.entries {

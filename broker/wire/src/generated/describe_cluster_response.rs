@@ -64,7 +64,7 @@ impl Message for DescribeClusterResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         if version >= 1 {

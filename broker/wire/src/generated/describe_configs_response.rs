@@ -84,7 +84,7 @@ impl DescribeConfigsResult {
         match &self.error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         e.i8(self.resource_type);

@@ -105,7 +105,7 @@ impl DescribedGroup {
             match &self.error_message {
                 None => e.null_string(flexible),
                 Some(value) => {
-                    e.string(value, flexible)?;
+                    e.error_message(value, flexible)?;
                 }
             }
         } else if self.error_message.is_some() {

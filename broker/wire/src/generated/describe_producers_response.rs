@@ -86,7 +86,7 @@ impl PartitionResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.array_len(self.active_producers.len(), true)?;

@@ -38,7 +38,7 @@ impl Message for DescribeQuorumResponse {
             match &self.error_message {
                 None => e.null_string(true),
                 Some(value) => {
-                    e.string(value, true)?;
+                    e.error_message(value, true)?;
                 }
             }
         }
@@ -141,7 +141,7 @@ impl PartitionData {
             match &self.error_message {
                 None => e.null_string(true),
                 Some(value) => {
-                    e.string(value, true)?;
+                    e.error_message(value, true)?;
                 }
             }
         }

@@ -34,7 +34,7 @@ impl Message for DescribeResourceOwnersResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.bool(self.has_more);

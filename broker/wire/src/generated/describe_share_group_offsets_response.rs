@@ -65,7 +65,7 @@ impl DescribeShareGroupOffsetsResponseGroup {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.no_tagged_fields();
@@ -147,7 +147,7 @@ impl DescribeShareGroupOffsetsResponsePartition {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.no_tagged_fields();

@@ -43,7 +43,7 @@ impl Message for DescribeUserScramCredentialsResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.array_len(self.results.len(), true)?;
@@ -94,7 +94,7 @@ impl DescribeUserScramCredentialsResult {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.array_len(self.credential_infos.len(), true)?;

@@ -65,7 +65,7 @@ impl Message for FindCoordinatorResponse {
             match &self.error_message {
                 None => e.null_string(flexible),
                 Some(value) => {
-                    e.string(value, flexible)?;
+                    e.error_message(value, flexible)?;
                 }
             }
         }
@@ -151,7 +151,7 @@ impl Coordinator {
         match &self.error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         if flexible {

@@ -92,7 +92,7 @@ impl MirrorAppendPartitionResult {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.i64(self.log_end_offset);

@@ -186,7 +186,7 @@ impl PartitionProduceResponse {
             match &self.error_message {
                 None => e.null_string(flexible),
                 Some(value) => {
-                    e.string(value, flexible)?;
+                    e.error_message(value, flexible)?;
                 }
             }
         }
@@ -233,7 +233,7 @@ impl BatchIndexAndErrorMessage {
         match &self.batch_index_error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         if flexible {

@@ -107,7 +107,7 @@ impl PartitionResult {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.i32(self.state_epoch);

@@ -46,7 +46,7 @@ impl Message for SaslAuthenticateResponse {
         match &self.error_message {
             None => e.null_string(flexible),
             Some(value) => {
-                e.string(value, flexible)?;
+                e.error_message(value, flexible)?;
             }
         }
         e.bytes(&self.auth_bytes, flexible)?;

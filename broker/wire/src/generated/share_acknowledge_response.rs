@@ -43,7 +43,7 @@ impl Message for ShareAcknowledgeResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         if version == 2 {
@@ -115,7 +115,7 @@ impl PartitionData {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         self.current_leader.encode(e, version)?;

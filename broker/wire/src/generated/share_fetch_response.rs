@@ -43,7 +43,7 @@ impl Message for ShareFetchResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.i32(self.acquisition_lock_timeout_ms);
@@ -130,14 +130,14 @@ impl PartitionData {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.i16(self.acknowledge_error_code);
         match &self.acknowledge_error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         self.current_leader.encode(e, version)?;

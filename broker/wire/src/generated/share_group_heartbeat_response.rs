@@ -46,7 +46,7 @@ impl Message for ShareGroupHeartbeatResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         match &self.member_id {

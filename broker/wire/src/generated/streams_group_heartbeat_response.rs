@@ -97,7 +97,7 @@ impl Message for StreamsGroupHeartbeatResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.string(&self.member_id, true)?;

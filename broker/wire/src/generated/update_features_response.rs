@@ -47,7 +47,7 @@ impl Message for UpdateFeaturesResponse {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         if version <= 1 {
@@ -93,7 +93,7 @@ impl UpdatableFeatureResult {
         match &self.error_message {
             None => e.null_string(true),
             Some(value) => {
-                e.string(value, true)?;
+                e.error_message(value, true)?;
             }
         }
         e.no_tagged_fields();
