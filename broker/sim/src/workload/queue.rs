@@ -30,6 +30,8 @@ struct Record {
     /// When each of its fetches was sent, and when the response came.
     deliveries: Vec<(Instant, Instant, LeaderEpoch)>,
     accepted_at: Option<Instant>,
+    /// Whether an accept was sent, or lost responses may have used up its deliveries.
+    may_be_finished: bool,
 }
 
 #[derive(Clone)]
@@ -138,13 +140,20 @@ impl Queue {
                 record.accepted_at
             );
             record.deliveries.extend(is_current.then_some((sent, received, leader.1)));
+            record.may_be_finished |=
+                data.acquired_records.iter().any(|it| it.delivery_count >= DELIVERY_COUNT_MAX / 2);
         }
         if context.is_running() && rng.one_in(40) {
+            // Meanwhile other members finish later records, which leaves a hole in the stored state.
+            context.pause(&mut rng, LOCK_DURATION).await;
             return None;
         }
         let releases = context.is_running() && rng.one_in(4);
         let kinds =
             Vec::from_iter(offsets.iter().map(|_| if releases && rng.one_in(5) { RELEASE } else { ACCEPT }));
+        for (offset, kind) in offsets.iter().zip(&kinds) {
+            self.records.lock().entry((index, *offset)).or_default().may_be_finished |= *kind == ACCEPT;
+        }
         let batch = |(offset, kind): (&i64, &i8)| AcknowledgementBatch {
             first_offset: *offset,
             last_offset: *offset,
@@ -198,9 +207,10 @@ impl Queue {
                     None => env.sleep(Duration::from_millis(100)).await,
                 }
             }
-            let skipped =
-                (0..end).find(|offset| !self.records.lock().contains_key(&(at.partition.0, *offset)));
-            assert!(skipped.is_none(), "undelivered: no member got {at}@{skipped:?}");
+            let skipped = (0..end).find(|offset| {
+                !self.records.lock().get(&(at.partition.0, *offset)).is_some_and(|it| it.may_be_finished)
+            });
+            assert!(skipped.is_none(), "undelivered: no member accepted {at}@{skipped:?}");
         }
     }
 }
