@@ -63,7 +63,8 @@ impl Selection {
     }
 }
 
-const SUITES: &[Suite] = &[librdkafka::SUITE, franz_go::SUITE, kafka_python::SUITE, kafka_tools::SUITE];
+const SUITES: &[Suite] =
+    &[librdkafka::SUITE, librdkafka::SHARE_SUITE, franz_go::SUITE, kafka_python::SUITE, kafka_tools::SUITE];
 
 /// The list of one suite, `suite.yaml`.
 #[derive(Debug, Default, Deserialize)]

@@ -48,7 +48,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("mirror-drill", 100, "promotion, failover and both ways back under a Kafka Streams application", &[Java], super::mirror_drill::run),
     Stage::extra("kerberos-migration", 120, "a link migrates from a Kerberised Apache Kafka: expiring tickets, a KDC outage, a new keytab", &[Java, Kerberos], super::kerberos_migration::run),
     Stage::extra("mirror-peers", 240, "mirror links with MirrorMaker 2, Kafka 2.8, Apache Kafka as the target, TLS and killed workers", &[Java], super::mirror_peers::run),
-    Stage::extra("compat-librdkafka", 100, "librdkafka's own tests", &[Cmake, Root], super::compat_librdkafka::run),
+    Stage::extra("compat-librdkafka", 100, "librdkafka's own tests; with --full also those of its share consumer", &[Cmake, Root], super::compat_librdkafka::run),
     Stage::extra("compat-franz-go", 90, "franz-go's own tests", &[Go, Root], super::compat_franz_go::run),
     Stage::extra("compat-kafka-tools", 45, "Apache Kafka's command line tools", &[Java], super::compat_kafka_tools::run),
     Stage::gate("failover", 16, "kill -9 of a leader among three nodes, under Kafka's Java clients", &[Java, Root], super::failover::run),

@@ -7,5 +7,9 @@ use crate::harness::context::Context;
 use crate::harness::tally::Tally;
 
 pub fn run(context: &Context) -> Result<Tally> {
-    compat::check_suite(context, "librdkafka")
+    let mut tally = compat::check_suite(context, "librdkafka")?;
+    if context.by_depth(false, true, true) {
+        tally += compat::check_suite(context, "librdkafka-share")?;
+    }
+    Ok(tally)
 }

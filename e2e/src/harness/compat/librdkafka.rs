@@ -16,12 +16,25 @@ use crate::harness::{cache, process, require};
 
 /// The crate that carries librdkafka 2.12.1.
 const CRATE: &str = "4.10.0+2.12.1";
+/// A later one, which has the share consumer.
+const SHARE_CRATE: &str = "4.11.1+2.16.0";
 /// The time limit for one test. Each runs in its own process, so that a hang affects no other.
 const LIMIT: Duration = Duration::from_secs(180);
 const COMPLETE_LIMIT: Duration = Duration::from_secs(3600);
 
-pub(super) const SUITE: Suite =
-    Suite { name: "librdkafka", is_replicated: true, settings: &[("num.partitions", "4")], run };
+pub(super) const SUITE: Suite = Suite {
+    name: "librdkafka",
+    is_replicated: true,
+    settings: &[("num.partitions", "4")],
+    run: |context, target, list| run(CRATE, context, target, list),
+};
+
+pub(super) const SHARE_SUITE: Suite = Suite {
+    name: "librdkafka-share",
+    is_replicated: true,
+    settings: &[("num.partitions", "4"), ("group.share.min.record.lock.duration.ms", "1000")],
+    run: |context, target, list| run(SHARE_CRATE, context, target, list),
+};
 
 /// The optimised build.
 #[derive(Debug)]
@@ -62,8 +75,8 @@ const TEST_OPTIONS: [&str; 6] = [
     "-DENABLE_LZ4_EXT=OFF",
 ];
 
-fn source(dir: &Path) -> PathBuf {
-    dir.join("vendor").join(format!("rdkafka-sys-{CRATE}")).join("librdkafka")
+fn source(dir: &Path, version: &str) -> PathBuf {
+    dir.join("vendor").join(format!("rdkafka-sys-{version}")).join("librdkafka")
 }
 
 fn build_performance(dir: &Path) -> Result<()> {
@@ -72,30 +85,31 @@ fn build_performance(dir: &Path) -> Result<()> {
     std::fs::create_dir_all(include.join("curl"))?;
     std::fs::write(include.join("curl/curl.h"), "")?;
     let flags = format!("-DCMAKE_C_FLAGS=-w -I{}", include.display());
-    build(dir, &[&OPTIONS[..], &[flags.as_str()]].concat(), "rdkafka_performance")
+    build(dir, CRATE, &[&OPTIONS[..], &[flags.as_str()]].concat(), "rdkafka_performance")
 }
 
-fn build_tests(dir: &Path) -> Result<()> {
+fn build_tests(dir: &Path, version: &str) -> Result<()> {
     require::debian_packages(&[
         ("libsasl2-dev", "/usr/include/sasl/sasl.h"),
         ("libcurl4-openssl-dev", "/usr/bin/curl-config"),
         ("rapidjson-dev", "/usr/include/rapidjson/document.h"),
     ])?;
     // Some tests name their topics after `__FILE__`, and some need RapidJSON.
-    let flags = format!("-w -DWITH_RAPIDJSON=1 -fmacro-prefix-map={}/tests/=", source(dir).display());
+    let flags =
+        format!("-w -DWITH_RAPIDJSON=1 -fmacro-prefix-map={}/tests/=", source(dir, version).display());
     let (c, cxx) = (format!("-DCMAKE_C_FLAGS={flags}"), format!("-DCMAKE_CXX_FLAGS={flags}"));
-    build(dir, &[&TEST_OPTIONS[..], &[c.as_str(), cxx.as_str()]].concat(), "test-runner")?;
+    build(dir, version, &[&TEST_OPTIONS[..], &[c.as_str(), cxx.as_str()]].concat(), "test-runner")?;
     // The tests call `make java`, which would need librdkafka's other build system. `kafka_home` compiles their classes.
-    Ok(std::fs::remove_file(source(dir).join("tests/Makefile"))?)
+    Ok(std::fs::remove_file(source(dir, version).join("tests/Makefile"))?)
 }
 
-fn build(dir: &Path, options: &[&str], program: &str) -> Result<()> {
+fn build(dir: &Path, version: &str, options: &[&str], program: &str) -> Result<()> {
     require::cmake()?;
     require::librdkafka_headers()?;
     let manifest = format!(
         "[package]\nname = \"fetch\"\nversion = \"0.0.0\"\nedition = \"2024\"\n\n[workspace]\n\n\
          [dependencies]\nrdkafka-sys = {{ version = \"={}\", default-features = false }}\n",
-        CRATE.split('+').next().unwrap_or(CRATE)
+        version.split('+').next().unwrap_or(version)
     );
     std::fs::create_dir_all(dir.join("src"))?;
     std::fs::write(dir.join("Cargo.toml"), manifest)?;
@@ -105,7 +119,7 @@ fn build(dir: &Path, options: &[&str], program: &str) -> Result<()> {
     process::run("cargo vendor", &mut vendor, Duration::from_secs(600))?.success("cargo vendor")?;
 
     let mut configure = Command::new("cmake");
-    configure.arg("-S").arg(source(dir)).arg("-B").arg(dir.join("build")).args(options);
+    configure.arg("-S").arg(source(dir, version)).arg("-B").arg(dir.join("build")).args(options);
     process::run("cmake", &mut configure, Duration::from_secs(300))?.success("cmake")?;
     let mut make = Command::new("cmake");
     make.arg("--build").arg(dir.join("build")).args(["-j2", "--target", program]);
@@ -114,13 +128,13 @@ fn build(dir: &Path, options: &[&str], program: &str) -> Result<()> {
 }
 
 /// A directory with the scripts of a Kafka distribution that the tests call, and with the tests' own Java classes.
-fn kafka_home(context: &Context, tests: &Path) -> Result<PathBuf> {
+fn kafka_home(context: &Context, version: &str, tests: &Path) -> Result<PathBuf> {
     let jars = context.kafka()?.class_path();
     let run_class = format!(
         "exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
          -cp \"$(dirname \"$0\")/../classes:{jars}\""
     );
-    cache::product("librdkafka-java", &[CRATE, &run_class], |dir| {
+    cache::product("librdkafka-java", &[version, &run_class], |dir| {
         std::fs::create_dir(dir.join("bin"))?;
         for (script, class) in [
             ("kafka-run-class.sh", ""),
@@ -141,10 +155,12 @@ fn kafka_home(context: &Context, tests: &Path) -> Result<PathBuf> {
     })
 }
 
-fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>> {
+fn run(version: &str, context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>> {
     distinct(&list.tests)?;
-    let built = cache::product("librdkafka-tests", &[CRATE, &TEST_OPTIONS.join(" ")], build_tests)?;
-    let tests = source(&built).join("tests");
+    let built = cache::product("librdkafka-tests", &[version, &TEST_OPTIONS.join(" ")], |dir| {
+        build_tests(dir, version)
+    })?;
+    let tests = source(&built, version).join("tests");
     let is_complete = context.by_depth(false, false, true);
     let dir = context.scratch("librdkafka")?;
     let config = dir.join("test.conf");
@@ -166,7 +182,7 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
             .env("RDKAFKA_TEST_CONF", &config)
             .env("TEST_KAFKA_VERSION", crate::harness::kafka::VERSION);
         if is_complete {
-            runner.env("KAFKA_PATH", kafka_home(context, &tests)?).env("BROKERS", &target.bootstrap);
+            runner.env("KAFKA_PATH", kafka_home(context, version, &tests)?).env("BROKERS", &target.bootstrap);
         }
         let (output, success) =
             target.run(test, &mut runner, if is_complete { COMPLETE_LIMIT } else { LIMIT })?;
