@@ -111,9 +111,10 @@ pub(crate) fn apply<G: KindGroup>(groups: &mut ById<G>, group_id: &str, record: 
 /// Checks the ids of a heartbeat, each with the name of its field.
 pub(crate) fn validate_ids(ids: &[(&str, Option<&String>)]) -> Result<(), Rejection> {
     match ids.iter().find(|(_, id)| id.is_some_and(|id| id.trim().is_empty() || id.len() > ID_BYTES_MAX)) {
-        Some((field, _)) => {
-            reject(ErrorCode::InvalidRequest, format!("{field} must have 1 to {ID_BYTES_MAX} bytes."))
-        }
+        Some((field, _)) => reject(
+            ErrorCode::InvalidRequest,
+            format!("{field} must not be blank, nor longer than {ID_BYTES_MAX} bytes."),
+        ),
         None => Ok(()),
     }
 }

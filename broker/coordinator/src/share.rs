@@ -9,11 +9,11 @@ mod partitions;
 use std::sync::Arc;
 
 use image::TopicsImage;
-use model::Instant;
+use model::{ErrorCode, Instant};
 use wire::share_group_describe_response::{Assignment, DescribedGroup, Member, TopicPartitions};
 use wire::{GroupRecordKey as Key, GroupRecordValue as Value};
 
-use crate::consumer::{INITIAL_EPOCH, Partitions, Rejection, of_topic};
+use crate::consumer::{INITIAL_EPOCH, Partitions, Rejection, of_topic, reject};
 use crate::coordinator::GroupCoordinator;
 use crate::decision::Change;
 use crate::draft::{ById, GroupKind, KindGroup, put};
@@ -21,6 +21,18 @@ use crate::record::KindRecord;
 pub use heartbeat::is_share_member_id;
 pub use partitions::StateChange;
 use partitions::StatePartitions;
+
+/// The key of a share coordinator is one string: the group's id, a topic's id and a partition.
+const GROUP_ID_BYTES_MAX: usize = 32_700;
+
+fn validate_group_id(group_id: &str) -> Result<(), Rejection> {
+    if group_id.trim().is_empty() || group_id.len() > GROUP_ID_BYTES_MAX {
+        let message =
+            format!("The id of a share group must not be blank, nor longer than {GROUP_ID_BYTES_MAX} bytes.");
+        return reject(ErrorCode::InvalidGroupId, message);
+    }
+    Ok(())
+}
 
 #[derive(Clone, Debug)]
 pub(crate) struct ShareGroup {

@@ -67,9 +67,12 @@ impl<E: Env> Shares<E> {
         &self.replicas.node.env
     }
 
+    pub(crate) fn used_bytes(&self) -> usize {
+        self.used_bytes.load(Ordering::Relaxed)
+    }
+
     fn has_memory(&self, bytes: usize) -> bool {
-        self.used_bytes.load(Ordering::Relaxed) + bytes
-            <= self.replicas.node.config.memory.fetch_session_bytes
+        self.used_bytes() + bytes <= self.replicas.node.config.memory.share_group_bytes
     }
 
     fn charge(&self) -> Charge {

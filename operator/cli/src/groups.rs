@@ -185,6 +185,13 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
     let has_tasks = described.iter().flat_map(|(_, group)| group).any(|group| group.kind == "Streams");
     for (_, outcome) in described {
         let group = outcome?;
+        if group.state == "NotReady" {
+            note(&format!(
+                "group {} is NotReady: a source topic is missing or wrongly partitioned, or an internal topic cannot be \
+                 created; the application's log names it",
+                group.id
+            ));
+        }
         match args.members {
             true => rows.extend(member_rows(&group, has_tasks)),
             false => rows.extend(offset_rows(&group, &positions(&client, &group, &mut unavailable).await?)),

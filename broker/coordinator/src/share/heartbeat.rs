@@ -29,6 +29,7 @@ fn validate(request: &Request) -> Result<(), Rejection> {
         ("GroupId", Some(&request.group_id)),
         ("RackId", request.rack_id.as_ref()),
     ])?;
+    super::validate_group_id(&request.group_id)?;
     let message = match request.member_epoch {
         _ if !is_share_member_id(&request.member_id) => "MemberId must not be longer than 36 characters.",
         JOIN_EPOCH if request.subscribed_topic_names.as_ref().is_none_or(Vec::is_empty) => {

@@ -11,7 +11,7 @@ use wire::{AlterShareGroupOffsetsRequest, DeleteShareGroupOffsetsRequest};
 
 use super::partitions::all_of;
 use super::{ShareGroup, StateChange};
-use crate::consumer::{ID_BYTES_MAX, Rejection, reject};
+use crate::consumer::{Rejection, reject};
 use crate::coordinator::GroupCoordinator;
 use crate::decision::Decision;
 use crate::draft::Draft;
@@ -46,12 +46,7 @@ impl GroupCoordinator {
         may_create: bool,
         now: Now,
     ) -> Result<Draft<ShareGroup>, Rejection> {
-        if !(1..=ID_BYTES_MAX).contains(&group_id.len()) {
-            return reject(
-                ErrorCode::InvalidGroupId,
-                format!("GroupId must have 1 to {ID_BYTES_MAX} bytes."),
-            );
-        }
+        super::validate_group_id(group_id)?;
         let draft = self.draft::<ShareGroup>(group_id, may_create, now)?;
         draft.check_idle().map(|()| draft)
     }

@@ -30,6 +30,8 @@ pub struct MemoryConfig {
     pub unsent_response_bytes: usize,
     /// The memory of all fetch sessions.
     pub fetch_session_bytes: usize,
+    /// All share sessions, and the records that share groups have in flight.
+    pub share_group_bytes: usize,
     /// `replica.fetch.response.max.bytes`.
     pub replica_response_bytes_max: usize,
     /// The size of the responses from all leaders together.
@@ -55,6 +57,7 @@ impl Default for MemoryConfig {
             response_bytes_max: 1 << 30,
             unsent_response_bytes: 256 << 20,
             fetch_session_bytes: 64 << 20,
+            share_group_bytes: 64 << 20,
             replica_response_bytes_max: 10 << 20,
             replica_responses_bytes_max: usize::MAX,
             logs: storage::LogMemory::default(),

@@ -50,10 +50,16 @@ macro_rules! describe_handler {
             let mut response = wire::$response::default();
             for group_id in super::groups::at_most_twice(request.group_ids, |id| Some(id)) {
                 let read = |it: &coordinator::GroupCoordinator| it.$read(&group_id, &image.topics);
+                // A group that remains from before a downgrade of the feature is still described.
+                let found = match group_id.is_empty() {
+                    true => Err(ErrorCode::InvalidGroupId),
+                    false => coordinators.groups.with_coordinator(&group_id, &image, read).await,
+                };
                 let described = match disabled {
-                    Some(_) => Err(ErrorCode::UnsupportedVersion),
-                    None if group_id.is_empty() => Err(ErrorCode::InvalidGroupId),
-                    None => coordinators.groups.with_coordinator(&group_id, &image, read).await,
+                    Some(_) => {
+                        found.ok().filter(|it| it.error_code == 0).ok_or(ErrorCode::UnsupportedVersion)
+                    }
+                    None => found,
                 };
                 let mut described = described.unwrap_or_else(|error| {
                     let (error_code, error_message) = (error.code(), disabled.clone());

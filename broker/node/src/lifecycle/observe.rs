@@ -270,6 +270,13 @@ impl<E: Env> Node<E> {
                 // A fetch waits for its download, never for the pool.
                 waiting_count: 0,
             });
+        let share_pool = self.broker.as_ref().map(|broker| MemoryPoolView {
+            name: "share_groups",
+            bytes_max: self.context.config.memory.share_group_bytes,
+            used_bytes: broker.shares.used_bytes(),
+            // What does not fit is refused.
+            waiting_count: 0,
+        });
         let backup = self.broker.as_ref().and_then(|broker| broker.backup.as_ref());
         NodeView {
             backup: backup.map(|it| it.backup_status()),
@@ -299,7 +306,13 @@ impl<E: Env> Node<E> {
                 .as_ref()
                 .map_or(0, |broker| broker.replicas.fetch_sessions.len()),
             request_memory_free_bytes: self.server.free_request_memory_bytes(),
-            memory_pools: self.server.memory_pools().into_iter().chain(remote_pool).collect(),
+            memory_pools: self
+                .server
+                .memory_pools()
+                .into_iter()
+                .chain(remote_pool)
+                .chain(share_pool)
+                .collect(),
             open_file_count: self.logs.open_file_count(),
             open_file_count_max: self.logs.open_file_count_max(),
             file_lock_wait_count: self.logs.file_lock_wait_count(),

@@ -12,6 +12,7 @@ mod logs;
 mod memory;
 mod request_shapes;
 mod security;
+mod share_groups;
 mod socket;
 mod tiered;
 mod tiered_topics;

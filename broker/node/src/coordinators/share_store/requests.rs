@@ -86,6 +86,8 @@ impl<E: Env> ShareStore<E> {
     pub(crate) async fn call(&self, key: &ShareKey, operation: &Operation, limit: Duration) -> Outcome {
         use ErrorCode::*;
         let attempts = async {
+            // An administrator may have deleted it.
+            self.require_topic().await.map_err(|_| CoordinatorNotAvailable)?;
             loop {
                 match self.attempt(key, operation).await {
                     // The first request could arrive after the second, and undo what has happened since.
