@@ -86,7 +86,7 @@ pub(crate) fn add_partitions(
     };
     let factor = first.replicas.len();
     let partitions = match &request.assignments {
-        None => place(context.image, added, i16::try_from(factor).unwrap_or(i16::MAX), random)?,
+        None => place(context.image, name, added, i16::try_from(factor).unwrap_or(i16::MAX), random)?,
         Some(assignments) if assignments.len() != added => {
             let message = format!(
                 "the request adds {added} partitions, but has replica assignments for {}",

@@ -2,20 +2,22 @@
 //!
 //! Leaders are assigned round-robin over the active brokers. Followers prefer racks that the partition does not use yet,
 //! then active brokers, then the brokers after the leader in the ring. The ring is shifted by one after each round of
-//! leaders, so that one leader's partitions have different followers.
+//! leaders, so that one leader's partitions have different followers. Followers are then replaced until the brokers have equal
+//! shares of the topic. Its existing partitions count in both steps.
 
 use image::{BrokerRegistration, MetadataImage};
 use model::{ErrorCode, NodeId, Uuid};
 
 use crate::ApiError;
 
-/// Replicas for `count` new partitions of `replication_factor` each, the preferred leader first. `random` picks the
+/// Replicas for `count` new partitions of `topic`, the preferred leader first. `random` picks the
 /// starting broker, so that small topics do not all land on the first one.
 ///
 /// # Errors
 /// INVALID_REPLICATION_FACTOR when there are too few brokers. Fenced brokers count, cordoned ones do not.
 pub(crate) fn place(
     image: &MetadataImage,
+    topic: &str,
     count: usize,
     replication_factor: i16,
     random: &mut dyn FnMut() -> u64,
@@ -36,8 +38,20 @@ pub(crate) fn place(
         return reject(format!("only {} brokers are registered and not cordoned", brokers.len()));
     }
     let start = (random() % leaders.len() as u64) as usize;
+    let (mut led, mut hosted) = (vec![0_usize; brokers.len()], vec![0_usize; brokers.len()]);
+    let existing = image.topic(topic).map(|topic| &topic.partitions);
+    for partition in existing.iter().flat_map(|all| all.values()) {
+        for (rank, id) in partition.replicas.iter().enumerate() {
+            if let Some(index) = brokers.iter().position(|broker| broker.id == *id) {
+                hosted[index] += 1;
+                led[index] += usize::from(rank == 0);
+            }
+        }
+    }
     let place_one = |partition: usize| {
-        let position = leaders[(start + partition) % leaders.len()];
+        let ring = (0..leaders.len()).map(|step| leaders[(start + partition + step) % leaders.len()]);
+        let position = ring.min_by_key(|index| (led[*index], hosted[*index])).unwrap_or_default();
+        led[position] += 1;
         let shift = partition / leaders.len();
         let mut chosen = vec![position];
         while chosen.len() < wanted {
@@ -56,9 +70,45 @@ pub(crate) fn place(
                 None => break,
             }
         }
-        chosen.into_iter().map(|index| brokers[index].id).collect()
+        chosen
     };
-    Ok((0..count).map(place_one).collect())
+    let mut placed = Vec::from_iter((0..count).map(place_one));
+    placed.iter().flatten().for_each(|index| hosted[*index] += 1);
+    while spread_followers(&mut placed, &mut hosted, &brokers) {}
+    Ok(placed.iter().map(|chosen| chosen.iter().map(|index| brokers[*index].id).collect()).collect())
+}
+
+/// Replaces followers by active brokers that host fewer of the topic's replicas. Returns whether it has replaced any.
+fn spread_followers(
+    placed: &mut [Vec<usize>],
+    hosted: &mut [usize],
+    brokers: &[&BrokerRegistration],
+) -> bool {
+    let mut has_replaced = false;
+    for chosen in placed.iter_mut().rev() {
+        for position in 1..chosen.len() {
+            let from = chosen[position];
+            let others_in_rack = |index: usize| {
+                let rack = &brokers[index].rack;
+                chosen
+                    .iter()
+                    .filter(|other| **other != from && rack.is_some() && brokers[**other].rack == *rack)
+                    .count()
+            };
+            let emptier = (0..brokers.len()).filter(|to| {
+                hosted[*to] + 2 <= hosted[from]
+                    && brokers[*to].is_active()
+                    && !chosen.contains(to)
+                    && others_in_rack(*to) <= others_in_rack(from)
+            });
+            if let Some(to) = emptier.min_by_key(|to| hosted[*to]) {
+                hosted[from] -= 1;
+                hosted[to] += 1;
+                (chosen[position], has_replaced) = (to, true);
+            }
+        }
+    }
+    has_replaced
 }
 
 /// The brokers that take new replicas: the first of each rack, then the second of each, and so on; those without a

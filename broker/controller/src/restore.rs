@@ -141,9 +141,13 @@ fn add_partitions(
     let broker_count = image.cluster.brokers.values().filter(|it| !it.is_cordoned()).count();
     let factor =
         first.map_or(broker_count.min(topic.replication_factor.max(1) as usize), |it| it.replicas.len());
-    for ((index, epoch), replicas) in
-        (topic.first_partition..).zip(epochs).zip(place(image, epochs.len(), factor as i16, random)?)
-    {
+    for ((index, epoch), replicas) in (topic.first_partition..).zip(epochs).zip(place(
+        image,
+        &topic.name,
+        epochs.len(),
+        factor as i16,
+        random,
+    )?) {
         let mut record = partition_record(context, topic_id, index, &replicas)?;
         if let MetadataRecord::Partition(partition) = &mut record.0 {
             (partition.isr, partition.leader_epoch) = (vec![partition.leader], *epoch);

@@ -241,7 +241,7 @@ fn replicas_of_new_topic(
             return reject(ErrorCode::InvalidPartitions, message);
         }
     };
-    place(context.image, usize::try_from(count).unwrap_or(0), factor, random)
+    place(context.image, &topic.name, usize::try_from(count).unwrap_or(0), factor, random)
 }
 
 /// Deletes topics by name or by id. `version` is the request's: TOPIC_DELETION_DISABLED exists from version 3.

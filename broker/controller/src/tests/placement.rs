@@ -44,7 +44,7 @@ fn replicas_are_spread_over_brokers_and_racks() {
                     .collect();
                 for factor in 1..=brokers {
                     for start in 0..3 {
-                        let placed = place(&image, 60, factor as i16, &mut || start);
+                        let placed = place(&image, "t", 60, factor as i16, &mut || start);
                         if unfenced.is_empty() {
                             assert!(placed.is_err());
                             continue;
@@ -52,8 +52,8 @@ fn replicas_are_spread_over_brokers_and_racks() {
                         check(&image, &placed.unwrap(), factor, &unfenced);
                     }
                 }
-                assert!(place(&image, 1, brokers as i16 + 1, &mut || 0).is_err());
-                assert!(place(&image, 1, 0, &mut || 0).is_err());
+                assert!(place(&image, "t", 1, brokers as i16 + 1, &mut || 0).is_err());
+                assert!(place(&image, "t", 1, 0, &mut || 0).is_err());
             }
         }
     }
@@ -83,10 +83,48 @@ fn check(image: &MetadataImage, placed: &[Vec<NodeId>], factor: usize, unfenced:
 #[test]
 fn followers_of_one_leader_are_not_always_the_same() {
     let image = cluster(&[None; 5], &[]);
-    let placed = place(&image, 20, 2, &mut || 0).unwrap();
+    let placed = place(&image, "t", 20, 2, &mut || 0).unwrap();
     for leader in (1..=5).map(NodeId) {
         let followers: BTreeSet<_> =
             placed.iter().filter(|replicas| replicas[0] == leader).map(|replicas| replicas[1]).collect();
         assert_eq!(followers.len(), 4, "each of the others follows {leader} once");
+    }
+}
+
+#[test]
+fn a_topic_is_spread_evenly_when_it_is_created_and_when_it_grows() {
+    let racks = ["a", "b", "c"].map(Some).repeat(3);
+    for racks in [&[None; 4][..], &[None; 7], &[None; 12], &racks] {
+        for (factor, count) in (1..=3).flat_map(|factor| (1..30).map(move |count| (factor, count))) {
+            let (mut image, topic_id, mut all) =
+                (cluster(racks, &[]), model::Uuid::ONE, Vec::<Vec<NodeId>>::new());
+            image.apply(&wire::TopicRecord { name: "t".to_owned(), topic_id }.into());
+            // A leader that is added later may land on a broker that has enough followers.
+            for (added, replica_gap_max) in [(count, 1), (1, 2), (count, 2)] {
+                for replicas in place(&image, "t", added, factor, &mut || 5).unwrap() {
+                    let (partition_id, ids) = (all.len() as i32, replicas.iter().map(|id| id.0).collect());
+                    image.apply(
+                        &wire::PartitionRecord {
+                            topic_id,
+                            partition_id,
+                            replicas: ids,
+                            ..Default::default()
+                        }
+                        .into(),
+                    );
+                    all.push(replicas);
+                }
+                let gap = |ranks: usize| {
+                    let counts = image
+                        .cluster
+                        .brokers
+                        .keys()
+                        .map(|id| all.iter().filter(|it| it[..ranks].contains(id)).count());
+                    let counts = BTreeSet::from_iter(counts);
+                    counts.last().unwrap() - counts.first().unwrap()
+                };
+                assert!(gap(1) <= 1 && gap(factor as usize) <= replica_gap_max, "{racks:?}: {all:?}");
+            }
+        }
     }
 }
