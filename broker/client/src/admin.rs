@@ -22,6 +22,7 @@ mod reassignments;
 mod remote;
 mod share_offsets;
 mod topics;
+mod traffic;
 mod transactions;
 mod users;
 

@@ -6,6 +6,7 @@
 mod config_value;
 mod error_code;
 mod ids;
+mod load;
 mod metadata_version;
 mod names;
 pub mod node_properties;
@@ -19,6 +20,7 @@ pub use ids::{
     BrokerEpoch, CoordinatorEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId,
     TopicPartition,
 };
+pub use load::{ClientTraffic, VolumeSpace};
 pub use metadata_version::{metadata_version_of_release, metadata_versions};
 pub use names::{
     InvalidTopicName, group_partition, is_internal_topic, java_string_hash, topic_names_collide,

@@ -47,6 +47,7 @@ mod share_groups;
 mod share_offsets;
 mod streams_groups;
 mod topics;
+mod traffic;
 mod transactions;
 mod txn_offset_commit;
 mod voters;

@@ -59,6 +59,8 @@ pub enum Traffic {
     BytesIn,
     /// Bytes of record batches that consumers were sent.
     BytesOut,
+    /// Those of them that a leader sent. Only partitions count them.
+    LeaderBytesOut,
     /// Bytes of record batches that followers were sent.
     ReplicationBytesOut,
     /// Bytes of record batches that were refused.

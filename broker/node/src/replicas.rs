@@ -26,7 +26,7 @@ use model::{ErrorCode, Instant, PartitionIndex};
 
 use crate::context::NodeContext;
 use crate::logs::LogManager;
-use crate::metrics::Traffic;
+use crate::metrics::{Counter, Traffic};
 use crate::raft::{ControllerChannel, MetadataCache};
 use crate::remote::RemoteStorage;
 use fetch_session::FetchSessions;
@@ -67,6 +67,10 @@ pub(crate) struct ReplicaManager<E: Env> {
     pub(crate) truncations: Arc<Truncations<E>>,
     /// See [`ReadConditions::deposed_count`].
     pub(crate) deposed_count: AtomicU64,
+    /// When the counting of traffic began.
+    pub(crate) started_at: Instant,
+    /// What consumers were sent from partitions that this broker follows.
+    pub(crate) follower_bytes_out: Counter,
     fetchers: Arc<FetcherManager<E>>,
     isr: Arc<IsrUpdater<E>>,
     log_comparison: Arc<LogComparison<E>>,
@@ -99,6 +103,8 @@ impl<E: Env> ReplicaManager<E> {
                 controller,
             )),
             deposed_count: AtomicU64::new(0),
+            started_at: node.env.now(),
+            follower_bytes_out: Counter::default(),
             truncations,
             remote,
             remote_recovery,
@@ -139,6 +145,12 @@ impl<E: Env> ReplicaManager<E> {
         self.node.metrics.traffic.add(kind, count);
         if let Some(partition) = partition {
             partition.traffic.add(kind, count);
+            if kind == Traffic::BytesOut {
+                match partition.leader_epoch() {
+                    Some(_) => partition.traffic.add(Traffic::LeaderBytesOut, count),
+                    None => self.follower_bytes_out.add(count),
+                }
+            }
         }
     }
 

@@ -127,6 +127,8 @@ mod describe_share_group_offsets_request;
 mod describe_share_group_offsets_response;
 mod describe_topic_partitions_request;
 mod describe_topic_partitions_response;
+mod describe_traffic_request;
+mod describe_traffic_response;
 mod describe_transactions_request;
 mod describe_transactions_response;
 mod describe_user_scram_credentials_request;
@@ -423,6 +425,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::DescribeShareGroupOffsetsResponse>(Kind::Response),
     MessageType::of::<wire::DescribeTopicPartitionsRequest>(Kind::Request(75)),
     MessageType::of::<wire::DescribeTopicPartitionsResponse>(Kind::Response),
+    MessageType::of::<wire::DescribeTrafficRequest>(Kind::Request(20010)),
+    MessageType::of::<wire::DescribeTrafficResponse>(Kind::Response),
     MessageType::of::<wire::DescribeTransactionsRequest>(Kind::Request(65)),
     MessageType::of::<wire::DescribeTransactionsResponse>(Kind::Response),
     MessageType::of::<wire::DescribeUserScramCredentialsRequest>(Kind::Request(50)),

@@ -44,6 +44,16 @@ pub struct LogDir {
     pub replicas: Vec<LogDirReplica>,
 }
 
+impl LogDir {
+    /// Its volume, if the broker reports that.
+    pub fn space(&self) -> Option<model::VolumeSpace> {
+        let total = self.total_bytes.filter(|bytes| *bytes > 0)?;
+        let sizes = self.replicas.iter().map(|replica| replica.size_bytes);
+        let other = sizes.chain([self.usable_bytes?]).fold(total, i64::saturating_sub);
+        Some(model::VolumeSpace { total_bytes: total as u64, other_bytes: other.clamp(0, total) as u64 })
+    }
+}
+
 /// A replica in a log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogDirReplica {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use env::{Disk, Env};
 use image::MetadataImage;
@@ -95,6 +96,11 @@ async fn result<E: Env>(
             (None, ErrorCode::KafkaStorageError)
         }
     };
+    // Removed replicas are deleted as soon as their space is needed. If they counted as used, a balancer would move more.
+    let usable = |free_bytes| match dir.log_dir.space().usable_of(free_bytes) {
+        0 => 0,
+        bytes => bytes + dir.reclaimable_bytes.load(Ordering::Relaxed),
+    };
     DescribeLogDirsResult {
         error_code: error.code(),
         log_dir: dir.log_dir.path().display().to_string(),
@@ -106,7 +112,7 @@ async fn result<E: Env>(
             })
             .collect(),
         total_bytes: usage.map_or(-1, |usage| usage.total_bytes as i64),
-        usable_bytes: usage.map_or(-1, |usage| dir.log_dir.space().usable_of(usage.usable_bytes) as i64),
+        usable_bytes: usage.map_or(-1, |usage| usable(usage.usable_bytes).min(usage.total_bytes) as i64),
         is_cordoned: logs.is_cordoned(dir),
     }
 }

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use controller::config::ConfigValue;
 use env::Env;
@@ -29,6 +31,8 @@ pub(crate) struct Directory<E: Env> {
     pub(super) space_low: Notify,
     /// Keeps the deletion of many files from taking all threads of the directory.
     pub(super) deletions: Semaphore,
+    /// The size of the removed logs whose files are still there.
+    pub(crate) reclaimable_bytes: Arc<AtomicU64>,
 }
 
 /// All log directories, and the pending moves between them.
@@ -65,6 +69,7 @@ impl<E: Env> LogDirs<E> {
         let all = all.map(|(index, (log_dir, checkpointed))| Directory {
             index,
             log_dir,
+            reclaimable_bytes: Arc::default(),
             checkpoints: Checkpoints::new(checkpointed),
             space_low: Notify::new(),
             deletions: Semaphore::new(DELETION_COUNT_MAX),

@@ -11,6 +11,7 @@ use controller::config::ConfigValue;
 use env::Env;
 use storage::{LogError, OffsetCheckpoint, Relocation};
 
+use super::remove::Remains;
 use super::{LogManager, LogOwner, create_files};
 use crate::context::spawn_detached;
 
@@ -90,11 +91,16 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                         "moved log to another log directory");
                     logs.dirs.report_due.notify_one();
                     // Reads in progress have its files open.
-                    logs.remove_later(from, old.clone(), Duration::ZERO);
+                    let size_bytes = partition.with(|log| log.size_bytes());
+                    logs.remove_later(
+                        from,
+                        old.clone(),
+                        Remains::new(&logs.dirs.all[from], size_bytes, Duration::ZERO),
+                    );
                 }
                 // The next start cleans up.
                 Err(LogError::Storage(error)) if !error.is_log_usable => {}
-                _ => logs.remove_later(to, relocation.abort(&*partition), Duration::ZERO),
+                _ => logs.remove_later(to, relocation.abort(&*partition), Arc::default()),
             }
             finished.map(drop)
         })

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use env::Env;
@@ -15,13 +16,34 @@ pub(crate) struct Retired {
     pub(crate) at: TopicPartition,
     /// The index of its log directory; unknown if it was never opened.
     dir: Option<usize>,
-    /// How long its files are kept.
+    remains: Arc<Remains>,
+}
+
+/// The files of a removed log. They count as reclaimable until this is dropped.
+#[derive(Default)]
+pub(super) struct Remains {
+    /// How long they are kept.
     delay: Duration,
+    size_bytes: u64,
+    reclaimable_bytes: Arc<AtomicU64>,
+}
+
+impl Remains {
+    pub(super) fn new<E: Env>(dir: &Directory<E>, size_bytes: u64, delay: Duration) -> Arc<Self> {
+        dir.reclaimable_bytes.fetch_add(size_bytes, Ordering::Relaxed);
+        Arc::new(Self { delay, size_bytes, reclaimable_bytes: Arc::clone(&dir.reclaimable_bytes) })
+    }
+}
+
+impl Drop for Remains {
+    fn drop(&mut self) {
+        self.reclaimable_bytes.fetch_sub(self.size_bytes, Ordering::Relaxed);
+    }
 }
 
 impl Retired {
     pub(crate) fn unopened(at: TopicPartition) -> Self {
-        Self { at, dir: None, delay: Duration::ZERO }
+        Self { at, dir: None, remains: Arc::default() }
     }
 }
 
@@ -40,7 +62,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let (dir, delay_ms) = partition.with(|log| (self.dirs.of(log), log.config().file_delete_delay_ms));
         // Decided before any log is deleted, or the first to free space would delay the others.
         let delay_ms = if dir.log_dir.space().is_low() { 0 } else { delay_ms.max(0).unsigned_abs() };
-        Retired { at: partition.at().clone(), dir: Some(dir.index), delay: Duration::from_millis(delay_ms) }
+        let remains =
+            Remains::new(dir, partition.with(|log| log.size_bytes()), Duration::from_millis(delay_ms));
+        Retired { at: partition.at().clone(), dir: Some(dir.index), remains }
     }
 
     /// Renames the directories of retired logs, with one fsync for all, and deletes their files later.
@@ -50,7 +74,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             let mut renamed = Vec::new();
             for log in logs.iter().filter(|log| log.dir.is_none_or(|index| index == home.index)) {
                 match home.log_dir.retire_without_sync(&log.at, PartitionDirState::Deleted).await {
-                    Ok(dir) => renamed.push((dir, log.delay)),
+                    Ok(dir) => renamed.push((dir, Arc::clone(&log.remains))),
                     // The log was never opened, or never had a record.
                     Err(error) if error.source.kind() == io::ErrorKind::NotFound => {}
                     Err(error) => self.failures.storage_failed(&log.at, &error),
@@ -61,8 +85,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             {
                 self.failures.storage_failed(&first.partition, &error);
             }
-            for (dir, delay) in renamed {
-                self.remove_later(home.index, dir, delay);
+            for (dir, remains) in renamed {
+                self.remove_later(home.index, dir, remains);
             }
         }
         for dir in &self.dirs.all {
@@ -74,15 +98,16 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
-    /// Deletes a renamed partition directory from the log directory with this index, after `delay` or once its space is
+    /// Deletes a renamed partition directory from the log directory with this index, after its delay or once its space is
     /// needed.
-    pub(super) fn remove_later(self: &Arc<Self>, index: usize, dir: PartitionDir, delay: Duration) {
+    pub(super) fn remove_later(self: &Arc<Self>, index: usize, dir: PartitionDir, remains: Arc<Remains>) {
         let logs = Arc::clone(self);
         self.node.spawn("remove-partition", async move {
-            let _deleting = logs.delay_deletion(index, delay).await;
+            let _deleting = logs.delay_deletion(index, remains.delay).await;
             if let Err(error) = logs.dirs.all[index].log_dir.remove(&dir).await {
                 tracing::warn!(dir = %dir.name, %error, "failed to delete a partition directory; retrying at the next start");
             }
+            drop(remains);
         });
     }
 
@@ -111,11 +136,11 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
         for dir in contents.partitions {
             match dir.state {
-                PartitionDirState::Deleted => self.remove_later(*index, dir, Duration::ZERO),
+                PartitionDirState::Deleted => self.remove_later(*index, dir, Arc::default()),
                 PartitionDirState::Future => match self.table.at(&dir.partition) {
                     Some(partition) if partition.with(|log| log.has_files()) => {
                         self.dirs.requested_dirs.lock().insert(partition.key(), *index);
-                        self.remove_later(*index, dir, Duration::ZERO);
+                        self.remove_later(*index, dir, Arc::default());
                     }
                     // It may be all that is left of a partition.
                     _ => {

@@ -227,6 +227,7 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::CopyGroupOffsets,
     ApiKey::DescribeResourceOwners,
     ApiKey::AlterResourceOwners,
+    ApiKey::DescribeTraffic,
 ];
 
 /// Whether ApiVersions names this API on such a listener.

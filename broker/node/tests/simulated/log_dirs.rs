@@ -290,3 +290,25 @@ fn a_duplicate_log_prevents_the_start() {
         assert!(matches!(start_error, StartError::LogDir(LogDirError::Duplicate(..))), "{start_error}");
     });
 }
+
+#[test]
+fn a_removed_replica_counts_as_usable_before_and_after_its_deletion() {
+    const MEBIBYTE: i64 = 1 << 20;
+    run(1, |world, host, client| async move {
+        create_flushed_topic(&client).await;
+        let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
+        for _ in 0..4 {
+            connection.send(&produce_of(TimestampMs(1), &vec![0; 1 << 19]), 9).unwrap().wait().await.unwrap();
+        }
+        let dirs = async || client.describe_log_dirs(&[NodeId(1)]).await.remove(0).1.unwrap();
+        let (home, before) =
+            dirs().await.into_iter().enumerate().find(|(_, dir)| !dir.replicas.is_empty()).unwrap();
+        client.delete_topics(&[TOPIC.to_owned()]).await.remove(0).1.unwrap();
+        for (seconds, remaining_count) in [(5, 1), (60, 0)] {
+            world.sleep(Duration::from_secs(seconds)).await;
+            let freed = dirs().await[home].usable_bytes.unwrap() - before.usable_bytes.unwrap();
+            assert!((MEBIBYTE..3 * MEBIBYTE).contains(&freed), "{freed}");
+            assert_eq!(on_disk(&host).await.len(), remaining_count);
+        }
+    });
+}

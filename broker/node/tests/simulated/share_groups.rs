@@ -6,7 +6,7 @@ use client::{Lane, OffsetKind, UpgradeType};
 use model::{ErrorCode, NodeId, Offset, PartitionIndex, TopicPartition};
 use ottla_node::Node;
 use sim::World;
-use wire::{AlterShareGroupOffsetsRequest, ShareFetchRequest};
+use wire::ShareFetchRequest;
 
 use crate::{HOST, TOPIC, client_of, config, create_flushed_topic, format, start};
 
@@ -32,16 +32,14 @@ fn a_group_needs_a_usable_id_and_is_described_after_a_downgrade() {
             client.describe_any_group(&long).await.unwrap_err().code(),
             Some(ErrorCode::GroupIdNotFound)
         );
-        world.sleep(Duration::from_secs(5)).await;
-        let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
-        for (id, expected) in
-            [(" ", ErrorCode::InvalidGroupId), (&long, ErrorCode::InvalidGroupId), ("g", ErrorCode::None)]
-        {
-            let request = AlterShareGroupOffsetsRequest { group_id: id.to_owned(), ..Default::default() };
-            assert_eq!(
-                connection.send(&request, 0).unwrap().wait().await.unwrap().error_code,
-                expected.code()
-            );
+        create_flushed_topic(&client).await;
+        let (starts, invalid) = (
+            [(TopicPartition::new(TOPIC, PartitionIndex(0)), Offset(0).into())].into(),
+            Err(Some(ErrorCode::InvalidGroupId)),
+        );
+        for (id, expected) in [(" ", invalid), (&long, invalid), ("g", Ok(()))] {
+            let (_, outcome) = client.set_group_offsets(OffsetKind::Share, id, &starts).await.remove(0);
+            assert_eq!(outcome.map_err(|error| error.code()), expected);
         }
         set_level(&world, 0, UpgradeType::SafeDowngrade).await;
         assert_eq!(client_of(&world).describe_any_group("g").await.unwrap().kind, "Share");
