@@ -1660,12 +1660,33 @@ spec:
                       (`"Off"`), or kubectl parses it as false.
                       OnScale: When brokers are added or removed.
                       Always: When brokers are added or removed, and whenever the brokers, or the volumes of one broker, are more
-                      than 10% out of balance.
+                      than 20% out of balance.
                     enum:
                     - "Off"
                     - OnScale
                     - Always
                     type: string
+                  strategy:
+                    description: |-
+                      What is balanced. If not set, a new cluster uses `Load`, and an existing one keeps its strategy, which
+                      is `Size` if it was created before version 0.3.
+                      Size: Equal bytes, replica counts and leader counts on all brokers.
+                      Load: Also each topic's replicas and leaders, and traffic. A broker's share follows the size of its volumes,
+                      and replicas leave a volume that is more than 80% full.
+                    enum:
+                    - Size
+                    - Load
+                    type: string
+                  trafficBytesPerDay:
+                    description: |-
+                      With the strategy `Load`: the bytes that may be copied in 24 hours to even out traffic. If not set,
+                      only leaders move for traffic, which copies nothing.
+                    maxLength: 32
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: not a quantity of bytes, such as 10Gi, 500M or 1073741824
+                      reason: FieldValueForbidden
+                      rule: matches(string(self), '^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .bytesPerSecond
@@ -2448,6 +2469,21 @@ spec:
                   format: int32
                   type: integer
                 type: array
+              balancing:
+                description: Present if the cluster is balanced with the strategy `Load`.
+                properties:
+                  traffic:
+                    description: |-
+                      With `rebalance.mode: Always`: `Measuring` until the operator has 30 minutes of traffic, then
+                      `Measured`; or `Unsupported` if a broker's image cannot report it.
+                    type: string
+                  warnings:
+                    description: 'With `rebalance.mode: Always`: imbalances that no reassignment can remove.'
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
               certificateAuthorities:
                 description: The CAs that the operator manages for listeners and client certificates.
                 items:
@@ -2650,6 +2686,78 @@ spec:
                   moves:
                     description: Pending and ongoing partition reassignments, between brokers or between the volumes of one broker.
                     properties:
+                      brokers:
+                        description: The load of each broker before and after the whole plan.
+                        items:
+                          description: What a plan does to a broker.
+                          properties:
+                            after:
+                              description: Its expected load after the plan.
+                              properties:
+                                bytes:
+                                  description: Size of the replicas on its volumes.
+                                  minimum: 0
+                                  type: integer
+                                bytesPerSecond:
+                                  description: What it receives and sends, including replication, if that was measured.
+                                  minimum: 0
+                                  type: integer
+                                leaders:
+                                  description: Number of partitions of which it is the preferred leader.
+                                  minimum: 0
+                                  type: integer
+                                replicas:
+                                  description: Number of replicas.
+                                  minimum: 0
+                                  type: integer
+                                volumePercent:
+                                  description: How full its volumes are, if that is known.
+                                  minimum: 0
+                                  type: integer
+                              required:
+                              - replicas
+                              - leaders
+                              - bytes
+                              type: object
+                            before:
+                              description: Its load when the plan was made.
+                              properties:
+                                bytes:
+                                  description: Size of the replicas on its volumes.
+                                  minimum: 0
+                                  type: integer
+                                bytesPerSecond:
+                                  description: What it receives and sends, including replication, if that was measured.
+                                  minimum: 0
+                                  type: integer
+                                leaders:
+                                  description: Number of partitions of which it is the preferred leader.
+                                  minimum: 0
+                                  type: integer
+                                replicas:
+                                  description: Number of replicas.
+                                  minimum: 0
+                                  type: integer
+                                volumePercent:
+                                  description: How full its volumes are, if that is known.
+                                  minimum: 0
+                                  type: integer
+                              required:
+                              - replicas
+                              - leaders
+                              - bytes
+                              type: object
+                            id:
+                              description: ID of the broker.
+                              format: int32
+                              type: integer
+                          required:
+                          - id
+                          - before
+                          - after
+                          type: object
+                        type: array
+                        x-kubernetes-list-type: atomic
                       bytes:
                         description: Number of bytes left to copy.
                         minimum: 0
@@ -2664,6 +2772,35 @@ spec:
                         description: Number of partitions whose reassignment has not completed.
                         minimum: 0
                         type: integer
+                      reasons:
+                        description: Why the partitions of the whole plan move.
+                        items:
+                          description: The partitions that move for one reason.
+                          properties:
+                            message:
+                              description: Human-readable reason.
+                              type: string
+                            names:
+                              description: The partitions, in the format of `moves.names`.
+                              items:
+                                type: string
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            partitions:
+                              description: Number of partitions.
+                              minimum: 0
+                              type: integer
+                            reason:
+                              description: Machine-readable reason, in CamelCase.
+                              type: string
+                          required:
+                          - reason
+                          - message
+                          - partitions
+                          - names
+                          type: object
+                        type: array
+                        x-kubernetes-list-type: atomic
                       rebalance:
                         default: true
                         description: |-
@@ -2789,6 +2926,78 @@ spec:
                       moves:
                         description: Pending and ongoing partition reassignments, between brokers or between the volumes of one broker.
                         properties:
+                          brokers:
+                            description: The load of each broker before and after the whole plan.
+                            items:
+                              description: What a plan does to a broker.
+                              properties:
+                                after:
+                                  description: Its expected load after the plan.
+                                  properties:
+                                    bytes:
+                                      description: Size of the replicas on its volumes.
+                                      minimum: 0
+                                      type: integer
+                                    bytesPerSecond:
+                                      description: What it receives and sends, including replication, if that was measured.
+                                      minimum: 0
+                                      type: integer
+                                    leaders:
+                                      description: Number of partitions of which it is the preferred leader.
+                                      minimum: 0
+                                      type: integer
+                                    replicas:
+                                      description: Number of replicas.
+                                      minimum: 0
+                                      type: integer
+                                    volumePercent:
+                                      description: How full its volumes are, if that is known.
+                                      minimum: 0
+                                      type: integer
+                                  required:
+                                  - replicas
+                                  - leaders
+                                  - bytes
+                                  type: object
+                                before:
+                                  description: Its load when the plan was made.
+                                  properties:
+                                    bytes:
+                                      description: Size of the replicas on its volumes.
+                                      minimum: 0
+                                      type: integer
+                                    bytesPerSecond:
+                                      description: What it receives and sends, including replication, if that was measured.
+                                      minimum: 0
+                                      type: integer
+                                    leaders:
+                                      description: Number of partitions of which it is the preferred leader.
+                                      minimum: 0
+                                      type: integer
+                                    replicas:
+                                      description: Number of replicas.
+                                      minimum: 0
+                                      type: integer
+                                    volumePercent:
+                                      description: How full its volumes are, if that is known.
+                                      minimum: 0
+                                      type: integer
+                                  required:
+                                  - replicas
+                                  - leaders
+                                  - bytes
+                                  type: object
+                                id:
+                                  description: ID of the broker.
+                                  format: int32
+                                  type: integer
+                              required:
+                              - id
+                              - before
+                              - after
+                              type: object
+                            type: array
+                            x-kubernetes-list-type: atomic
                           bytes:
                             description: Number of bytes left to copy.
                             minimum: 0
@@ -2803,6 +3012,35 @@ spec:
                             description: Number of partitions whose reassignment has not completed.
                             minimum: 0
                             type: integer
+                          reasons:
+                            description: Why the partitions of the whole plan move.
+                            items:
+                              description: The partitions that move for one reason.
+                              properties:
+                                message:
+                                  description: Human-readable reason.
+                                  type: string
+                                names:
+                                  description: The partitions, in the format of `moves.names`.
+                                  items:
+                                    type: string
+                                  type: array
+                                  x-kubernetes-list-type: atomic
+                                partitions:
+                                  description: Number of partitions.
+                                  minimum: 0
+                                  type: integer
+                                reason:
+                                  description: Machine-readable reason, in CamelCase.
+                                  type: string
+                              required:
+                              - reason
+                              - message
+                              - partitions
+                              - names
+                              type: object
+                            type: array
+                            x-kubernetes-list-type: atomic
                           rebalance:
                             default: true
                             description: |-

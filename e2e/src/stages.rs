@@ -9,6 +9,7 @@ mod alerts;
 mod answers_oracle;
 mod backup;
 mod backup_kubernetes;
+mod balancing;
 mod bench_smoke;
 mod build;
 mod catalog;

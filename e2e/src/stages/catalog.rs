@@ -23,6 +23,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("node", 1, "one broker: start, bad configuration, stop, kill, HTTP endpoint", &[], super::node::run),
     Stage::gate("cli", 49, "the ottla command", &[], super::cli::run),
     Stage::gate("up", 54, "ottla up: restarts, a killed node, mirror links, bad manifests", &[], super::up::run),
+    Stage::gate("balancing", 12, "ottla reassign evens out the traffic of a busy topic on three brokers", &[], super::balancing::run),
     Stage::gate("quickstart", 2, "ottla demo; what cargo demo builds stays small", &[], super::quickstart::run),
     Stage::gate("agent", 10, "the sidecar of broker pods: volumes, configuration, probes", &[], super::agent::run),
     Stage::gate("released-data", 6, "data stored by released versions is read back", &[], super::released_data::run),

@@ -88,6 +88,7 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
         "restore": status["restore"],
         "conditions": conditions,
         "plan": status["plan"],
+        "balancing": status["balancing"],
         "topics": topics,
         "users": users,
         "links": links,

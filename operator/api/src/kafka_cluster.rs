@@ -332,13 +332,32 @@ pub struct Rebalance {
     /// addition to what clients produce to the partitions being reassigned. The operator lowers the rate
     /// while replicas of other partitions are out of sync.
     pub bytes_per_second: Quantity,
+    /// What is balanced. If not set, a new cluster uses `Load`, and an existing one keeps its strategy, which
+    /// is `Size` if it was created before version 0.3.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub strategy: Option<RebalanceStrategy>,
+    /// With the strategy `Load`: the bytes that may be copied in 24 hours to even out traffic. If not set,
+    /// only leaders move for traffic, which copies nothing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub traffic_bytes_per_day: Option<Quantity>,
+}
+
+/// What a rebalance evens out.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum RebalanceStrategy {
+    /// Equal bytes, replica counts and leader counts on all brokers.
+    #[default]
+    Size,
+    /// Also each topic's replicas and leaders, and traffic. A broker's share follows the size of its volumes,
+    /// and replicas leave a volume that is more than 80% full.
+    Load,
 }
 
 impl Default for Rebalance {
     /// The default throttle is half the throughput of a small disk or a 1 Gbit/s link.
     fn default() -> Self {
         let bytes_per_second = "50Mi".parse().expect("a quantity");
-        Self { mode: RebalanceMode::default(), bytes_per_second }
+        Self { mode: RebalanceMode::default(), bytes_per_second, strategy: None, traffic_bytes_per_day: None }
     }
 }
 
@@ -353,6 +372,6 @@ pub enum RebalanceMode {
     #[default]
     OnScale,
     /// When brokers are added or removed, and whenever the brokers, or the volumes of one broker, are more
-    /// than 10% out of balance.
+    /// than 20% out of balance.
     Always,
 }

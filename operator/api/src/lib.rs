@@ -3,6 +3,7 @@
 //! Invariant: a feature that is not implemented is rejected by a rule that says so, never ignored. The same rules apply
 //! on Kubernetes and under `ottla up`.
 
+mod balancing;
 mod config_value;
 mod crd;
 mod file;
@@ -26,6 +27,7 @@ mod unbuilt;
 mod violation;
 mod yaml;
 
+pub use balancing::*;
 pub use config_value::ConfigValue;
 pub use crd::crds;
 pub use file::{Document, FileError, Manifest, ManifestFile, Place, Skipped, read_documents};

@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::{BalancingStatus, BrokerLoadStatus, MoveReasonStatus};
+
 pub use recovery::{BackupStatus, RestoreStatus};
 
 /// A standard Kubernetes status condition.
@@ -93,6 +95,9 @@ pub struct KafkaClusterStatus {
     /// other brokers once all nodes are ready.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub balanced_brokers: Vec<i32>,
+    /// Present if the cluster is balanced with the strategy `Load`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub balancing: Option<BalancingStatus>,
     /// Volumes whose I/O errors have stopped a node. Each is listed until 15 minutes after that node has
     /// last stopped and is running again, or until its pod is replaced.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -275,7 +280,16 @@ impl PlanStatus {
             .iter()
             .map(|partition| ("unavailable", format!("{partition}, while one of its brokers restarts")));
         let clients = self.clients.iter().map(|effect| ("clients", effect.clone()));
-        live.chain(moves).chain(unavailable).chain(clients).chain(restarts).collect()
+        let reasons = self.moves.iter().flat_map(|moves| &moves.reasons);
+        let reasons = reasons.map(|it| ("because", format!("{}: {}", it.message, it.names.join("; "))));
+        let loads = self.moves.iter().flat_map(|moves| &moves.brokers).map(|it| ("load", it.to_string()));
+        live.chain(moves)
+            .chain(reasons)
+            .chain(unavailable)
+            .chain(clients)
+            .chain(restarts)
+            .chain(loads)
+            .collect()
     }
 }
 
@@ -328,6 +342,14 @@ pub struct MovesStatus {
     /// 3339 format.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<String>,
+    /// Why the partitions of the whole plan move.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub reasons: Vec<MoveReasonStatus>,
+    /// The load of each broker before and after the whole plan.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub brokers: Vec<BrokerLoadStatus>,
 }
 
 const fn yes() -> bool {

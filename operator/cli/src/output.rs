@@ -64,8 +64,18 @@ pub struct Row {
 
 /// Prints a view to standard output.
 pub fn print(view: &View, args: OutputArgs) -> Result<(), Failure> {
-    let items = || view.rows.iter().map(|row| row.json.clone()).collect::<Vec<_>>();
-    let list = || json!({"apiVersion": API_VERSION, "kind": format!("{}List", view.kind), "items": items()});
+    print_with(view, args, &json!({}))
+}
+
+/// The same; a JSON or YAML document also gets the fields of `more`.
+pub fn print_with(view: &View, args: OutputArgs, more: &Value) -> Result<(), Failure> {
+    let list = || {
+        let items = Vec::from_iter(view.rows.iter().map(|row| &row.json));
+        let mut list =
+            json!({"apiVersion": API_VERSION, "kind": format!("{}List", view.kind), "items": items});
+        more.as_object().into_iter().flatten().for_each(|(key, value)| list[key] = value.clone());
+        list
+    };
     match args.output {
         Format::Table => write(&table(view.columns, &view.rows, args.no_headers)),
         Format::Wide => {

@@ -4,31 +4,29 @@ mod check;
 mod execute;
 pub mod file;
 pub mod format;
+mod generate;
 pub mod log_dirs;
 pub mod progress;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgGroup, Args, Subcommand};
 use client::{Client, ClientError};
 use env::machine::Machine;
-use model::{NodeId, TopicPartition};
-use serde_json::json;
+use model::TopicPartition;
 
 use crate::connect::Connect;
 use crate::failure::{DIFFERENT, Failure, Outcome, note};
-use crate::output::{self, OutputArgs, Row, View, counted, join};
+use crate::output::{self, OutputArgs};
 use crate::precheck;
-use crate::shell;
-use crate::size::{format_bytes, parse_bytes};
+use crate::size::parse_bytes;
 use crate::time::parse_duration;
 use crate::topics::report_outcomes;
 use file::UNCHANGED;
 use format::{Assignment, Content, Target};
 use log_dirs::Placement;
-use plan::balance::{PlacedPartition, TooFewBrokers, balance};
 use progress::{State, summary};
 
 /// Move partitions to other brokers, or change their replication factor.
@@ -68,6 +66,19 @@ struct PlanOptions {
     /// The new replication factor; defaults to the current one
     #[arg(short, long, value_parser = clap::value_parser!(u16).range(1..))]
     replication_factor: Option<u16>,
+    /// Measure the traffic for this long (1s to 30m), and move leaders to even it out
+    #[arg(long, value_name = "DURATION", value_parser = parse_measuring_time)]
+    traffic: Option<Duration>,
+    /// Also move replicas for traffic, copying at most this much for it, such as 100GB
+    #[arg(long, value_name = "BYTES", value_parser = parse_bytes, requires = "traffic")]
+    copy_for_traffic: Option<u64>,
+}
+
+fn parse_measuring_time(text: &str) -> Result<Duration, String> {
+    let allowed = Duration::from_secs(1)..=Duration::from_secs(30 * 60);
+    Some(parse_duration(text)?)
+        .filter(|it| allowed.contains(it))
+        .ok_or_else(|| "it must be from 1s to 30m".to_owned())
 }
 
 impl PlanOptions {
@@ -77,13 +88,14 @@ impl PlanOptions {
     }
 }
 
-/// Generate a reassignment plan. It balances bytes, replicas and leaders across brokers, spreads replicas over as many
-/// racks as possible, and avoids unnecessary moves.
+/// Generate a reassignment plan. It spreads each topic over racks and brokers, fills volumes in proportion to their
+/// sizes, and avoids unnecessary moves. It shows each broker's load before and after.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("scope").required(true).args(["topic", "topics_file", "all_topics"]))]
 #[command(after_help = "Examples:
   ottla reassign plan --all-topics                       # spread onto a node that was added
   ottla reassign plan --all-topics --without 3           # drain a node before removing it
+  ottla reassign plan --all-topics --traffic 1m          # also even out the traffic
   ottla reassign plan --topic orders --onto 1,2,4 --save plan.json
   ottla reassign plan --topic orders --replication-factor 3")]
 pub struct Plan {
@@ -92,7 +104,7 @@ pub struct Plan {
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
-    wanted: PlanOptions,
+    options: PlanOptions,
     /// Write the plan to a file, for execute, verify and cancel
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
@@ -108,10 +120,10 @@ pub struct Execute {
     #[command(flatten)]
     connect: Connect,
     /// The plan
-    #[arg(value_name = "FILE", conflicts_with_all = ["onto", "without", "replication_factor"])]
+    #[arg(value_name = "FILE", conflicts_with_all = ["onto", "without", "replication_factor", "traffic", "copy_for_traffic"])]
     plan: Option<PathBuf>,
     #[command(flatten)]
-    wanted: PlanOptions,
+    options: PlanOptions,
     /// Replication throttle per broker in bytes per second, such as 50MB
     #[arg(long, value_name = "BYTES", value_parser = parse_bytes)]
     throttle: Option<u64>,
@@ -128,6 +140,9 @@ struct Wait {
     /// Wait until the reassignment completes, then remove the throttles
     #[arg(long)]
     wait: bool,
+    /// Then elect the preferred leaders, instead of leaving that to the controller's periodic check
+    #[arg(long, requires = "wait")]
+    elect: bool,
     /// Stop waiting after this long and exit 124
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, requires = "wait")]
     timeout: Option<Duration>,
@@ -186,7 +201,7 @@ pub struct Cancel {
 
 pub async fn run(env: Machine, command: Reassign) -> Outcome {
     match command {
-        Reassign::Plan(args) => plan(&args.connect.client(env)?, &args).await,
+        Reassign::Plan(args) => generate::run(&args.connect.client(env)?, &args).await,
         Reassign::Execute(args) => execute::run(&args.connect.client(env)?, &args).await,
         Reassign::Status(args) => status(&args.connect.client(env)?, &args).await,
         Reassign::Verify(args) => verify(&args.connect.client(env)?, &args).await,
@@ -221,119 +236,6 @@ async fn unknown_topics(
     topics: &[String],
 ) -> impl Iterator<Item = ClientError> + use<> {
     precheck::errors(client.describe_topics(&precheck::distinct(topics)).await)
-}
-
-/// Generates a plan from the command-line options.
-async fn generate(
-    client: &Client<Machine>,
-    current: &Assignment,
-    wanted: &PlanOptions,
-    topics: &[String],
-) -> Result<Assignment, Failure> {
-    let brokers = client.describe_cluster().await?.brokers;
-    let known = || join(brokers.iter().map(|(broker, _)| broker.id));
-    let is_unknown = |id: &&i32| !brokers.iter().any(|(broker, _)| broker.id.0 == **id);
-    let unknown = |id| {
-        Failure::new(format!("there is no broker {id}; the brokers are {}", known()), "ottla nodes list")
-    };
-    let mut problems: Vec<Failure> = wanted.onto.iter().filter(is_unknown).map(unknown).collect();
-    for id in wanted.without.iter().filter(is_unknown) {
-        note(&format!("warning: --without {id} names no registered broker; the brokers are {}", known()));
-    }
-    let is_wanted = |id: NodeId| match wanted.onto.is_empty() {
-        true => !wanted.without.contains(&id.0),
-        false => wanted.onto.contains(&id.0),
-    };
-    let mut nodes: BTreeMap<NodeId, Option<String>> = BTreeMap::new();
-    for (broker, is_fenced) in brokers.iter().filter(|(broker, _)| is_wanted(broker.id)) {
-        if *is_fenced {
-            let message = format!("broker {} is fenced; restart it, or plan without it", broker.id);
-            problems.push(Failure::new(
-                message,
-                format!("ottla reassign plan --all-topics --without {}", broker.id),
-            ));
-        }
-        nodes.insert(broker.id, broker.rack.clone());
-    }
-    problems.extend(unknown_topics(client, topics).await.map(Failure::from));
-    precheck::fail_on(problems, UNCHANGED)?;
-    let topics: BTreeSet<&String> = topics.iter().collect();
-    let in_scope = |tp: &TopicPartition| wanted.all_topics || topics.contains(&tp.topic);
-    let mut scope: Assignment = current
-        .iter()
-        .filter(|(tp, _)| in_scope(tp))
-        .map(|(tp, replicas)| (tp.clone(), replicas.clone()))
-        .collect();
-    let sizes = progress::leader_sizes(client, scope.keys()).await?;
-    let placed = scope.iter().map(|(tp, replicas)| {
-        let replication_factor = wanted.replication_factor.map_or(replicas.len(), usize::from);
-        let bytes = sizes.get(tp).and_then(|size| u64::try_from(*size).ok()).unwrap_or_default();
-        (tp.clone(), PlacedPartition { replicas: replicas.clone(), replication_factor, bytes })
-    });
-    let moves = balance(&placed.collect(), &nodes);
-    let moves = moves.map_err(|TooFewBrokers { partition: tp, replication_factor, brokers }| {
-        let message = format!(
-            "{tp} needs {}, but can use only {}",
-            counted(replication_factor, "replica"),
-            counted(brokers, "broker")
-        );
-        Failure::new(message, "ottla nodes list")
-    })?;
-    scope.extend(moves.targets);
-    Ok(scope)
-}
-
-async fn plan(client: &Client<Machine>, args: &Plan) -> Outcome {
-    let topics = args.wanted.topics()?;
-    let current = current(client).await?;
-    let changes = changes(&current, generate(client, &current, &args.wanted, &topics).await?);
-    let sizes = progress::leader_sizes(client, changes.keys()).await?;
-    let mut copied_count = 0;
-    let mut copied_bytes = 0;
-    let row = |(tp, replicas): (&TopicPartition, &Vec<NodeId>)| {
-        let before = &current[tp];
-        let added = replicas.iter().filter(|id| !before.contains(id)).count();
-        let bytes = sizes.get(tp).map(|size| size * added as i64);
-        copied_count += added;
-        copied_bytes += bytes.unwrap_or(0);
-        Row {
-            name: tp.to_string(),
-            cells: vec![
-                tp.topic.clone(),
-                tp.partition.to_string(),
-                join(before),
-                join(replicas),
-                format_bytes(bytes),
-            ],
-            json: json!({
-                "topic": tp.topic,
-                "partition": tp.partition.0,
-                "currentReplicas": before.iter().map(|id| id.0).collect::<Vec<_>>(),
-                "replicas": replicas.iter().map(|id| id.0).collect::<Vec<_>>(),
-                "bytesToCopy": bytes,
-            }),
-        }
-    };
-    let rows: Vec<Row> = changes.iter().map(row).collect();
-    let columns = &["TOPIC", "PARTITION", "REPLICAS", "NEW", "TO-COPY"];
-    output::print(&View { kind: "Move", columns, wide_columns: &[], rows }, args.output)?;
-    if let Some(path) = &args.save {
-        file::write(path, &Target { replicas: changes.clone(), ..Target::default() })?;
-    }
-    if changes.is_empty() {
-        note("nothing to reassign");
-        return Ok(0);
-    }
-    note(&format!(
-        "{} to change, {} with {} to copy; nothing was changed yet",
-        counted(changes.len(), "partition"),
-        counted(copied_count, "replica"),
-        format_bytes(Some(copied_bytes))
-    ));
-    if let Some(path) = &args.save {
-        note(&format!("to execute it: ottla reassign execute {}", shell::path(path)));
-    }
-    Ok(0)
 }
 
 /// Removes the throttles of the brokers and of the topics of `partitions`, unless a reassignment is still ongoing.

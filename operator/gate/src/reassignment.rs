@@ -10,7 +10,7 @@ use client::{
     Reassignment,
 };
 use env::Env;
-use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
+use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition, VolumeSpace};
 
 use crate::RELOCATION_RATE;
 
@@ -34,6 +34,8 @@ pub struct Layout {
     pub log_dirs: BTreeMap<NodeId, BTreeMap<String, BTreeSet<TopicPartition>>>,
     /// The bytes left to copy for each replica that is moving to another log directory of its broker.
     pub relocations: BTreeMap<(TopicPartition, NodeId), u64>,
+    /// The volume of each log directory, by broker and path, if the broker reports it.
+    pub volumes: BTreeMap<NodeId, BTreeMap<String, VolumeSpace>>,
     /// The free space in each log directory, by broker and path, if the broker reports it.
     usable_bytes: BTreeMap<(NodeId, String), u64>,
     /// The size of each replica in bytes.
@@ -89,6 +91,9 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
                 u64::try_from(replica.size_bytes).unwrap_or_default(),
             );
         }
+        layout
+            .volumes
+            .insert(id, dirs.iter().filter_map(|dir| Some((dir.path.clone(), dir.space()?))).collect());
         if dirs.len() > 1 {
             let usable =
                 |dir: &LogDir| Some(((id, dir.path.clone()), u64::try_from(dir.usable_bytes?).ok()?));

@@ -99,7 +99,8 @@ fn note_disruption_budget(budget: &Field<'_>) {
 fn rebalance(cruise_control: &Field<'_>) -> Value {
     if cruise_control.peek()["autoRebalance"].as_array().is_some_and(|modes| !modes.is_empty()) {
         cruise_control.dropped(
-            "Ottla has no Cruise Control: the operator reassigns partitions when brokers are added or removed",
+            "Ottla has no Cruise Control: the operator reassigns partitions when brokers are added or removed, \
+             and with spec.rebalance.mode: Always whenever their loads drift apart",
         );
         return Value::Null;
     }

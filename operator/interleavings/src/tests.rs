@@ -1,5 +1,6 @@
 //! Scripted scenarios that the random seeds do not cover, run with the real operator and without faults.
 
+mod balancing;
 mod racks;
 mod reassignments;
 mod retention;

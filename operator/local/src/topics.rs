@@ -289,12 +289,14 @@ async fn resize(
         let replication_factor = resizes.get(&at.topic).copied().unwrap_or(replicas.len());
         (at, PlacedPartition { replicas, replication_factor, bytes })
     });
-    let Moves { targets, .. } = balance::resize(&placed.collect(), &layout.brokers).map_err(|too_few| {
-        UpError::Timeout(format!(
-            "a replication factor of {} needs as many ready brokers, and the cluster has {}",
-            too_few.replication_factor, too_few.brokers
-        ))
-    })?;
+    let options = balance::Options { strategy: api::RebalanceStrategy::Load, ..Default::default() };
+    let Moves { targets, .. } =
+        balance::resize(&placed.collect(), &layout.brokers, &options).map_err(|too_few| {
+            UpError::Timeout(format!(
+                "a replication factor of {} needs as many ready brokers, and the cluster has {}",
+                too_few.replication_factor, too_few.brokers
+            ))
+        })?;
     let targets = targets.into_iter().map(|(at, replicas)| (at, Some(replicas))).collect();
     Ok(client.alter_partition_reassignments(&targets, true).await)
 }

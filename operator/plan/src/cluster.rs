@@ -57,11 +57,12 @@ pub use live::volume_attributes::dropped_attributes_class;
 pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};
 pub use problem::{Concern, Problem, summarize_partitions};
 pub use roll::{restart_candidates, restart_group};
+pub use scale::balancing::{adjust_volumes, balancing_status, measured_brokers, moves, rebalances};
 pub use scale::batches::{PartitionState, batch_bytes, no_disk_space, reassignment_batch, relocation_batch};
 pub use scale::reassignment::{Backlog, Reassignment, may_start_reassignments};
 pub use scale::{
     Retired, Shrink, balanced_brokers, controllers, has_enough_brokers, lost_rack, may_need_reassignment,
-    moves, rebalances, release_pvcs, retired, running_brokers, shrinks,
+    release_pvcs, retired, running_brokers, shrinks,
 };
 pub use status::preview::{preview, preview_annotation, preview_request};
 pub use status::served::{facts_for_users, grants};

@@ -35,6 +35,7 @@ use kube::api::PartialObjectMeta;
 use kube::runtime::watcher::{self, Event};
 use parking_lot::Mutex;
 use plan::Kind;
+use plan::balance::Balancer;
 use plan::cluster::{CLUSTER, Concern, REGISTRY};
 use plan::throttle::Throttle;
 
@@ -67,6 +68,8 @@ struct Worker<E: Env> {
     announcements: Mutex<Announcements>,
     /// For each cluster with reassignments: since when this process knows of them, and their throttle.
     throttles: Mutex<HashMap<Key, (String, Throttle)>>,
+    /// The measured traffic and the current rebalance of each cluster.
+    balancers: Mutex<HashMap<Key, Balancer>>,
     /// The cluster that is being upgraded. The others wait until it is ready on the new image.
     upgrading: Mutex<Option<Key>>,
     /// The state of each cluster, for metrics.
@@ -112,6 +115,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
         monitor: Monitor::new(),
         announcements: Mutex::default(),
         throttles: Mutex::default(),
+        balancers: Mutex::default(),
         upgrading: Mutex::default(),
         states: Mutex::default(),
     };

@@ -4,16 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
-use client::{Client, Reassignment};
+use client::{Client, ElectionType, Reassignment};
 use env::Env;
 use env::machine::Machine;
-use model::{NodeId, TopicPartition};
+use model::{ErrorCode, NodeId, TopicPartition};
 
 use super::file::{self, UNCHANGED};
 use super::format::{Assignment, LogDirs, Target};
+use super::generate::generate;
 use super::log_dirs::Placement;
 use super::progress::{self, State, summary};
-use super::{Execute, changes, check, current, generate, remove_throttles};
+use super::{Execute, changes, check, current, remove_throttles};
 use crate::connect::{GRACE, waiting_for};
 use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::counted;
@@ -53,6 +54,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
     let is_relocated = |tp: &TopicPartition| relocated.values().any(|paths| paths.contains_key(tp));
     let is_changed = |tp: &TopicPartition| reassigned.contains_key(tp) || is_relocated(tp);
     // An earlier call may already have started some of these reassignments.
+    let elected = BTreeSet::from_iter(target.replicas.keys().filter(|_| args.wait.elect).cloned());
     let mut affected = target;
     affected.replicas.retain(|tp, _| is_changed(tp) || before.moving.contains_key(tp));
     let sources = before.sources();
@@ -69,7 +71,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
     precheck::fail_on(problems, UNCHANGED)?;
     if affected.replicas.is_empty() {
         note("nothing to reassign");
-        return Ok(0);
+        return elect(client, &elected).await;
     }
     if let Some(path) = &args.save_current {
         let mut replicas = before.current.clone();
@@ -104,15 +106,30 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
     }
     wait(client, &affected, args.wait.timeout).await?;
     remove_throttles(client, &affected.replicas).await?;
+    elect(client, &elected).await
+}
+
+async fn elect(client: &Client<Machine>, partitions: &BTreeSet<TopicPartition>) -> Outcome {
+    if !partitions.is_empty() {
+        let outcomes = client.elect_leaders(ElectionType::Preferred, Some(partitions)).await?;
+        let errors =
+            precheck::errors(outcomes).filter(|error| error.code() != Some(ErrorCode::ElectionNotNeeded));
+        precheck::fail_on(
+            errors,
+            "the reassignment is complete, and the other partitions have their preferred leaders",
+        )?;
+        note("the preferred leaders are elected");
+    }
     Ok(0)
 }
 
 /// The plan, and the problems found in its file.
 async fn target(client: &Client<Machine>, args: &Execute) -> Result<(Target, Vec<Failure>), Failure> {
     let Some(path) = &args.plan else {
-        let topics = args.wanted.topics()?;
-        let replicas = generate(client, &current(client).await?, &args.wanted, &topics).await?;
-        return Ok((Target { replicas, ..Target::default() }, Vec::new()));
+        let generated = generate(client, &args.options).await?;
+        generated.note_reasons();
+        generated.note_loads();
+        return Ok((Target { replicas: generated.assignment(), ..Target::default() }, Vec::new()));
     };
     let (content, problems) = file::read(path)?;
     if args.save_current.as_ref().is_some_and(|saved| is_same_file(saved, path)) {

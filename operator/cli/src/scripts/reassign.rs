@@ -229,7 +229,8 @@ async fn generate(client: &Client<Machine>, options: &Options, path: &Path) -> R
             PlacedPartition { replicas: replicas.clone(), replication_factor: replicas.len(), bytes },
         )
     });
-    let moves = balance(&placed.collect(), &brokers).map_err(
+    let by_topic = plan::balance::Options { strategy: api::RebalanceStrategy::Load, ..Default::default() };
+    let moves = balance(&placed.collect(), &brokers, &by_topic).map_err(
         |TooFewBrokers { partition, replication_factor, brokers }| {
             Error::failed(format!(
                 "{partition} has {replication_factor} replicas, but --broker-list has only {brokers} running"

@@ -9,10 +9,13 @@ import { badge, card, code, heading, muted, notice, progress } from "../lib/widg
 /** @import { Page } from "../lib/tables.js" */
 /** @import { View } from "../lib/view.js" */
 /** @import { Refusal, Tone } from "../lib/widgets.js" */
+/** @typedef {{replicas: number, leaders: number, bytes: number, volumePercent?: number, bytesPerSecond?: number}} Load */
+/** @typedef {{id: number, before: Load, after: Load}} BrokerLoads */
+/** @typedef {{message: string, partitions: number, names: string[]}} MoveReason */
 /**
  * @typedef {object} Plan
  * @property {string[]} [withoutRestart]
- * @property {{partitions: number, names?: string[], bytes?: number, seconds?: number}} [moves]
+ * @property {{partitions: number, names?: string[], bytes?: number, seconds?: number, reasons?: MoveReason[], brokers?: BrokerLoads[]}} [moves]
  * @property {string[]} [unavailable]
  * @property {string[]} [clients]
  */
@@ -23,6 +26,7 @@ import { badge, card, code, heading, muted, notice, progress } from "../lib/widg
  * @property {string} message
  * @property {{type: string, message: string}[]} conditions
  * @property {Plan | null} plan
+ * @property {{warnings?: string[]} | null} balancing
  * @property {string[]} notShown
  */
 /** @typedef {{id: number, state: string, pod: string | null, podState: string | null, reasons: string[], replicas: number, outOfSync: number}} Node */
@@ -46,15 +50,40 @@ const STATES = {
 };
 
 /**
+ * @param {BrokerLoads[]} brokers
+ * @returns {Content}
+ */
+function loads(brokers) {
+  /** @type {(key: keyof Load, format: (value: number) => string) => (broker: BrokerLoads) => Content} */
+  const change = (key, format) => (broker) => {
+    const [before, after] = [broker.before[key], broker.after[key]];
+    return before === undefined || after === undefined ? UNKNOWN : `${format(before)} → ${format(after)}`;
+  };
+  return table(
+    [
+      { title: "Broker", style: "name", cell: (broker) => broker.id },
+      { title: "Replicas", cell: change("replicas", String) },
+      { title: "Leaders", cell: change("leaders", String) },
+      { title: "Size", cell: change("bytes", bytes) },
+      { title: "Volumes used", cell: change("volumePercent", (percent) => `${percent}%`) },
+      { title: "Traffic", cell: change("bytesPerSecond", (rate) => `${bytes(rate)}/s`) },
+    ],
+    brokers,
+  );
+}
+
+/**
  * @param {Operator} operator
  * @returns {Content}
  */
-function plan({ health, reason, message, plan, conditions, notShown }) {
+function plan({ health, reason, message, plan, balancing, conditions, notShown }) {
   const moves = plan?.moves;
   const eta = moves?.seconds ? `, for at least ${duration(moves.seconds)}` : "";
   const steps = [
     ...(plan?.withoutRestart ?? []),
     ...(moves ? [`Reassign ${counted(moves.partitions, "partition")}: ${bytes(moves.bytes)} to copy${eta}.`] : []),
+    ...(moves?.reasons ?? []).map((it) => `Because ${it.message}: ${it.names.join("; ")}`),
+    ...(balancing?.warnings ?? []).map((warning) => `Stays uneven: ${warning}`),
     ...(plan?.unavailable ?? []).map((partitions) => `Unavailable during a restart: ${partitions}`),
     ...(plan?.clients ?? []).map((effect) => `Clients: ${effect}`),
     ...conditions.filter((condition) => condition.message !== message).map((condition) => `${condition.type}: ${condition.message}`),
@@ -65,6 +94,7 @@ function plan({ health, reason, message, plan, conditions, notShown }) {
     ["The operator's plan", badge(tone, health), reason !== health && badge("plain", reason)],
     h("p", {}, message),
     steps.length > 0 && h("ul", {}, steps.map((step) => h("li", {}, step))),
+    moves?.brokers && loads(moves.brokers),
     !plan && h("p", {}, muted("No change is planned.")),
   );
 }

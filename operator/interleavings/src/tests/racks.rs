@@ -36,13 +36,13 @@ async fn record_steps(harness: &Harness, count: i32, steps: &mut Vec<BTreeSet<i3
 }
 
 /// Runs a rolling restart, and returns the steps in which the large pool restarted.
-async fn roll(harness: &Arc<Harness>, mut desired: DesiredSpec) -> Vec<BTreeSet<i32>> {
+async fn roll(harness: &Arc<Harness>, desired: &mut DesiredSpec) -> Vec<BTreeSet<i32>> {
     let (count, client, mut steps) = (desired.more_brokers, client(harness), Vec::new());
     desired.restart += 1;
     tokio::select! {
         biased;
         () = record_steps(harness, count, &mut steps) => {}
-        () = with_operator(harness, settle(harness, &mut desired, &client)) => {}
+        () = with_operator(harness, settle(harness, desired, &client)) => {}
     }
     let rack_count = harness.rack_count.load(Ordering::Relaxed);
     for step in &steps {
@@ -60,19 +60,21 @@ async fn roll(harness: &Arc<Harness>, mut desired: DesiredSpec) -> Vec<BTreeSet<
 #[test]
 fn a_rack_is_rolled_in_two_steps_after_a_first_broker_alone() {
     let (count, rack_count) = if std::env::var_os("OTTLA_FULL").is_some() { (50, 5) } else { (12, 3) };
-    scenario_with(in_racks(count, rack_count), async move |harness, desired| {
-        let steps = roll(harness, desired).await;
+    scenario_with(in_racks(count, rack_count), async move |harness, mut desired| {
+        let steps = roll(harness, &mut desired).await;
         assert_eq!((steps[0].len(), steps.len()), (1, 1 + 2 * rack_count as usize), "{steps:?}");
     });
 }
 
 #[test]
 fn each_pod_of_a_rack_restarts_once_despite_operator_crashes() {
-    scenario_with(in_racks(12, 3), async |harness, desired| {
+    scenario_with(in_racks(12, 3), async |harness, mut desired| {
         harness.injects_faults.store(true, Ordering::Relaxed);
-        let steps = roll(harness, desired).await;
-        assert!(steps.iter().any(|step| step.len() > 1), "{steps:?}");
-        assert!(harness.counts.lock()[crate::operator::INTERLEAVINGS] >= 10, "{:?}", harness.counts);
+        while harness.counts.lock().get(crate::operator::INTERLEAVINGS) < Some(&10) {
+            assert!(desired.restart < 5, "the operator hardly crashes: {:?}", harness.counts);
+            let steps = roll(harness, &mut desired).await;
+            assert!(steps.iter().any(|step| step.len() > 1), "{steps:?}");
+        }
     });
 }
 

@@ -24,7 +24,7 @@ async fn wait_for_planned_reassignments(harness: &Harness) {
 }
 
 /// Produces `size_bytes` to each partition.
-async fn fill(harness: &Harness, size_bytes: usize) {
+pub(super) async fn fill(harness: &Harness, size_bytes: usize) {
     const RECORD_BYTES: usize = 256 << 10;
     let producer = Producer::new(client(harness), ProducerConfig::default());
     for partition in (0..ORDERS_PARTITION_COUNT).flat_map(|index| vec![index; size_bytes / RECORD_BYTES]) {

@@ -1,11 +1,11 @@
 //! Assigns a broker's replicas to its log directories. They are balanced like single-replica partitions over brokers,
-//! with the same guarantees. A new replica goes straight to its final directory, so it is not copied twice.
+//! by size and count. A new replica goes straight to its final directory, so it is not copied twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{NodeId, TopicPartition};
 
-use super::{Moves, PlacedPartition, balance, resize};
+use super::{Cause, Draft, Measure, Moves, Options, PlacedPartition};
 
 /// For each broker with several log directories: the path of each, with the replicas that are in it or moving to it.
 pub type LogDirs = BTreeMap<NodeId, BTreeMap<String, BTreeSet<TopicPartition>>>;
@@ -20,6 +20,7 @@ impl Moves {
         &mut self,
         partitions: &BTreeMap<TopicPartition, PlacedPartition>,
         log_dirs: &LogDirs,
+        options: &Options,
         rebalance: bool,
     ) {
         let mut hosted: BTreeMap<NodeId, BTreeMap<TopicPartition, PlacedPartition>> = BTreeMap::new();
@@ -34,14 +35,31 @@ impl Moves {
         }
         for (broker, replicas) in hosted {
             let paths: BTreeMap<NodeId, &String> = (0..).map(NodeId).zip(log_dirs[&broker].keys()).collect();
-            let place = if rebalance { balance } else { resize };
-            let moves = place(&replicas, &paths.keys().map(|dir| (*dir, None)).collect());
-            for (at, dirs) in moves.unwrap_or_default().targets {
+            let volumes = paths.iter().filter_map(|(dir, path)| {
+                Some((*dir, [((*path).clone(), *options.volumes.get(&broker)?.get(*path)?)].into()))
+            });
+            let Options { strategy, threshold, .. } = *options;
+            let options = Options { strategy, threshold, volumes: volumes.collect(), ..Options::default() };
+            let mut draft =
+                Draft::without_topics(&replicas, &paths.keys().map(|dir| (*dir, None)).collect(), &options);
+            draft.resize();
+            if rebalance {
+                draft.relieve_volumes();
+                draft.level(Measure::Bytes);
+                draft.level(Measure::Replicas);
+            }
+            let Moves { targets, causes, .. } = draft.moves(|_| true);
+            for ((at, dirs), cause) in targets.into_iter().zip(causes.into_values()) {
                 let PlacedPartition { replicas: current_dir, bytes, .. } = &replicas[&at];
                 let destinations = if current_dir.is_empty() {
                     &mut self.new_replica_dirs
                 } else {
                     self.bytes += bytes;
+                    self.causes.entry(at.clone()).or_insert(if cause == Cause::VolumeFull {
+                        cause
+                    } else {
+                        Cause::LogDirs
+                    });
                     &mut self.relocations
                 };
                 destinations.entry(broker).or_default().insert(at, paths[&dirs[0]].clone());

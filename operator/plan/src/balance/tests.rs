@@ -1,6 +1,8 @@
 //! Tests of the balancer's guarantees.
 
 mod bound;
+mod load;
+mod over_time;
 
 use model::PartitionIndex;
 use proptest::collection::vec;
@@ -9,8 +11,13 @@ use proptest::test_runner::RngSeed;
 
 use super::*;
 
-type Partitions = BTreeMap<TopicPartition, PlacedPartition>;
-type Brokers = BTreeMap<NodeId, Option<String>>;
+fn balance(partitions: &Partitions, brokers: &Brokers) -> Result<Moves, TooFewBrokers> {
+    super::balance(partitions, brokers, &Options::default())
+}
+
+fn resize(partitions: &Partitions, brokers: &Brokers) -> Result<Moves, TooFewBrokers> {
+    super::resize(partitions, brokers, &Options::default())
+}
 
 /// Brokers with these ids; *id* is in rack *id* modulo `racks`.
 fn brokers(ids: std::ops::Range<i32>, racks: i32) -> Brokers {
@@ -66,6 +73,16 @@ fn a_new_broker_gets_its_share_and_a_removed_broker_is_drained() {
 
     let error = balance(&partitions, &brokers(1..3, 3)).unwrap_err();
     assert_eq!((error.replication_factor, error.brokers), (3, 2));
+}
+
+/// Version 0.2 tolerated 9 to 11 replicas here.
+#[test]
+fn what_an_earlier_release_has_balanced_starts_no_move() {
+    let counts = [11, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9];
+    let assignment = Vec::from_iter((0..).zip(counts).flat_map(|(id, count)| vec![[id]; count]));
+    let partitions = load::topic("t", 0, &Vec::from_iter(assignment.iter().map(|it| &it[..])));
+    let options = Options { threshold: Threshold::Start, ..Options::default() };
+    assert_eq!(super::balance(&partitions, &brokers(0..13, 1), &options).unwrap(), Moves::default());
 }
 
 #[test]
@@ -144,7 +161,9 @@ proptest! {
         execute(&mut partitions, &first);
         let brokers = brokers(removed..count + added, racks);
         let ids: Vec<NodeId> = brokers.keys().copied().collect();
-        let shares = Draft::new(partitions.values(), &ids, &brokers).bounds(Measure::Bytes);
+        let drafted = Draft::new(&partitions, &brokers, &Options::default()).brokers;
+        let shares = drafted.iter().map(|it| it.bytes.bounds(Threshold::Stop));
+        let shares = Vec::from_iter(shares.map(|(least, most)| (least as u64, most as u64)));
         let needed = bound::bytes_min(&partitions, &brokers, &shares);
         let moves = balance(&partitions, &brokers).unwrap();
         execute(&mut partitions, &moves);
@@ -190,15 +209,15 @@ proptest! {
         }
         let mut moves = balance(&partitions, &brokers).unwrap();
         let between_brokers = moves.bytes;
-        moves.choose_log_dirs(&partitions, &log_dirs, rebalance);
+        moves.choose_log_dirs(&partitions, &log_dirs, &Options::default(), rebalance);
         execute(&mut partitions, &moves);
 
         let mut needed = 0;
         for (id, dirs) in &mut log_dirs {
             dirs.values_mut().for_each(|held| held.retain(|at| partitions[at].replicas.contains(id)));
             let size = |held: &BTreeSet<TopicPartition>| held.iter().map(|at| partitions[at].bytes).sum::<u64>();
-            let share = loads(&partitions)[id].div_ceil(dir_count as u64);
-            let (least, most) = (share - share / 10, share + share / 10);
+            let (total, tenths) = (loads(&partitions)[id], 10 * dir_count as u64);
+            let (least, most) = ((total * 9).div_ceil(tenths), total * 11 / tenths);
             let arriving = loads(&partitions)[id] - dirs.values().map(size).sum::<u64>();
             let excess: u64 = dirs.values().map(|held| size(held).saturating_sub(most)).sum();
             let deficit: u64 = dirs.values().map(|held| least.saturating_sub(size(held))).sum();
@@ -214,7 +233,7 @@ proptest! {
         let needed = if rebalance { needed } else { 0 };
         prop_assert!((needed..=needed + needed / 20).contains(&within), "{} for {}", within, needed);
         let mut again = Moves::default();
-        again.choose_log_dirs(&partitions, &log_dirs, rebalance);
+        again.choose_log_dirs(&partitions, &log_dirs, &Options::default(), rebalance);
         prop_assert_eq!(again, Moves::default());
     }
 }

@@ -6,6 +6,7 @@
 //! registration remain at first, so that it can be brought back if it was assigned partitions at the last moment.
 //! Removing a pool removes all its nodes, and then its StatefulSet.
 
+pub(super) mod balancing;
 pub(super) mod batches;
 pub(super) mod reassignment;
 
@@ -21,7 +22,7 @@ use super::live::pods;
 use super::live::pools::is_reassigning;
 use super::names::{CLUSTER_ID, DRAINED, FORMED, Names, broker_pools, controller_pools, node_ids};
 use super::{Facts, Problem, owned, were_all_nodes_ready};
-use crate::balance::{LogDirs, Moves, PlacedPartition, TooFewBrokers, balance, resize};
+use crate::balance::PlacedPartition;
 use crate::object::{Object, ObjectExt, Patch, string_map};
 use crate::{Kind, ObjectId, Reason};
 
@@ -199,50 +200,4 @@ pub fn lost_rack(
         );
         Some(Problem::stalled(Reason::TooFewRacks, message))
     })
-}
-
-/// Whether to balance replicas across brokers now, in addition to changing replication factors.
-pub fn rebalances(facts: &Facts, partitions: &BTreeMap<TopicPartition, PlacedPartition>) -> bool {
-    let is_in_progress = || {
-        let moves = facts.status.plan.as_ref().and_then(|plan| plan.moves.as_ref());
-        moves.is_some_and(|moves| moves.rebalance)
-    };
-    let is_empty = |id: NodeId| !partitions.values().any(|placed| placed.replicas.contains(&id));
-    match facts.cluster.spec.rebalance.mode {
-        RebalanceMode::Off => false,
-        RebalanceMode::OnScale => {
-            is_in_progress()
-                || loses_brokers(facts)
-                || gains_brokers(facts)
-                || desired_brokers(facts).any(is_empty)
-        }
-        RebalanceMode::Always => true,
-    }
-}
-
-/// The reassignments to make. `brokers` are the active brokers with their racks.
-pub fn moves(
-    facts: &Facts,
-    brokers: &BTreeMap<NodeId, Option<String>>,
-    (partitions, log_dirs): (&BTreeMap<TopicPartition, PlacedPartition>, &LogDirs),
-) -> Result<Moves, Problem> {
-    let mut racks = BTreeMap::new();
-    for id in desired_brokers(facts) {
-        let Some(rack) = brokers.get(&id) else {
-            let message = format!("partition reassignment is waiting for broker {id} to become ready");
-            return Err(Problem::transient(Reason::WaitingForBroker, message));
-        };
-        racks.insert(id, rack.clone());
-    }
-    let should_balance = rebalances(facts, partitions);
-    let place = if should_balance { balance } else { resize };
-    let mut moves = place(partitions, &racks).map_err(|TooFewBrokers { partition: at, replication_factor, brokers }| {
-        let message = format!(
-            "partition {at} has {replication_factor} replicas, but only {brokers} broker(s) would be left: keep more \
-            brokers, or lower the topic's replication factor"
-        );
-        Problem::stalled(Reason::TooFewBrokers, message)
-    })?;
-    moves.choose_log_dirs(partitions, log_dirs, should_balance);
-    Ok(moves)
 }

@@ -104,6 +104,8 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         upgrading_to: None,
         // The reconciler updates this when the reassignments are complete.
         balanced_brokers: balanced_brokers(facts, false),
+        // The reconciler adds what its balancer knows.
+        balancing: super::balancing_status(facts, None, Default::default()),
     }
 }
 

@@ -100,6 +100,7 @@ fn forget<E: Env>(worker: &Worker<E>, key: &Key) {
     worker.record_state(key, None);
     worker.context.metrics.forget(key);
     worker.throttles.lock().remove(key);
+    worker.balancers.lock().remove(key);
     worker.end_turn(key);
     worker.applied.forget(key);
     worker.announcements.lock().remove(key);

@@ -1,6 +1,7 @@
 //! Scaling: changes the quorum's voters to match the controllers, reassigns partitions to match the brokers and the
 //! replication factors, and cleans up after removed nodes.
 
+mod load;
 mod partitions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,6 +24,7 @@ use super::write::{merge, problem};
 use crate::apply::objects;
 use crate::catalog::Key;
 use crate::resources::of_kind;
+pub(super) use load::observed;
 pub(super) use partitions::{rounded, with_stable_names};
 
 /// The result of scaling in one reconciliation.
@@ -105,6 +107,7 @@ pub(super) async fn scale<E: Env>(
     if facts.configs.is_some() && !facts.cluster.spec.paused {
         scaled.problems.extend(cordon(facts, plan, client).await.err().map(|error| unreachable(&error)));
     }
+    load::sample_traffic(worker, key, facts, client).await;
     let moved = partitions::move_partitions(worker, key, facts, plan, client, &mut scaled).await;
     // Voter changes wait for all pods to be ready. A pod that is not reports its own problem.
     if plan.may_change_voters && plan::cluster::are_all_ready(facts) {
@@ -180,7 +183,7 @@ fn unreachable(error: &ClientError) -> Problem {
 }
 
 /// The replicas of each partition, with its desired replication factor.
-pub(super) fn placed(facts: &Facts, layout: &Layout) -> BTreeMap<TopicPartition, PlacedPartition> {
+fn placed(facts: &Facts, layout: &Layout) -> BTreeMap<TopicPartition, PlacedPartition> {
     let placed = layout.partitions.iter().map(|(at, partition)| {
         let gate::Partition { replicas, bytes, .. } = partition;
         let wanted = facts.replication_factors.get(&at.topic);

@@ -39,8 +39,11 @@ pub(super) async fn report<E: Env>(
         && facts.follows_operator()
         && spec.state == ClusterState::Running
         && (outcome.has_restarted || has_old_image || !were_all_nodes_ready(&status));
+    let balancing =
+        plan::cluster::balancing_status(facts, worker.balancers.lock().get(key), worker.context.env.now());
     let status = KafkaClusterStatus {
-        preview: preview::preview(facts, client.as_ref()).await,
+        balancing,
+        preview: preview::preview(worker, key, facts, client.as_ref()).await,
         balanced_brokers: plan::cluster::balanced_brokers(facts, outcome.is_balanced),
         upgrading_to: is_upgrading.then(|| facts.image()),
         ..status
@@ -162,7 +165,11 @@ pub(super) async fn write_status<E: Env>(
 
 /// Whether a plan is new, and not only the remainder of `before`.
 fn is_new_plan(plan: &PlanStatus, before: Option<&PlanStatus>) -> bool {
-    let kinds = |plan: &PlanStatus| plan.lines().into_iter().map(|(what, _)| what).collect::<BTreeSet<_>>();
+    // These only explain a move, and an older CRD drops them.
+    let is_change = |what: &&str| !["because", "load"].contains(what);
+    let kinds = |plan: &PlanStatus| {
+        plan.lines().into_iter().map(|(what, _)| what).filter(is_change).collect::<BTreeSet<_>>()
+    };
     !kinds(plan).is_subset(&before.filter(|before| before.hash == plan.hash).map(kinds).unwrap_or_default())
 }
 

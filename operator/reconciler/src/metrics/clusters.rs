@@ -20,6 +20,7 @@ pub(super) struct ClusterSeries {
     ready_nodes: Gauges,
     restarts: Gauges,
     reassignments: Gauges,
+    balancing_warnings: Gauges,
     listener_certificates: Gauges,
     failed_volumes: Gauges,
     exported: Mutex<HashMap<Key, Vec<(Gauges, Labels)>>>,
@@ -40,6 +41,10 @@ impl ClusterSeries {
             reassignments: gauges(
                 "cluster_pending_reassignments",
                 "Partitions that the plan of a cluster reassigns",
+            ),
+            balancing_warnings: gauges(
+                "cluster_balancing_warnings",
+                "Imbalances that no reassignment can remove",
             ),
             listener_certificates: gauges(
                 "listener_certificate_expiration_timestamp_seconds",
@@ -74,6 +79,9 @@ impl ClusterSeries {
         export(&self.restarts, &[], restarts.try_into().unwrap_or(i64::MAX));
         let moves = plan.and_then(|plan| plan.moves.as_ref()).map_or(0, |moves| moves.partitions);
         export(&self.reassignments, &[], moves.try_into().unwrap_or(i64::MAX));
+        if let Some(balancing) = status.balancing.as_ref().filter(|it| it.traffic.is_some()) {
+            export(&self.balancing_warnings, &[], balancing.warnings.len() as i64);
+        }
         for volume in &status.failed_volumes {
             export(
                 &self.failed_volumes,

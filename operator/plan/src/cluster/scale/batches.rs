@@ -47,9 +47,11 @@ pub fn reassignment_batch(
     for (at, target) in targets {
         let Some(partition) = partitions.get(&at) else { continue };
         if partition.remaining_bytes.is_some() {
-            // A copy to a leaving broker, or for another replication factor, would be wasted: redirect it now.
+            // A copy to a leaving broker, for another replication factor, or that would be undone, is wasted. It may
+            // also never end, if the volume is full.
             let targets_leaving = partition.replicas.iter().any(|id| leaving.contains(&id.0));
-            if targets_leaving || target.len() != partition.replicas.len() {
+            let is_undone = target.iter().all(|id| partition.origin.contains(id));
+            if targets_leaving || is_undone || target.len() != partition.replicas.len() {
                 batch.insert(at, target);
             }
             continue;
@@ -140,6 +142,7 @@ mod tests {
     #[test]
     fn a_wasted_reassignment_is_redirected_beyond_the_limit() {
         assert_eq!(reassigned(&[MOVING, IDLE], &[2], 1), [0]);
+        assert_eq!(reassigned(&[PartitionState { origin: &[NodeId(1)], ..MOVING }, IDLE], &[], 1), [0]);
         let wider = PartitionState { replicas: &[NodeId(2), NodeId(3)], ..MOVING };
         assert_eq!(reassigned(&[wider, IDLE], &[], 1), [0]);
     }

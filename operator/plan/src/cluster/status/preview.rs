@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{KafkaClusterSpec, MovesStatus, PreviewStatus};
-use model::{NodeId, TopicPartition};
 use serde_json::json;
 
 use super::{Progress, plan};
 use crate::Reason;
-use crate::balance::{LogDirs, PlacedPartition};
+use crate::balance::{Balancer, Observed};
 use crate::cluster::build::exposure::services;
 use crate::cluster::compare::Plan;
 use crate::cluster::names::PREVIEW;
-use crate::cluster::{Facts, lost_rack, owned, scale, summarize_partitions};
+use crate::cluster::{Facts, lost_rack, moves, owned, rebalances, scale, summarize_partitions};
 
 /// The value of the [`PREVIEW`] annotation that requests a preview of a spec, and the checksum that identifies the
 /// response.
@@ -53,30 +52,34 @@ pub fn preview_request(facts: &Facts) -> Option<(String, Result<Facts, String>)>
     Some((checksum(question), proposed))
 }
 
-/// The preview for the status. `plan` is the plan for the `proposed` facts from [`preview_request`], and `partitions` are
-/// the current assignments. See [`Progress::unavailable`] for `unavailable`.
+/// The preview for the status. `plan` is the plan for the `proposed` facts from [`preview_request`], and `balancer` is a copy
+/// of the cluster's. See [`Progress::unavailable`] for `unavailable`.
 pub fn preview(
     of: String,
     proposed: &Facts,
     mut plan: Plan,
     unavailable: Vec<String>,
-    brokers: &BTreeMap<NodeId, Option<String>>,
-    (partitions, log_dirs): (&BTreeMap<TopicPartition, PlacedPartition>, &LogDirs),
+    mut observed: Observed,
+    mut balancer: Balancer,
 ) -> PreviewStatus {
     // New brokers would be ready by then, in unknown racks.
-    let mut all = brokers.clone();
     scale::desired_brokers(proposed).for_each(|id| {
-        all.entry(id).or_default();
+        observed.brokers.entry(id).or_default();
     });
     plan.problems.retain(|problem| !matches!(problem.reason, Reason::Paused | Reason::Fenced));
     let mut progress = Progress { unavailable, ..Progress::default() };
-    if scale::rebalances(proposed, partitions) {
-        let moves = scale::moves(proposed, &all, (partitions, log_dirs));
-        match moves.and_then(|moves| lost_rack(proposed, &all, partitions).map_or(Ok(moves), Err)) {
+    if rebalances(proposed, &observed.partitions) {
+        let moves = moves(proposed, &observed, &mut balancer, false);
+        match moves.and_then(|moves| {
+            lost_rack(proposed, &observed.brokers, &observed.partitions).map_or(Ok(moves), Err)
+        }) {
             Ok(moves) if moves.partitions().is_empty() => {}
             Ok(moves) => {
                 let partitions = moves.partitions().len() as u64;
+                let (reasons, brokers) = balancer.explanation();
                 progress.moves = Some(MovesStatus {
+                    reasons,
+                    brokers,
                     partitions,
                     names: summarize_partitions(moves.partitions()),
                     bytes: moves.bytes,

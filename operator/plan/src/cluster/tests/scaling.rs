@@ -4,8 +4,14 @@ use api::{RebalanceMode, Role};
 use model::{NodeId, PartitionIndex, TopicPartition};
 
 use super::*;
-use crate::balance::{LogDirs, Moves, PlacedPartition};
+use crate::balance::{Balancer, Brokers, Moves, Observed, Partitions, PlacedPartition};
 use crate::cluster::names::POOL;
+
+fn moves(facts: &Facts, brokers: &Brokers, partitions: &Partitions) -> Result<Moves, Problem> {
+    let observed =
+        Observed { brokers: brokers.clone(), partitions: partitions.clone(), ..Observed::default() };
+    crate::cluster::moves(facts, &observed, &mut Balancer::default(), false)
+}
 
 /// Partitions of `orders`, each on these brokers.
 fn partitions(replicas: &[&[i32]]) -> BTreeMap<TopicPartition, PlacedPartition> {
@@ -72,8 +78,7 @@ fn scaling_up_restarts_no_pod_and_a_removed_broker_runs_until_it_is_empty() {
     let spread = partitions(&[&[0, 1], &[1, 2], &[2, 0], &[0, 1], &[1, 2], &[2, 0]]);
     let serving = |ids: std::ops::Range<i32>| ids.map(|id| (NodeId(id), None)).collect();
     let reason = |world: &World, brokers| {
-        moves(&world.facts, &brokers, (&spread, &LogDirs::new()))
-            .map_err(|problem| problem.reason.to_string())
+        moves(&world.facts, &brokers, &spread).map_err(|problem| problem.reason.to_string())
     };
     assert_eq!(reason(&world, serving(0..3)), Err("WaitingForBroker".to_owned()));
     world.start_node("demo", 3);
@@ -91,7 +96,7 @@ fn scaling_up_restarts_no_pod_and_a_removed_broker_runs_until_it_is_empty() {
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
     assert_eq!((replicas(&mut world), world.facts.status.pools[0].replicas), (json!(4), 3));
     let used = partitions(&[&[0, 3], &[1, 2]]);
-    let away = moves(&world.facts, &serving(0..4), (&used, &LogDirs::new())).unwrap();
+    let away = moves(&world.facts, &serving(0..4), &used).unwrap();
     assert_eq!((away.targets.len(), gets(&away, 3)), (1, 0));
     let [ending] = shrinks(&world.facts).try_into().unwrap();
     assert_eq!(
@@ -177,16 +182,46 @@ fn a_topic_with_many_partitions_does_not_hide_the_others() {
 }
 
 #[test]
+fn replicas_that_do_not_fit_are_not_copied() {
+    let (world, brokers, mut partitions) =
+        (four_brokers(), in_racks(&["north"; 4]), partitions(&[&[0], &[1], &[2], &[3]]));
+    partitions.values_mut().for_each(|it| it.replication_factor = 3);
+    for (total_bytes, expected) in [(2 << 20, Err((Reason::VolumeFull, true))), (4 << 20, Ok(4))] {
+        let volume = [("/".to_owned(), model::VolumeSpace { total_bytes, other_bytes: 0 })];
+        let volumes = brokers.keys().map(|id| (*id, volume.clone().into())).collect();
+        let observed = Observed {
+            brokers: brokers.clone(),
+            partitions: partitions.clone(),
+            volumes,
+            ..Observed::default()
+        };
+        let planned = crate::cluster::moves(&world.facts, &observed, &mut Balancer::default(), false);
+        assert_eq!(planned.map(|it| it.targets.len()).map_err(|it| (it.reason, it.is_stalled)), expected);
+    }
+}
+
+#[test]
+fn a_new_operator_completes_a_rebalance_only_if_it_has_begun() {
+    let mut world = four_brokers();
+    world.facts.cluster.spec.rebalance.mode = RebalanceMode::Always;
+    world.facts.status.plan =
+        serde_json::from_value(json!({"hash": "", "moves": {"partitions": 1, "bytes": 1}})).unwrap();
+    // Broker 0 is 15% above its share.
+    let uneven = partitions(&[[&[0][..]].repeat(23), [&[1][..], &[2], &[3]].repeat(19)].concat());
+    for (key, count) in [("log.retention.ms", 0), ("leader.replication.throttled.rate", 1)] {
+        world.facts.configs.get_or_insert_default().defaults.insert(key.to_owned(), "1".to_owned());
+        assert_eq!(moves(&world.facts, &in_racks(&["north"; 4]), &uneven).unwrap().targets.len(), count);
+    }
+}
+
+#[test]
 fn skewed_brokers_are_rebalanced_only_in_mode_always() {
     let mut world = four_brokers();
     let uneven = partitions(&[&[0], &[0], &[0], &[0], &[0], &[1], &[2], &[3]]);
     for (mode, count) in [(RebalanceMode::Off, 0), (RebalanceMode::OnScale, 0), (RebalanceMode::Always, 3)] {
         world.facts.cluster.spec.rebalance.mode = mode;
         assert_eq!(may_need_reassignment(&world.facts), count > 0, "{mode:?}");
-        assert_eq!(
-            moves(&world.facts, &in_racks(&["north"; 4]), (&uneven, &LogDirs::new())).unwrap().targets.len(),
-            count
-        );
+        assert_eq!(moves(&world.facts, &in_racks(&["north"; 4]), &uneven).unwrap().targets.len(), count);
     }
 }
 
@@ -299,7 +334,7 @@ fn new_brokers_are_rebalanced_even_if_the_operator_missed_their_start() {
     let serving = (0..3).map(|id| (NodeId(id), None)).collect();
     for _ in 0..2 {
         assert!(may_need_reassignment(&world.facts));
-        assert_eq!(moves(&world.facts, &serving, (&placed, &LogDirs::new())).unwrap().targets.len(), 2);
+        assert_eq!(moves(&world.facts, &serving, &placed).unwrap().targets.len(), 2);
         world.reconcile();
     }
     world.facts.status.balanced_brokers = balanced_brokers(&world.facts, true);

@@ -12,7 +12,7 @@ use plan::balance::Moves;
 use plan::cluster::{Backlog, Facts, PartitionState, Plan, Problem, Reassignment};
 use plan::throttle::{Throttle, Transfer, Transfers};
 
-use super::{Next, Scaled, Worker, lost_rack, placed, unreachable};
+use super::{Next, Scaled, Worker, lost_rack, observed, unreachable};
 use crate::catalog::Key;
 
 pub(super) async fn move_partitions<E: Env>(
@@ -32,8 +32,12 @@ pub(super) async fn move_partitions<E: Env>(
         return Ok(Reassignment::WaitingForBrokers);
     }
     let layout = gate::layout(client).await.map_err(|error| unreachable(&error))?;
-    let placed = placed(facts, &layout);
-    let moves = plan::cluster::moves(facts, &layout.brokers, (&placed, &layout.log_dirs));
+    let observed = observed(facts, &layout, worker.context.env.now());
+    let (moves, (reasons, brokers)) = {
+        let mut balancers = worker.balancers.lock();
+        let balancer = balancers.entry(key.clone()).or_default();
+        (plan::cluster::moves(facts, &observed, balancer, !plan.restarts.is_empty()), balancer.explanation())
+    };
     let (moves, refusal) = match moves.and_then(|moves| lost_rack(facts, &layout).map_or(Ok(moves), Err)) {
         Ok(moves) => (moves, None),
         Err(problem) if !problem.is_stalled => return Err(problem),
@@ -43,7 +47,7 @@ pub(super) async fn move_partitions<E: Env>(
     let no_space =
         plan::cluster::no_disk_space(&moves, |at, broker, path| layout.has_space(at, broker, path));
     let mut backlog = Backlog {
-        is_running: !in_progress(&layout).is_empty(),
+        is_running: observed.is_moving,
         is_waiting: !moves.partitions().is_empty(),
         is_refused: refusal.is_some(),
         lacks_space: no_space.is_some(),
@@ -53,11 +57,14 @@ pub(super) async fn move_partitions<E: Env>(
     let mut bytes_per_second = 0;
     if backlog.is_running || backlog.is_waiting {
         let pace = adapt_throttle(worker, key, facts, &layout, &moves);
-        let rebalance = plan::cluster::rebalances(facts, &placed);
+        let rebalance = plan::cluster::rebalances(facts, &observed.partitions);
         (backlog.is_announced, bytes_per_second) =
             (is_announced(scaled.moves.as_ref(), &pace), pace.bytes_per_second);
-        scaled.moves =
-            Some(with_stable_names(status(&layout, &moves, pace, rebalance), scaled.moves.as_ref()));
+        let mut status = status(&layout, &moves, pace, rebalance);
+        if !backlog.is_refused {
+            (status.reasons, status.brokers) = (reasons, brokers);
+        }
+        scaled.moves = Some(with_stable_names(status, scaled.moves.as_ref()));
     }
 
     let step = Reassignment::next(
@@ -83,6 +90,9 @@ pub(super) async fn move_partitions<E: Env>(
                 scaled.next = Next::AtOnce;
             }
             if let Reassignment::Advancing { starts } = step {
+                if starts && !backlog.is_refused {
+                    worker.balancers.lock().entry(key.clone()).or_default().begin(observed.now);
+                }
                 advance(facts, &layout, moves, starts, bytes_per_second, client)
                     .await
                     .map_err(|error| unreachable(&error))?;
@@ -151,6 +161,7 @@ fn status(layout: &Layout, moves: &Moves, pace: Pace, rebalance: bool) -> MovesS
         seconds: Some(rounded(pace.seconds_left)),
         rebalance,
         since: Some(pace.since),
+        ..MovesStatus::default()
     }
 }
 
@@ -273,7 +284,7 @@ fn load(layout: &Layout, moves: &Moves, throttle: &Throttle) -> (Transfers, bool
     (transfers, is_strained)
 }
 
-/// Keeps the partition names of `before` while the figures are unchanged: the best candidates change with every record.
+/// Keeps the names and loads of `before` while the figures are unchanged: the best candidates change with every record.
 pub(in crate::cluster) fn with_stable_names(
     mut moves: MovesStatus,
     before: Option<&MovesStatus>,
@@ -282,6 +293,9 @@ pub(in crate::cluster) fn with_stable_names(
         before.filter(|before| (before.partitions, before.bytes) == (moves.partitions, moves.bytes))
     {
         moves.names.clone_from(&before.names);
+        if !before.reasons.is_empty() {
+            (moves.reasons, moves.brokers) = (before.reasons.clone(), before.brokers.clone());
+        }
     }
     moves
 }
