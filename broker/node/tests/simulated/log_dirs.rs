@@ -295,6 +295,7 @@ fn a_duplicate_log_prevents_the_start() {
 fn a_removed_replica_counts_as_usable_before_and_after_its_deletion() {
     const MEBIBYTE: i64 = 1 << 20;
     run(1, |world, host, client| async move {
+        host.set_disk_capacity(1 << 30);
         create_flushed_topic(&client).await;
         let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
         for _ in 0..4 {

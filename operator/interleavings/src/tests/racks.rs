@@ -69,8 +69,8 @@ fn a_rack_is_rolled_in_two_steps_after_a_first_broker_alone() {
 #[test]
 fn each_pod_of_a_rack_restarts_once_despite_operator_crashes() {
     scenario_with(in_racks(12, 3), async |harness, mut desired| {
-        harness.injects_faults.store(true, Ordering::Relaxed);
         while harness.counts.lock().get(crate::operator::INTERLEAVINGS) < Some(&10) {
+            harness.injects_faults.store(true, Ordering::Relaxed);
             assert!(desired.restart < 5, "the operator hardly crashes: {:?}", harness.counts);
             let steps = roll(harness, &mut desired).await;
             assert!(steps.iter().any(|step| step.len() > 1), "{steps:?}");
