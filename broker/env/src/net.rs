@@ -54,6 +54,10 @@ pub trait ConnReader: Send + 'static {
     /// the peer closed the connection or there is no spare capacity. Cancel-safe.
     fn read(&mut self, buffer: &mut BytesMut) -> impl Future<Output = io::Result<usize>> + Send;
 
+    /// Says that the peer will send this many more bytes without waiting for a response. The next read may then wait about a
+    /// millisecond for them.
+    fn expect_bytes(&mut self, _count: usize) {}
+
     /// Completes the TLS handshake of an accepted connection, which the first read does otherwise. Cancel-safe.
     fn handshake(&mut self) -> impl Future<Output = io::Result<()>> + Send {
         async { Ok(()) }

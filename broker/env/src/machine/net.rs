@@ -13,7 +13,7 @@ use std::sync::Arc;
 use bytes::{Bytes, BytesMut};
 use rustix::io::Errno;
 use rustix::net::{SendAncillaryBuffer, SendFlags};
-use tokio::io::Interest;
+use tokio::io::{AsyncReadExt, Interest};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Handle;
@@ -199,16 +199,17 @@ impl ConnReader for MachineReader {
         }
         // A socket that is always readable must still yield to other tasks.
         tokio::task::coop::consume_budget().await;
-        let half = match &mut self.0 {
-            Reader::Plain(half) => half,
-            Reader::Tls(reader) => return reader.read(buffer).await,
-        };
-        loop {
-            half.readable().await?;
-            match half.try_read_buf(buffer) {
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
-                read => return read,
-            }
+        match &mut self.0 {
+            // After a short read, this waits without first trying another.
+            Reader::Plain(half) => half.read_buf(buffer).await,
+            Reader::Tls(reader) => reader.read(buffer).await,
+        }
+    }
+
+    fn expect_bytes(&mut self, count: usize) {
+        // Without TLS, clients write a request at once.
+        if let Reader::Tls(reader) = &mut self.0 {
+            reader.expect_bytes(count);
         }
     }
 

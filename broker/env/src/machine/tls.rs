@@ -3,6 +3,7 @@
 
 mod algorithms;
 mod explain;
+mod low_water;
 mod socket;
 mod trust;
 mod verify;
@@ -17,7 +18,7 @@ use bytes::{Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, sleep, timeout_at};
 use tokio_rustls::rustls::crypto::{CryptoProvider, aws_lc_rs};
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
@@ -29,6 +30,7 @@ use super::net::TLS_GATHERED_BYTES_MAX;
 use super::socket_buffers::copy_bytes;
 pub use algorithms::TlsAlgorithms;
 use explain::explain;
+use low_water::LowWater;
 use socket::Socket;
 use trust::TrustStore;
 use verify::Verifier;
@@ -157,8 +159,8 @@ impl Tls {
 
     /// The client's end of a connection, after the handshake.
     pub(super) async fn connect(&self, host: &str, stream: TcpStream) -> io::Result<(TlsReader, TlsWriter)> {
-        let (reader, writer) = tokio::io::split(self.handshake(host, stream).await?);
-        Ok((TlsReader(Reading::Open(reader, None)), TlsWriter(Writing::Open(writer))))
+        let (reader, writer) = OpenReader::split(self.handshake(host, stream).await?, None);
+        Ok((TlsReader(Reading::Open(reader)), TlsWriter(Writing::Open(writer))))
     }
 
     /// The client's end of a connection as a stream, for protocols other than Kafka's.
@@ -286,8 +288,48 @@ pub(super) struct TlsReader(Reading);
 enum Reading {
     /// `None` once it has failed.
     Handshake(Option<Handshake>),
-    /// With the client's certificate.
-    Open(ReadHalf<TlsStream<Socket>>, Option<CertificateDer<'static>>),
+    Open(OpenReader),
+}
+
+#[derive(Debug)]
+struct OpenReader {
+    half: ReadHalf<TlsStream<Socket>>,
+    /// That of a client.
+    certificate: Option<CertificateDer<'static>>,
+    low_water: Arc<LowWater>,
+    /// For the next read.
+    expected_bytes: usize,
+    /// How long a read waits for them before it takes fewer.
+    wait_max: Duration,
+}
+
+impl OpenReader {
+    fn split(
+        stream: TlsStream<Socket>,
+        certificate: Option<CertificateDer<'static>>,
+    ) -> (Self, WriteHalf<TlsStream<Socket>>) {
+        let low_water = Arc::clone(&stream.get_ref().0.low_water);
+        let (half, writer) = tokio::io::split(stream);
+        (Self { half, certificate, low_water, expected_bytes: 0, wait_max: low_water::WAIT_MAX }, writer)
+    }
+
+    async fn read(&mut self, buffer: &mut BytesMut) -> io::Result<usize> {
+        let (expected_bytes, low_water, mut raised) =
+            (std::mem::take(&mut self.expected_bytes), &self.low_water, None);
+        let (wait_max, mut timer) = (self.wait_max, None);
+        let mut read = std::pin::pin!(self.half.read_buf(buffer));
+        std::future::poll_fn(|context| {
+            // Lowered before the read, so that whatever arrives after that is reported.
+            drop(raised.take());
+            let polled = read.as_mut().poll(context);
+            raised = polled.is_pending().then(|| low_water.raise(expected_bytes)).flatten();
+            raised.take_if(|_| {
+                timer.get_or_insert_with(|| Box::pin(sleep(wait_max))).as_mut().poll(context).is_ready()
+            });
+            polled
+        })
+        .await
+    }
 }
 
 struct Handshake {
@@ -305,16 +347,23 @@ impl std::fmt::Debug for Handshake {
 impl TlsReader {
     pub(super) fn peer_certificate(&self) -> Option<&[u8]> {
         match &self.0 {
-            Reading::Open(_, certificate) => certificate.as_deref(),
+            Reading::Open(reader) => reader.certificate.as_deref(),
             Reading::Handshake(_) => None,
+        }
+    }
+
+    /// As [`ConnReader::expect_bytes`](crate::ConnReader::expect_bytes).
+    pub(super) fn expect_bytes(&mut self, count: usize) {
+        if let Reading::Open(reader) = &mut self.0 {
+            reader.expected_bytes = count;
         }
     }
 
     /// As [`ConnReader::read`](crate::ConnReader::read).
     pub(super) async fn read(&mut self, buffer: &mut BytesMut) -> io::Result<usize> {
         self.handshake().await?;
-        let Reading::Open(reader, _) = &mut self.0 else { unreachable!("the handshake has succeeded") };
-        match reader.read_buf(buffer).await {
+        let Reading::Open(reader) = &mut self.0 else { unreachable!("the handshake has succeeded") };
+        match reader.read(buffer).await {
             // Frames carry their length, so a missing `close_notify` cannot hide a truncation.
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(0),
             read => read.map_err(explain),
@@ -345,10 +394,10 @@ impl TlsReader {
             }
         };
         let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first).cloned();
-        let (reader, writer) = tokio::io::split(TlsStream::from(stream));
+        let (reader, writer) = OpenReader::split(stream.into(), certificate);
         // The writer may have been dropped.
         drop(handshake.writer.send(writer));
-        self.0 = Reading::Open(reader, certificate);
+        self.0 = Reading::Open(reader);
         Ok(())
     }
 }

@@ -265,6 +265,9 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
                 }
             }
             self.reserve_capacity();
+            self.reader.expect_bytes(
+                self.announced_size()?.map_or(0, |size| (4 + size).saturating_sub(self.buffer.len())),
+            );
             let had_bytes = !self.buffer.is_empty();
             let count = self.reader.read(&mut self.buffer).await?;
             if count == 0 {
@@ -361,6 +364,7 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
     /// Reads more of a large frame, or checks its rate if that is due first.
     async fn read_large_frame(&mut self) -> Result<(), FrameError> {
         let Self { env, reader, partial, buffer, stall_check, .. } = self;
+        reader.expect_bytes(partial.as_ref().map_or(0, |it| it.progress.frame_size - it.buffer.len()));
         let count = tokio::select! {
             biased;
             count = reader.read(partial.as_mut().map_or(buffer, |partial| &mut partial.buffer)) => count?,

@@ -1,30 +1,37 @@
 //! The socket below TLS. rustls reads about one record at a time; reading ahead saves most of those system calls.
 
 use std::io::{self, IoSlice};
-use std::pin::Pin;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use bytes::{Buf, BytesMut};
-use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 
+use super::low_water::{LowWater, RecordPosition};
 use crate::machine::socket_buffers::copy_bytes;
 
 const READ_AHEAD_BYTES: usize = 64 << 10;
 
-/// Reads ahead while a large message arrives. A connection that waits holds no buffer.
+/// Reads all that has arrived at once. A connection that waits holds no buffer.
 #[derive(Debug)]
 pub(super) struct Socket {
     stream: TcpStream,
     buffer: BytesMut,
-    /// Whether the last read filled all that the caller offered, so that more is likely to follow.
-    is_busy: bool,
+    position: RecordPosition,
+    pub(super) low_water: Arc<LowWater>,
 }
 
 impl Socket {
     pub(super) fn new(stream: TcpStream) -> Self {
-        Self { stream, buffer: BytesMut::new(), is_busy: false }
+        Self {
+            low_water: Arc::new(LowWater::new(&stream)),
+            stream,
+            buffer: BytesMut::new(),
+            position: RecordPosition::default(),
+        }
     }
 
     /// Sends the end of the stream, and discards what arrives until the peer closes or `deadline` passes. A TLS 1.3 client
@@ -32,18 +39,6 @@ impl Socket {
     pub(super) async fn close_gracefully(mut self, deadline: Instant) {
         if self.stream.shutdown().await.is_ok() {
             let _ = timeout_at(deadline, tokio::io::copy(&mut self.stream, &mut tokio::io::sink())).await;
-        }
-    }
-
-    fn read_ahead(&mut self) -> io::Result<()> {
-        self.buffer.reserve(copy_bytes(READ_AHEAD_BYTES));
-        let read = self.stream.try_read_buf(&mut self.buffer);
-        if self.buffer.is_empty() {
-            (self.buffer, self.is_busy) = (BytesMut::new(), false);
-        }
-        match read {
-            Err(error) if error.kind() != io::ErrorKind::WouldBlock => Err(error),
-            _ => Ok(()),
         }
     }
 }
@@ -54,16 +49,20 @@ impl AsyncRead for Socket {
         context: &mut Context<'_>,
         out: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        if self.is_busy && self.buffer.is_empty() {
-            self.read_ahead()?;
+        let Self { stream, buffer, position, low_water } = &mut *self;
+        if buffer.is_empty() {
+            ready!(stream.poll_read_ready(context))?;
+            let mut received = BytesMut::with_capacity(copy_bytes(READ_AHEAD_BYTES));
+            ready!(pin!(stream.read_buf(&mut received)).poll(context))?;
+            *buffer = received;
         }
-        if self.buffer.is_empty() {
-            ready!(Pin::new(&mut self.stream).poll_read(context, out))?;
-            self.is_busy = out.remaining() == 0;
+        let count = buffer.len().min(out.remaining());
+        out.put_slice(&buffer[..count]);
+        position.advance(&buffer[..count], low_water);
+        if count == buffer.len() {
+            *buffer = BytesMut::new()
         } else {
-            let count = self.buffer.len().min(out.remaining());
-            out.put_slice(&self.buffer[..count]);
-            self.buffer.advance(count);
+            buffer.advance(count)
         }
         Poll::Ready(Ok(()))
     }

@@ -1,5 +1,6 @@
 //! Connections over TLS between two ends of this machine.
 
+mod low_water;
 mod trust;
 
 use std::io;

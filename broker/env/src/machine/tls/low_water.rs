@@ -1,0 +1,84 @@
+//! Lets a reader sleep while the rest of a request arrives. librdkafka sends a TLS record for about each message, and waking
+//! up for each costs more than decrypting it.
+
+use std::ffi::c_int;
+use std::io;
+use std::os::fd::{AsRawFd, RawFd};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use tokio::net::TcpStream;
+
+/// Fewer bytes are not worth three system calls.
+const AWAITED_BYTES_MIN: usize = 4 << 10;
+/// Half of the smallest default buffer.
+const AWAITED_BYTES_MAX: usize = 48 << 10;
+/// The kernel delays its ACKs while nothing is read, which stalls a sender of very small packets.
+pub(super) const WAIT_MAX: Duration = Duration::from_millis(1);
+const RECORD_HEADER_BYTES: usize = 5;
+
+/// `SO_RCVLOWAT` of a socket. Whoever uses it must keep that socket open.
+#[derive(Debug)]
+pub(super) struct LowWater {
+    socket: RawFd,
+    /// What rustls holds of an incomplete record.
+    held_bytes: AtomicUsize,
+}
+
+/// Restores the default when it is dropped.
+pub(super) struct Raised<'a>(&'a LowWater);
+
+impl LowWater {
+    pub(super) fn new(stream: &TcpStream) -> Self {
+        Self { socket: stream.as_raw_fd(), held_bytes: AtomicUsize::new(0) }
+    }
+
+    /// Keeps the socket from being readable until `plain_bytes` may have arrived. Encrypted, they are never fewer.
+    pub(super) fn raise(&self, plain_bytes: usize) -> Option<Raised<'_>> {
+        let bytes =
+            plain_bytes.saturating_sub(self.held_bytes.load(Ordering::Relaxed)).min(AWAITED_BYTES_MAX);
+        let is_raised = bytes >= AWAITED_BYTES_MIN
+            // What is still unacknowledged would count against the sender's congestion window.
+            && self.set(libc::IPPROTO_TCP, libc::TCP_QUICKACK, 1).is_ok()
+            && self.set(libc::SOL_SOCKET, libc::SO_RCVLOWAT, bytes as c_int).is_ok();
+        is_raised.then(|| Raised(self))
+    }
+
+    fn set(&self, level: c_int, option: c_int, value: c_int) -> io::Result<()> {
+        let (pointer, size) = ((&raw const value).cast(), size_of_val(&value) as libc::socklen_t);
+        // SAFETY: the kernel only reads `value`, which outlives the call. rustix lacks `SO_RCVLOWAT`.
+        #[allow(unsafe_code)]
+        let result = unsafe { libc::setsockopt(self.socket, level, option, pointer, size) };
+        if result == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
+    }
+}
+
+impl Drop for Raised<'_> {
+    fn drop(&mut self) {
+        // It cannot fail on a socket that has just accepted a higher value.
+        let _ = self.0.set(libc::SOL_SOCKET, libc::SO_RCVLOWAT, 1);
+    }
+}
+
+/// Follows the boundaries of the TLS records that rustls is given.
+#[derive(Debug, Default)]
+pub(super) struct RecordPosition {
+    offset: usize,
+    /// The last two bytes of the header.
+    length: u16,
+}
+
+impl RecordPosition {
+    pub(super) fn advance(&mut self, mut bytes: &[u8], mark: &LowWater) {
+        while let Some(&first) = bytes.first() {
+            let is_header = self.offset < RECORD_HEADER_BYTES;
+            if is_header {
+                self.length = self.length << 8 | u16::from(first);
+            }
+            let size = RECORD_HEADER_BYTES + usize::from(self.length);
+            let count = if is_header { 1 } else { bytes.len().min(size - self.offset) };
+            (self.offset, bytes) = ((self.offset + count) % size, &bytes[count..]);
+        }
+        mark.held_bytes.store(self.offset, Ordering::Relaxed);
+    }
+}
