@@ -23,6 +23,7 @@ mod parts;
 mod publish;
 mod rebalances;
 mod registry;
+mod relay;
 mod replication;
 mod report;
 mod security;
@@ -44,6 +45,15 @@ use crate::harness::broker::{Broker, Kind};
 use crate::harness::context::Context;
 use crate::harness::programs::Build;
 use crate::harness::tally::{Checks, Tally};
+
+/// The heap and the collector of Kafka's start script, which aim at short pauses.
+pub const KAFKA_HEAP: [&str; 5] = [
+    "-Xms1g",
+    "-XX:-UseSerialGC",
+    "-XX:+UseG1GC",
+    "-XX:MaxGCPauseMillis=20",
+    "-XX:InitiatingHeapOccupancyPercent=35",
+];
 
 /// The size of the load and the number of rounds.
 #[derive(Clone, Copy, Debug)]
@@ -72,6 +82,8 @@ struct Reading {
     value: f64,
     /// The broker that the value belongs to, if the case measures both in one call.
     kind: Option<Kind>,
+    /// Whether it belongs to the relay instead.
+    is_limit: bool,
 }
 
 /// Runs the cases that `names` select, on both brokers or on `only` one, and prints the results. With `write`, also
@@ -123,7 +135,10 @@ fn measure(context: &Context, case: &Case, kinds: &[Kind], report: &mut Report) 
             }
             let has_both = readings.iter().any(|reading| reading.kind.is_some());
             for reading in readings {
-                report.add(case, reading.metric, reading.kind.unwrap_or(kind), reading.value);
+                match reading.is_limit {
+                    true => report.add_limit(case, reading.metric, reading.value),
+                    false => report.add(case, reading.metric, reading.kind.unwrap_or(kind), reading.value),
+                }
             }
             let seconds = started.elapsed().as_secs_f64();
             println!("  {} {kind:<6} round {} of {rounds}: {seconds:.1} s", case.name, round + 1);

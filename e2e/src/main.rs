@@ -209,7 +209,9 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
                 benchmarks::Scale { rounds: rounds.map(|rounds| rounds.max(1)), divisor: divisor.max(1) };
             let build = if profiling { Build::Profiling } else { Build::Release };
             benchmarks::run(
-                &Context::new(build, programs)?.with_depth(Depth::Full),
+                &Context::new(build, programs)?
+                    .with_depth(Depth::Full)
+                    .with_kafka_options(&benchmarks::KAFKA_HEAP),
                 &cases,
                 only,
                 scale,

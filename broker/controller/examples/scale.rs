@@ -1,6 +1,6 @@
-//! Measures the controller with 200,000 partitions: the image's memory, the time to create them, and the time to elect
-//! new leaders when a broker fails. One thread, no disk, no network. Run `cargo run --release
-//! --example scale`; an optional argument sets the number of topics (default 2,000).
+//! Measures the controller alone: the image's memory, the time to create partitions, and the time to elect new leaders when
+//! a broker fails. One thread, no disk, no network. Run `cargo run --release --example scale [TOPICS [PARTITIONS [BROKERS]]]`;
+//! the defaults are 2,000, 200,000 and 10.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -15,8 +15,6 @@ use wire::broker_registration_request::Feature;
 use wire::create_topics_request::CreatableTopic;
 use wire::{BrokerHeartbeatRequest, BrokerRegistrationRequest, CreateTopicsRequest};
 
-const BROKER_COUNT: i32 = 10;
-const PARTITION_COUNT: i32 = 200_000;
 const REPLICATION_FACTOR: i16 = 3;
 const SESSION: Duration = Duration::from_secs(9);
 
@@ -52,9 +50,9 @@ impl Controller {
         };
         let request = BrokerRegistrationRequest {
             broker_id: id,
-            incarnation_id: Uuid([id as u8; 16]),
+            incarnation_id: Uuid((id as u128).to_le_bytes()),
             features: supported_features(false).into_iter().map(feature).collect(),
-            log_dirs: vec![Uuid([100 + id as u8; 16])],
+            log_dirs: vec![Uuid((1000 + id as u128).to_le_bytes())],
             ..BrokerRegistrationRequest::default()
         };
         let (response, _) =
@@ -73,13 +71,17 @@ impl Controller {
 
 #[allow(clippy::print_stdout)]
 fn main() {
+    let [topic_count, total_count, broker_count] =
+        [(1, 2000), (2, 200_000), (3, 10)].map(|(position, default)| {
+            std::env::args().nth(position).map_or(default, |it| it.parse().expect("a count"))
+        });
     let (image, now) = (MetadataImage::default(), model::Instant::default());
     let heartbeats = Heartbeats::at_leadership(&image, SESSION, Offset(0), now);
     let mut controller = Controller { image, heartbeats, file: BTreeMap::new(), next_offset: Offset(0), now };
     let levels = BTreeMap::from([("eligible.leader.replicas.version".to_owned(), 1)]);
     let bootstrap = bootstrap_records(MetadataVersion::MAX, &levels);
     controller.decide(|context, _| decide_activation(context, &bootstrap));
-    (1..=BROKER_COUNT).for_each(|id| controller.start_broker(id));
+    (1..=broker_count).for_each(|id| controller.start_broker(id));
 
     let mut seed = 1u64;
     let mut random = || {
@@ -88,11 +90,10 @@ fn main() {
     };
     let rss_before = resident_bytes();
     let started = Instant::now();
-    let topic_count: i32 = std::env::args().nth(1).map_or(Ok(2000), |count| count.parse()).unwrap_or(1);
     for number in 0..topic_count {
         let topic = CreatableTopic {
             name: format!("some-team.some-service.events-{number}"),
-            num_partitions: PARTITION_COUNT / topic_count,
+            num_partitions: total_count / topic_count,
             replication_factor: REPLICATION_FACTOR,
             ..CreatableTopic::default()
         };
@@ -105,7 +106,7 @@ fn main() {
     let partition_count = controller.image.topics.partitions().count();
     let bytes = resident_bytes().saturating_sub(rss_before) / partition_count;
     println!(
-        "{partition_count} partitions in {topic_count} topics, {REPLICATION_FACTOR} replicas, {BROKER_COUNT} brokers"
+        "{partition_count} partitions in {topic_count} topics, {REPLICATION_FACTOR} replicas, {broker_count} brokers"
     );
     println!("image: {bytes} bytes per partition");
     println!("create: {:.0} partitions per second", partition_count as f64 / created.as_secs_f64());

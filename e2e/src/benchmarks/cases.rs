@@ -198,7 +198,13 @@ pub const CASES: &[Case] = &[
         number: "26",
         name: "produce-tls",
         about: "One broker, bulk produce over TLS: the settings of case 2, 1 GB.",
-        run: security::tls,
+        run: |context, kind, scale| security::tls(context, kind, scale, 0),
+    },
+    Case {
+        number: "26a",
+        name: "fan-out-tls",
+        about: "Case 26, while four consumer groups read the records over TLS.",
+        run: |context, kind, scale| security::tls(context, kind, scale, 4),
     },
     Case {
         number: "27",
@@ -534,7 +540,7 @@ pub fn measure(broker: &Broker, load: Load) -> Result<Measured> {
 }
 
 pub fn reading(name: &'static str, unit: &'static str, value: f64) -> Reading {
-    Reading { metric: Metric { name, unit }, value, kind: None }
+    Reading { metric: Metric { name, unit }, value, kind: None, is_limit: false }
 }
 
 pub fn mebibytes(bytes: u64) -> f64 {

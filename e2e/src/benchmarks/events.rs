@@ -11,7 +11,7 @@ use serde_json::json;
 use super::cases::{RECORD_BYTES, TOPIC, reading};
 use super::load::{self, Load};
 use super::{Reading, Scale, logs};
-use crate::harness::broker::{Broker, Kind, Volume};
+use crate::harness::broker::{Broker, Kind};
 use crate::harness::context::Context;
 use crate::harness::java_driver::JavaDriver;
 
@@ -20,14 +20,6 @@ pub const END_TO_END: [&str; 4] = ["p50 end to end", "p90 end to end", "p99 end 
 pub const ACK_P99: &str = "producer p99 beside the reader";
 
 const PARTITION_COUNT: i32 = 16;
-/// The heap and the collector of Kafka's start script, which aim at short pauses.
-const KAFKA_HEAP: [&str; 5] = [
-    "-Xms1g",
-    "-XX:-UseSerialGC",
-    "-XX:+UseG1GC",
-    "-XX:MaxGCPauseMillis=20",
-    "-XX:InitiatingHeapOccupancyPercent=35",
-];
 const BULK: [(&str, &str); 2] = [("batch.size", "131072"), ("linger.ms", "10")];
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -92,9 +84,7 @@ impl Plan {
 
 /// A broker with the topic, and clients for it.
 fn start(context: &Context, kind: Kind) -> Result<(Broker, JavaDriver)> {
-    let mut volume = Volume::formatted(context, kind, &[])?;
-    KAFKA_HEAP.iter().for_each(|option| volume.add_java_option(option));
-    let broker = volume.start(context, kind)?;
+    let broker = Broker::start(context, kind, &[])?;
     broker.create_topic(TOPIC, PARTITION_COUNT, &[])?;
     Ok((broker, load::fast_java_clients(context, |java| Command::new(java))?))
 }

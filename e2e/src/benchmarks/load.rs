@@ -43,6 +43,13 @@ impl Load {
         load
     }
 
+    /// Reads the first `records` of a topic as the only member of a group.
+    pub fn consume_in(bootstrap: &str, group: &str, topic: &str, records: u64, log: PathBuf) -> Load {
+        let mut load = Load::new(bootstrap, topic, records, false, log);
+        load.options(&["-G", group, "-X", "auto.offset.reset=earliest"]);
+        load
+    }
+
     fn new(bootstrap: &str, topic: &str, records: u64, producing: bool, log: PathBuf) -> Load {
         let mut load = Load { arguments: Vec::new(), records, producing, log };
         load.options(&["-b", bootstrap, "-t", topic, "-c", &records.to_string(), "-q"]);

@@ -16,6 +16,7 @@ const PARTS: [(&str, &[&str]); 8] = [
             "produce",
             "produce-unbatched",
             "produce-tls",
+            "fan-out-tls",
             "catch-up",
             "validation",
             "validation-lz4",

@@ -18,7 +18,7 @@ use crate::harness::oci::sha256;
 /// Replaces what the docs say of `case`, and keeps the rest.
 pub fn write(context: &Context, report: &Report, case: &Case) -> Result<()> {
     let build = sha256(&fs::read(context.broker()?)?);
-    let setup = format!("build {}; Apache Kafka {VERSION}; {}", &build[..8], hardware()?);
+    let setup = format!("build {}; Apache Kafka {VERSION} with G1; {}", &build[..8], hardware()?);
     write_to(context.root(), report, case, &setup)
 }
 

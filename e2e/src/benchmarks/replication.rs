@@ -1,17 +1,20 @@
 //! Bulk produce to three brokers, from Kafka's Java producer.
 
+use std::time::Duration;
+
 use anyhow::Result;
 
 use super::cases::{RECORD_BYTES, TOPIC, mebibytes, reading};
 use super::events::Plan;
-use super::{Reading, Scale, cluster, load};
+use super::{Reading, Scale, cluster, load, relay};
 use crate::harness::broker::Kind;
 use crate::harness::cluster::member::TLS_CLIENT_PORT;
 use crate::harness::cluster::nodes::COUNT;
 use crate::harness::context::Context;
-use crate::harness::usage;
+use crate::harness::usage::{self, Cpu, KernelThreads};
 
 pub const CPU: &str = "CPU of all brokers per GB";
+pub const CPU_WITH_WRITE_BACK: &str = "the same with the kernel's write-back";
 pub const MEMORY: &str = "peak VmRSS of the largest broker";
 const PARTITION_COUNT: i32 = 16;
 
@@ -51,20 +54,35 @@ pub fn produce(
     // With Ottla, only the producer's JIT compiler needs it.
     let warm_up = Plan { records: plan.records / if kind == Kind::Kafka { 1 } else { 2 }, ..plan.clone() };
     warm_up.send_to(&mut clients, &bootstrap, "warm-up", PARTITION_COUNT)?;
+    rustix::fs::sync();
     load::touch_memory(plan.records * RECORD_BYTES * u64::from(COUNT))?;
 
+    let kernel = KernelThreads::now()?;
     let (before, client_before) = (cluster::cpu(&cluster)?, usage::cpu(clients.id())?);
     let sent = plan.send_to(&mut clients, &bootstrap, TOPIC, PARTITION_COUNT)?;
     let (cpu, client) =
         (cluster::cpu(&cluster)?.since(before), usage::cpu(clients.id())?.since(client_before));
     let peaks = cluster.members.iter().map(|member| Ok(usage::memory(member.id()?)?.resident_peak));
     let peak = peaks.collect::<Result<Vec<_>>>()?.into_iter().max().unwrap_or(0);
-    let gigabytes = (plan.records * RECORD_BYTES) as f64 / 1e9;
-    Ok(vec![
-        reading(CPU, "s", cpu.total().as_secs_f64() / gigabytes),
-        reading("of that, in the kernel", "s", cpu.system.as_secs_f64() / gigabytes),
-        reading("client CPU per GB", "s", client.total().as_secs_f64() / gigabytes),
-        reading("throughput", "MB/s", gigabytes * 1e3 / sent.seconds),
-        reading(MEMORY, "MiB", mebibytes(peak)),
-    ])
+    let bytes = plan.records * RECORD_BYTES;
+    let mut readings = costs(bytes, sent.seconds, cpu, client, kernel.after_sync()?);
+    readings.push(reading(MEMORY, "MiB", mebibytes(peak)));
+    if kind == Kind::Ottla {
+        drop(clients);
+        let batch_bytes = if batches == Batches::Large { 128 << 10 } else { 16 << 10 };
+        readings.extend(relay::measure(context, &mut cluster, bytes, batch_bytes, has_tls)?);
+    }
+    Ok(readings)
+}
+
+/// The figures of replicating `bytes`.
+pub fn costs(bytes: u64, seconds: f64, brokers: Cpu, client: Cpu, write_back: Duration) -> Vec<Reading> {
+    let per_gigabyte = |name, cpu: Duration| reading(name, "s", cpu.as_secs_f64() * 1e9 / bytes as f64);
+    vec![
+        per_gigabyte(CPU, brokers.total()),
+        per_gigabyte(CPU_WITH_WRITE_BACK, brokers.total() + write_back),
+        per_gigabyte("system CPU of all brokers per GB", brokers.system),
+        per_gigabyte("client CPU per GB", client.total()),
+        reading("throughput", "MB/s", bytes as f64 / 1e6 / seconds),
+    ]
 }

@@ -6,13 +6,16 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::cases::Case;
 use super::targets::TARGETS;
-use super::targets::Target::{AtLeast, AtLeastKafka, Is, TimesKafka};
+use super::targets::Target::{AtLeast, AtLeastKafka, Is, TimesKafka, TimesLimit};
 use super::{Scale, rebalances, transactions, validation};
 use crate::harness::broker::Kind;
 
 /// The header of a table of results, and the line below it.
-const COLUMNS: &str = "| figure | unit | Ottla | Apache Kafka | target | met |";
-const RULE: &str = "|---|---|---|---|---|---|";
+fn header(first_column: &str, has_limit: bool) -> String {
+    let limit = if has_limit { " relay |" } else { "" };
+    let columns = format!("{first_column}| figure | unit | Ottla | Apache Kafka |{limit} target | met |");
+    format!("{columns}\n{}|\n", "|---".repeat(columns.matches('|').count() - 1))
+}
 
 /// The name and unit of a figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,6 +31,8 @@ struct Row {
     metric: Metric,
     ottla: Vec<f64>,
     kafka: Vec<f64>,
+    /// Those of the relay.
+    limit: Vec<f64>,
 }
 
 /// All readings of a run.
@@ -49,12 +54,27 @@ impl Report {
 
     /// Adds one reading.
     pub fn add(&mut self, case: &Case, metric: Metric, kind: Kind, value: f64) {
+        self.row(case, metric).of(kind).push(value);
+    }
+
+    /// Adds one of the relay.
+    pub fn add_limit(&mut self, case: &Case, metric: Metric, value: f64) {
+        self.row(case, metric).limit.push(value);
+    }
+
+    fn row(&mut self, case: &Case, metric: Metric) -> &mut Row {
         let at = self.rows.iter().position(|row| row.case == case.number && row.metric == metric);
         let at = at.unwrap_or_else(|| {
-            self.rows.push(Row { case: case.number, metric, ottla: Vec::new(), kafka: Vec::new() });
+            self.rows.push(Row {
+                case: case.number,
+                metric,
+                ottla: Vec::new(),
+                kafka: Vec::new(),
+                limit: Vec::new(),
+            });
             self.rows.len() - 1
         });
-        self.rows[at].of(kind).push(value);
+        &mut self.rows[at]
     }
 
     /// Fails if a figure of `kind` is missing or not finite.
@@ -70,9 +90,10 @@ impl Report {
 
     /// The medians of all cases as one Markdown table.
     pub fn table(&self) -> String {
-        let mut text = format!("| case {COLUMNS}\n|---{RULE}\n");
+        let has_limit = self.rows.iter().any(|row| !row.limit.is_empty());
+        let mut text = header("| case ", has_limit);
         for row in &self.rows {
-            let _ = writeln!(text, "| {} {}", row.case, row.cells());
+            let _ = writeln!(text, "| {} {}", row.case, row.cells(has_limit));
         }
         text
     }
@@ -80,7 +101,8 @@ impl Report {
     /// The table of one case, without the rows whose differences are chance.
     pub fn table_of(&self, case: &Case) -> String {
         let rows = self.rows.iter().filter(|row| row.case == case.number && !row.is_chance());
-        rows.fold(format!("{COLUMNS}\n{RULE}\n"), |text, row| text + &row.cells() + "\n")
+        let has_limit = rows.clone().any(|row| !row.limit.is_empty());
+        rows.fold(header("", has_limit), |text, row| text + &row.cells(has_limit) + "\n")
     }
 
     /// The medians of Ottla and of Apache Kafka for one figure, and its unit.
@@ -101,8 +123,8 @@ impl Row {
         }
     }
 
-    /// The row of a Markdown table with the header [`COLUMNS`].
-    fn cells(&self) -> String {
+    /// The row of a Markdown table with the [`header`].
+    fn cells(&self, has_limit: bool) -> String {
         let Metric { name, unit } = self.metric;
         let target = TARGETS.iter().find(|(case, metric, _)| *case == self.case && *metric == name);
         let is_minimum = matches!(target, Some((_, _, AtLeast(_) | AtLeastKafka(_))));
@@ -114,6 +136,9 @@ impl Row {
             }
             Some((_, _, AtLeastKafka(factor))) => {
                 (format!("≥ {factor}x"), median(&self.kafka).map(|theirs| theirs * factor))
+            }
+            Some((_, _, TimesLimit(factor))) => {
+                (format!("≤ {factor}x relay"), median(&self.limit).map(|limit| limit * factor))
             }
             None => (String::new(), None),
         };
@@ -128,7 +153,8 @@ impl Row {
             (Some(_), _) => "**no**",
         };
         let (ottla, kafka) = (summary(&self.ottla), summary(&self.kafka));
-        format!("| {name} | {unit} | {ottla} | {kafka} | {target} | {met} |")
+        let limit = if has_limit { format!(" {} |", summary(&self.limit)) } else { String::new() };
+        format!("| {name} | {unit} | {ottla} | {kafka} |{limit} {target} | {met} |")
     }
 
     fn of(&mut self, kind: Kind) -> &mut Vec<f64> {
@@ -213,7 +239,8 @@ mod tests {
     fn a_throughput_has_a_lower_bound() {
         let metric = Metric { name: mirror::THROUGHPUT[0], unit: "MB/s" };
         for (ours, met) in [(100.0, "yes"), (60.0, "no"), (40.0, "**no**")] {
-            let cells = Row { case: "28", metric, ottla: vec![ours], kafka: vec![100.0] }.cells();
+            let cells = Row { case: "28", metric, ottla: vec![ours], kafka: vec![100.0], limit: Vec::new() }
+                .cells(false);
             assert!(cells.ends_with(&format!("| ≥ 1x | {met} |")), "{cells}");
         }
     }

@@ -20,8 +20,8 @@ const ACL_COUNT: u64 = 50_000;
 /// How often the load alternates between the two brokers.
 const TURNS: u64 = 8;
 
-/// The load of case 2, through TLS.
-pub fn tls(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
+/// The load of case 2, through TLS, while this many groups consume it.
+pub fn tls(context: &Context, kind: Kind, scale: Scale, group_count: usize) -> Result<Vec<Reading>> {
     let (volume, authority) = (Volume::new(context, &[])?, Authority::new("ca")?);
     let (store, trusted) = (volume.file("broker.pem"), volume.file("ca.pem"));
     std::fs::write(&store, authority.issue("broker")?)?;
@@ -29,11 +29,19 @@ pub fn tls(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> 
     let mut listeners = Listeners::reserve(&[("SSL", "SSL")])?;
     listeners.set("SSL", "ssl.keystore.type", "PEM");
     listeners.set("SSL", "ssl.keystore.location", store.display());
-    let broker = start(context, kind, volume, &listeners, &[])?;
-    broker.create_topic(TOPIC, 16, &[])?;
-    let produce = |records| {
-        let mut load = load(&broker, &listeners, "SSL", records);
-        load.options(&["-X", &format!("ssl.ca.location={}", trusted.display())]);
+    let broker = start(context, kind, volume, &listeners, &[("group.initial.rebalance.delay.ms", "0")])?;
+    let (address, trust) =
+        (listeners.address("SSL").to_string(), format!("ssl.ca.location={}", trusted.display()));
+    let (records, secured) = (1_000_000 / scale.divisor, ["-X", "security.protocol=SSL", "-X", &trust]);
+    let produce = |topic: &str| {
+        broker.create_topic(topic, 16, &[])?;
+        let (before, mut consumers) = (broker.cpu()?, Vec::new());
+        for group in (0..group_count).map(|number| format!("{topic}-{number}")) {
+            let mut load = Load::consume_in(&address, &group, topic, records, broker.volume().file(&group));
+            consumers.push((load.options(&secured).start()?, load));
+        }
+        let mut load = Load::produce_to(&address, topic, records, RECORD_BYTES, broker.volume().file("load"));
+        load.options(&secured);
         load.options(&[
             "-a",
             "-1",
@@ -44,14 +52,19 @@ pub fn tls(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> 
             "-X",
             "batch.size=131072",
         ]);
-        measure(&broker, load)
+        let mut measured = measure(&broker, load)?;
+        for (mut consumer, load) in consumers {
+            consumer.wait(Duration::from_secs(600))?;
+            load.check(&mut consumer)?;
+            measured.broker = broker.cpu()?.since(before);
+        }
+        anyhow::Ok(measured)
     };
-    let records = 1_000_000 / scale.divisor;
     if kind == Kind::Kafka {
         // The JIT compiler has to see the code of TLS too.
-        produce(records)?;
+        produce("warm-up")?;
     }
-    let measured = produce(records)?;
+    let measured = produce(TOPIC)?;
     broker.stop(&[])?.0.remove()?;
     let bytes = records * RECORD_BYTES;
     let seconds = measured.broker.total().as_secs_f64() * 1e9 / bytes as f64;

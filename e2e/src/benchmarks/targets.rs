@@ -16,9 +16,11 @@ pub enum Target {
     TimesKafka(f64),
     /// At least a multiple of Apache Kafka's figure in the same run.
     AtLeastKafka(f64),
+    /// At most a multiple of the relay's figure in the same run.
+    TimesLimit(f64),
 }
 
-use Target::{AtLeast, AtLeastKafka, Is, TimesKafka};
+use Target::{AtLeast, AtLeastKafka, Is, TimesKafka, TimesLimit};
 
 /// The targets, by case number and metric name.
 pub const TARGETS: &[(&str, &str, Target)] = &[
@@ -31,12 +33,12 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("12", events::ACK_P99, TimesKafka(0.25)),
     ("14", events::END_TO_END[2], TimesKafka(0.2)),
     ("14", events::END_TO_END[3], TimesKafka(0.1)),
-    ("17", replication::CPU, TimesKafka(0.1)),
+    ("17", replication::CPU_WITH_WRITE_BACK, TimesLimit(1.5)),
     ("17", "throughput", AtLeastKafka(3.0)),
-    ("17a", replication::CPU, TimesKafka(0.2)),
-    ("17b", replication::CPU, TimesKafka(0.1)),
+    ("17a", replication::CPU_WITH_WRITE_BACK, TimesLimit(1.5)),
+    ("17b", replication::CPU_WITH_WRITE_BACK, TimesLimit(1.5)),
     ("17b", "throughput", AtLeastKafka(3.0)),
-    ("17c", replication::CPU, TimesKafka(0.2)),
+    ("17c", replication::CPU_WITH_WRITE_BACK, TimesLimit(1.5)),
     ("18", "max ack latency after kill -9 of a leader", TimesKafka(1.0)),
     ("18", "controller failover", Is(4.0)),
     ("18a", "max ack latency after kill -9 of a leader", Is(3.0)),
@@ -63,7 +65,9 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("24", transactions::TRANSACTION_P99, TimesKafka(1.0)),
     ("25", connections::CPU, TimesKafka(0.25)),
     ("25", connections::MEMORY, TimesKafka(0.25)),
-    ("26", "broker CPU per GB produced", TimesKafka(0.5)),
+    ("26", "broker CPU per GB produced", TimesKafka(0.35)),
+    ("26", "throughput", AtLeastKafka(1.0)),
+    ("26a", "broker CPU per GB produced", TimesKafka(0.25)),
     ("27", "extra CPU with ACLs", Is(5.0)),
     ("28", mirror::CPU[0], TimesKafka(0.2)),
     ("28", mirror::CPU[1], TimesKafka(0.2)),

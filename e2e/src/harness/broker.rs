@@ -213,7 +213,7 @@ impl Volume {
                 if context.build() == Build::Dev {
                     java.arg("-XX:TieredStopAtLevel=1");
                 }
-                java.args(&self.java_options).arg("kafka.Kafka");
+                java.args(context.kafka_options).args(&self.java_options).arg("kafka.Kafka");
                 java
             }
             Kind::Ottla => Command::new(context.broker()?),

@@ -31,6 +31,8 @@ pub struct Context {
     root: PathBuf,
     scratch: TempDir,
     depth: Depth,
+    /// More options for the JVMs of Apache Kafka's brokers.
+    pub kafka_options: &'static [&'static str],
     build: Build,
     broker_kind: Kind,
     /// A directory of prebuilt programs, if one was given.
@@ -49,7 +51,21 @@ impl Context {
         let bin = scratch.path().join("bin");
         std::fs::create_dir(&bin)?;
         let (depth, broker_kind) = (Depth::Standard, Kind::Ottla);
-        Ok(Context { root, scratch, depth, build, broker_kind, programs, bin, kafka: OnceLock::new() })
+        Ok(Context {
+            root,
+            scratch,
+            depth,
+            kafka_options: &[],
+            build,
+            broker_kind,
+            programs,
+            bin,
+            kafka: OnceLock::new(),
+        })
+    }
+
+    pub fn with_kafka_options(self, kafka_options: &'static [&'static str]) -> Context {
+        Context { kafka_options, ..self }
     }
 
     pub fn with_depth(self, depth: Depth) -> Context {

@@ -51,7 +51,7 @@ impl Build {
         match self {
             Build::Release => cargo
                 .args(PROGRAMS.iter().flat_map(|(_, package)| ["--package", package]))
-                .args(["--no-default-features", "--features", RELEASE_FEATURES]),
+                .args(["--package", "ottla-relay", "--no-default-features", "--features", RELEASE_FEATURES]),
             Build::Dev | Build::Profiling => cargo.arg("--workspace"),
         };
         cargo.args(names.iter().flat_map(|name| ["--bin", name]));

@@ -1,5 +1,6 @@
 //! The memory and CPU time of a process, from `/proc`.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
@@ -86,4 +87,34 @@ pub fn cpu(id: u32) -> Result<Cpu> {
         Ok(Duration::from_secs_f64(value as f64 / rustix::param::clock_ticks_per_second() as f64))
     };
     Ok(Cpu { user: ticks(11)?, system: ticks(12)? })
+}
+
+/// The CPU time of the kernel's threads that write files back, by process id.
+pub struct KernelThreads(BTreeMap<u32, Duration>);
+
+impl KernelThreads {
+    pub fn now() -> Result<Self> {
+        let ids =
+            std::fs::read_dir("/proc")?.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
+        let times = BTreeMap::from_iter(ids.filter_map(|id| {
+            let name = std::fs::read_to_string(format!("/proc/{id}/comm")).ok()?;
+            ["kworker/", "jbd2/", "ksoftirqd/", "kswapd"].iter().find(|it| name.starts_with(*it))?;
+            Some((id, cpu(id).ok()?.total()))
+        }));
+        anyhow::ensure!(
+            !times.is_empty(),
+            "/proc shows no kernel threads; run the benchmark in the host's PID namespace"
+        );
+        Ok(Self(times))
+    }
+
+    /// Writes all files back, and returns what the threads have used since.
+    pub fn after_sync(self) -> Result<Duration> {
+        rustix::fs::sync();
+        Ok(Self::now()?
+            .0
+            .iter()
+            .map(|(id, time)| time.saturating_sub(self.0.get(id).copied().unwrap_or_default()))
+            .sum())
+    }
 }

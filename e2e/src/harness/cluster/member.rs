@@ -141,7 +141,7 @@ impl Member {
             Kind::Kafka => self.java(context, 1024)?,
         };
         if self.kind == Kind::Kafka {
-            command.arg("kafka.Kafka");
+            command.args(context.kafka_options).arg("kafka.Kafka");
         }
         command.arg(self.properties());
         let name = format!("{} {}", self.kind, self.host.number);
