@@ -16,7 +16,8 @@ use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{BrokerConfigs, Facts};
 
 /// Suffixes of the throttle keys, which reassignments manage.
-const THROTTLES: [&str; 2] = [".replication.throttled.rate", ".log.dirs.io.max.bytes.per.second"];
+pub(in crate::cluster) const THROTTLES: [&str; 2] =
+    [".replication.throttled.rate", ".log.dirs.io.max.bytes.per.second"];
 /// Once it is a default of the whole cluster, a cluster with eligible leader replicas refuses to remove it (KIP-966).
 const MIN_ISR: &str = "min.insync.replicas";
 

@@ -8,6 +8,7 @@ use model::{Instant, NodeId, VolumeSpace};
 use super::{desired_brokers, gains_brokers, loses_brokers, running_brokers};
 use crate::Reason;
 use crate::balance::{Balancer, Moves, Observed, Occasion, Partitions, Policy, TooFewBrokers};
+use crate::cluster::build::configuration::THROTTLES;
 use crate::cluster::names::{broker_pools, node_ids};
 use crate::cluster::{Facts, Problem};
 
@@ -74,9 +75,8 @@ fn is_reported(facts: &Facts) -> bool {
 
 /// Whether the rebalance in the status is more than a proposal. Its throttle is set from the first move to the last.
 fn has_begun(facts: &Facts) -> bool {
-    let throttles = ["leader.replication.throttled.rate", "replica.alter.log.dirs.io.max.bytes.per.second"];
-    is_reported(facts)
-        && facts.configs.as_ref().is_none_or(|it| throttles.iter().any(|key| it.defaults.contains_key(*key)))
+    let is_throttle = |key: &String| THROTTLES.iter().any(|suffix| key.ends_with(suffix));
+    is_reported(facts) && facts.configs.as_ref().is_none_or(|it| it.defaults.keys().any(is_throttle))
 }
 
 fn occasion(facts: &Facts, partitions: &Partitions) -> Occasion {
