@@ -1,8 +1,9 @@
 //! Measures the controller alone: the image's memory, the time to create partitions, and the time to elect new leaders when
-//! a broker fails. One thread, no disk, no network. Run `cargo run --release --example scale [TOPICS [PARTITIONS [BROKERS]]]`;
+//! brokers fail. One thread, no disk, no network. Run `cargo run --release --example scale [TOPICS [PARTITIONS [BROKERS]]]`;
 //! the defaults are 2,000, 200,000 and 10.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use image::{MetadataImage, MetadataVersion};
@@ -40,6 +41,30 @@ impl Controller {
         records.iter().for_each(|(record, _)| self.image.apply(record));
         self.next_offset = self.next_offset.plus(records.len() as i64);
         (response, records.len())
+    }
+
+    /// Lets the sessions of some brokers expire. Returns the number of records, and the time of each decision.
+    fn fail_over(&mut self, failed: Range<i32>) -> (usize, Vec<Duration>) {
+        self.now = self.now + SESSION;
+        let brokers = self.image.cluster.brokers.clone();
+        for broker in brokers.values().filter(|broker| !broker.fenced && !failed.contains(&broker.id.0)) {
+            let request = BrokerHeartbeatRequest {
+                broker_id: broker.id.0,
+                broker_epoch: broker.epoch.0,
+                current_metadata_offset: self.next_offset.0,
+                ..BrokerHeartbeatRequest::default()
+            };
+            self.decide(|context, heartbeats| decide_broker_heartbeat(context, heartbeats, &request));
+        }
+        let (mut left, mut record_count, mut times) = (failed.len(), 0, Vec::new());
+        while left > 0 {
+            let started = Instant::now();
+            let (fenced, changed) = self.decide(decide_fence_stale_brokers);
+            assert!(!fenced.is_empty());
+            times.push(started.elapsed());
+            (left, record_count) = (left - fenced.len(), record_count + changed);
+        }
+        (record_count, times)
     }
 
     fn start_broker(&mut self, id: i32) {
@@ -111,25 +136,24 @@ fn main() {
     println!("image: {bytes} bytes per partition");
     println!("create: {:.0} partitions per second", partition_count as f64 / created.as_secs_f64());
 
-    controller.now = controller.now + SESSION;
-    // Every broker but broker 2 sends a heartbeat.
-    for broker in controller.image.cluster.brokers.clone().values().filter(|broker| broker.id != NodeId(2)) {
-        let request = BrokerHeartbeatRequest {
-            broker_id: broker.id.0,
-            broker_epoch: broker.epoch.0,
-            current_metadata_offset: controller.next_offset.0,
-            ..BrokerHeartbeatRequest::default()
-        };
-        controller.decide(|context, heartbeats| decide_broker_heartbeat(context, heartbeats, &request));
+    for (what, failed) in [("one broker", 2..3), ("a third of the brokers", 3..3 + broker_count / 3)] {
+        let (changed, times) = controller.fail_over(failed);
+        let (total, longest) = (times.iter().sum::<Duration>(), times.into_iter().max().unwrap_or_default());
+        println!("failover of {what}: {changed} records in {total:.2?}; the longest decision {longest:.2?}");
     }
-    let started = Instant::now();
-    let (fenced, changed) = controller.decide(decide_fence_stale_brokers);
-    assert_eq!(fenced, [NodeId(2)]);
-    println!("failover of one broker: {changed} records in {:.0} ms", started.elapsed().as_secs_f64() * 1e3);
 
-    let started = Instant::now();
-    let records = controller.image.to_records().unwrap_or_default().len();
-    println!("snapshot: {records} records in {:.0} ms", started.elapsed().as_secs_f64() * 1e3);
+    let (started, rss_before) = (Instant::now(), resident_bytes());
+    let records = controller.image.to_records().expect("no transaction is open");
+    let sizes = records.iter().map(|(record, version)| record.encode(*version).expect("it is valid").len());
+    println!(
+        "snapshot: {} MB in {} ms, with {} more bytes of memory per partition",
+        sizes.sum::<usize>() / 1_000_000,
+        started.elapsed().as_millis(),
+        resident_bytes().saturating_sub(rss_before) / partition_count
+    );
+    let (started, mut loaded) = (Instant::now(), MetadataImage::default());
+    records.iter().for_each(|(record, _)| loaded.apply(record));
+    println!("image from a snapshot's records: {} ms", started.elapsed().as_millis());
 }
 
 /// The anonymous resident memory of this process.

@@ -260,8 +260,11 @@ fn advance_broker_state(
     Decision { records, response }
 }
 
-/// Fences the brokers whose session has expired. The controller's own node is exempt, however long its heartbeats have
-/// waited for a commit.
+/// A decision fences no further broker once it has this many records, because the quorum waits for it.
+const FENCING_RECORD_COUNT_MAX: usize = 10_000;
+
+/// Fences the brokers whose session has expired, or in a large cluster the first of them.
+/// The controller's own node is exempt, however long its heartbeats have waited for a commit.
 pub fn decide_fence_stale_brokers(
     context: &Context<'_>,
     heartbeats: &mut Heartbeats,
@@ -279,9 +282,13 @@ pub fn decide_fence_stale_brokers(
             continue;
         };
         let fencing = fencing_records(&context, broker);
-        fencing.iter().for_each(|(record, _)| image.apply(record));
+        let first = records.len();
         records.extend(fencing);
         fenced.push(id);
+        if records.len() >= FENCING_RECORD_COUNT_MAX {
+            break;
+        }
+        records[first..].iter().for_each(|(record, _)| image.apply(record));
     }
     Decision { records, response: fenced }
 }

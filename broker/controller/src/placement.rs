@@ -74,15 +74,17 @@ pub(crate) fn place(
     };
     let mut placed = Vec::from_iter((0..count).map(place_one));
     placed.iter().flatten().for_each(|index| hosted[*index] += 1);
-    while spread_followers(&mut placed, &mut hosted, &brokers) {}
+    while spread_followers(&mut placed, &mut hosted, &brokers, leaders[start]) {}
     Ok(placed.iter().map(|chosen| chosen.iter().map(|index| brokers[*index].id).collect()).collect())
 }
 
-/// Replaces followers by active brokers that host fewer of the topic's replicas. Returns whether it has replaced any.
+/// Replaces followers by active brokers that host fewer of the topic's replicas, and among equals by the first from
+/// `start` on in the ring. Returns whether it has replaced any.
 fn spread_followers(
     placed: &mut [Vec<usize>],
     hosted: &mut [usize],
     brokers: &[&BrokerRegistration],
+    start: usize,
 ) -> bool {
     let mut has_replaced = false;
     for chosen in placed.iter_mut().rev() {
@@ -95,7 +97,7 @@ fn spread_followers(
                     .filter(|other| **other != from && rack.is_some() && brokers[**other].rack == *rack)
                     .count()
             };
-            let emptier = (0..brokers.len()).filter(|to| {
+            let emptier = (start..brokers.len()).chain(0..start).filter(|to| {
                 hosted[*to] + 2 <= hosted[from]
                     && brokers[*to].is_active()
                     && !chosen.contains(to)

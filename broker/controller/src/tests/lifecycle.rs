@@ -258,6 +258,29 @@ fn a_controller_does_not_fence_its_own_broker() {
 }
 
 #[test]
+fn brokers_with_many_partitions_are_fenced_one_at_a_time() {
+    for (num_partitions, decisions) in [(10, [&[2, 3][..], &[]]), (10_000, [&[2], &[3]])] {
+        let mut world = World::with_broker();
+        world.start_broker(2, 1);
+        world.start_broker(3, 1);
+        let topic = wire::create_topics_request::CreatableTopic {
+            name: "t".to_owned(),
+            num_partitions,
+            replication_factor: 3,
+            ..Default::default()
+        };
+        let request = wire::CreateTopicsRequest { topics: vec![topic], ..Default::default() };
+        let mut random = world.random();
+        world.append(decide_create_topics(&world.context(), &request, &mut random));
+        world.advance(60_000);
+        for fenced in decisions {
+            assert_eq!(Vec::from_iter(fence_as(&mut world, 1).iter().map(|id| id.0)), fenced);
+        }
+        assert!(world.image.topics.partitions().all(|(.., partition)| partition.leader == NodeId(1)));
+    }
+}
+
+#[test]
 fn a_broker_is_fenced_when_its_session_expires() {
     let mut world = World::with_broker();
     world.start_broker(2, 1);

@@ -128,3 +128,19 @@ fn a_topic_is_spread_evenly_when_it_is_created_and_when_it_grows() {
         }
     }
 }
+
+#[test]
+fn many_small_topics_load_all_brokers_equally() {
+    let racks = ["a", "b", "c"].map(Some).repeat(4);
+    for racks in [&[None; 5][..], &[None; 12], &[None; 100], &racks] {
+        let image = cluster(racks, &[]);
+        for count in 1..=12 {
+            let mut hosted = vec![0; racks.len()];
+            for start in 0..racks.len() as u64 {
+                let placed = place(&image, "t", count, 3, &mut || start).unwrap();
+                placed.iter().flatten().for_each(|id| hosted[id.0 as usize - 1] += 1);
+            }
+            assert_eq!(hosted, vec![3 * count; racks.len()], "topics of {count} partitions");
+        }
+    }
+}
