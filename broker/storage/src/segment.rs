@@ -39,8 +39,9 @@ const SPECULATION_BYTES_MIN: u64 = 64 * 1024;
 const FEW_BATCHES: u64 = 5;
 /// How many read end positions a segment caches.
 const READ_END_COUNT_MAX: usize = 4;
-/// Write-back is started each time this much was appended, so that writers never hit the kernel's dirty page limit.
-const WRITE_BACK_STEP_BYTES: u64 = 8 * 1024 * 1024;
+/// Write-back is started in steps of this size, so that writers never hit the kernel's dirty page limit. Partitions with
+/// equal traffic reach a step together, so larger ones come as a burst.
+const WRITE_BACK_STEP_BYTES: u64 = 2 * 1024 * 1024;
 
 /// The directory of a log's files, and their place in the file cache.
 pub(crate) struct LogLocation<E: Env> {
@@ -420,9 +421,11 @@ impl Segment {
             self.add_batch(batch, config);
         }
         self.appended_bytes += size_bytes;
-        if self.size_bytes - self.written_back_bytes >= WRITE_BACK_STEP_BYTES {
-            file.start_write_back(self.written_back_bytes, self.size_bytes - self.written_back_bytes);
-            self.written_back_bytes = self.size_bytes;
+        // Whole steps only: the next append would wait for the last page on some devices, and dirty it again.
+        let complete_bytes = self.size_bytes - self.size_bytes % WRITE_BACK_STEP_BYTES;
+        if complete_bytes > self.written_back_bytes {
+            file.start_write_back(self.written_back_bytes, complete_bytes - self.written_back_bytes);
+            self.written_back_bytes = complete_bytes;
         }
         Ok(())
     }

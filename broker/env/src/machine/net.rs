@@ -10,7 +10,7 @@ use std::io::{self, IoSlice};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 
-use bytes::{Bytes, BytesMut};
+use bytes::{Buf, Bytes, BytesMut};
 use rustix::io::Errno;
 use rustix::net::{SendAncillaryBuffer, SendFlags};
 use tokio::io::{AsyncReadExt, Interest};
@@ -345,7 +345,11 @@ impl MachineWriter {
 
 /// Reads a file range into memory.
 async fn read_range(file: &MachineFile, position: u64, size_bytes: usize) -> io::Result<Bytes> {
-    let mut buffer = BytesMut::zeroed(size_bytes);
+    // rustls copies the bytes behind a record header in a buffer that is aligned like this one. On AMD's Zen 3, glibc copies
+    // 15 times slower if the target lies a few bytes further into its page than the source.
+    const TLS_HEADER_BYTES: usize = 5;
+    let mut buffer = BytesMut::zeroed(TLS_HEADER_BYTES + size_bytes);
+    buffer.advance(TLS_HEADER_BYTES);
     let read = match file.read_cached_at(&mut buffer, position)? {
         Some(count) => {
             buffer.truncate(count);
