@@ -1,6 +1,7 @@
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -20,10 +21,12 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 final class EventLoad {
   /**
    * Records are due at {@code perSecond} by the clock, or back to back if that is 0. They have
-   * {@code keys} distinct keys, or none if that is 0.
+   * {@code keys} distinct keys, or none if that is 0. The latencies omit the first {@code
+   * leadInRecords}, during which the clients connect.
    */
   record Plan(
       int records,
+      int leadInRecords,
       int recordBytes,
       int keys,
       int perSecond,
@@ -31,9 +34,13 @@ final class EventLoad {
       Map<String, String> producer) {}
 
   /** Latencies run from the time at which a record was due, for each of the quantiles. */
-  record Result(double seconds, double[] ackMs, double[] endToEndMs) {}
+  record Result(double seconds, double[] ackMs, double[] endToEndMs, List<Delay> delays) {}
+
+  /** The slowest record of a series of slow ones. The times count from the Unix epoch. */
+  record Delay(double dueMs, double receivedMs) {}
 
   private static final double[] QUANTILES = {0.5, 0.9, 0.99, 0.999};
+  private static final long SLOW_NANOS = 20_000_000;
   private static final int EVENT_COUNT = 8192;
   private static final String[] KINDS = {"view", "click", "search", "cart", "order", "refund"};
   private static final String ITEM =
@@ -53,6 +60,7 @@ final class EventLoad {
     var bytes = new ByteArraySerializer();
     try (var producer = new KafkaProducer<>(settings, bytes, bytes)) {
       producer.partitionsFor(topic);
+      long startMs = System.currentTimeMillis();
       long start = System.nanoTime();
       for (int index = 0; index < plan.records(); index++) {
         long due =
@@ -64,7 +72,7 @@ final class EventLoad {
         }
         byte[] value = events[index % EVENT_COUNT];
         if (plan.consumes()) {
-          value = ByteBuffer.wrap(value.clone()).putLong(due).array();
+          value = ByteBuffer.wrap(value.clone()).putLong(due).putInt(index).array();
         }
         byte[] key =
             plan.keys() == 0 ? null : ByteBuffer.allocate(4).putInt(index % plan.keys()).array();
@@ -81,15 +89,22 @@ final class EventLoad {
         throw failure.get();
       }
       long[] delays = received == null ? acks : received.get();
-      return new Result((System.nanoTime() - start) / 1e9, quantiles(acks), quantiles(delays));
+      double seconds = (System.nanoTime() - start) / 1e9;
+      List<Delay> slowest = plan.perSecond() == 0 ? List.of() : slowest(delays, plan, startMs);
+      int first = plan.leadInRecords();
+      return new Result(seconds, quantiles(acks, first), quantiles(delays, first), slowest);
     }
   }
 
   /** Returns once the consumer is at the ends of the partitions. */
   private static CompletableFuture<long[]> consume(
       String bootstrap, List<TopicPartition> partitions, int count) {
+    // On loopback, the default buffer drops segments, which are sent again after 200 ms.
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", bootstrap, "enable.metrics.push", false);
+        Map.of(
+            "bootstrap.servers", bootstrap,
+            "enable.metrics.push", false,
+            "receive.buffer.bytes", -1);
     var bytes = new ByteArrayDeserializer();
     var consumer = new KafkaConsumer<>(settings, bytes, bytes);
     consumer.assign(partitions);
@@ -104,7 +119,9 @@ final class EventLoad {
                 throw new IllegalStateException("received " + index + " of " + count + " records");
               }
               for (var record : consumer.poll(Duration.ofMillis(100))) {
-                delays[index++] = System.nanoTime() - ByteBuffer.wrap(record.value()).getLong();
+                var value = ByteBuffer.wrap(record.value());
+                delays[value.getInt(Long.BYTES)] = System.nanoTime() - value.getLong();
+                index++;
               }
             }
           }
@@ -112,10 +129,30 @@ final class EventLoad {
         });
   }
 
-  private static double[] quantiles(long[] nanos) {
-    Arrays.sort(nanos);
+  /** A series lasts while slow records are due before its slowest one is received. */
+  private static List<Delay> slowest(long[] nanos, Plan plan, long startMs) {
+    List<Delay> delays = new ArrayList<>();
+    for (int index = plan.leadInRecords(); index < nanos.length; index++) {
+      if (nanos[index] <= SLOW_NANOS) {
+        continue;
+      }
+      double dueMs = startMs + index * 1e3 / plan.perSecond();
+      var delay = new Delay(dueMs, dueMs + nanos[index] / 1e6);
+      Delay last = delays.isEmpty() ? null : delays.get(delays.size() - 1);
+      if (last == null || dueMs > last.receivedMs()) {
+        delays.add(delay);
+      } else if (nanos[index] / 1e6 > last.receivedMs() - last.dueMs()) {
+        delays.set(delays.size() - 1, delay);
+      }
+    }
+    return delays;
+  }
+
+  /** Sorts its argument. */
+  private static double[] quantiles(long[] nanos, int first) {
+    Arrays.sort(nanos, first, nanos.length);
     return Arrays.stream(QUANTILES)
-        .map(share -> nanos[(int) (nanos.length * share)] / 1e6)
+        .map(share -> nanos[first + (int) ((nanos.length - first) * share)] / 1e6)
         .toArray();
   }
 

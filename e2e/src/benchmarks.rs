@@ -20,6 +20,7 @@ mod offsets;
 mod page;
 mod partitions;
 mod parts;
+mod pauses;
 mod publish;
 mod rebalances;
 mod registry;
@@ -93,6 +94,7 @@ pub fn run(context: &Context, names: &[String], only: Option<Kind>, scale: Scale
         (parts::select(names)?, only.map_or(vec![Kind::Ottla, Kind::Kafka], |kind| vec![kind]));
     let mut report = Report::new(scale);
     let measured = cases.into_iter().try_for_each(|case| {
+        println!("Case {}, {}. {}", case.number, case.name, case.about);
         measure(context, case, &kinds, &mut report)?;
         // Each case is written at once, so that a later failure does not lose it.
         if write { publish::write(context, &report, case) } else { Ok(()) }

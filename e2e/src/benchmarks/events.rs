@@ -10,6 +10,7 @@ use serde_json::json;
 
 use super::cases::{RECORD_BYTES, TOPIC, reading};
 use super::load::{self, Load};
+use super::pauses::Pauses;
 use super::{Reading, Scale, logs};
 use crate::harness::broker::{Broker, Kind};
 use crate::harness::context::Context;
@@ -18,7 +19,9 @@ use crate::harness::java_driver::JavaDriver;
 pub const CPU: &str = "broker CPU per GB of events";
 pub const END_TO_END: [&str; 4] = ["p50 end to end", "p90 end to end", "p99 end to end", "p99.9 end to end"];
 pub const ACK_P99: &str = "producer p99 beside the reader";
+const UNEXPLAINED: &str = "the same without the machine's pauses";
 
+const SLOW_MS: f64 = 20.0;
 const PARTITION_COUNT: i32 = 16;
 const BULK: [(&str, &str); 2] = [("batch.size", "131072"), ("linger.ms", "10")];
 
@@ -26,6 +29,8 @@ const BULK: [(&str, &str); 2] = [("batch.size", "131072"), ("linger.ms", "10")];
 #[serde(rename_all = "camelCase")]
 pub struct Plan {
     pub records: u64,
+    /// How many of them the latencies omit.
+    pub lead_in_records: u64,
     pub record_bytes: u64,
     /// The number of distinct keys, or 0 for none.
     pub keys: u64,
@@ -42,6 +47,15 @@ pub struct Sent {
     pub seconds: f64,
     ack_ms: [f64; 4],
     end_to_end_ms: [f64; 4],
+    delays: Vec<Delay>,
+}
+
+/// The slowest record of a series that took over [`SLOW_MS`].
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Delay {
+    due_ms: f64,
+    received_ms: f64,
 }
 
 impl Plan {
@@ -56,7 +70,12 @@ impl Plan {
 
     pub fn paced(per_second: u64, seconds: u64, scale: Scale) -> Self {
         let records = (per_second * seconds / scale.divisor).max(1);
-        Self { per_second, producer: [("linger.ms", "0".to_owned())].into(), ..Self::bulk(records) }
+        Self {
+            per_second,
+            lead_in_records: records / 10,
+            producer: [("linger.ms", "0".to_owned())].into(),
+            ..Self::bulk(records)
+        }
     }
 
     pub fn send(
@@ -83,15 +102,15 @@ impl Plan {
 }
 
 /// A broker with the topic, and clients for it.
-fn start(context: &Context, kind: Kind) -> Result<(Broker, JavaDriver)> {
-    let broker = Broker::start(context, kind, &[])?;
+fn start(context: &Context, kind: Kind, settings: &[(&str, &str)]) -> Result<(Broker, JavaDriver)> {
+    let broker = Broker::start(context, kind, settings)?;
     broker.create_topic(TOPIC, PARTITION_COUNT, &[])?;
     Ok((broker, load::fast_java_clients(context, |java| Command::new(java))?))
 }
 
 /// Bulk produce with `codec`.
 pub fn compressed(context: &Context, kind: Kind, scale: Scale, codec: &str) -> Result<Vec<Reading>> {
-    let (broker, mut clients) = start(context, kind)?;
+    let (broker, mut clients) = start(context, kind, &[])?;
     let mut plan = Plan::bulk(2_000_000 / scale.divisor);
     plan.producer.insert("compression.type", codec.to_owned());
     broker.create_topic("warm-up", PARTITION_COUNT, &[])?;
@@ -112,11 +131,12 @@ pub fn compressed(context: &Context, kind: Kind, scale: Scale, codec: &str) -> R
     ])
 }
 
-/// Measures both brokers, because Apache Kafka's maximum decides the rate.
+/// Measures both brokers, even with `--only`, because Apache Kafka's maximum decides the rate. The maximum is that of an
+/// unpaced producer while the consumer runs.
 pub fn latency(context: &Context, _: Kind, scale: Scale) -> Result<Vec<Reading>> {
     let (mut readings, mut rate) = (Vec::new(), None);
     for kind in [Kind::Kafka, Kind::Ottla] {
-        let (broker, mut clients) = start(context, kind)?;
+        let (broker, mut clients) = start(context, kind, &[("socket.receive.buffer.bytes", "-1")])?;
         let mut send =
             |plan: Plan| Plan { consumes: true, ..plan }.send(&mut clients, &broker, TOPIC, PARTITION_COUNT);
         let unpaced = Plan { per_second: 0, ..Plan::paced(50_000, 10, scale) };
@@ -125,12 +145,20 @@ pub fn latency(context: &Context, _: Kind, scale: Scale) -> Result<Vec<Reading>>
         let maximum = unpaced.records as f64 / send(unpaced)?.seconds;
         let rate = *rate.get_or_insert((maximum / 2.0) as u64);
         send(Plan::paced(rate, 15, scale))?;
-        let sent = send(Plan::paced(rate, 30, scale))?;
+        let (sent, pauses) = Pauses::during(|| send(Plan::paced(rate, 30, scale)))?;
         broker.stop(&[])?.0.remove()?;
         let rates = [reading("highest rate", "1/s", maximum), reading("rate", "1/s", rate as f64)];
         let latencies =
             END_TO_END.into_iter().zip(sent.end_to_end_ms).map(|(name, ms)| reading(name, "ms", ms));
-        readings.extend(rates.into_iter().chain(latencies).map(|it| Reading { kind: Some(kind), ..it }));
+        let unexplained =
+            sent.delays.iter().filter(|it| pauses.running_ms(it.due_ms..it.received_ms) > SLOW_MS);
+        let delays = [
+            reading("delays above 20 ms", "", sent.delays.len() as f64),
+            reading(UNEXPLAINED, "", unexplained.count() as f64),
+        ];
+        readings.extend(
+            rates.into_iter().chain(latencies).chain(delays).map(|it| Reading { kind: Some(kind), ..it }),
+        );
     }
     Ok(readings)
 }
@@ -138,7 +166,7 @@ pub fn latency(context: &Context, _: Kind, scale: Scale) -> Result<Vec<Reading>>
 /// A paced producer, alone and while a consumer reads a backlog from the disk again and again.
 pub fn cold_reader(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
     const BACKLOG: &str = "backlog";
-    let (broker, mut clients) = start(context, kind)?;
+    let (broker, mut clients) = start(context, kind, &[])?;
     let (records, plan) = (2_000_000 / scale.divisor, Plan::paced(10_000, 15, scale));
     broker.create_topic(BACKLOG, 1, &[])?;
     Plan::bulk(records).send(&mut clients, &broker, BACKLOG, 1)?;

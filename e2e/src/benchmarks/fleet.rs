@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::harness::broker::CLUSTER_ID;
 use crate::harness::context::Context;
-use crate::harness::operator_fixture::{Fixture, NAMESPACE, PodBroker};
+use crate::harness::operator_fixture::{Fixture, NAMESPACE, PodBroker, running_pod_status};
 use crate::harness::port::Port;
 use crate::harness::process::{self, Process};
 use crate::harness::{http, require, usage};
@@ -25,6 +25,8 @@ const SETTLE: Duration = Duration::from_secs(10);
 const TOPICS: &str = "/apis/ottla.dev/v1alpha1/namespaces/check/kafkatopics";
 /// How many objects the operator lists at once.
 const PAGE_SIZE: usize = 500;
+/// Further clusters share these brokers, because a thousand idle ones would take a whole core.
+const BROKER_COUNT_MAX: usize = 100;
 /// The topic that is edited while the others are created.
 const EDITED: &str = "edited";
 
@@ -49,18 +51,28 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     let report = |what: &str, value: f64, unit: &str| println!("  {what:<60}{value:>10.1} {unit}");
     let name = |number: usize| format!("fleet{number}");
     let started = Instant::now();
-    let mut brokers = Vec::new();
-    for number in 0..size.clusters {
-        let broker = PodBroker::start(context, fixture.certificates())?;
-        let manifest = identity(&name(number)) + &fixture.cluster_of(&name(number), &broker, "");
-        fixture.kubernetes().apply(&manifest)?;
-        fixture.start_pod_at(&name(number), broker.pod_address())?;
-        brokers.push(broker);
+    let api = Api::open(context, &fixture)?;
+    let brokers =
+        (0..size.clusters.min(BROKER_COUNT_MAX)).map(|_| PodBroker::start(context, fixture.certificates()));
+    let brokers = brokers.collect::<Result<Vec<_>>>()?;
+    for names in Vec::from_iter((0..size.clusters).map(name)).chunks(BROKER_COUNT_MAX) {
+        let clusters = names.iter().zip(&brokers);
+        let manifest =
+            |(name, broker): (&String, _)| identity(name) + &fixture.cluster_of(name, broker, "---");
+        fixture.kubernetes().apply(&String::from_iter(clusters.clone().map(manifest)))?;
+        for (name, broker) in clusters {
+            start_pod(&fixture, &api, name, broker)?;
+        }
     }
     wait_metric(&fixture, "clusters", size.clusters)?;
     report("time until all clusters are ready", started.elapsed().as_secs_f64(), "s");
+    let mebibytes = |bytes: u64| bytes as f64 / f64::from(1 << 20);
+    report(
+        "RSS of the operator without topics",
+        mebibytes(usage::memory(fixture.operator())?.resident),
+        "MiB",
+    );
 
-    let api = Api::open(context, &fixture)?;
     api.request("POST", TOPICS, &topic(EDITED, &name(0)))?;
     wait_metric(&fixture, "topics", 1)?;
     let mut apply = apply(
@@ -97,7 +109,6 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     );
     report("the same, 99th percentile", percentile(0.99), "ms");
 
-    let mebibytes = |bytes: u64| bytes as f64 / f64::from(1 << 20);
     report("RSS of the operator", mebibytes(usage::memory(fixture.operator())?.resident), "MiB");
     let writes = api.count(is_write)?;
     fixture.stop_operator()?;
@@ -129,6 +140,20 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     let used = usage::cpu(fixture.operator())?.total().saturating_sub(cpu.total());
     report("idle: CPU time", used.as_secs_f64(), "s");
     Ok(())
+}
+
+/// Like [`Fixture::start_pod_at`], whose `kubectl` calls would take many minutes for a large fleet.
+fn start_pod(fixture: &Fixture, api: &Api, cluster: &str, broker: &PodBroker) -> Result<()> {
+    let namespace = format!("/api/v1/namespaces/{NAMESPACE}");
+    let pod = format!("{namespace}/pods/{cluster}-nodes-1");
+    process::wait_for_slowly(&pod, LIMIT, || Ok(api.request("GET", &pod, "").ok()))?;
+    api.request(
+        "PATCH",
+        &format!("{namespace}/secrets/{cluster}-certificates"),
+        &fixture.certificates_patch(),
+    )?;
+    let patch = json!({"status": running_pod_status(broker.pod_address())});
+    api.request("PATCH", &format!("{pod}/status"), &patch.to_string()).map(drop)
 }
 
 /// The identity Secret with the cluster id that the broker was formatted with, which the cluster adopts.
@@ -173,7 +198,7 @@ fn apply(context: &Context, fixture: &Fixture, topics: impl Iterator<Item = Stri
 /// Waits until the operator's metric counts `count` ready resources. Listing them would slow down the API server.
 fn wait_metric(fixture: &Fixture, what: &str, count: usize) -> Result<()> {
     let line = format!("ottla_operator_{what}{{state=\"ready\"}} {count}\n");
-    process::wait_every(Duration::from_millis(50), &format!("{count} {what}"), LIMIT, || {
+    process::wait_every(Duration::from_millis(200), &format!("{count} {what}"), LIMIT, || {
         Ok(http::get(fixture.operator_http()?, "/metrics")
             .is_ok_and(|page| page.contains(&line))
             .then_some(()))

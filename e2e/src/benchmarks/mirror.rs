@@ -1,4 +1,12 @@
 //! A mirror link in both modes beside MirrorMaker 2, one after the other between the same two Ottla brokers.
+//!
+//! MirrorMaker 2 runs in dedicated mode, with its default client settings, one task for each core, a heap limit of 2
+//! GiB and the serial garbage collector. CPU and memory are those of the copying process alone.
+//!
+//! For CPU and throughput, the process is suspended while 0.5 GB is written to the source, and timed until the target
+//! has all of it. Two such backlogs warm it up, and four are measured. The delay runs from `send` on the source to
+//! `poll` on the target, for 10,000 records after 5,000 others. Memory is the peak of a new process after 0.5 GB in
+//! 1,000 partitions, and again 10 seconds after the target is killed and another 0.5 GB is written.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,7 @@
 //! How long a group coordinator takes to load its committed offsets.
+//!
+//! The case disables the log cleaner. Ottla's figure is the load time that the broker logs, because it may finish
+//! loading before it accepts clients. Apache Kafka's is the time from the completed start until OffsetFetch succeeds.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

@@ -1,48 +1,95 @@
-//! The generated blocks of `docs/reference/benchmarks.md`. The results of case N are between `<!-- case N -->` and
-//! `<!-- end of case N -->`; the text outside these markers is never changed.
+//! The generated parts of `docs/reference/benchmarks.md`.
+//!
+//! In a table whose first column is "case", a row's first cell starts with the number of a case and a colon, or is empty
+//! for the case above. Its second cell names a figure, and the others are generated. The list at the end of the page says
+//! where each case was measured.
 
-use anyhow::{Result, bail};
+use anyhow::{Result, ensure};
 
-/// Returns `page` with `body` as the block of `case`. Appends the block if the page has none.
-///
-/// Fails if the markers of the case are not exactly one pair in order, because text could be lost otherwise.
-pub fn set_block(page: &str, case: &str, body: &str) -> Result<String> {
-    let (start, end) = (format!("<!-- case {case} -->"), format!("<!-- end of case {case} -->"));
-    let block = format!("{start}\n\n{}\n\n{end}", body.trim());
-    let positions = |marker: &str| page.match_indices(marker).map(|(at, _)| at).collect::<Vec<_>>();
-    match (positions(&start).as_slice(), positions(&end).as_slice()) {
-        ([], []) => Ok(format!("{}\n\n{block}\n", page.trim_end())),
-        (&[from], &[to]) if from < to => Ok(format!("{}{block}{}", &page[..from], &page[to + end.len()..])),
-        _ => bail!("docs/reference/benchmarks.md must contain `{start}` once, followed by `{end}` once"),
+const SETUP_START: &str = "- Cases ";
+
+/// Returns `page` with new results in the rows of `case`. `results` has those of a figure for all possible columns.
+pub fn set_rows(page: &str, case: &str, results: impl Fn(&str) -> Result<[String; 3]>) -> Result<String> {
+    let (mut text, mut column_count, mut is_of_case, mut row_count) = (String::new(), None, false, 0);
+    for line in page.lines() {
+        let cells = Vec::from_iter(line.trim_matches('|').split('|').map(str::trim));
+        match cells[..] {
+            _ if !line.starts_with('|') => (column_count, is_of_case) = (None, false),
+            ["case", "figure", ..] => column_count = Some(cells.len() - 2),
+            ["", ..] => {}
+            _ => is_of_case = cells[0].split(':').next() == Some(case),
+        }
+        match (column_count.filter(|_| is_of_case), &cells[..]) {
+            (Some(count), [label, figure, ..]) => {
+                let results = Vec::from_iter(results(figure)?.into_iter().take(count));
+                text += &format!("| {label} | {figure} | {} |\n", results.join(" | "));
+                row_count += 1;
+            }
+            _ => text += &format!("{line}\n"),
+        }
     }
+    ensure!(
+        row_count > 0,
+        "docs/reference/benchmarks.md has no row for case {case}; add `| {case}: LOAD | FIGURE |` to a table"
+    );
+    Ok(text)
+}
+
+/// Returns `page` with `case` listed under `setup`, and under no other.
+pub fn set_setup(page: &str, case: &str, setup: &str) -> String {
+    let (mut text, mut is_listed) = (String::new(), false);
+    for line in page.lines() {
+        let Some((cases, listed)) = line.strip_prefix(SETUP_START).and_then(|rest| rest.split_once(": "))
+        else {
+            text += &format!("{line}\n");
+            continue;
+        };
+        let mut cases = Vec::from_iter(cases.split(", ").filter(|other| *other != case));
+        cases.extend((listed == setup).then_some(case));
+        cases.sort_by_key(|case| (case.trim_end_matches(char::is_alphabetic).len(), *case));
+        is_listed |= listed == setup;
+        if !cases.is_empty() {
+            text += &format!("{SETUP_START}{}: {listed}\n", cases.join(", "));
+        }
+    }
+    if is_listed { text } else { format!("{text}{SETUP_START}{case}: {setup}\n") }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::benchmarks::cases::CASES;
 
-    fn block(case: &str, body: &str) -> String {
-        format!("<!-- case {case} -->\n\n{body}\n\n<!-- end of case {case} -->\n")
+    fn results(figure: &str) -> Result<[String; 3]> {
+        Ok([1, 2, 3].map(|column| format!("{figure}{column}")))
     }
 
     #[test]
-    fn replaces_only_the_block_of_the_case() {
-        let page = |body| format!("Method\n\n{}\n{}\nCaveats\n", block("17a", "TLS"), block("17", body));
-        assert_eq!(set_block(&page("old"), "17", "new\n").unwrap(), page("new"));
+    fn replaces_only_the_rows_of_the_case() {
+        let page = |a, b| {
+            format!(
+                "| case | figure | Ottla | Kafka |\n|---|---|---|---|\n| 17: plain | a | {a} |\n|  | b | {b} |\n\
+                 | 17a: TLS | a | x | x |\n|  | b | x | x |\n\n| other | table |\n| 17: kept | a |\n"
+            )
+        };
+        assert_eq!(set_rows(&page("x | x", "x"), "17", results).unwrap(), page("a1 | a2", "b1 | b2"));
+        assert!(
+            set_rows(&page("", ""), "1", results).unwrap_err().to_string().contains("no row for case 1;")
+        );
     }
 
     #[test]
-    fn appends_a_missing_block() {
-        let page = block("22", "other");
-        assert_eq!(set_block(&page, "2", "new").unwrap(), format!("{page}\n{}", block("2", "new")));
-    }
-
-    #[test]
-    fn rejects_unpaired_markers() {
-        let (start, end) = ("<!-- case 2 -->\n", "<!-- end of case 2 -->\n");
-        for page in [start.to_owned(), end.to_owned(), [end, start].concat(), [start, end].concat().repeat(2)]
-        {
-            assert!(set_block(&page, "2", "new").is_err(), "{page}");
+    fn the_page_has_a_row_for_each_case() {
+        let page = std::fs::read_to_string("../docs/reference/benchmarks.md").unwrap();
+        for case in CASES {
+            assert_ne!(set_rows(&page, case.number, results).unwrap(), page);
         }
+    }
+
+    #[test]
+    fn a_case_moves_to_its_new_setup() {
+        let page = set_setup("Text\n- Cases 2, 17: old\n", "17", "new");
+        assert_eq!(page, "Text\n- Cases 2: old\n- Cases 17: new\n");
+        assert_eq!(set_setup(&page, "2", "new"), "Text\n- Cases 2, 17: new\n");
     }
 }

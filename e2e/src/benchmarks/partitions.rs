@@ -1,4 +1,8 @@
 //! What the same load costs a broker as it spreads over more partitions.
+//!
+//! The counts follow each other on one broker, each with a new topic, so memory includes the earlier topics. Each
+//! figure covers 10 seconds. With more partitions the same records arrive in smaller batches, which is part of the
+//! cost.
 
 use std::process::Command;
 

@@ -1,6 +1,5 @@
 //! Writes the results of a case to the benchmarks page, its charts, and the README.
 
-use std::fmt::Write;
 use std::fs;
 use std::path::Path;
 
@@ -18,25 +17,25 @@ use crate::harness::oci::sha256;
 /// Replaces what the docs say of `case`, and keeps the rest.
 pub fn write(context: &Context, report: &Report, case: &Case) -> Result<()> {
     let build = sha256(&fs::read(context.broker()?)?);
-    let setup = format!("build {}; Apache Kafka {VERSION} with G1; {}", &build[..8], hardware()?);
+    let setup = format!("build {}; Apache Kafka {VERSION}; {}", &build[..8], hardware()?);
     write_to(context.root(), report, case, &setup)
 }
 
 fn write_to(root: &Path, report: &Report, case: &Case, setup: &str) -> Result<()> {
-    let (Case { number, name, about, .. }, docs) = (case, root.join("docs/reference"));
-    let mut block = format!("**Case {number}, `{name}`.** {about}\n\n");
+    let (Case { number, .. }, docs) = (case, root.join("docs/reference"));
     for chart in CHARTS.iter().filter(|chart| chart.case == *number) {
         let medians =
             chart.metrics.iter().map(|metric| report.medians(case, metric).map(|([a, b], _)| (a, b)));
         let (ottla, kafka): (Vec<_>, Vec<_>) = medians.collect::<Result<_>>()?;
         fs::write(docs.join(chart.file), chart.svg(&ottla, &kafka))?;
-        writeln!(block, "![{}]({})\n", chart.title, chart.file)?;
     }
     let scale = report.scale();
-    let load = if scale.divisor == 1 { String::new() } else { format!(" --divisor {}", scale.divisor) };
-    let (table, rounds) = (report.table_of(case), scale.rounds_of(case));
-    writeln!(block, "{table}\n`cargo measure --rounds {rounds}{load} {name}`; {setup}.")?;
-    edit(&docs.join("benchmarks.md"), |text| page::set_block(text, number, &block))?;
+    let load = if scale.divisor == 1 { String::new() } else { format!("; `--divisor {}`", scale.divisor) };
+    let rounds = scale.rounds.map_or(String::new(), |rounds| format!("; `--rounds {rounds}`"));
+    edit(&docs.join("benchmarks.md"), |text| {
+        let text = page::set_rows(text, number, |figure| report.results(case, figure))?;
+        Ok(page::set_setup(&text, number, &format!("{setup}{rounds}{load}.")))
+    })?;
     // The README does not state the load, so it takes only the full one.
     for headline in HEADLINES.iter().filter(|headline| headline.case == *number && scale.divisor == 1) {
         let (medians, unit) = report.medians(case, headline.metric)?;
@@ -82,20 +81,21 @@ mod tests {
     use crate::harness::broker::Kind;
 
     #[test]
-    fn a_case_replaces_its_block_chart_and_headline() {
+    fn a_case_replaces_its_rows_chart_and_headline() {
         let root = tempfile::tempdir().unwrap();
         let (docs, readme) = (root.path().join("docs/reference"), root.path().join("README.md"));
-        let kept = "Method\n\n<!-- case 2 -->\nkept\n<!-- end of case 2 -->\n";
+        let page = |cells| {
+            format!(
+                "| case | figure | Ottla | Kafka |\n| 14: x | p99 end to end | {cells} |\n| 21a: y | {} | {cells} |\n\n",
+                HEADLINES[3].metric
+            )
+        };
         fs::create_dir_all(&docs).unwrap();
-        fs::write(
-            docs.join("benchmarks.md"),
-            format!("{kept}<!-- case 21a -->\nstale\n<!-- end of case 21a -->\n<!-- case 14 -->\nstale\n<!-- end of case 14 -->\n"),
-        )
-        .unwrap();
+        fs::write(docs.join("benchmarks.md"), page("old | old")).unwrap();
         fs::write(&readme, format!("| {} | old | old |\n", HEADLINES[3].label)).unwrap();
         let [case, recovery] =
             ["latency", HEADLINES[3].case].map(|name| parts::select(&[name.to_owned()]).unwrap()[0]);
-        for (divisor, headline) in [(4, "| old | old |"), (1, "| 2.00 ms | 20.0 ms |")] {
+        for (divisor, headline) in [(4, "| old | old |"), (1, "| 2 ms | 20 ms |")] {
             let mut report = Report::new(Scale { rounds: Some(3), divisor });
             for (case, names) in [(recovery, &[HEADLINES[3].metric][..]), (case, &events::END_TO_END)] {
                 for metric in names.iter().map(|name| Metric { name, unit: "ms" }) {
@@ -107,12 +107,7 @@ mod tests {
             assert!(fs::read_to_string(&readme).unwrap().contains(headline));
         }
         let new = fs::read_to_string(docs.join("benchmarks.md")).unwrap();
-        assert!(new.starts_with(kept) && !new.contains("stale"), "{new}");
-        assert!(new.contains("| p99 end to end | ms | 2.00 | 20.0 | ≤ 0.2x | yes |\n"), "{new}");
-        assert!(
-            new.ends_with("`cargo measure --rounds 3 latency`; 2 cores.\n\n<!-- end of case 14 -->\n"),
-            "{new}"
-        );
-        assert!(new.contains("](benchmarks-latency.svg)") && docs.join("benchmarks-latency.svg").exists());
+        assert_eq!(new, page("2 ms | 20 ms") + "- Cases 14, 21a: 2 cores; `--rounds 3`.\n");
+        assert!(docs.join("benchmarks-latency.svg").exists());
     }
 }

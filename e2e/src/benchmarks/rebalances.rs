@@ -1,4 +1,21 @@
 //! How long groups take to rebalance, and what that costs the broker. The members are `e2e/benchmarks/Member.java`.
+//!
+//! All members of an empty group join at once. Then one more member joins, and then it leaves, each a second after the
+//! group has become stable. The members are threads of one JVM that send only the requests of the group protocol, each
+//! on its own connection; they fetch and commit nothing. Classic members rebalance eagerly with the round-robin
+//! assignor, and the consumer protocol uses the broker's uniform assignor. The case fails if a partition ever has two
+//! owners.
+//!
+//! Both brokers have `group.initial.rebalance.delay.ms=0`, and the default `group.consumer.assignment.interval.ms` of
+//! one second. Apache Kafka warms up with 30 seconds of continuous rebalances of 200 members in both protocols, and
+//! Ottla with 3 seconds.
+//!
+//! Members learn of a change at their next heartbeat, so a difference of less than one interval is chance. They send
+//! one every 500 ms, except in the rows "default heartbeat", where they use the interval in the broker's response.
+//!
+//! A group is stable when all members have the same epoch, every partition has an owner, and the members' partition
+//! counts differ by at most one. A partition's gap lasts from its revocation until its next owner receives it. CPU time
+//! covers the three rebalances and the two seconds between them.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -37,12 +54,6 @@ macro_rules! figures {
 }
 
 pub const LARGE_GROUP_AT_DEFAULTS: [&str; 5] = figures!("1,000 members, consumer, default heartbeat");
-
-/// Whether the brokers differ in this figure by less than a heartbeat interval, which is chance.
-pub fn is_chance(name: &str) -> bool {
-    name != LARGE_GROUP_AT_DEFAULTS[0]
-        && GROUPS.iter().any(|(_, [times @ .., _cpu], _)| times.contains(&name))
-}
 
 /// A protocol and the size of a group.
 #[derive(Clone, Copy, Debug)]

@@ -1,4 +1,7 @@
 //! The schema registry with many versions: its load time, its memory, and lookups by id.
+//!
+//! The versions are written straight to the topic. The load time runs from the start of the process until it returns
+//! the last schema. Lookups are sequential, for ids spread over all versions.
 
 use std::net::SocketAddr;
 use std::process::Command;

@@ -14,7 +14,7 @@ use crate::harness::context::Context;
 use crate::harness::usage::{self, Cpu, KernelThreads};
 
 pub const CPU: &str = "CPU of all brokers per GB";
-pub const CPU_WITH_WRITE_BACK: &str = "the same with the kernel's write-back";
+pub const CPU_WITH_WRITE_BACK: &str = "CPU per GB with write-back";
 pub const MEMORY: &str = "peak VmRSS of the largest broker";
 const PARTITION_COUNT: i32 = 16;
 

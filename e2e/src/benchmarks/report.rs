@@ -4,16 +4,16 @@ use std::fmt::Write;
 
 use anyhow::{Context as _, Result, ensure};
 
+use super::Scale;
 use super::cases::Case;
 use super::targets::TARGETS;
 use super::targets::Target::{AtLeast, AtLeastKafka, Is, TimesKafka, TimesLimit};
-use super::{Scale, rebalances, transactions, validation};
 use crate::harness::broker::Kind;
 
 /// The header of a table of results, and the line below it.
-fn header(first_column: &str, has_limit: bool) -> String {
+fn header(has_limit: bool) -> String {
     let limit = if has_limit { " relay |" } else { "" };
-    let columns = format!("{first_column}| figure | unit | Ottla | Apache Kafka |{limit} target | met |");
+    let columns = format!("| case | figure | unit | Ottla | Apache Kafka |{limit} target | met |");
     format!("{columns}\n{}|\n", "|---".repeat(columns.matches('|').count() - 1))
 }
 
@@ -91,18 +91,22 @@ impl Report {
     /// The medians of all cases as one Markdown table.
     pub fn table(&self) -> String {
         let has_limit = self.rows.iter().any(|row| !row.limit.is_empty());
-        let mut text = header("| case ", has_limit);
+        let mut text = header(has_limit);
         for row in &self.rows {
             let _ = writeln!(text, "| {} {}", row.case, row.cells(has_limit));
         }
         text
     }
 
-    /// The table of one case, without the rows whose differences are chance.
-    pub fn table_of(&self, case: &Case) -> String {
-        let rows = self.rows.iter().filter(|row| row.case == case.number && !row.is_chance());
-        let has_limit = rows.clone().any(|row| !row.limit.is_empty());
-        rows.fold(header("", has_limit), |text, row| text + &row.cells(has_limit) + "\n")
+    /// One figure of Ottla, Apache Kafka and the relay, each with its unit.
+    pub fn results(&self, case: &Case, name: &str) -> Result<[String; 3]> {
+        let row = self.rows.iter().find(|row| row.case == case.number && row.metric.name == name);
+        let row = row.with_context(|| format!("case {} has no figure \"{name}\"", case.name))?;
+        Ok([&row.ottla, &row.kafka, &row.limit].map(|values| match row.metric.unit {
+            _ if values.is_empty() => summary(values),
+            unit @ ("" | "x" | "%" | "1/s") => summary(values) + unit.trim_start_matches('1'),
+            unit => format!("{} {unit}", summary(values)),
+        }))
     }
 
     /// The medians of Ottla and of Apache Kafka for one figure, and its unit.
@@ -114,15 +118,6 @@ impl Report {
 }
 
 impl Row {
-    fn is_chance(&self) -> bool {
-        match self.case {
-            // Without compression, the two validation modes differ by less than two runs do.
-            "4" => self.metric.name == validation::HEADER_ONLY,
-            "24" => transactions::COMMIT_MEDIANS.contains(&self.metric.name),
-            _ => rebalances::is_chance(self.metric.name),
-        }
-    }
-
     /// The row of a Markdown table with the [`header`].
     fn cells(&self, has_limit: bool) -> String {
         let Metric { name, unit } = self.metric;
@@ -190,7 +185,7 @@ fn summary(values: &[f64]) -> String {
 /// Formats a value with about three significant digits.
 pub fn figure(value: f64) -> String {
     let digits = match value.abs() {
-        size if size >= 100.0 => 0,
+        size if size >= 100.0 || size.fract() == 0.0 => 0,
         size if size >= 10.0 => 1,
         size if size >= 1.0 => 2,
         _ => 3,
@@ -214,25 +209,7 @@ mod tests {
     fn figures_keep_three_digits() {
         assert_eq!(figure(0.0123), "0.012");
         assert_eq!(figure(12.34), "12.3");
-        assert_eq!(summary(&[1.0, 3.0, 2.0]), "2.00 (1.00–3.00)");
-    }
-
-    #[test]
-    fn chance_rows_are_printed_but_not_published() {
-        let mut report = Report::new(Scale { rounds: None, divisor: 1 });
-        for (number, name, is_published) in [
-            ("4", validation::HEADER_ONLY, false),
-            ("8", validation::HEADER_ONLY, true),
-            ("24", transactions::COMMIT_MEDIANS[0], false),
-            ("24", transactions::COMMIT_P99, true),
-            ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[0], true),
-            ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[1], false),
-        ] {
-            let case = crate::benchmarks::parts::select(&[number.to_owned()]).unwrap()[0];
-            report.add(case, Metric { name, unit: "ms" }, Kind::Ottla, 1.0);
-            assert!(report.table().contains(&format!("| {number} | {name} |")));
-            assert_eq!(report.table_of(case).contains(name), is_published, "{number}: {name}");
-        }
+        assert_eq!(summary(&[1.0, 3.5, 2.001]), "2.00 (1–3.50)");
     }
 
     #[test]

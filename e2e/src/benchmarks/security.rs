@@ -1,4 +1,10 @@
 //! What TLS and authorization cost a broker.
+//!
+//! For ACLs, two brokers run at once, one without an authorizer and one with the ACLs. The producer logs in to both
+//! with SASL PLAIN and is not a super user. The load alternates between the brokers in eight turns of 30,000 requests
+//! each, because the machine's speed drifts by more than the difference that is measured. The ACLs belong to about
+//! 10,000 users and mix literal, prefixed and wildcard patterns with allow and deny. Most of their names begin with the
+//! topic's name, and 300 ACLs of other users apply to the topic itself.
 
 use std::time::Duration;
 

@@ -1,4 +1,7 @@
 //! The cost and the rate of a share group, under Kafka's `ShareConsumerPerformance`.
+//!
+//! It accepts a backlog with a new group of each size. The time includes joining the group, and the case fails if the
+//! group has any lag afterwards.
 
 use std::time::Duration;
 

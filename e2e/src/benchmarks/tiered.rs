@@ -1,4 +1,6 @@
 //! The cases of tiered storage. Ottla uses MinIO, and Apache Kafka a directory.
+//!
+//! Both check their retention twice a second.
 
 mod plain;
 pub mod reads;

@@ -1,4 +1,14 @@
 //! The cost and the latency of transactions. The load is `e2e/benchmarks/TransactionLoad.java`.
+//!
+//! The load is Kafka's Java clients in one JVM, with `linger.ms=5`, `batch.size=16384` and no compression. Both brokers
+//! have `transaction.version` 2 and replication factor 1. Apache Kafka first gets 60 seconds of the same loads to warm
+//! up. Ottla gets 6 seconds, which warm up the clients. Each producer also aborts one transaction, and the case fails
+//! unless the consumer receives exactly the committed records.
+//!
+//! For CPU and rate, the producers commit back to back for 10 seconds; the CPU time includes records, markers and
+//! fetches. The commit time is that of `commitTransaction` after the records are acknowledged, and a broker responds
+//! before it has written the markers. The transaction time counts from when the transaction was due, so it includes any
+//! backlog and any wait for the previous markers.
 
 use std::time::Duration;
 
@@ -13,8 +23,7 @@ use crate::harness::context::Context;
 use crate::harness::usage::{self, Cpu};
 
 pub const CPU: &str = "broker CPU per commit";
-pub const COMMIT_MEDIANS: [&str; 2] =
-    ["median commit time at 200/s", "median commit time of large transactions"];
+const COMMIT_MEDIANS: [&str; 2] = ["median commit time at 200/s", "median commit time of large transactions"];
 pub const COMMIT_P99: &str = "p99 commit time at 200/s";
 pub const TRANSACTION_P99: &str = "p99 transaction time at 200/s";
 

@@ -1,4 +1,8 @@
 //! The cost of validating every produced record, beside `ottla.produce.validation=header`.
+//!
+//! Cases 4, 8 and 8a each produce five million records to one partition with `acks=1`, to Ottla once in each validation
+//! mode. Without compression, the two modes differ only by chance. `rdkafka_performance` fills every record with the
+//! same text, so they show the cost per record and understate that of decompression.
 
 use anyhow::Result;
 
@@ -8,7 +12,7 @@ use super::{Reading, Scale};
 use crate::harness::broker::{Broker, Kind};
 use crate::harness::context::Context;
 
-pub const HEADER_ONLY: &str = "broker CPU per record, header only";
+const HEADER_ONLY: &str = "broker CPU per record, header only";
 
 /// Small records, because validation costs time for each record.
 const RECORD_BYTES: u64 = 100;

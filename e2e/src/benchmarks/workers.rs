@@ -1,4 +1,7 @@
 //! How often 32 worker threads wait for the locks that partitions share. Only Ottla counts that.
+//!
+//! On two cores only two threads run at a time, so a thread mostly waits when the lock's holder was preempted. The
+//! counts do not show how throughput scales with cores, nor the cost of shared counters and of the memory pools' locks.
 
 use std::time::{Duration, Instant};
 

@@ -157,31 +157,24 @@ impl Fixture {
             Ok(pod.filter(|pod| pod["metadata"]["deletionTimestamp"].is_null()).map(drop))
         })
         .with_context(|| self.events())?;
-        // The broker started before the operator could issue certificates, so store the broker's before the operator
-        // connects.
-        let encoded = |text: &str| BASE64_STANDARD.encode(text);
-        let Certificates { keystore, truststore } = &self.certificates;
-        let own = json!({"data": {"node.pem": encoded(keystore), "authorities.pem": encoded(truststore)}});
-        let (secret, own) = (format!("{cluster}-certificates"), own.to_string());
+        let (secret, own) = (format!("{cluster}-certificates"), self.certificates_patch());
         let arguments = ["-n", NAMESPACE, "patch", "secret", &secret, "--type=merge", "-p", &own];
         self.kubernetes.kubectl(&arguments)?.success("kubectl patch")?;
-        let ready = json!({"type": "Ready", "status": "True", "lastTransitionTime": "2026-01-01T00:00:00Z"});
-        let host = Ipv4Addr::LOCALHOST;
-        let status = json!({
-            "phase": "Running",
-            "podIP": address,
-            "podIPs": [{"ip": address}],
-            "hostIP": host,
-            "hostIPs": [{"ip": host}],
-            "conditions": [ready],
-        });
-        self.set_status(&name, &status)?;
+        self.set_status(&name, &running_pod_status(address))?;
         // Without a kubelet an evicted pod is deleted at once, which the disruption controller may miss. It would then
         // mistake the new pod for the evicted one for two minutes.
         let patch = r#"{"status":{"disruptedPods":null}}"#;
         let arguments = ["-n", NAMESPACE, "patch", "poddisruptionbudget", cluster, "--subresource=status"];
         let patched = self.kubernetes.kubectl(&[&arguments[..], &["--type=merge", "-p", patch]].concat())?;
         patched.success("kubectl patch").map(drop)
+    }
+
+    /// A patch that stores the brokers' certificates in a cluster's Secret. They started before the operator could issue
+    /// any, so it must be applied before the operator connects.
+    pub fn certificates_patch(&self) -> String {
+        let encoded = |text: &str| BASE64_STANDARD.encode(text);
+        let Certificates { keystore, truststore } = &self.certificates;
+        json!({"data": {"node.pem": encoded(keystore), "authorities.pem": encoded(truststore)}}).to_string()
     }
 
     /// Patches the pod's status.
@@ -325,6 +318,20 @@ impl Fixture {
         let events = self.kubernetes.kubectl(&["-n", NAMESPACE, "get", "events"]);
         format!("{}\n{}", events.map(|output| output.text()).unwrap_or_default(), self.log_tail())
     }
+}
+
+/// The status of a pod that is ready.
+pub fn running_pod_status(address: Ipv4Addr) -> Value {
+    let ready = json!({"type": "Ready", "status": "True", "lastTransitionTime": "2026-01-01T00:00:00Z"});
+    let host = Ipv4Addr::LOCALHOST;
+    json!({
+        "phase": "Running",
+        "podIP": address,
+        "podIPs": [{"ip": address}],
+        "hostIP": host,
+        "hostIPs": [{"ip": host}],
+        "conditions": [ready],
+    })
 }
 
 impl PodBroker {
