@@ -1,5 +1,5 @@
 //! Measures one operator with many clusters and topics: its resource usage and the time until resources are ready. The
-//! API server and each cluster's single broker are real; Kubernetes nodes and pods are faked.
+//! API server and the brokers are real; Kubernetes nodes and pods are faked.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
@@ -142,7 +142,7 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     Ok(())
 }
 
-/// Like [`Fixture::start_pod_at`], whose `kubectl` calls would take many minutes for a large fleet.
+/// Like [`Fixture::start_pod_of`], whose `kubectl` calls would take many minutes for a large fleet.
 fn start_pod(fixture: &Fixture, api: &Api, cluster: &str, broker: &PodBroker) -> Result<()> {
     let namespace = format!("/api/v1/namespaces/{NAMESPACE}");
     let pod = format!("{namespace}/pods/{cluster}-nodes-1");

@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 
 use super::cases::{CASES, Case};
 
-/// Each part takes at most 20 minutes on two cores.
+/// Each part takes about 20 minutes on two cores.
 const PARTS: [(&str, &[&str]); 8] = [
     ("part-kubernetes", &["replicas-small-batches-tls", "replicas-tls"]),
     ("part-replication", &["replicas", "replicas-small-batches", "failover", "failover-default-timeouts"]),

@@ -146,11 +146,6 @@ impl Fixture {
 
     /// Like [`Fixture::start_pod`], for another cluster with the same broker.
     pub fn start_pod_of(&self, cluster: &str) -> Result<()> {
-        self.start_pod_at(cluster, self.broker.pod_address())
-    }
-
-    /// Like [`Fixture::start_pod`], for a cluster whose broker is at `address`.
-    pub fn start_pod_at(&self, cluster: &str, address: Ipv4Addr) -> Result<()> {
         let name = POD.replace(CLUSTER, cluster);
         process::wait_for_slowly("the cluster's pod", LIMIT, || {
             let pod = self.kubernetes.get(&["-n", NAMESPACE, "pod", &name])?;
@@ -160,7 +155,7 @@ impl Fixture {
         let (secret, own) = (format!("{cluster}-certificates"), self.certificates_patch());
         let arguments = ["-n", NAMESPACE, "patch", "secret", &secret, "--type=merge", "-p", &own];
         self.kubernetes.kubectl(&arguments)?.success("kubectl patch")?;
-        self.set_status(&name, &running_pod_status(address))?;
+        self.set_status(&name, &running_pod_status(self.broker.pod_address()))?;
         // Without a kubelet an evicted pod is deleted at once, which the disruption controller may miss. It would then
         // mistake the new pod for the evicted one for two minutes.
         let patch = r#"{"status":{"disruptedPods":null}}"#;
