@@ -57,8 +57,7 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     let brokers = brokers.collect::<Result<Vec<_>>>()?;
     for names in Vec::from_iter((0..size.clusters).map(name)).chunks(BROKER_COUNT_MAX) {
         let clusters = names.iter().zip(&brokers);
-        let manifest =
-            |(name, broker): (&String, _)| identity(name) + &fixture.cluster_of(name, broker, "---");
+        let manifest = |(name, broker): (&String, _)| identity(name) + &fixture.cluster_of(name, broker, "");
         fixture.kubernetes().apply(&String::from_iter(clusters.clone().map(manifest)))?;
         for (name, broker) in clusters {
             start_pod(&fixture, &api, name, broker)?;
@@ -161,7 +160,8 @@ fn identity(cluster: &str) -> String {
     let labels = json!({"app.kubernetes.io/managed-by": "ottla-operator", "ottla.dev/cluster": cluster});
     let metadata = json!({"name": format!("{cluster}-identity"), "namespace": NAMESPACE, "labels": labels});
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"clusterId": CLUSTER_ID}});
-    format!("{secret}\n---\n")
+    // kubectl reads a stream that starts with a brace as JSON.
+    format!("---\n{secret}\n---\n")
 }
 
 /// A `KafkaTopic` without `spec.topicName`.
