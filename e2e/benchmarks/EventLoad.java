@@ -60,7 +60,7 @@ final class EventLoad {
     var bytes = new ByteArraySerializer();
     try (var producer = new KafkaProducer<>(settings, bytes, bytes)) {
       producer.partitionsFor(topic);
-      long startMs = System.currentTimeMillis();
+      final long startMs = System.currentTimeMillis();
       long start = System.nanoTime();
       for (int index = 0; index < plan.records(); index++) {
         long due =
