@@ -21,12 +21,14 @@ use crate::harness::{http, require, usage};
 const LIMIT: Duration = Duration::from_secs(900);
 /// How long the operator gets to reconcile after it has listed everything.
 const SETTLE: Duration = Duration::from_secs(10);
-/// The API path of the topics.
+const CLUSTERS: &str = "/apis/ottla.dev/v1alpha1/namespaces/check/kafkaclusters";
 const TOPICS: &str = "/apis/ottla.dev/v1alpha1/namespaces/check/kafkatopics";
 /// How many objects the operator lists at once.
 const PAGE_SIZE: usize = 500;
-/// Further clusters share these brokers, because a thousand idle ones would take a whole core.
+/// Further clusters have no topics and share one more broker, because a thousand idle ones would take a whole core.
 const BROKER_COUNT_MAX: usize = 100;
+/// With more, a cluster would wait so long for its pod that the operator reconciles it repeatedly.
+const CREATED_TOGETHER: usize = 10;
 /// The topic that is edited while the others are created.
 const EDITED: &str = "edited";
 
@@ -52,13 +54,16 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     let name = |number: usize| format!("fleet{number}");
     let started = Instant::now();
     let api = Api::open(context, &fixture)?;
-    let brokers =
-        (0..size.clusters.min(BROKER_COUNT_MAX)).map(|_| PodBroker::start(context, fixture.certificates()));
+    let with_topics = size.clusters.min(BROKER_COUNT_MAX);
+    let brokers = (0..=with_topics).map(|_| PodBroker::start(context, fixture.certificates()));
     let brokers = brokers.collect::<Result<Vec<_>>>()?;
-    for names in Vec::from_iter((0..size.clusters).map(name)).chunks(BROKER_COUNT_MAX) {
-        let clusters = names.iter().zip(&brokers);
-        let manifest = |(name, broker): (&String, _)| identity(name) + &fixture.cluster_of(name, broker, "");
-        fixture.kubernetes().apply(&String::from_iter(clusters.clone().map(manifest)))?;
+    let clusters = (0..size.clusters).map(|number| (name(number), &brokers[number.min(with_topics)]));
+    for clusters in Vec::from_iter(clusters).chunks(CREATED_TOGETHER) {
+        for (name, broker) in clusters {
+            let cluster: Value = serde_yaml::from_str(&fixture.cluster_of(name, broker, ""))?;
+            api.request("POST", &format!("/api/v1/namespaces/{NAMESPACE}/secrets"), &identity(name))?;
+            api.request("POST", CLUSTERS, &cluster.to_string())?;
+        }
         for (name, broker) in clusters {
             start_pod(&fixture, &api, name, broker)?;
         }
@@ -77,7 +82,7 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     let mut apply = apply(
         context,
         &fixture,
-        (0..size.topics).map(|number| topic(&format!("t{number}"), &name(number % size.clusters))),
+        (0..size.topics).map(|number| topic(&format!("t{number}"), &name(number % with_topics))),
     )?;
     let (started, is_over) = (Instant::now(), AtomicBool::new(false));
     let api_seconds = || api.count(|line| line.starts_with("process_cpu_seconds_total "));
@@ -109,6 +114,7 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     report("the same, 99th percentile", percentile(0.99), "ms");
 
     report("RSS of the operator", mebibytes(usage::memory(fixture.operator())?.resident), "MiB");
+    report("peak RSS of the operator", mebibytes(usage::memory(fixture.operator())?.resident_peak), "MiB");
     let writes = api.count(is_write)?;
     fixture.stop_operator()?;
     let started = Instant::now();
@@ -146,9 +152,10 @@ fn start_pod(fixture: &Fixture, api: &Api, cluster: &str, broker: &PodBroker) ->
     let namespace = format!("/api/v1/namespaces/{NAMESPACE}");
     let pod = format!("{namespace}/pods/{cluster}-nodes-1");
     process::wait_for_slowly(&pod, LIMIT, || Ok(api.request("GET", &pod, "").ok()))?;
+    // A restarted operator would apply an object again that another field manager has changed.
     api.request(
         "PATCH",
-        &format!("{namespace}/secrets/{cluster}-certificates"),
+        &format!("{namespace}/secrets/{cluster}-certificates?fieldManager=ottla-operator"),
         &fixture.certificates_patch(),
     )?;
     let patch = json!({"status": running_pod_status(broker.pod_address())});
@@ -160,8 +167,7 @@ fn identity(cluster: &str) -> String {
     let labels = json!({"app.kubernetes.io/managed-by": "ottla-operator", "ottla.dev/cluster": cluster});
     let metadata = json!({"name": format!("{cluster}-identity"), "namespace": NAMESPACE, "labels": labels});
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"clusterId": CLUSTER_ID}});
-    // kubectl reads a stream that starts with a brace as JSON.
-    format!("---\n{secret}\n---\n")
+    secret.to_string()
 }
 
 /// A `KafkaTopic` without `spec.topicName`.
@@ -198,7 +204,7 @@ fn apply(context: &Context, fixture: &Fixture, topics: impl Iterator<Item = Stri
 /// Waits until the operator's metric counts `count` ready resources. Listing them would slow down the API server.
 fn wait_metric(fixture: &Fixture, what: &str, count: usize) -> Result<()> {
     let line = format!("ottla_operator_{what}{{state=\"ready\"}} {count}\n");
-    process::wait_every(Duration::from_millis(200), &format!("{count} {what}"), LIMIT, || {
+    process::wait_every(Duration::from_secs(1), &format!("{count} {what}"), LIMIT, || {
         Ok(http::get(fixture.operator_http()?, "/metrics")
             .is_ok_and(|page| page.contains(&line))
             .then_some(()))
@@ -298,7 +304,7 @@ impl Api {
             let before = self.count(is_list)?;
             let crd = format!("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{plural}.ottla.dev");
             self.request("PATCH", &crd, r#"{"spec": {"names": {"categories": ["ottla", "relisted"]}}}"#)?;
-            process::wait_for_slowly(&format!("all {plural} to be listed again"), SETTLE * 3, || {
+            process::wait_for_slowly(&format!("all {plural} to be listed again"), LIMIT, || {
                 Ok((self.count(is_list)? - before >= count.div_ceil(PAGE_SIZE) as f64).then_some(()))
             })?;
         }

@@ -72,7 +72,7 @@ pub fn selects(owner: &Value, object: &Value) -> bool {
 pub fn has_label(object: &Value, selector: &str) -> bool {
     let labels = &object["metadata"]["labels"];
     match selector.split_once('=') {
-        Some((key, value)) => labels[key] == value,
+        Some((key, value)) => key.strip_suffix('!').map_or(labels[key] == value, |key| labels[key] != value),
         None => selector.is_empty() || !labels[selector].is_null(),
     }
 }

@@ -266,11 +266,13 @@ impl Configs {
             .with_client_cert_verifier(clients)
             .with_single_cert(chain.clone(), key.clone_key())
             .map_err(|error| unusable(&explain::describe(&error)))?;
+        let mut client = client.with_client_auth_cert(chain, key).map_err(|error| unusable(&error))?;
         if policy.client_auth != ClientAuth::None {
             // A resumed session would skip the verification of a certificate that has expired since.
             server.session_storage = Arc::new(tokio_rustls::rustls::server::NoServerSessionStorage {});
+            // The peers have the same policy, and the operator would hold a cache of 15 KB for each cluster.
+            client.resumption = tokio_rustls::rustls::client::Resumption::disabled();
         }
-        let client = client.with_client_auth_cert(chain, key).map_err(|error| unusable(&error))?;
         Ok(Self { server: Some(Arc::new(server)), client: Arc::new(client), verifier })
     }
 }

@@ -123,6 +123,11 @@ impl ControlPlane<'_> {
                 // With the default rate limit, starting the controllers takes four seconds.
                 ("kube-api-qps", "200"),
                 ("kube-api-burst", "400"),
+                // Without nodes, pods have loopback addresses, which the API server refuses as endpoints.
+                (
+                    "controllers",
+                    if self.instance.record.nodes == 0 { "*,-endpoint,-endpointslice" } else { "*" },
+                ),
                 ("node-monitor-period", "2s"),
                 ("node-monitor-grace-period", &grace),
             ],

@@ -150,6 +150,7 @@ impl ClusterFacts {
         let pending = std::mem::take(&mut self.listeners).into_iter().filter(|it| !served.contains(&it.spec));
         let pending = pending.map(|it| UserListener { bootstrap: None, is_pending: true, ..it });
         self.listeners = served.iter().map(|spec| UserListener::new(spec, statuses)).chain(pending).collect();
+        self.listeners.shrink_to_fit();
     }
 
     /// The listener for a user's Secret; `None` if none accepts the user.

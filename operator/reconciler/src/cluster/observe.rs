@@ -245,19 +245,22 @@ tracing::info!(cluster = key.name, node_id, %error, "failed to describe a broker
 }).ok()
 }
 
-/// Those of `ids` that exist, the Services, PVCs and StatefulSets with the cluster's label, and all PDBs.
+/// Those of `ids` that exist, the Services, PVCs, StatefulSets and PDBs with the cluster's label, and the PDBs of other
+/// owners. The operator's other PDBs select none of these pods, and a namespace can have many.
 async fn live_objects<E: Env>(context: &Context<E>, key: &Key, ids: Vec<ObjectId>) -> kube::Result<Objects> {
     let labelled = ListParams::default().labels(&format!("{}={}", plan::cluster::CLUSTER, key.name));
+    let foreign = ListParams::default().labels("app.kubernetes.io/managed-by!=ottla-operator");
+    let own = [Kind::Service, Kind::PersistentVolumeClaim, Kind::StatefulSet, Kind::PodDisruptionBudget];
     let mut live = Objects::new();
-    for kind in [Kind::Service, Kind::PersistentVolumeClaim, Kind::StatefulSet, Kind::PodDisruptionBudget] {
-        let selected = if kind == Kind::PodDisruptionBudget { &ListParams::default() } else { &labelled };
+    for (kind, selected) in
+        own.map(|kind| (kind, &labelled)).into_iter().chain([(Kind::PodDisruptionBudget, &foreign)])
+    {
         for object in objects(context, &key.namespace, &of_kind(kind)).list(selected).await? {
             let id = ObjectId::new(kind, object.metadata.name.clone().unwrap_or_default());
             live.insert(id, to_object(kind, &object)?);
         }
     }
-    let missing: Vec<ObjectId> =
-        ids.into_iter().filter(|id| !live.contains_key(id) && id.kind != Kind::PodDisruptionBudget).collect();
+    let missing: Vec<ObjectId> = ids.into_iter().filter(|id| !live.contains_key(id)).collect();
     live.extend(named_objects(context, key, missing).await?);
     Ok(live)
 }

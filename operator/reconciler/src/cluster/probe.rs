@@ -62,9 +62,11 @@ pub(super) async fn probe<E: Env>(
         // A broker that does not reach the active controller has stale metadata.
         if informed.is_none() && responses.voters.is_some() {
             probe.voters = responses.voters;
-            informed = client.clone().or_else(|| connect(env, target));
+            // This client is not kept: it will cache every partition, and close its bootstrap connection.
+            informed = client.or_else(|| connect(env, target));
+        } else {
+            kept.extend(client.map(|client| (target.address.clone(), client)));
         }
-        kept.extend(client.map(|client| (target.address.clone(), client)));
     }
     if let Some(client) = informed {
         probe.partitions =
@@ -119,7 +121,8 @@ async fn partitions<E: Env>(client: &Client<E>, writable: &BTreeSet<i32>) -> Opt
     let metadata = client.all_topics().await.ok()?;
     let min_isr = min_isr(client, &metadata, writable).await;
     let ids = |ids: &[NodeId]| ids.iter().map(|id| id.0).collect();
-    let mut partitions = Vec::new();
+    let mut partitions =
+        Vec::with_capacity(metadata.topics.values().map(|topic| topic.partitions.len()).sum());
     for (name, topic) in &metadata.topics {
         partitions.extend(topic.partitions.iter().map(|partition| ProbedPartition {
             at: TopicPartition::new(name.clone(), partition.index),

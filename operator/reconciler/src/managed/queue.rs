@@ -21,6 +21,10 @@ use crate::catalog::Key;
 const LINGER: Duration = Duration::from_millis(20);
 /// The maximum number of resources in a batch.
 pub(super) const BATCH_MAX: usize = 200;
+/// The most batches that start together, which bounds the memory of a restart with many clusters.
+const CONCURRENCY_MAX: usize = 16;
+/// A batch that takes longer no longer counts, so that clusters which hang hold up no others for long.
+const SLOW_BATCH: Duration = Duration::from_secs(2);
 /// The interval at which an unchanged resource is reconciled.
 pub(crate) const INTERVAL: Duration = Duration::from_secs(60);
 /// How much earlier a periodic reconciliation may run, to make batches larger.
@@ -57,6 +61,8 @@ pub(super) struct WorkQueue<K: Kind> {
     resources: BTreeMap<Arc<Key>, Entry<K>>,
     clusters: BTreeMap<Key, ClusterQueue>,
     states: BTreeMap<State, i64>,
+    /// The clusters whose batches count towards [`CONCURRENCY_MAX`], and until when, earliest first.
+    counted: Vec<(Key, Instant)>,
 }
 
 /// The state that a resource's status reports.
@@ -117,7 +123,12 @@ pub(crate) struct Item<K: Kind> {
 
 impl<K: Kind> Default for WorkQueue<K> {
     fn default() -> Self {
-        Self { resources: BTreeMap::new(), clusters: BTreeMap::new(), states: BTreeMap::new() }
+        Self {
+            resources: BTreeMap::new(),
+            clusters: BTreeMap::new(),
+            states: BTreeMap::new(),
+            counted: Vec::new(),
+        }
     }
 }
 
@@ -293,27 +304,38 @@ impl<K: Kind> WorkQueue<K> {
 
     /// When the next batch can be taken.
     pub(super) fn next_due(&self) -> Option<Instant> {
-        let idle = self.clusters.values().filter(|group| !group.is_busy);
-        idle.filter_map(|group| group.queue.first()).map(|(due, _)| *due).min()
+        let (due, _) = self.longest_due()?;
+        Some(if self.counted.len() < CONCURRENCY_MAX { due } else { due.max(self.counted[0].1) })
+    }
+
+    /// Of the clusters without a running batch, the one that is due first.
+    fn longest_due(&self) -> Option<(Instant, &Key)> {
+        let idle = self.clusters.iter().filter(|(_, group)| !group.is_busy);
+        idle.filter_map(|(cluster, group)| Some((group.queue.first()?.0, cluster)))
+            .min_by_key(|(due, _)| *due)
     }
 
     /// Takes a batch from a cluster that has due resources and no running batch. Pass its outcome to [`WorkQueue::finish`].
     pub(super) fn take_batch(&mut self, now: Instant) -> Option<(Key, Vec<Item<K>>)> {
-        let is_due = |group: &ClusterQueue| group.queue.first().is_some_and(|(due, _)| *due <= now);
-        let (cluster, group) = self.clusters.iter_mut().find(|(_, group)| !group.is_busy && is_due(group))?;
-        let cluster = cluster.clone();
+        self.counted.retain(|(_, until)| now < *until);
+        if self.counted.len() == CONCURRENCY_MAX {
+            return None;
+        }
+        let cluster = self.longest_due().filter(|(due, _)| *due <= now)?.1.clone();
+        let group = self.clusters.get_mut(&cluster)?;
         group.is_busy = true;
+        self.counted.push((cluster.clone(), now + SLOW_BATCH));
         let is_suspect = |key: &Arc<Key>| {
             self.resources.get(key).is_some_and(|entry| entry.requeue == Requeue::Interrupted)
         };
         let is_alone = group.queue.first().is_some_and(|(_, key)| is_suspect(key));
-        let is_wanted = |due: Instant, key: &Arc<Key>| {
+        let is_taken = |due: Instant, key: &Arc<Key>| {
             let is_settled = self.resources.get(key).is_some_and(|entry| entry.requeue == Requeue::Settled);
             (due <= now || is_settled) && is_suspect(key) == is_alone
         };
         let soon = group.queue.iter().take_while(|(due, _)| *due <= now + BATCHING_SLACK);
         let taken: Vec<(Instant, Arc<Key>)> = soon
-            .filter(|(due, key)| is_wanted(*due, key))
+            .filter(|(due, key)| is_taken(*due, key))
             .take(if is_alone { 1 } else { BATCH_MAX })
             .cloned()
             .collect();
@@ -335,6 +357,7 @@ impl<K: Kind> WorkQueue<K> {
 
     /// Finishes a batch, given the newest version that it saw of each resource, and the outcome.
     pub(super) fn finish(&mut self, cluster: &Key, outcomes: Vec<(Arc<Resource<K>>, Requeue)>, now: Instant) {
+        self.counted.retain(|(counted, _)| counted != cluster);
         let interval = K::interval(self.clusters.get(cluster).map_or(0, |group| group.names.len()));
         for (resource, requeue) in outcomes {
             let Some((key, entry)) = self.resources.get_key_value(&resource.key) else { continue };

@@ -1,17 +1,29 @@
 //! The series that repeat each cluster's status, for alerts and dashboards.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 
 use api::KafkaClusterStatus;
 use parking_lot::Mutex;
+use prometheus_client::encoding::{EncodeLabelSet, LabelSetEncoder};
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
-use super::{Labels, labels};
+use super::labels;
 use crate::catalog::Key;
 
-type Gauges = Family<Labels, Gauge>;
+type Gauges = Family<SharedLabels, Gauge>;
+
+/// The labels of a series, stored once for its family and its cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct SharedLabels(Arc<[(&'static str, String)]>);
+
+impl EncodeLabelSet for SharedLabels {
+    fn encode(&self, encoder: &mut LabelSetEncoder<'_>) -> std::fmt::Result {
+        (&*self.0).encode(encoder)
+    }
+}
 
 /// The families, and the series that each cluster has in them.
 pub(super) struct ClusterSeries {
@@ -23,7 +35,7 @@ pub(super) struct ClusterSeries {
     balancing_warnings: Gauges,
     listener_certificates: Gauges,
     failed_volumes: Gauges,
-    exported: Mutex<HashMap<Key, Vec<(Gauges, Labels)>>>,
+    exported: Mutex<HashMap<Key, Vec<(Gauges, SharedLabels)>>>,
 }
 
 impl ClusterSeries {
@@ -65,6 +77,7 @@ impl ClusterSeries {
         let mut export = |family: &Gauges, more: &[(&'static str, &str)], value: i64| {
             let mut labels = labels(key);
             labels.extend(more.iter().map(|(name, value)| (*name, (*value).to_owned())));
+            let labels = SharedLabels(labels.into());
             family.get_or_create(&labels).set(value);
             exported.push((family.clone(), labels));
         };

@@ -95,6 +95,23 @@ fn simultaneous_changes_form_one_batch_and_later_ones_wait() {
 }
 
 #[test]
+fn few_batches_start_together_and_those_that_hang_stop_counting() {
+    let mut queue = WorkQueue::default();
+    for number in 0..100 {
+        let mut topic = resource(&format!("t{number}"), 1, 1);
+        topic.object.spec.cluster = format!("c{}", 999 - number);
+        queue.put(topic, 0, START + Duration::from_millis(number));
+    }
+    let take_all =
+        |queue: &mut WorkQueue, now| Vec::from_iter(std::iter::from_fn(|| Some(queue.take_batch(now)?.0)));
+    assert_eq!(take_all(&mut queue, after(1)).len(), 16);
+    assert_eq!(queue.next_due(), Some(after(3)));
+    queue.finish(&key("c999"), Vec::new(), after(2));
+    assert_eq!(take_all(&mut queue, after(2)), [key("c983")], "the one that has waited longest");
+    assert_eq!(take_all(&mut queue, after(3)).len(), 15);
+}
+
+#[test]
 fn own_writes_trigger_nothing_and_settled_topics_are_reconciled_each_minute() {
     let mut queue = WorkQueue::default();
     let new = resource("a", 1, 1);
