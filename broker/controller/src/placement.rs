@@ -11,7 +11,7 @@ use model::{ErrorCode, NodeId, Uuid};
 use crate::ApiError;
 
 /// Replicas for `count` new partitions of `topic`, the preferred leader first. `random` picks the
-/// starting broker, so that small topics do not all land on the first one.
+/// starting broker and the first shift, so that small topics differ in their leaders and followers.
 ///
 /// # Errors
 /// INVALID_REPLICATION_FACTOR when there are too few brokers. Fenced brokers count, cordoned ones do not.
@@ -28,16 +28,20 @@ pub(crate) fn place(
         Err(ApiError::new(ErrorCode::InvalidReplicationFactor, message))
     };
     let leaders: Vec<usize> = (0..brokers.len()).filter(|index| brokers[*index].is_active()).collect();
-    let Ok(wanted @ 1..) = usize::try_from(replication_factor) else {
+    let Ok(factor @ 1..) = usize::try_from(replication_factor) else {
         return reject("it must be positive".into());
     };
     if leaders.is_empty() {
         return reject("all brokers are fenced, shutting down or cordoned".into());
     }
-    if wanted > brokers.len() {
+    if factor > brokers.len() {
         return reject(format!("only {} brokers are registered and not cordoned", brokers.len()));
     }
-    let start = (random() % leaders.len() as u64) as usize;
+    let draw = random();
+    let start = (draw % leaders.len() as u64) as usize;
+    // The number of brokers that can follow a leader.
+    let round = (brokers.len() - 1).max(1);
+    let first_shift = (draw / leaders.len() as u64 % round as u64) as usize;
     let (mut led, mut hosted) = (vec![0_usize; brokers.len()], vec![0_usize; brokers.len()]);
     let existing = image.topic(topic).map(|topic| &topic.partitions);
     for partition in existing.iter().flat_map(|all| all.values()) {
@@ -52,16 +56,15 @@ pub(crate) fn place(
         let ring = (0..leaders.len()).map(|step| leaders[(start + partition + step) % leaders.len()]);
         let position = ring.min_by_key(|index| (led[*index], hosted[*index])).unwrap_or_default();
         led[position] += 1;
-        let shift = partition / leaders.len();
+        let shift = first_shift + partition / leaders.len();
         let mut chosen = vec![position];
-        while chosen.len() < wanted {
+        while chosen.len() < factor {
             let rank = |index: &usize| {
                 let rack = &brokers[*index].rack;
                 let same_rack =
                     chosen.iter().filter(|other| rack.is_some() && brokers[**other].rack == *rack).count();
                 // The distance from the leader in the ring; the next broker has 0.
                 let distance = (*index + brokers.len() - position - 1) % brokers.len();
-                let round = (brokers.len() - 1).max(1);
                 (same_rack, !brokers[*index].is_active(), (distance + round - shift % round) % round)
             };
             let candidates = (0..brokers.len()).filter(|index| !chosen.contains(index));

@@ -144,3 +144,16 @@ fn many_small_topics_load_all_brokers_equally() {
         }
     }
 }
+
+#[test]
+fn all_other_brokers_take_over_the_small_topics_of_a_leader() {
+    let image = cluster(&[None; 5], &[]);
+    for count in [1, 5] {
+        let mut successors = [0; 5];
+        let placed = (0..20).flat_map(|draw| place(&image, "t", count, 3, &mut || draw).unwrap());
+        for replicas in placed.filter(|replicas| replicas[0] == NodeId(1)) {
+            successors[replicas[1].0 as usize - 1] += 1;
+        }
+        assert_eq!(successors, [0, count, count, count, count]);
+    }
+}
