@@ -4,17 +4,9 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use bytes::Bytes;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::header::{
-    ACCEPT, AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HOST, LOCATION, TRANSFER_ENCODING, USER_AGENT,
-};
-use hyper::{Method, Request, StatusCode, Uri};
-use hyper_util::rt::TokioIo;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
-
 use crate::file;
+use crate::http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, LOCATION};
+use crate::http::{Connection, Method, Request, StatusCode, Uri};
 use crate::tls::{ReloadingTls, TlsSettings};
 
 /// How long one request may take, with its redirects.
@@ -22,8 +14,6 @@ const REQUEST_LIMIT: Duration = Duration::from_secs(5);
 const REDIRECTS_MAX: usize = 5;
 /// The Kubernetes API server serves its keys only as the second type.
 const ACCEPTED_TYPES: &str = "application/json, application/jwk-set+json, */*;q=0.1";
-/// Web firewalls refuse requests without one.
-const AGENT: &str = concat!("ottla/", env!("CARGO_PKG_VERSION"));
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
@@ -166,61 +156,24 @@ async fn request(uri: &Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<Ou
     let request = Request::builder()
         .uri(format!("{}{query}", uri.path()))
         .header(HOST, uri.authority().map_or("", |authority| authority.as_str()))
-        .header(ACCEPT, ACCEPTED_TYPES)
-        .header(USER_AGENT, AGENT);
+        .header(ACCEPT, ACCEPTED_TYPES);
     let request =
         call.authorization.iter().fold(request, |request, value| request.header(AUTHORIZATION, value));
-    let request = match call.form.clone() {
-        None => request.body(Full::default())?,
-        Some(form) => request
-            .method(Method::POST)
-            .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
-            .body(Full::from(form))?,
+    let request = match call.form {
+        None => request,
+        Some(_) => request.method(Method::POST).header(CONTENT_TYPE, "application/x-www-form-urlencoded"),
     };
     let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
-    let stream =
-        TcpStream::connect((host, uri.port_u16().unwrap_or(if tls.is_some() { 443 } else { 80 }))).await?;
-    match tls {
-        None => exchange(stream, request, call.bytes_max).await,
-        Some(settings) => {
-            exchange(
-                ReloadingTls::open(settings.clone())?.tls().wrap(host, stream).await?,
-                request,
-                call.bytes_max,
-            )
-            .await
-        }
+    let port = uri.port_u16().unwrap_or(if tls.is_some() { 443 } else { 80 });
+    let tls = tls.cloned().map(ReloadingTls::open).transpose()?.map(|tls| tls.tls());
+    let connection = Connection::open((host, port), tls.as_deref().zip(Some(host))).await?;
+    let response = connection.send(request, call.form.clone().unwrap_or_default(), call.bytes_max).await?;
+    let is_redirect = response.status().is_redirection() && response.status() != StatusCode::NOT_MODIFIED;
+    if let Some(location) = response.headers().get(LOCATION).filter(|_| is_redirect) {
+        return Ok(Outcome::Redirect(String::from_utf8_lossy(location.as_bytes()).into_owned()));
     }
-}
-
-async fn exchange(
-    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-    request: Request<Full<Bytes>>,
-    bytes_max: usize,
-) -> Result<Outcome, BoxError> {
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
-    let response = async move {
-        let response = sender.send_request(request).await?;
-        let is_redirect = response.status().is_redirection() && response.status() != StatusCode::NOT_MODIFIED;
-        if let Some(location) = response.headers().get(LOCATION).filter(|_| is_redirect) {
-            return Ok(Outcome::Redirect(String::from_utf8_lossy(location.as_bytes()).into_owned()));
-        }
-        if !response.status().is_success() {
-            return Err(format!("the response has the status {}", response.status()).into());
-        }
-        let ends_with_connection =
-            ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|name| response.headers().contains_key(name));
-        let (mut body, mut document) = (Limited::new(response.into_body(), bytes_max), Vec::new());
-        while let Some(frame) = body.frame().await {
-            match frame {
-                Ok(frame) => document.extend(frame.into_data().unwrap_or_default()),
-                // Some servers close without TLS's `close_notify`. A document that was cut short is not valid JSON.
-                Err(error) if ends_with_connection && error.is::<hyper::Error>() => break,
-                Err(error) => return Err(error),
-            }
-        }
-        Ok(Outcome::Document(document))
-    };
-    // The connection ends when the response is dropped, and its errors also reach the response.
-    tokio::join!(response, connection).0
+    if !response.status().is_success() {
+        return Err(format!("the response has the status {}", response.status()).into());
+    }
+    Ok(Outcome::Document(response.into_body()))
 }

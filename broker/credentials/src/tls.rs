@@ -146,11 +146,6 @@ impl TlsSettings {
         !self.keystore.is_empty()
     }
 
-    /// Whether a trust store is configured.
-    pub fn has_truststore(&self) -> bool {
-        self.truststore.is_some()
-    }
-
     fn contents(&self) -> Result<Vec<Vec<u8>>, String> {
         self.keystore.iter().chain(&self.truststore).map(Store::read).collect()
     }

@@ -1,17 +1,14 @@
 //! Probes the readiness of this pod's broker through its HTTP port.
 
-use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
+use credentials::http::{self, Connection, Request, Response, header};
 use tokio::time::timeout;
 
 /// How long the broker may take to respond: less than the default probe timeout of one second.
 const RESPONSE_TIMEOUT: Duration = Duration::from_millis(800);
-/// The number of bytes that are read from a response.
-const RESPONSE_BYTES_MAX: u64 = 4096;
+const RESPONSE_BYTES_MAX: usize = 64 << 10;
 
 /// The HTTP endpoint of the broker.
 #[derive(Clone, Copy, Debug)]
@@ -28,11 +25,8 @@ impl Broker {
     /// The reason why the broker is not ready; `None` if it is ready.
     pub async fn unready_reason(&self) -> Option<String> {
         match timeout(RESPONSE_TIMEOUT, get(self.http, "/readyz")).await {
-            Ok(Ok(response)) => match response.split_once("\r\n\r\n") {
-                Some((head, _)) if head.split(' ').nth(1) == Some("200") => None,
-                Some((_, reason)) => Some(reason.trim().to_owned()),
-                None => Some("the broker's response to /readyz is not valid HTTP".to_owned()),
-            },
+            Ok(Ok(response)) if response.status() == 200 => None,
+            Ok(Ok(response)) => Some(String::from_utf8_lossy(response.body()).trim().to_owned()),
             Ok(Err(error)) => Some(format!("the broker does not respond to /readyz: {error}")),
             Err(_) => Some(format!(
                 "the broker did not respond to /readyz within {} ms",
@@ -42,11 +36,7 @@ impl Broker {
     }
 }
 
-async fn get(address: SocketAddr, path: &str) -> io::Result<String> {
-    let mut stream = TcpStream::connect(address).await?;
-    let request = format!("GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n");
-    stream.write_all(request.as_bytes()).await?;
-    let mut response = Vec::new();
-    stream.take(RESPONSE_BYTES_MAX).read_to_end(&mut response).await?;
-    Ok(String::from_utf8_lossy(&response).into_owned())
+async fn get(address: SocketAddr, path: &str) -> Result<Response<Vec<u8>>, http::Error> {
+    let request = Request::get(path).header(header::HOST, address.to_string());
+    Connection::open(address, None).await?.send(request, String::new(), RESPONSE_BYTES_MAX).await
 }

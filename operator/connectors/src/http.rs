@@ -5,29 +5,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
 
-use bytes::Bytes;
+use credentials::http::header::{ACCEPT, CONTENT_TYPE, HOST};
+use credentials::http::{self, Connection, Method, Request, Response, Uri};
 use credentials::{Lookup, ReloadingTls, TlsSettings};
 use env::machine::{ClientAuth, Tls};
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::client::conn::http1::handshake;
-use hyper::header::{ACCEPT, CONTENT_TYPE, HOST};
-use hyper::{Method, Request, StatusCode, Uri};
-use hyper_util::rt::TokioIo;
 use plan::users::Secret;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 const RESPONSE_BYTES_MAX: usize = 32 << 20;
 /// How long a worker may take to accept a connection while there is another to try.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(4);
-
-type BoxError = Box<dyn std::error::Error + Send + Sync>;
-
-trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// A failed request.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -141,15 +130,8 @@ impl Connect {
     ) -> Result<T, Error> {
         let unreachable = |reason| Error::Unreachable { address: self.addresses.join(", "), reason };
         let (status, bytes) = match timeout(self.timeout, self.send(method, target, body)).await {
-            Ok(Ok(response)) => response,
-            Ok(Err(error)) => {
-                let causes =
-                    std::iter::successors(Some(&*error as &dyn std::error::Error), |error| error.source());
-                let reason = causes.map(ToString::to_string).collect::<Vec<_>>().join(": ");
-                return Err(unreachable(
-                    reason.replace("check security.protocol", "check the scheme of the URL"),
-                ));
-            }
+            Ok(Ok(response)) => (response.status(), response.into_body()),
+            Ok(Err(error)) => return Err(unreachable(error.to_string())),
             Err(_) => return Err(Error::Timeout { address: self.addresses.join(", "), limit: self.timeout }),
         };
         if status.is_success() {
@@ -168,48 +150,35 @@ impl Connect {
         method: Method,
         target: &str,
         body: Option<Value>,
-    ) -> Result<(StatusCode, Bytes), BoxError> {
+    ) -> Result<Response<Vec<u8>>, http::Error> {
         let request = Request::builder()
             .method(method)
             .uri(format!("{}{target}", self.path))
             .header(HOST, &self.authority)
             .header(ACCEPT, "application/json")
-            .header(CONTENT_TYPE, "application/json")
-            .body(body.map(|body| Full::<Bytes>::from(body.to_string())).unwrap_or_default())?;
-        let (mut sender, connection) = handshake(TokioIo::new(self.open_any().await?)).await?;
-        let response = async move {
-            let (head, body) = sender.send_request(request).await?.into_parts();
-            Ok((head.status, Limited::new(body, RESPONSE_BYTES_MAX).collect().await?.to_bytes()))
-        };
-        // The connection ends when the response is dropped, and its errors also reach the response.
-        tokio::join!(response, connection).0
+            .header(CONTENT_TYPE, "application/json");
+        let body = body.map(|body| body.to_string()).unwrap_or_default();
+        self.open_any().await?.send(request, body, RESPONSE_BYTES_MAX).await
     }
 
     /// Tries each worker once. Only connecting is repeated, so a request is never sent twice.
-    async fn open_any(&self) -> Result<Box<dyn Stream>, BoxError> {
+    async fn open_any(&self) -> Result<Connection, http::Error> {
         let (first, count) = (self.preferred.load(Relaxed), self.addresses.len());
-        let mut last: BoxError = "the connection timed out".into();
+        let tls = self.tls.as_ref().map(|(tls, name)| (&**tls, name.as_str()));
+        let mut last = http::Error::Connect(std::io::ErrorKind::TimedOut.into());
         for attempt in 0..count {
             let index = (first + attempt) % count;
             let limit = if attempt + 1 == count { self.timeout } else { CONNECT_TIMEOUT };
-            match timeout(limit, self.open(&self.addresses[index])).await {
-                Ok(Ok(stream)) => {
+            match timeout(limit, Connection::open(&self.addresses[index], tls)).await {
+                Ok(Ok(connection)) => {
                     self.preferred.store(index, Relaxed);
-                    return Ok(stream);
+                    return Ok(connection);
                 }
                 Ok(Err(error)) => last = error,
                 Err(_) => {}
             }
         }
         Err(last)
-    }
-
-    async fn open(&self, address: &str) -> Result<Box<dyn Stream>, BoxError> {
-        let stream = TcpStream::connect(address).await?;
-        Ok(match &self.tls {
-            Some((tls, name)) => Box::new(tls.wrap(name, stream).await?),
-            None => Box::new(stream),
-        })
     }
 }
 

@@ -1,19 +1,18 @@
 //! The worker's probes. Its only listener needs a client certificate, which the kubelet does not have.
 
-use std::io;
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::time::Duration;
 
+use credentials::http::{self, Connection, Request, header};
 use credentials::{KEY_LOCATION, ReloadingTls, TlsSettings};
 use env::machine::{ClientAuth, Tls};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 
 const PORT: u16 = 8083;
 /// `/health` takes up to 10 seconds, and the kubelet waits for 15.
 const LIMIT: Duration = Duration::from_secs(13);
-const RESPONSE_BYTES_MAX: u64 = 4096;
+/// `/connectors` has the names of all connectors.
+const RESPONSE_BYTES_MAX: usize = 8 << 20;
 
 /// `dir` has the worker's certificates.
 pub(super) async fn run(dir: &Path, alive: bool) -> Result<(), String> {
@@ -32,7 +31,7 @@ pub(super) async fn run(dir: &Path, alive: bool) -> Result<(), String> {
     checked.unwrap_or_else(|_| Err(format!("the worker did not respond within {LIMIT:?}; see its log")))
 }
 
-async fn check(alive: bool, get: impl AsyncFn(&str) -> io::Result<u16>) -> Result<(), String> {
+async fn check(alive: bool, get: impl AsyncFn(&str) -> Result<u16, http::Error>) -> Result<(), String> {
     let get = async |path| {
         get(path).await.map_err(|error| format!("the worker does not respond on port {PORT}: {error}"))
     };
@@ -53,17 +52,10 @@ async fn check(alive: bool, get: impl AsyncFn(&str) -> io::Result<u16>) -> Resul
 }
 
 /// The response's status.
-async fn get(tls: &Tls, path: &str) -> io::Result<u16> {
-    let mut stream = tls.wrap("localhost", TcpStream::connect((Ipv4Addr::LOCALHOST, PORT)).await?).await?;
-    let request = format!("GET {path} HTTP/1.1\r\nHost: localhost:{PORT}\r\nConnection: close\r\n\r\n");
-    stream.write_all(request.as_bytes()).await?;
-    stream.flush().await?;
-    let mut response = Vec::new();
-    let read = stream.take(RESPONSE_BYTES_MAX).read_to_end(&mut response).await;
-    let status = response
-        .strip_prefix(b"HTTP/1.1 ")
-        .and_then(|rest| str::from_utf8(rest.get(..3)?).ok()?.parse().ok());
-    status.ok_or_else(|| read.err().unwrap_or_else(|| io::Error::other("the response is not HTTP")))
+async fn get(tls: &Tls, path: &str) -> Result<u16, http::Error> {
+    let connection = Connection::open((Ipv4Addr::LOCALHOST, PORT), Some((tls, "localhost"))).await?;
+    let request = Request::get(path).header(header::HOST, format!("localhost:{PORT}"));
+    Ok(connection.send(request, String::new(), RESPONSE_BYTES_MAX).await?.status().as_u16())
 }
 
 #[cfg(test)]
@@ -79,6 +71,10 @@ mod tests {
             assert_eq!(check(false, get).await.is_ok(), is_ready, "{health} {others}");
             assert_eq!(check(true, get).await, Ok(()));
         }
-        assert!(check(true, async |_| Err(io::ErrorKind::ConnectionRefused.into())).await.is_err());
+        assert!(
+            check(true, async |_| Err(http::Error::Connect(std::io::ErrorKind::ConnectionRefused.into())))
+                .await
+                .is_err()
+        );
     }
 }

@@ -1,0 +1,102 @@
+//! The HTTP client for identity providers, Kubernetes, schema registries, Kafka Connect and probes: one request on a
+//! connection of its own, with the broker's TLS. It uses no proxy, and leaves timeouts and redirects to its caller.
+
+use bytes::Bytes;
+use env::machine::Tls;
+use http_body_util::{BodyExt, Full};
+use hyper::body::Incoming;
+use hyper::client::conn::http1::handshake;
+pub use hyper::{Method, Request, Response, StatusCode, Uri, header};
+use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpStream, ToSocketAddrs};
+
+/// Web firewalls refuse requests without one.
+const AGENT: &str = concat!("ottla/", env!("CARGO_PKG_VERSION"));
+
+/// A request that got no complete response.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// Connecting or the TLS handshake failed, so nothing was sent.
+    // The TLS layer names the setting of a Kafka client.
+    #[error("{}", .0.to_string().replace("check security.protocol", "check the scheme of the URL"))]
+    Connect(std::io::Error),
+    /// The path or a header cannot be sent.
+    #[error(transparent)]
+    Request(#[from] hyper::http::Error),
+    /// The connection broke, or the server does not speak HTTP.
+    #[error("{}", with_causes(.0))]
+    Protocol(#[from] hyper::Error),
+    /// The body is longer than this.
+    #[error("the response exceeds the length limit of {0} bytes")]
+    TooLarge(usize),
+}
+
+fn with_causes(error: &dyn std::error::Error) -> String {
+    let causes = std::iter::successors(error.source(), |cause| cause.source());
+    causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}"))
+}
+
+trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+
+/// A connection on which nothing has been sent yet.
+pub struct Connection(Box<dyn Stream>);
+
+impl Connection {
+    /// Connects. `tls` comes with the name that the server's certificate must have.
+    ///
+    /// # Errors
+    /// [`Error::Connect`].
+    pub async fn open(address: impl ToSocketAddrs, tls: Option<(&Tls, &str)>) -> Result<Self, Error> {
+        let stream = TcpStream::connect(address).await.map_err(Error::Connect)?;
+        Ok(Self(match tls {
+            Some((tls, name)) => Box::new(tls.wrap(name, stream).await.map_err(Error::Connect)?),
+            None => Box::new(stream),
+        }))
+    }
+
+    /// Sends a request that has a `Host` header, and reads a body of at most `bytes_max`. The body of a redirect is empty, and
+    /// so is that of an error status if it cannot be read.
+    ///
+    /// # Errors
+    /// [`Error`]; no status is an error.
+    pub async fn send(
+        self,
+        request: hyper::http::request::Builder,
+        body: String,
+        bytes_max: usize,
+    ) -> Result<Response<Vec<u8>>, Error> {
+        let request = request.header(header::USER_AGENT, AGENT).body(Full::<Bytes>::from(body))?;
+        let (mut sender, connection) = handshake(TokioIo::new(self.0)).await?;
+        let response = async move {
+            let mut response = sender.send_request(request).await?;
+            let body = match response.status() {
+                status if status.is_redirection() => Vec::new(),
+                status if status.is_success() => read_body(&mut response, bytes_max).await?,
+                _ => read_body(&mut response, bytes_max).await.unwrap_or_default(),
+            };
+            Ok(response.map(|_| body))
+        };
+        // The connection ends when the response is dropped, and its errors also reach the response.
+        tokio::join!(response, connection).0
+    }
+}
+
+async fn read_body(response: &mut Response<Incoming>, bytes_max: usize) -> Result<Vec<u8>, Error> {
+    let framing = [header::CONTENT_LENGTH, header::TRANSFER_ENCODING];
+    let ends_with_connection = !framing.iter().any(|name| response.headers().contains_key(name));
+    let mut body = Vec::new();
+    while let Some(frame) = response.body_mut().frame().await {
+        let data = match frame {
+            // Some servers close without TLS's `close_notify`. A truncated document is not valid JSON.
+            Err(_) if ends_with_connection => break,
+            frame => frame?.into_data().unwrap_or_default(),
+        };
+        if body.len() + data.len() > bytes_max {
+            return Err(Error::TooLarge(bytes_max));
+        }
+        body.extend_from_slice(&data);
+    }
+    Ok(body)
+}
