@@ -39,8 +39,13 @@ pub(crate) struct Finding {
 }
 
 impl Finding {
-    pub(crate) fn new(reason: Reason, at: &TopicPartition, offsets: (i64, i64), message: String) -> Self {
-        Self { partition: Some(at.partition.0), offsets, ..Self::of_topic(reason, message) }
+    pub(crate) fn new(
+        reason: Reason,
+        partition: &TopicPartition,
+        offsets: (i64, i64),
+        message: String,
+    ) -> Self {
+        Self { partition: Some(partition.partition.0), offsets, ..Self::of_topic(reason, message) }
     }
 
     pub(crate) fn of_topic(reason: Reason, message: String) -> Self {
@@ -79,7 +84,7 @@ pub(crate) fn keep_advice(mode: MirrorMode) -> &'static str {
 }
 
 /// What a person can do about a copy that cannot continue.
-pub(crate) fn ways_out(mode: MirrorMode) -> String {
+pub(crate) fn recovery_advice(mode: MirrorMode) -> String {
     format!("{}, or approve a new copy (docs/concepts/mirroring.md#copying-a-topic-again)", keep_advice(mode))
 }
 

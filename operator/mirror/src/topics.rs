@@ -20,7 +20,7 @@ use env::Env;
 use serde::de::IgnoredAny;
 
 use crate::beginning::{self, Beginning};
-use crate::findings::{keep_advice, ways_out};
+use crate::findings::{keep_advice, recovery_advice};
 use crate::link::Session;
 use crate::mark::Stage;
 use crate::partition::Progress;
@@ -215,7 +215,7 @@ fn with_all_partitions<E: Env>(session: &Session<'_, E>, route: Route, topic: &T
     let message = format!(
         "topic {} has lost its partition {count} on the source, so it was restored or recreated; {}",
         topic.name,
-        ways_out(session.link.config.settings.mode)
+        recovery_advice(session.link.config.settings.mode)
     );
     Decision::Refuse(of_topic(Reason::SourceChanged, &topic.name, message))
 }

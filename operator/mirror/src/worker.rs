@@ -73,7 +73,7 @@ pub async fn run_with<E: Env>(
     let link =
         Link { source, target, mm2: config.mirror_maker2_names(), config, filters, monitor, member, buffers };
     let (stopping, is_stopping) = watch::channel(false);
-    let mut work = take_part(&link, is_stopping).boxed();
+    let mut work = run_generations(&link, is_stopping).boxed();
     tokio::select! {
         biased;
         () = stop => {}
@@ -115,7 +115,7 @@ async fn raised(flag: &mut watch::Receiver<bool>) {
     let _ = flag.wait_for(|is_raised| *is_raised).await;
 }
 
-async fn take_part<E: Env>(link: &Link<E>, mut is_stopping: watch::Receiver<bool>) {
+async fn run_generations<E: Env>(link: &Link<E>, mut is_stopping: watch::Receiver<bool>) {
     // The stored report then keeps the last known lag.
     if link.config.settings.state == LinkState::FailedOver {
         return raised(&mut is_stopping).await;

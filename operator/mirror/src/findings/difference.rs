@@ -4,7 +4,7 @@ use api::kafka_mirror_link::MirrorMode;
 use api::mirror_worker::Reason;
 use model::TopicPartition;
 
-use super::{Finding, ways_out};
+use super::{Finding, recovery_advice};
 
 /// How a copy differs from its source, with the first offset and the one after the last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,15 +23,15 @@ pub(crate) enum Difference {
 }
 
 /// The finding that stores a difference.
-pub(crate) fn finding(mode: MirrorMode, at: &TopicPartition, difference: Difference) -> Finding {
+pub(crate) fn finding(mode: MirrorMode, partition: &TopicPartition, difference: Difference) -> Finding {
     let range = |from: i64, to: i64| format!("offsets {from} to {}", to - 1);
-    let ways_out = ways_out(mode);
+    let recovery_advice = recovery_advice(mode);
     let (reason, offsets, message) = match difference {
         Difference::SourceTruncated(from, to) => (
             Reason::SourceTruncated,
             (from, to),
             format!(
-                "the source was truncated: the copy of {at} has records at {} that the source has lost; {ways_out}",
+                "the source was truncated: the copy of {partition} has records at {} that the source has lost; {recovery_advice}",
                 range(from, to)
             ),
         ),
@@ -41,8 +41,8 @@ pub(crate) fn finding(mode: MirrorMode, at: &TopicPartition, difference: Differe
                 MirrorMode::MirrorMaker2 => "the source or the copy was",
             };
             let message = format!(
-                "the copy of {at} differs from the source at offset {from} and possibly before it, so {cause} truncated, \
-                 restored or recreated; {ways_out}"
+                "the copy of {partition} differs from the source at offset {from} and possibly before it, so {cause} truncated, \
+                 restored or recreated; {recovery_advice}"
             );
             (Reason::SourceTruncated, (from, to), message)
         }
@@ -50,21 +50,24 @@ pub(crate) fn finding(mode: MirrorMode, at: &TopicPartition, difference: Differe
             Reason::RecordsLost,
             (from, to),
             format!(
-                "the source deleted {} of {at} before they were copied; set onGap: Skip on the link or in the topic's \
-                 entry of topics.overrides to continue after them, {ways_out}",
+                "the source deleted {} of {partition} before they were copied; set onGap: Skip on the link or in the topic's \
+                 entry of topics.overrides to continue after them, {recovery_advice}",
                 range(from, to)
             ),
         ),
         Difference::RecordsSkipped(from, to) => (
             Reason::RecordsSkipped,
             (from, to),
-            format!("skipped {} of {at}, which the source deleted before they were copied", range(from, to)),
+            format!(
+                "skipped {} of {partition}, which the source deleted before they were copied",
+                range(from, to)
+            ),
         ),
         Difference::MarkerExpired(offset) => (
             Reason::CopyMayDiffer,
             (offset, offset + 1),
             format!(
-                "the source deleted offset {offset} of {at} after MirrorMaker 2 had stopped; it was a transaction's marker \
+                "the source deleted offset {offset} of {partition} after MirrorMaker 2 had stopped; it was a transaction's marker \
                  if the topic's producers are transactional, and otherwise a record that the copy lacks"
             ),
         ),
@@ -72,7 +75,7 @@ pub(crate) fn finding(mode: MirrorMode, at: &TopicPartition, difference: Differe
             Reason::TargetTruncated,
             (from, to),
             format!(
-                "the copy of {at} has lost its {} and possibly earlier ones, which cannot be copied again in their place; {ways_out}",
+                "the copy of {partition} has lost its {} and possibly earlier ones, which cannot be copied again in their place; {recovery_advice}",
                 range(from, to)
             ),
         ),
@@ -80,11 +83,11 @@ pub(crate) fn finding(mode: MirrorMode, at: &TopicPartition, difference: Differe
             Reason::RecordsCopiedAgain,
             (from, to),
             format!(
-                "the copy of {at} lost its {}, and their records are copied again; reset groups that have read the copy \
+                "the copy of {partition} lost its {}, and their records are copied again; reset groups that have read the copy \
                  beyond offset {from} on the target to that offset",
                 range(from, to)
             ),
         ),
     };
-    Finding::new(reason, at, offsets, message)
+    Finding::new(reason, partition, offsets, message)
 }

@@ -13,7 +13,7 @@ use model::Uuid;
 use super::origins::{Origin, Origins};
 use super::provenance::Provenance;
 use crate::filters::{Filters, is_internal};
-use crate::findings::ways_out;
+use crate::findings::recovery_advice;
 use crate::mark::{DIVERGED_SUFFIX, Ends, FENCE_SUFFIX, Info, STOPPING_SUFFIX, Stage};
 use crate::problem::of_topic;
 use crate::route::Route;
@@ -239,7 +239,7 @@ impl Facts<'_> {
             "the copy of topic {} was made from {change}, so none of its records, from offset 0 on, are copied; {}{}",
             topic.name,
             if cluster_id == self.source.id { "" } else { "correct the source's address, " },
-            ways_out(self.config.settings.mode)
+            recovery_advice(self.config.settings.mode)
         );
         Some(Decision::Refuse(of_topic(Reason::SourceChanged, &topic.name, message)))
     }

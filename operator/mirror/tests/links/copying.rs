@@ -157,7 +157,7 @@ fn a_mirror_topic_stays_read_only_without_its_link() {
 }
 
 #[test]
-fn complaint_11_the_log_start_follows_the_source_and_never_passes_it() {
+fn the_log_start_follows_the_source_and_never_passes_it() {
     with_clusters(1, 3, async |a, b| {
         a.create(TOPIC, 1, &[]).await;
         a.write(TOPIC, 0, 0..20).await;
@@ -176,7 +176,7 @@ fn complaint_11_the_log_start_follows_the_source_and_never_passes_it() {
 }
 
 #[test]
-fn complaint_12_missing_users_and_acls_are_reported_and_acls_can_be_synced() {
+fn missing_users_and_acls_are_reported_and_acls_can_be_synced() {
     in_both_modes(async |a, b, mode| {
         a.create(TOPIC, 1, &[]).await;
         let acls = [
@@ -204,7 +204,7 @@ fn complaint_12_missing_users_and_acls_are_reported_and_acls_can_be_synced() {
 }
 
 #[test]
-fn complaint_12_a_copy_with_fewer_replicas_is_reported() {
+fn a_copy_with_fewer_replicas_is_reported() {
     with_clusters(1, 1, async |_, b| {
         let large = Cluster::start(&b.world, "c", 3).await;
         large.create(TOPIC, 1, &[("min.insync.replicas", "2")]).await;

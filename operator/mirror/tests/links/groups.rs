@@ -17,7 +17,7 @@ async fn shifted_topic(a: &Cluster, mode: &str) -> i64 {
 }
 
 #[test]
-fn complaint_2_no_offset_is_committed_past_the_copy() {
+fn no_offset_is_committed_past_the_copy() {
     in_both_modes(async |a, b, mode| {
         let shift = shifted_topic(a, mode).await;
         a.write(TOPIC, 0, 100..110).await;
@@ -41,7 +41,7 @@ fn complaint_2_no_offset_is_committed_past_the_copy() {
 }
 
 #[test]
-fn complaint_8_a_lagging_group_is_translated_exactly_after_a_restart() {
+fn a_lagging_group_is_translated_exactly_after_a_restart() {
     in_both_modes(async |a, b, mode| {
         let shift = shifted_topic(a, mode).await;
         let mut link = Link::start(a, b, mode, json!({}));
@@ -58,7 +58,7 @@ fn complaint_8_a_lagging_group_is_translated_exactly_after_a_restart() {
 }
 
 #[test]
-fn complaint_9_group_sync_starts_and_resumes_after_a_source_outage() {
+fn group_sync_starts_and_resumes_after_a_source_outage() {
     in_both_modes(async |a, b, mode| {
         a.create(TOPIC, 1, &[]).await;
         a.write(TOPIC, 0, 0..10).await;
@@ -84,7 +84,7 @@ fn complaint_9_group_sync_starts_and_resumes_after_a_source_outage() {
 }
 
 #[test]
-fn complaint_10_a_group_at_the_log_end_has_no_lag_on_the_target() {
+fn a_group_at_the_log_end_has_no_lag_on_the_target() {
     in_both_modes(async |a, b, mode| {
         let shift = shifted_topic(a, mode).await;
         let link = Link::start(a, b, mode, json!({"groups": {"exclude": ["temporary-.*"]}}));

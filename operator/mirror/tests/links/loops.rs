@@ -11,7 +11,7 @@ async fn copies(cluster: &Cluster) -> Vec<String> {
 }
 
 #[test]
-fn complaint_6_topics_do_not_multiply_whatever_the_aliases() {
+fn topics_do_not_multiply_whatever_the_aliases() {
     // With the second pair, neither link can tell from a topic's name where it comes from.
     for (forward, backward) in [(["a", "b"], ["b", "a"]), (["east", "west"], ["east", "west"])] {
         with_clusters(1, 1, async |a, b| {

@@ -1,6 +1,4 @@
 //! Links between simulated clusters. `faults` and `disasters` run random seeds; the other tests are fixed scenarios.
-//!
-//! Tests named `complaint_N` are the failures of other replication tools that users report most.
 
 mod active_active;
 mod cluster;

@@ -20,7 +20,7 @@ async fn stopped_link(a: &Cluster, b: &Cluster, mode: &str) -> Link {
 }
 
 #[test]
-fn complaint_3_records_lost_to_retention_stop_the_partition_and_are_named() {
+fn records_lost_to_retention_stop_the_partition_and_are_named() {
     in_both_modes(async |a, b, mode| {
         let mut link = stopped_link(a, b, mode).await;
         a.write(TOPIC, 0, 10..40).await;
@@ -44,7 +44,7 @@ fn complaint_3_records_lost_to_retention_stop_the_partition_and_are_named() {
 }
 
 #[test]
-fn complaint_4_a_recreated_source_topic_is_not_appended_to_the_old_copy() {
+fn a_recreated_source_topic_is_not_appended_to_the_old_copy() {
     for is_running in [false, true] {
         in_both_modes(async |a, b, mode| {
             let mut link = stopped_link(a, b, mode).await;
@@ -83,7 +83,7 @@ fn a_truncated_source_stops_the_partition_even_if_it_has_grown_again() {
 }
 
 #[test]
-fn complaint_5_a_large_record_is_copied_if_its_topic_allows_it() {
+fn a_large_record_is_copied_if_its_topic_allows_it() {
     in_both_modes(async |a, b, mode| {
         a.create(TOPIC, 1, &[("max.message.bytes", "6000000")]).await;
         a.send([10, 5_000_000, 10].into_iter().zip(0..).map(|(size, n)| record(TOPIC, 0, n, size)))
@@ -96,7 +96,7 @@ fn complaint_5_a_large_record_is_copied_if_its_topic_allows_it() {
 }
 
 #[test]
-fn complaint_5_an_oversized_record_stops_only_its_partition() {
+fn an_oversized_record_stops_only_its_partition() {
     with_clusters(1, 1, async |a, b| {
         a.create(TOPIC, 2, &[]).await;
         a.send([10, 50_000, 10].into_iter().zip(0..).map(|(size, n)| record(TOPIC, 0, n, size)))

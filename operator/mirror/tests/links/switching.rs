@@ -75,7 +75,7 @@ fn a_single_topic_switches_and_a_git_revert_does_not_make_it_a_mirror_again() {
 }
 
 #[test]
-fn complaint_1_a_new_producer_is_not_taken_for_a_mirrored_one_after_a_failover() {
+fn a_new_producer_is_not_taken_for_a_mirrored_one_after_a_failover() {
     with_clusters(1, 1, async |a, b| {
         let link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         link.workers[0].host.kill();

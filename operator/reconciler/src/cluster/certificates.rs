@@ -75,7 +75,7 @@ fn tls(keystore: &str, truststore: &str) -> Result<Tls, TlsError> {
 
 /// The certificates that a cluster's nodes should have now: the first ones, or the next step of a rotation. Also returns the
 /// environment whose connections authenticate with them, and the rotation in progress as a problem.
-pub(super) async fn wanted<E: Env>(
+pub(super) async fn desired<E: Env>(
     worker: &Worker<E>,
     key: &Key,
     facts: &Facts,

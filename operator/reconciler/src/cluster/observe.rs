@@ -95,8 +95,8 @@ pub(super) async fn observe<E: Env>(
     let exposure = super::exposure::observe(context, key, &mut base).await;
     let (node_labels, unread_node) = node_labels(context, &base).await;
     let namespace_policy = crate::namespace_policy::read(context, &key.namespace).await?;
-    let (certificates, env, renewal) = match certificates::wanted(worker, key, &base).await {
-        Ok(wanted) => wanted,
+    let (certificates, env, renewal) = match certificates::desired(worker, key, &base).await {
+        Ok(desired) => desired,
         Err(error) => {
             let error = format!("{error:#}");
             tracing::error!(cluster = key.name, error, "failed to issue the nodes' certificate; retrying");
