@@ -9,24 +9,38 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
+use serde::Deserialize;
 use serde_json::Value;
 
 use crate::harness::context::Context;
+use crate::harness::mirror::eventually;
 use crate::harness::port::Port;
 use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::up::Up;
 
 /// The stored voter set names these ports, so the samples cannot run on others.
-const PORTS: RangeInclusive<u16> = 24_092..=24_114;
+const PORTS: [RangeInclusive<u16>; 3] = [24_092..=24_114, 26_092..=26_114, 26_192..=26_194];
 const LIMIT: Duration = Duration::from_secs(120);
-/// Added to `spec.config`: the samples are older than the default retention of records and of committed offsets.
+/// Added to `spec.config` of the first sample, which is older than the default retention of records and of committed offsets.
 const KEEP_EVERYTHING: &str = "log.retention.ms: -1, offsets.retention.minutes: 2147483647, ";
+
+const EXPECTED: &str = "expected.json";
+
+/// An entry of [`EXPECTED`].
+#[derive(Deserialize)]
+struct Expected {
+    command: Vec<String>,
+    output: Value,
+    /// Whether it reads the files as the release left them, before the cluster starts.
+    #[serde(default)]
+    offline: bool,
+}
 
 /// Every sample is a check.
 pub fn run(context: &Context) -> Result<Tally> {
     context.broker()?; // beside `ottla`, where `up` finds it
-    let reserve = || Ok(PORTS.map(Port::try_reserve).collect::<Option<Vec<Port>>>());
+    let reserve = || Ok(PORTS.into_iter().flatten().map(Port::try_reserve).collect::<Option<Vec<Port>>>());
     let _ports = process::wait_for_slowly(&format!("the ports {PORTS:?} to be free"), LIMIT, reserve)?;
     let mut checks = Checks::new();
     for archive in entries(&context.root().join("e2e/released"))? {
@@ -37,24 +51,58 @@ pub fn run(context: &Context) -> Result<Tally> {
         process::unpack(&archive, &unpacked)?;
         for sample in entries(&unpacked)? {
             let name = format!("{} of {} is read back whole", name_of(&sample), name_of(&archive));
-            checks.check(name, read_back(context, &sample));
+            let read = if sample.join(EXPECTED).exists() { read_back } else { read_back_first };
+            checks.check(name, read(context, &sample));
         }
     }
     Ok(checks.tally())
 }
 
+fn start(context: &Context, sample: &Path) -> Result<Up> {
+    let mut command = Command::new(context.cli()?);
+    command.current_dir(sample).args(["up", "-f", "cluster.yaml", "--data-dir", "data"]);
+    let up = Up::spawn(context, &mut command)?;
+    up.wait_until_in_sync(context)?;
+    Ok(up)
+}
+
 fn read_back(context: &Context, sample: &Path) -> Result<()> {
+    let expected: Vec<Expected> = serde_json::from_slice(&fs::read(sample.join(EXPECTED))?)?;
+    ensure!(!expected.is_empty(), "{EXPECTED} has no command");
+    let check = |Expected { command, output, .. }: &Expected| {
+        let (name, mut ottla) = (command.join(" "), Command::new(context.cli()?));
+        let printed =
+            process::run(&name, ottla.current_dir(sample).args(command), LIMIT)?.success(&name)?.stdout;
+        let actual = if output.is_array() { records(&printed)? } else { serde_json::from_str(&printed)? };
+        compare(output, &actual).context(name)
+    };
+    expected.iter().filter(|it| it.offline).try_for_each(check)?;
+    let up = start(context, sample)?;
+    expected.iter().filter(|it| !it.offline).try_for_each(check)?;
+
+    up.ottla(context, &["produce", "events"], "new\n").context("the cluster takes no new records")?;
+    let copy =
+        ["consume", "events", "--from-beginning", "--exit-at-end", "-b", &up.text("/clusters/1/bootstrap")?];
+    eventually("the link to continue", || {
+        ensure!(
+            up.ottla(context, &copy, "")?.stdout.lines().any(|line| line == "new"),
+            "the new record is not copied"
+        );
+        Ok(())
+    })?;
+    up.stop(Signal::INT)
+}
+
+/// The first release's sample has one cluster, and a file for each output.
+fn read_back_first(context: &Context, sample: &Path) -> Result<()> {
     let manifest = fs::read_to_string(sample.join("cluster.yaml"))?;
     ensure!(manifest.contains("\n  config: {"), "cluster.yaml has no spec.config to add the retention to");
     let manifest = manifest.replacen("\n  config: {", &format!("\n  config: {{{KEEP_EVERYTHING}"), 1);
     fs::write(sample.join("cluster.yaml"), manifest)?;
     let stored: Value = serde_json::from_slice(&fs::read(sample.join("data/ottla-up.json"))?)?;
 
-    let mut command = Command::new(context.cli()?);
-    command.current_dir(sample).args(["up", "-f", "cluster.yaml", "--data-dir", "data"]);
-    let up = Up::spawn(context, &mut command)?;
+    let up = start(context, sample)?;
     ensure!(stored["clusterId"] == up.text("/clusterId")?, "the cluster id has changed");
-    up.wait_until_in_sync(context)?;
     let levels = up.coordinator_feature_levels()?;
     ensure!(levels == [0, 0], "transaction.version and group.version were raised to {levels:?}");
 
