@@ -26,7 +26,7 @@ Key names, defaults and validation rules are those of Apache Kafka 4.3, but a `K
 where a key comes from (ZooKeeper mode, an older Kafka, a client, Confluent Platform, Redpanda, Strimzi), and \
 suggests a known key only for a likely typo.
 - Enabling an unsupported feature that would be unsafe to ignore (a Java \
-plug-in, tiered storage) is a fatal error.
+plug-in, Apache Kafka's tiered storage) is a fatal error.
 - Any other key that has no effect in Ottla is listed in a warning, unless it is set to its default. If the \
 key only tunes the internals of Kafka, such as its \
 share coordinator, it is listed in a notice instead. DescribeConfigs says \"no effect\" in the documentation of such a key, \
@@ -114,7 +114,7 @@ If the broker fails to start, it prints the reason as one line on standard error
 | 11 | a listener address is in use or cannot be bound |
 | 12 | the log directory belongs to another cluster or node |
 | 13 | the log directory is not formatted |
-| 14 | the cluster has finalized a feature level that this version does not support, or has topics in tiered storage |
+| 14 | the cluster has finalized a feature level that this version does not support, or has topics in Apache Kafka's tiered storage |
 | 15 | the log directory is not writable |
 | 16 | the log directory is in use by another process |
 | 17 | the metadata cannot be read |

@@ -909,7 +909,7 @@ spec:
                           description: |-
                             For `nodeport` and `loadbalancer`: which Kubernetes nodes accept connections. Defaults to `Cluster`.
                             Cluster: Every node accepts connections, and hides the client's address.
-                            Local: Only the broker's node accepts connections, and the broker sees the client's address.
+                            Local: Only the pod's node accepts connections, and the pod sees the client's address.
                           enum:
                           - Cluster
                           - Local
@@ -2177,7 +2177,7 @@ spec:
                           For `NodePort` and `LoadBalancer`: `Local` keeps the clients' addresses for the NetworkPolicy, and only
                           Kubernetes nodes with a registry pod accept connections.
                           Cluster: Every node accepts connections, and hides the client's address.
-                          Local: Only the broker's node accepts connections, and the broker sees the client's address.
+                          Local: Only the pod's node accepts connections, and the pod sees the client's address.
                         enum:
                         - Cluster
                         - Local

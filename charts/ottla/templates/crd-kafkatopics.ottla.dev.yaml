@@ -71,7 +71,7 @@ spec:
               clusterNamespace:
                 description: |-
                   Namespace of the `KafkaCluster`, if it differs from this resource's. The cluster must allow this
-                  resource's namespace in its `spec.topicNamespaces`. Immutable once the topic exists.
+                  resource's namespace in its `spec.topicNamespaces` or `spec.userNamespaces`. Immutable once the topic exists.
                 maxLength: 63
                 minLength: 1
                 type: string

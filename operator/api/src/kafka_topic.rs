@@ -22,7 +22,7 @@ pub struct KafkaTopicSpec {
     #[schemars(length(min = 1, max = 253))]
     pub cluster: String,
     /// Namespace of the `KafkaCluster`, if it differs from this resource's. The cluster must allow this
-    /// resource's namespace in its `spec.topicNamespaces`. Immutable once the topic exists.
+    /// resource's namespace in its `spec.topicNamespaces` or `spec.userNamespaces`. Immutable once the topic exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     pub cluster_namespace: Option<String>,

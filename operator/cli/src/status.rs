@@ -19,8 +19,8 @@ use crate::failure::{self, Failure, Outcome, note};
 use crate::kubectl::Kubectl;
 use crate::{invocation, output};
 
-/// Show a cluster's health, nodes and listeners, its plan and what blocks it, and its topics, users and links that are not
-/// ready.
+/// Show a cluster's health, nodes and listeners, its plan and what blocks it, and its topics, users, schemas, links,
+/// Connect workers and connectors that are not ready.
 ///
 /// Reads Kubernetes through kubectl. Without CLUSTER, it shows the namespace's only cluster, or one line for each.
 ///

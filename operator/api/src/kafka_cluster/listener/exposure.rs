@@ -154,7 +154,7 @@ pub struct ListenerService {
 pub enum ExternalTrafficPolicy {
     /// Every node accepts connections, and hides the client's address.
     Cluster,
-    /// Only the broker's node accepts connections, and the broker sees the client's address.
+    /// Only the pod's node accepts connections, and the pod sees the client's address.
     Local,
 }
 
