@@ -10,12 +10,13 @@ use crate::harness::programs::BUILD_LIMIT;
 use crate::harness::{cache, process};
 
 /// The commit of the previous release.
-const COMMIT: &str = "abb5bac0397471ee799304979f42bc123c13cc22";
+const COMMIT: &str = "8ced4730723811e4fac85edb0c4d352784d354e3";
 const HISTORY_NEEDED: &str = "the whole history is needed: git fetch --unshallow";
 /// Its programs.
-const PROGRAMS: [&str; 5] = ["ottla", "ottla-agent", "ottla-broker", "ottla-mirror", "ottla-operator"];
+const PROGRAMS: [&str; 6] =
+    ["ottla", "ottla-agent", "ottla-broker", "ottla-mirror", "ottla-operator", "ottla-registry"];
 /// The image tag that its chart installs.
-pub const TAG: &str = "0.1.0";
+pub const TAG: &str = "0.2.0";
 
 /// Unpacks its chart, and returns the chart's directory.
 pub fn chart(context: &Context) -> Result<PathBuf> {
@@ -40,12 +41,7 @@ pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
         // With an explicit target, the flags do not apply to build scripts and procedural macros.
         let target = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
         let mut cargo = context.cargo(&["build", "--locked", "--target", &target, "--target-dir", "target"]);
-        cargo.args([
-            "--config",
-            "profile.dev.package.'*'.opt-level=0",
-            "--config",
-            "profile.dev.debug=false",
-        ]);
+        cargo.args(["--config", "profile.dev.opt-level=0"]);
         cargo.args(PROGRAMS.iter().flat_map(|name| ["--bin", name]));
         run(
             "cargo build",

@@ -16,10 +16,14 @@ pub fn run(context: &Context) -> Result<Tally> {
             "the packaged chart upgrades its operator and restarts no pod",
             upgrades::previous_operator_upgraded,
         ),
+        scenario("all nodes are upgraded; a feature level is a separate step", upgrades::nodes_upgraded),
+        scenario("they are downgraded once their share group is deleted", upgrades::nodes_downgraded),
         scenario(
-            "all nodes are upgraded, downgraded and upgraded again; a feature level is a separate step",
-            upgrades::downgraded,
+            "the previous chart downgrades the operator and restarts no pod",
+            upgrades::operator_downgraded,
         ),
+        scenario("the operator is upgraded again", upgrades::previous_operator_upgraded),
+        scenario("so are the nodes", upgrades::nodes_upgraded),
     ];
     let [.., newest] = Version::ALL;
     println!("  on Kubernetes {newest}, because versions before 1.34 refuse the previous release's CRDs");

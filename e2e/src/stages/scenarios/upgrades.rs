@@ -1,14 +1,13 @@
 //! Image changes of the operator and of the large cluster: upgrades, broken images, reverts and downgrades.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
-use std::time::Instant;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
 use serde_json::json;
 
 use super::lab::{Lab, text};
-use super::replicated::{CLUSTER, ROLL_LIMIT, change, pods, restarted, wait_reason};
+use super::replicated::{CLUSTER, ROLL_LIMIT, TOPIC, change, pods, restarted, wait_reason};
 use super::writer::while_writing;
 use crate::harness::process;
 use crate::packaging::{dist, image, previous, tag};
@@ -17,6 +16,9 @@ use crate::packaging::{dist, image, previous, tag};
 const NEXT: &str = "docker.io/library/ottla:next";
 /// Nothing listens at this registry address.
 const BROKEN: &str = "127.0.0.1:1/ottla:broken";
+/// The features that the previous release lacks.
+const NEW_FEATURES: [&str; 2] = ["share.version", "streams.version"];
+const SHARE_GROUP: &str = "workers";
 
 /// An upgraded operator writes nothing to the existing clusters.
 pub fn operator_upgraded(lab: &Lab) -> Result<()> {
@@ -36,17 +38,26 @@ pub fn previous_release_installed(lab: &Lab) -> Result<()> {
     lab.install_chart(&previous::chart(lab.context)?.display().to_string(), &[])
 }
 
-/// The packaged chart replaces the previous release's operator without any values. No pod restarts, not even for a
-/// `kubectl rollout restart` that the previous operator ignored.
+/// The packaged chart replaces the previous release's operator without any values. No pod restarts.
 pub fn previous_operator_upgraded(lab: &Lab) -> Result<()> {
     let tag = tag::of_build(lab.context)?;
     load(lab, &lab.context.programs()?, &image::with_tag(&tag))?;
     let chart = dist::package_chart(lab.context, &tag, &lab.context.scratch("chart")?)?;
+    replace_operator(lab, &chart, &tag)
+}
+
+/// The previous release's chart replaces this one, with its CRDs. No pod restarts.
+pub fn operator_downgraded(lab: &Lab) -> Result<()> {
+    replace_operator(lab, &previous::chart(lab.context)?, previous::TAG)
+}
+
+fn replace_operator(lab: &Lab, chart: &Path, tag: &str) -> Result<()> {
     let before = pods(lab)?;
-    lab.kubectl(&["rollout", "restart", &format!("statefulset/{CLUSTER}-brokers")])?;
-    lab.install_chart(&chart.display().to_string(), &[])?;
-    wait_for_new_operator(lab, &image::with_tag(&tag))?;
-    wait_image(lab, &image::with_tag(previous::TAG))?;
+    while_writing(lab, || {
+        lab.install_chart(&chart.display().to_string(), &[])?;
+        wait_for_new_operator(lab, &image::with_tag(tag))?;
+        wait_image(lab, &image::with_tag(previous::TAG))
+    })?;
     let restarted = restarted(lab, &before)?;
     ensure!(restarted.is_empty(), "restarted pods: {restarted:?}");
     Ok(())
@@ -98,29 +109,44 @@ pub fn reverted(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
-/// All nodes are upgraded from the previous release, downgraded to it with lower feature levels, and upgraded again. The
-/// features stay off until the spec enables them.
-pub fn downgraded(lab: &Lab) -> Result<()> {
-    const FEATURES: [(&str, i32); 3] =
-        [("eligible.leader.replicas.version", 1), ("group.version", 1), ("transaction.version", 2)];
-    let (previous, this) = (image::with_tag(previous::TAG), image::reference());
+/// All nodes are upgraded from the previous release. The new features stay off until the spec enables them.
+pub fn nodes_upgraded(lab: &Lab) -> Result<()> {
     while_writing(lab, || {
-        for (image, is_enabled) in
-            [(&this, Some(true)), (&previous, Some(false)), (&this, None), (&this, Some(true))]
-        {
-            let started = Instant::now();
-            let requested = FEATURES.map(|(name, max)| (name, is_enabled.map(|on| if on { max } else { 0 })));
-            change(lab, json!({"image": image, "features": BTreeMap::from(requested)}))?;
-            wait_image(lab, image)?;
-            let cluster = lab.get(&format!("kafkacluster/{CLUSTER}"))?;
-            for (name, expected) in requested {
-                let level = cluster["status"]["features"][name]["level"].as_i64().unwrap_or(0);
-                ensure!(level == i64::from(expected.unwrap_or(0)), "with {image}, {name} has level {level}");
-            }
-            println!("         {image} with {requested:?} after {:.1} s", started.elapsed().as_secs_f64());
-        }
-        change(lab, json!({"image": null, "features": null}))
+        [None, Some(1)].into_iter().try_for_each(|level| {
+            set_release(lab, &image::reference(), level)?;
+            wait_release(lab, &image::reference(), level.unwrap_or(0))
+        })?;
+        lab.ottla(CLUSTER, &["consume", TOPIC, "--share-group", SHARE_GROUP, "--max-messages=10"], "")
+            .map(drop)
     })
+}
+
+/// The previous release's image waits for a share group, which it could neither serve nor delete.
+pub fn nodes_downgraded(lab: &Lab) -> Result<()> {
+    let (previous, before) = (image::with_tag(previous::TAG), pods(lab)?);
+    while_writing(lab, || {
+        set_release(lab, &previous, Some(0))?;
+        wait_reason(lab, "FeatureRefused")?;
+        let status = lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"].to_string();
+        ensure!(status.contains(&format!("'{SHARE_GROUP}'")), "the status names no group: {status}");
+        ensure!(restarted(lab, &before)?.is_empty(), "a pod was restarted before the group was deleted");
+        lab.ottla(CLUSTER, &["groups", "delete", SHARE_GROUP], "")?;
+        wait_release(lab, &previous, 0)
+    })
+}
+
+fn set_release(lab: &Lab, image: &str, level: Option<i64>) -> Result<()> {
+    change(lab, json!({"image": image, "features": BTreeMap::from(NEW_FEATURES.map(|name| (name, level)))}))
+}
+
+fn wait_release(lab: &Lab, image: &str, expected: i64) -> Result<()> {
+    wait_image(lab, image)?;
+    let cluster = lab.get(&format!("kafkacluster/{CLUSTER}"))?;
+    for name in NEW_FEATURES {
+        let level = cluster["status"]["features"][name]["level"].as_i64().unwrap_or(0);
+        ensure!(level == expected, "with {image}, {name} has level {level}");
+    }
+    Ok(())
 }
 
 /// Loads an image into all Kubernetes nodes.
