@@ -6,6 +6,7 @@
 mod acl_oracle;
 mod agent;
 mod alerts;
+mod all_features;
 mod answers_oracle;
 mod backup;
 mod backup_kubernetes;

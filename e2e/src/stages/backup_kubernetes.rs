@@ -197,7 +197,7 @@ fn late_takeover(rescue: &Lab, team: &Lab, minio: &Minio) -> Result<()> {
 }
 
 /// Waits for a recovery point that is later than this call, and returns its name.
-fn next_point(lab: &Lab, cluster: &str) -> Result<String> {
+pub(super) fn next_point(lab: &Lab, cluster: &str) -> Result<String> {
     let since = now()?;
     eventually("a new recovery point", || {
         let status = lab.get(cluster)?["status"].take();

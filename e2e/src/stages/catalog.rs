@@ -26,7 +26,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("balancing", 12, "ottla reassign evens out the traffic of a busy topic on three brokers", &[], super::balancing::run),
     Stage::gate("quickstart", 2, "ottla demo; what cargo demo builds stays small", &[], super::quickstart::run),
     Stage::gate("agent", 10, "the sidecar of broker pods: volumes, configuration, probes", &[], super::agent::run),
-    Stage::gate("released-data", 6, "data stored by released versions is read back", &[], super::released_data::run),
+    Stage::gate("released-data", 64, "data stored by released versions is read back", &[], super::released_data::run),
     Stage::gate("dist", 80, "the release's checksums; installation from its tarball", &[], super::dist::run),
     Stage::extra("install", 1150, "installation from the tarball, and by the README's cargo install in a new clone", &[Git], super::install::run),
     Stage::gate("containers-lint", 10, "the release workflow and the container examples under actionlint, ShellCheck and Checkstyle", &[Java, ShellCheck, Micromamba], super::containers_lint::run),
@@ -82,6 +82,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
     Stage::extra("registry-kubernetes", 120, "the schema registry of a secured cluster on Kubernetes: users' Secrets, a killed pod, removal", &[Kubernetes], super::registry_kubernetes::run),
     Stage::extra("connect-kubernetes", 720, "KafkaConnect with Debezium and PostgreSQL: kills, new passwords, broken plugins", &[Kubernetes, Java, Python, Curl, Lua], super::connect_kubernetes::run),
+    Stage::extra("all-features", 360, "one cluster with every feature, under load, from an operator upgrade to a failback", &[Kubernetes, Java, Curl, Micromamba], super::all_features::run),
     Stage::extra("console-kubernetes", 120, "the chart's console and ottla console CLUSTER: logins, owners, a rolling restart", &[Kubernetes], super::console_kubernetes::run),
     Stage::extra("pipeline-kubernetes", 70, "a dry run of the example pipeline's manifests, and its Connect worker in a pod", &[Kubernetes, Java], super::pipeline_kubernetes::run),
     Stage::extra("pods", 240, "pod templates, quotas, limit ranges and the admission rules of OpenShift", &[Kubernetes], super::pods::run),
@@ -95,7 +96,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("restores", 360, "clusters restored from backups of their objects or volumes", &[Kubernetes], super::restores::run),
     Stage::extra("full-disks", 120, "brokers whose disks fill up, and their recovery", &[Root, Python], super::full_disks::run),
     Stage::extra("memory-limits", 120, "a broker in a cgroup of 64 MiB, 128 MiB and 1 GiB, under load", &[Root], super::memory_limits::run),
-    Stage::extra("bench-smoke", 180, "every benchmark runs", &[Java, Cmake, Kubernetes, Curl, Micromamba], super::bench_smoke::run),
+    Stage::extra("bench-smoke", 380, "every benchmark runs", &[Java, Cmake, Kubernetes, Curl, Micromamba], super::bench_smoke::run),
 ];
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! The stage `connect-kubernetes`: `examples/debezium.yaml` with a real PostgreSQL, through faults and changes.
 
 mod faults;
-mod images;
+pub(super) mod images;
 mod servers;
 mod shop;
 

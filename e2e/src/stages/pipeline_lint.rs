@@ -39,7 +39,9 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
     let mut checkstyle = checkstyle::command(context)?;
     checkstyle.args(sources(&example)?);
-    checkstyle.arg(context.root().join("e2e/benchmarks/EventLoad.java"));
+    checkstyle.args(
+        ["benchmarks/EventLoad.java", "all-features/Shop.java"].map(|it| context.root().join("e2e").join(it)),
+    );
     checks.check("Checkstyle", finish("checkstyle", &mut checkstyle));
     let scripts =
         [example.join("run.sh"), context.root().join(".ci/run"), context.root().join(".ci/copy-sources")];

@@ -17,6 +17,7 @@ const PLUGIN_JAR: &str = "connect-test-plugins";
 const MODULES: &str = "java.se,jdk.crypto.ec,jdk.management,jdk.unsupported";
 /// Uses the same variables as Kafka's script, and also leaves out the file connectors.
 const SCRIPT: &str = r#"#!/usr/bin/sh
+jars=$CLASSPATH
 for jar in /opt/kafka/libs/*; do
   case $jar in *connect-file*) ;; *) jars=${jars:+$jars:}$jar ;; esac
 done

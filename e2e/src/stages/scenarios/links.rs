@@ -325,7 +325,7 @@ fn produce(lab: &Lab, cluster: &str, topic: &str, lines: &str) -> Result<Output>
 }
 
 /// The links and their workers, for the message of a check that failed.
-fn describe(lab: &Lab) -> String {
+pub fn describe(lab: &Lab) -> String {
     let statuses = "jsonpath={range .items[*]}{.metadata.name}: {.status}{\"\\n\"}{end}";
     let workers = ["logs", "-l", "ottla.dev/mirror-link", "--prefix", "--tail=15"];
     let printed =

@@ -1,0 +1,89 @@
+//! Compares the applications' journals with the topics.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::Value;
+
+use super::applications::{Application, Applications};
+use super::commands::{as_user, parse, records};
+use super::{INVOICES, MAIN, ORDERS, Scenario, TICKS};
+use crate::stages::scenarios::lab::text;
+
+/// How often each order occurs.
+type Counts = BTreeMap<String, usize>;
+
+fn count(ids: impl IntoIterator<Item = String>) -> Counts {
+    let mut counts = Counts::new();
+    ids.into_iter().for_each(|id| *counts.entry(id).or_default() += 1);
+    counts
+}
+
+fn keys(records: &[Value]) -> Counts {
+    count(records.iter().map(|record| text(record, "/key").to_owned()))
+}
+
+fn journals(runs: &[Applications], of: fn(&Applications) -> &Application) -> Result<Counts> {
+    Ok(count(runs.iter().map(|run| of(run).finished()).collect::<Result<Vec<_>>>()?.concat()))
+}
+
+fn compare(what: &str, expected: &Counts, found: &Counts) -> Result<()> {
+    let ids = BTreeSet::from_iter(expected.keys().chain(found.keys()));
+    let counts = ids.into_iter().map(|id| (id, expected.get(id), found.get(id)));
+    let wrong = Vec::from_iter(counts.filter(|(_, expected, found)| expected != found));
+    ensure!(
+        wrong.is_empty(),
+        "{what}: {} orders differ; id, expected, found: {:?}",
+        wrong.len(),
+        &wrong[..wrong.len().min(10)]
+    );
+    Ok(())
+}
+
+/// The records of a topic, and those that the failback has removed from it.
+fn with_saved(scenario: &Scenario, topic: &str) -> Result<Vec<Value>> {
+    let mut all = records(scenario.lab, MAIN, topic)?;
+    // The saved records start before the failover if a transaction spans it.
+    let mut saved = parse(scenario.saved.get(topic).map_or("", String::as_str))?;
+    saved.retain(|record| !all.contains(record));
+    all.extend(saved);
+    Ok(all)
+}
+
+/// Checks the cluster `main` while the applications and the connector are stopped.
+pub fn check(scenario: &Scenario) -> Result<()> {
+    let (lab, runs) = (scenario.lab, &scenario.runs);
+    let ordered = journals(runs, |run| &run.ordering)?;
+    let decode = ["consume", ORDERS, "--from-beginning", "--exit-at-end", "--decode", "-o=jsonl"];
+    let orders = parse(&as_user(lab, MAIN, &decode, "")?)?;
+    compare(ORDERS, &ordered, &keys(&orders))?;
+    let unreadable = orders.iter().find(|order| order["value"]["id"] != order["key"]);
+    ensure!(unreadable.is_none(), "the registry's schema does not decode {unreadable:?}");
+
+    let billed = journals(runs, |run| &run.billing)?;
+    compare(INVOICES, &billed, &keys(&with_saved(scenario, INVOICES)?))?;
+    // Only the failover, which ends the first run, may repeat orders.
+    let (first, later) = (journals(&runs[..1], |run| &run.ordering)?, &runs[1..]);
+    let mut repeated = journals(later, |run| &run.billing)?;
+    repeated.retain(|id, _| first.contains_key(id));
+    compare("billing", &count(ordered.keys().chain(repeated.keys()).cloned()), &billed)?;
+    compare("shipping", &ordered, &count(journals(runs, |run| &run.shipping)?.into_keys()))?;
+    let shipped_later = journals(later, |run| &run.shipping)?;
+    let old =
+        scenario.early_orders.iter().find(|id| repeated.contains_key(*id) || shipped_later.contains_key(*id));
+    ensure!(old.is_none(), "a group has gone back to {old:?}");
+
+    let ticks = with_saved(scenario, TICKS)?;
+    let ticks: BTreeSet<u64> =
+        ticks.iter().map(|tick| text(tick, "/value").parse()).collect::<Result<_, _>>()?;
+    let last = scenario.committed_tick()?.max(*ticks.last().context("the connector has written nothing")?);
+    let missing = (0..=last).find(|tick| !ticks.contains(tick));
+    ensure!(missing.is_none(), "of the connector's ticks up to {last}, {missing:?} is missing");
+    println!(
+        "         {} orders, {} of them billed again; {} ticks",
+        ordered.len(),
+        repeated.len(),
+        ticks.len()
+    );
+    Ok(())
+}
