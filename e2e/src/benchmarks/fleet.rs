@@ -24,7 +24,7 @@ const SETTLE: Duration = Duration::from_secs(10);
 const CLUSTERS: &str = "/apis/ottla.dev/v1alpha1/namespaces/check/kafkaclusters";
 const TOPICS: &str = "/apis/ottla.dev/v1alpha1/namespaces/check/kafkatopics";
 /// How many objects the operator lists at once.
-const PAGE_SIZE: usize = 500;
+const PAGE_SIZE: usize = 200;
 /// Further clusters have no topics and share one more broker, because a thousand idle ones would take a whole core.
 const BROKER_COUNT_MAX: usize = 100;
 /// With more, a cluster would wait so long for its pod that the operator reconciles it repeatedly.

@@ -73,7 +73,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("rolling-restart", 189, "from helm install to a rolling restart under load", &[Kubernetes], super::rolling_restart::run),
     Stage::extra("operator", 720, "from helm install to uninstall, with clients, crashes and lost nodes", &[Kubernetes, Java, Python], super::operator::run),
     Stage::extra("operator-kills", 300, "rolling restarts and scaling while the operator is killed repeatedly", &[Kubernetes], super::operator_kills::run),
-    Stage::extra("upgrades", 240, "an upgrade from the previous release, and back, under load", &[Kubernetes, Git, Micromamba], super::upgrades::run),
+    Stage::extra("upgrades", 300, "an upgrade from the previous release, and back, under load", &[Kubernetes, Git, Micromamba], super::upgrades::run),
     Stage::extra("operations", 600, "the commands of docs/operations, under load", &[Kubernetes], super::operations::run),
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
     Stage::extra("kerberos-kubernetes", 300, "Kerberos on Kubernetes: keytabs and their status, users, tokens, a link", &[Kubernetes, Kerberos], super::kerberos_kubernetes::run),

@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use crate::context::Context;
 
 /// The page size of list requests, which bounds their memory.
-const PAGE_SIZE: u32 = 500;
+const PAGE_SIZE: u32 = 200;
 /// The backoff of a watch after its first failure, and after many in a row.
 const BACKOFF_MIN: Duration = Duration::from_millis(800);
 const BACKOFF_MAX: Duration = Duration::from_secs(30);

@@ -20,7 +20,7 @@ use crate::catalog::Key;
 /// How long a change waits for others to join its batch.
 const LINGER: Duration = Duration::from_millis(20);
 /// The maximum number of resources in a batch.
-pub(super) const BATCH_MAX: usize = 200;
+pub(super) const BATCH_MAX: usize = 100;
 /// The most batches that start together, which bounds the memory of a restart with many clusters.
 const CONCURRENCY_MAX: usize = 16;
 /// A batch that takes longer no longer counts, so that clusters which hang hold up no others for long.
