@@ -173,7 +173,30 @@ async fn request(uri: &Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<Ou
         return Ok(Outcome::Redirect(String::from_utf8_lossy(location.as_bytes()).into_owned()));
     }
     if !response.status().is_success() {
-        return Err(format!("the response has the status {}", response.status()).into());
+        let code = error_code(response.body()).map(|code| format!(" ({code})")).unwrap_or_default();
+        return Err(format!("the response has the status {}{code}", response.status()).into());
     }
     Ok(Outcome::Document(response.into_body()))
+}
+
+/// OAuth's code for a refusal, such as `invalid_scope`. Its description is left out, because it may quote a secret.
+fn error_code(body: &[u8]) -> Option<String> {
+    const CODE_BYTES_MAX: usize = 64;
+    let document: serde_json::Value = serde_json::from_slice(body).ok()?;
+    let code = document["error"].as_str().filter(|code| (1..=CODE_BYTES_MAX).contains(&code.len()))?;
+    code.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_').then(|| code.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_code_of_a_refusal_is_shown() {
+        let refusal = br#"{"error": "invalid_scope", "error_description": "secret"}"#;
+        assert_eq!(error_code(refusal).unwrap(), "invalid_scope");
+        for other in ["<html>", "[]", r#"{"error": 1}"#, r#"{"error": "the secret x is wrong"}"#] {
+            assert_eq!(error_code(other.as_bytes()), None, "{other}");
+        }
+    }
 }

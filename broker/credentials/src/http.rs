@@ -27,6 +27,9 @@ pub enum Error {
     /// The connection broke, or the server does not speak HTTP.
     #[error("{}", with_causes(.0))]
     Protocol(#[from] hyper::Error),
+    /// The connection broke after the response's header.
+    #[error("{}", with_causes(.0))]
+    Body(hyper::Error),
     /// The body is longer than this.
     #[error("the response exceeds the length limit of {0} bytes")]
     TooLarge(usize),
@@ -91,7 +94,7 @@ async fn read_body(response: &mut Response<Incoming>, bytes_max: usize) -> Resul
         let data = match frame {
             // Some servers close without TLS's `close_notify`. A truncated document is not valid JSON.
             Err(_) if ends_with_connection => break,
-            frame => frame?.into_data().unwrap_or_default(),
+            frame => frame.map_err(Error::Body)?.into_data().unwrap_or_default(),
         };
         if body.len() + data.len() > bytes_max {
             return Err(Error::TooLarge(bytes_max));

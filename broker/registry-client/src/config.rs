@@ -25,13 +25,11 @@ const TOKEN: &str = "bearer.auth.token";
 #[derive(Clone, Debug)]
 pub struct Config {
     pub(crate) addresses: Vec<Address>,
-    /// Marked as sensitive, which hides it from debug output.
-    pub(crate) authorization: Option<HeaderValue>,
     pub(crate) tls: TlsSettings,
     pub(crate) timeout: Duration,
 }
 
-/// A base URL without credentials.
+/// A base URL, and the login that is sent to it.
 #[derive(Clone, Debug)]
 pub(crate) struct Address {
     pub(crate) is_tls: bool,
@@ -40,6 +38,8 @@ pub(crate) struct Address {
     pub(crate) port: u16,
     /// Empty, or a prefix such as `/apis/ccompat/v7`.
     pub(crate) path: String,
+    /// Marked as sensitive, which hides it from debug output.
+    pub(crate) authorization: Option<HeaderValue>,
 }
 
 impl Config {
@@ -49,31 +49,27 @@ impl Config {
         let prefixed = |key: &str| lookup(&format!("{PREFIX}{key}"));
         let configured = prefixed("url").filter(|urls| !urls.trim().is_empty());
         let urls = urls.or(configured.as_deref()).unwrap_or(DEFAULT_URL);
-        let (addresses, logins): (Vec<_>, Vec<_>) = urls.split(',').map(|url| parse_url(url.trim())).collect::<Option<_>>().ok_or_else(|| {
+        let parsed: Vec<_> = urls.split(',').map(|url| parse_url(url.trim())).collect::<Option<_>>().ok_or_else(|| {
             // The text is not shown, because it may have a password.
             Error::Config(format!(
                 "the URL of the schema registry is invalid; write it as {DEFAULT_URL} or https://HOST:PORT, and \
                  percent-encode a user name and password in it"
             ))
         })?;
-        let login = match logins.into_iter().flatten().next() {
-            Some(login) => Some(login),
-            None => configured_login(lookup)
-                .map_err(|KeyError { key, reason }| Error::Config(format!("{key}: {reason}")))?,
-        };
-        let token = prefixed(TOKEN).or_else(|| lookup(TOKEN)).filter(|token| !token.trim().is_empty());
-        let basic = login.map(|login| format!("Basic {}", STANDARD.encode(login)));
-        let authorization =
-            basic.or(token.map(|token| format!("Bearer {}", token.trim()))).map(HeaderValue::try_from);
-        let authorization =
-            authorization.transpose().map_err(|_| Error::Config(format!("{TOKEN}: must be one line")))?;
-        let authorization = authorization.map(|mut value| {
-            value.set_sensitive(true);
-            value
-        });
+        let mut addresses = Vec::new();
+        for (address, own) in &parsed {
+            // Replicas usually share a login, but one that is given for TLS is never sent without it.
+            let shared = || {
+                parsed
+                    .iter()
+                    .find_map(|(other, login)| login.clone().filter(|_| address.is_tls || !other.is_tls))
+            };
+            let authorization = authorization(own.clone().or_else(shared), lookup)?;
+            addresses.push(Address { authorization, ..address.clone() });
+        }
         let tls = TlsSettings::read(&prefixed, ClientAuth::None)
             .map_err(|KeyError { key, reason }| Error::Config(format!("{PREFIX}{key}: {reason}")))?;
-        Ok(Self { addresses, authorization, tls, timeout })
+        Ok(Self { addresses, tls, timeout })
     }
 
     /// The addresses, for messages.
@@ -95,8 +91,27 @@ fn parse_url(url: &str) -> Option<(Address, Option<Vec<u8>>)> {
         host: host.trim_matches(['[', ']']).to_owned(),
         port: if authority == host { if is_tls { 443 } else { 80 } } else { uri.port_u16()? },
         path: uri.path().trim_end_matches('/').to_owned(),
+        authorization: None,
     };
     Some((address, login.map(|login| percent_decode_str(login).collect())))
+}
+
+/// The header for a URL's `user:password`, or else for the password or the token of the properties.
+fn authorization(login: Option<Vec<u8>>, lookup: Lookup<'_>) -> Result<Option<HeaderValue>, Error> {
+    let login = match login {
+        Some(login) => Some(login),
+        None => configured_login(lookup)
+            .map_err(|KeyError { key, reason }| Error::Config(format!("{key}: {reason}")))?,
+    };
+    let token = lookup(&format!("{PREFIX}{TOKEN}"))
+        .or_else(|| lookup(TOKEN))
+        .filter(|token| !token.trim().is_empty());
+    let basic = login.map(|login| format!("Basic {}", STANDARD.encode(login)));
+    let Some(text) = basic.or(token.map(|token| format!("Bearer {}", token.trim()))) else { return Ok(None) };
+    let mut value =
+        HeaderValue::try_from(text).map_err(|_| Error::Config(format!("{TOKEN}: must be one line")))?;
+    value.set_sensitive(true);
+    Ok(Some(value))
 }
 
 /// `user:password` from the properties, if they have a login for the registry.

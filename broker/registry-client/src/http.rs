@@ -64,6 +64,12 @@ impl Transport {
             Ok(Refusal { error_code, message }) => (error_code, printable(&message)),
             // A proxy in front of a registry refuses a login in its own words.
             Err(_) if [401, 403].contains(&status.as_u16()) => (status.as_u16().into(), status.to_string()),
+            Err(_) if status.is_server_error() => {
+                return Err(Error::Unreachable {
+                    url,
+                    reason: format!("a proxy or the server responds with {status}"),
+                });
+            }
             Err(_) => return Err(Error::Malformed { url, reason: format!("the status is {status}") }),
         };
         Err(Error::Refused { status: status.as_u16(), code, message })
@@ -83,7 +89,7 @@ impl Transport {
             .header(ACCEPT, format!("{MEDIA_TYPE}, application/json"))
             .header(CONTENT_TYPE, MEDIA_TYPE)
             .header("confluent-accept-unknown-properties", "true");
-        if let Some(authorization) = &self.config.authorization {
+        if let Some(authorization) = &address.authorization {
             request = request.header(AUTHORIZATION, authorization);
         }
         connection

@@ -66,6 +66,23 @@ async fn each_source_of_a_login_is_sent_and_never_shown() {
     }
 }
 
+#[tokio::test]
+async fn each_url_keeps_its_login_and_none_leaves_tls() {
+    let (address, requests) = serve(|_| (200, "[]".into())).await;
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let closed = socket.local_addr().unwrap();
+    for (urls, expected) in [
+        (format!("http://a:1@{closed},http://b:2@{address}"), Some("Basic Yjoy")),
+        (format!("http://a:1@{closed},http://{address}"), Some("Basic YTox")),
+        (format!("https://a:1@{closed},http://{address}"), None),
+    ] {
+        registry(&urls).subjects(None, false).await.unwrap();
+        let head = requests.lock().pop().unwrap();
+        assert_eq!(head.lines().find_map(|line| line.strip_prefix("authorization: ")), expected, "{urls}");
+    }
+}
+
 #[test]
 fn invalid_settings_are_refused_without_their_values() {
     for (url, property, expected) in [
@@ -120,6 +137,7 @@ async fn refusals_and_foreign_responses_are_told_apart() {
         "/schemas/ids/3" => (200, "<html>".into()),
         "/schemas/ids/4" => (200, " ".repeat(33 << 20)),
         "/schemas/ids/5" => (401, String::new()),
+        "/schemas/ids/6" => (503, "<html>".into()),
         _ => (404, r#"{"error_code":40408,"message":""}"#.into()),
     })
     .await;
@@ -130,6 +148,7 @@ async fn refusals_and_foreign_responses_are_told_apart() {
         "JSON is not as expected",
         "larger than 32 MiB",
         "(error 401",
+        "cannot reach the schema registry",
     ]) {
         let error = registry.schema(SchemaId::Id(id), None).await.unwrap_err().to_string();
         assert!(error.contains(expected), "{error}");

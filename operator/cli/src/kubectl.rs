@@ -17,7 +17,7 @@ pub struct Kubectl {
     /// The kubeconfig context; defaults to the current one
     #[arg(long, value_name = "NAME")]
     pub context: Option<String>,
-    /// Timeout of each kubectl call
+    /// Timeout of each request
     #[arg(long, default_value = "60s", value_parser = parse_duration, value_name = "DURATION")]
     pub request_timeout: Duration,
 }
