@@ -66,14 +66,28 @@ impl Link {
                 Err(ClientError::Unsupported { .. }) => Vec::new(),
                 marked => marked?,
             };
-            let was_copy = |name: &String| {
-                let topic = link.report.topics.get(name);
-                topic.is_none_or(|topic| topic.target == *name) && link.report.known_lag(name).is_some()
-            };
-            let names = marked.into_iter().map(|topic| topic.name);
-            link.superseded.extend(names.filter(|name| was_copy(name) && !link.stored.contains_key(name)));
+            link.find_superseded(marked.into_iter().map(|topic| (topic.name, !topic.mark.link.is_empty())));
         }
         Ok(link)
+    }
+
+    /// Finds its former topics among those with a mark, each of which comes with whether a link keeps it read-only.
+    pub fn find_superseded(&mut self, marked: impl IntoIterator<Item = (String, bool)>) {
+        let report = &self.report;
+        // A worker that ran after a later link's switch has replaced the last lags by this problem.
+        let is_outrun = !report.problems.is_empty()
+            && report.problems.iter().all(|problem| problem.reason == Reason::TopicsSwitched);
+        for (name, is_read_only) in marked.into_iter().filter(|(name, _)| !self.stored.contains_key(name)) {
+            let topic = report.topics.get(&name);
+            let was_copy =
+                report.known_lag(&name).is_some() || (is_outrun && is_read_only && topic.is_some());
+            if was_copy && topic.is_none_or(|topic| topic.target == name) {
+                self.superseded.insert(name);
+            }
+        }
+        if is_outrun && self.has_ended() {
+            (self.report.problems, self.report.problem_count) = (Vec::new(), 0);
+        }
     }
 
     /// A failover needs no worker, so the marks can be newer than the report.

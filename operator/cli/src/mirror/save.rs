@@ -5,7 +5,7 @@ use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use admin::record_line::record_json;
-use api::mirror_worker::Recopy;
+use api::mirror_worker::{Recopy, SCHEMAS_TOPIC};
 use clap::Args;
 use client::{Client, IsolationLevel, OffsetSpec};
 use env::machine::Machine;
@@ -58,7 +58,20 @@ pub async fn run(env: Machine, args: Save) -> Outcome {
         note(&format!("{} written to {}", records(count), path.display()));
     }
     note(&format!("the approval '{}' removes these records", recopy.approval));
+    if let Some(warning) = schemas_warning(&recopy) {
+        note(&warning);
+    }
     Ok(0)
+}
+
+/// A record names its schema by an id, and each side's registry has handed out the next ids by itself.
+pub(super) fn schemas_warning(recopy: &Recopy) -> Option<String> {
+    recopy.topics.contains_key(SCHEMAS_TOPIC).then(|| {
+        format!(
+            "warning: {SCHEMAS_TOPIC} differs too, so a schema id in these records can mean another schema on the source; \
+             do not produce these files there, but save such topics with `ottla consume --decode -o jsonl` before you approve"
+        )
+    })
 }
 
 /// The first offset to save in each partition that loses records.

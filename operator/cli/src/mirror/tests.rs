@@ -197,6 +197,30 @@ fn a_link_back_has_ended_once_its_diverged_topic_is_released() {
 }
 
 #[test]
+fn a_link_that_ran_after_a_failback_has_ended_once_another_copies_its_topics() {
+    let report = serde_json::json!({
+        "topics": {"t": {"state": "Failed", "target": "t"}},
+        "problems": [{"reason": "TopicsSwitched", "topic": "t", "message": ""}],
+        "problemCount": 1,
+    });
+    for is_read_only in [false, true] {
+        let mut link =
+            Link::new("dr", serde_json::from_value(report.clone()).unwrap(), [].into(), TimestampMs(0));
+        link.find_superseded([("t".to_owned(), is_read_only)]);
+        assert_eq!([link.is_healthy(), link.report.problems.is_empty()], [is_read_only; 2]);
+    }
+}
+
+#[test]
+fn saving_warns_if_the_schemas_have_diverged() {
+    let warning = |topic: &str| {
+        super::save::schemas_warning(&Recopy { topics: [(topic.to_owned(), 1)].into(), ..Recopy::default() })
+    };
+    assert!(warning("_schemas").unwrap().contains("another schema"));
+    assert_eq!(warning("orders"), None);
+}
+
+#[test]
 fn a_link_without_a_worker_is_not_shown_as_copying() {
     let stopped = link(TopicState::Mirroring, |report| report.has_stopped = true);
     assert!(text(&stopped).contains("orders   Unknown"), "{}", text(&stopped));

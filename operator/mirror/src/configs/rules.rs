@@ -32,13 +32,16 @@ const INHERITED: [&str; 6] = [
     "retention.ms",
 ];
 /// Keys that decide how a promoted topic behaves, and that are not copied or do not follow the source's broker defaults.
-pub(super) const COMPARED: [&str; 7] = [
+pub(super) const COMPARED: [&str; 10] = [
     "compression.type",
+    "local.retention.bytes",
+    "local.retention.ms",
     "max.compaction.lag.ms",
     "message.timestamp.after.max.ms",
     "message.timestamp.before.max.ms",
     "message.timestamp.type",
     "min.insync.replicas",
+    "remote.storage.enable",
     "unclean.leader.election.enable",
 ];
 

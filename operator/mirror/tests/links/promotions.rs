@@ -186,7 +186,11 @@ fn a_topic_that_is_created_after_the_promotion_is_not_fenced() {
 #[test]
 fn configs_that_are_not_copied_are_named_before_a_promotion() {
     with_clusters(1, 1, async |a, b| {
-        let configs = [("message.timestamp.type", "LogAppendTime"), ("min.insync.replicas", "2")];
+        let configs = [
+            ("message.timestamp.type", "LogAppendTime"),
+            ("min.insync.replicas", "2"),
+            ("local.retention.ms", "1000"),
+        ];
         a.create(TOPIC, 1, &configs).await;
         let link = Link::start(a, b, PRESERVING, json!({}));
         link.until("the report is current", async || link.report().is_current).await;
