@@ -85,7 +85,7 @@ pub(super) async fn move_partitions<E: Env>(
             scaled.problems.extend(no_space);
         }
         _ => {
-            scaled.problems.extend(scaled.moves.as_ref().map(progress));
+            scaled.problems.extend(scaled.moves.as_ref().map(|moves| progress(moves, step)));
             if step != Reassignment::Held {
                 scaled.next = Next::AtOnce;
             }
@@ -165,11 +165,12 @@ fn status(layout: &Layout, moves: &Moves, pace: Pace, rebalance: bool) -> MovesS
     }
 }
 
-fn progress(moves: &MovesStatus) -> Problem {
+fn progress(moves: &MovesStatus, step: Reassignment) -> Problem {
     let left = rounded(moves.bytes.div_ceil(1 << 20));
+    let activity = if step == Reassignment::Held { "waiting to reassign" } else { "reassigning" };
     Problem::transient(
         Reason::Rebalancing,
-        format!("reassigning {} partition(s); {left} MiB left to copy", moves.partitions),
+        format!("{activity} {} partition(s); {left} MiB left to copy", moves.partitions),
     )
 }
 
@@ -309,6 +310,15 @@ pub(in crate::cluster) fn rounded(number: u64) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn held_reassignments_are_not_reported_as_running() {
+        let moves = MovesStatus { partitions: 2, bytes: 3 << 20, ..MovesStatus::default() };
+        let [held, running] = [Reassignment::Held, Reassignment::Advancing { starts: false }]
+            .map(|step| progress(&moves, step).message);
+        assert_eq!(held, "waiting to reassign 2 partition(s); 3 MiB left to copy");
+        assert_eq!(running, "reassigning 2 partition(s); 3 MiB left to copy");
+    }
 
     #[test]
     fn figures_are_rounded_up_to_two_digits() {
