@@ -25,6 +25,8 @@ pub enum BackupKey {
     RestoreGeneration,
     /// A random number, which distinguishes the cluster from the original even if their configuration is the same.
     RestoreId,
+    /// How many partitions the original cluster truncated after the restore's point.
+    RestoreTruncated,
 }
 
 impl BackupKey {
@@ -40,6 +42,7 @@ impl BackupKey {
             Self::RestorePointTime => "restore/time",
             Self::RestoreGeneration => "restore/generation",
             Self::RestoreId => "restore/id",
+            Self::RestoreTruncated => "restore/truncated",
         }
     }
 }

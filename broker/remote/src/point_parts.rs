@@ -78,7 +78,7 @@ impl PointEnd {
             let is_kept = end == self.offset || head.writer.generation == generation;
             return require(
                 is_kept,
-                "it lacks records of this point since a takeover; use the new owner's points",
+                "it lacks records of this point, and there has been a takeover; use the new owner's points",
             )
             .map(|()| end);
         }

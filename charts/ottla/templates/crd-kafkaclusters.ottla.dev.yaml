@@ -3146,6 +3146,9 @@ spec:
                     description: Number of partitions that are restored.
                     minimum: 0
                     type: integer
+                  warning:
+                    description: What the restore lacks of its recovery point.
+                    type: string
                 required:
                 - phase
                 - drill

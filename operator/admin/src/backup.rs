@@ -85,10 +85,12 @@ pub fn state(recovery: &Recovery) -> (State, String) {
 pub fn lines(recovery: &Recovery) -> Vec<(&'static str, String)> {
     let point = recovery.restore.as_ref().and_then(|restore| restore.point.as_ref());
     let restored = point.map(|point| ("Restore", format!("complete, from recovery point {}", point.name)));
+    let warning = recovery.restore.as_ref().and_then(|restore| Some(("Warning", restore.warning.clone()?)));
+    let restored = restored.into_iter().chain(warning);
     match state(recovery) {
         (State::Restoring, message) => vec![("Restore", message)],
         (State::Off, _) => Vec::from_iter(restored),
-        (_, message) => restored.into_iter().chain([("Backup", message)]).collect(),
+        (_, message) => restored.chain([("Backup", message)]).collect(),
     }
 }
 
@@ -105,6 +107,7 @@ pub fn to_json(recovery: &Recovery) -> Value {
             "downloadBytes": it.download_bytes,
             "downloadedBytes": it.downloaded_bytes,
             "reason": it.problem.as_ref().map(|problem| &problem.reason),
+            "warning": it.warning,
         })
     };
     json!({

@@ -77,6 +77,11 @@ pub(crate) async fn wait(
         note(format!(
             "this data was restored from recovery point {point}; a new restore needs another --data-dir"
         ));
+        if restored.is_taking_over() {
+            note(
+                "this drill now takes the bucket over, so the original can no longer write to it".to_owned(),
+            );
+        }
         return remove_replaced_defaults(&client, cluster).await;
     }
     let (mut deadline, mut shown) = (env.now() + limit, None::<(RestoreState, Instant)>);
@@ -98,6 +103,9 @@ pub(crate) async fn wait(
         }
         if state.is_complete() {
             note(format!("restore: complete, from recovery point {}", restored.point.unwrap_or_default()));
+            if let Some(warning) = state.warning {
+                note(format!("warning: {warning}"));
+            }
             return remove_replaced_defaults(&client, cluster).await;
         }
         match state.fault() {

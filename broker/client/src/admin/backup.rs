@@ -54,6 +54,8 @@ pub struct RestoreState {
     pub downloaded_bytes: Option<u64>,
     /// What it waits for. [`RestoreState::fault`] leaves out normal progress.
     pub problem: Option<RemoteProblem>,
+    /// What it lacks of its recovery point.
+    pub warning: Option<String>,
 }
 
 /// The responses of all brokers together.
@@ -97,6 +99,7 @@ impl RestoreState {
             restored_partition_count: described.restored_partition_count.try_into().ok(),
             download_bytes: described.download_bytes.try_into().ok(),
             downloaded_bytes: described.downloaded_bytes.try_into().ok(),
+            warning: Some(described.warning).filter(|warning| !warning.is_empty()),
             problem: problem(described.reason, described.detail),
         }
     }
@@ -121,6 +124,7 @@ impl RestoreState {
             download_bytes: self.download_bytes.or(other.download_bytes),
             downloaded_bytes: self.downloaded_bytes.or(other.downloaded_bytes),
             problem: self.problem.or(other.problem),
+            warning: self.warning.or(other.warning),
         }
     }
 }

@@ -61,6 +61,10 @@ impl<E: Env> Backup<E> {
                 "restoring the cluster from a recovery point"
             );
         }
+        if source.truncated_count > 0 {
+            let values = [(BackupKey::RestoreTruncated, source.truncated_count.to_string())];
+            self.store(first.max(Some(Metadata)), &values).await?;
+        }
         if first <= Some(Metadata) {
             self.report(Problem::waiting("creating the topics, users and groups"));
             // The configs come first, so that no log is opened with another retention.

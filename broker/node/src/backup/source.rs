@@ -27,6 +27,8 @@ pub(super) struct Source {
     pub(super) download_bytes: Vec<u64>,
     /// The highest of the owner, the point and the heads.
     pub(super) generation: u32,
+    /// How many partitions lack records of the point.
+    pub(super) truncated_count: usize,
 }
 
 impl Source {
@@ -103,7 +105,9 @@ impl<E: Env> Backup<E> {
         let reads = futures::stream::iter(Tracked::all(&topics))
             .map(|it| self.read_head(&point, &topics[it.topic], it.index, pinned.is_none()));
         let heads: Vec<_> = reads.buffered(CONCURRENT_PARTITIONS).try_collect().await?;
+        let mut truncated_count = 0;
         for (end, (start, _, written)) in topics.iter_mut().flat_map(|topic| &mut topic.ends).zip(&heads) {
+            truncated_count += usize::from(start.offset < end.offset);
             (*end, generation) = (*start, generation.max(*written));
         }
         if !unknown.is_empty() {
@@ -114,6 +118,7 @@ impl<E: Env> Backup<E> {
             topics,
             download_bytes: heads.iter().map(|(_, bytes, _)| *bytes).collect(),
             generation,
+            truncated_count,
         })
     }
 

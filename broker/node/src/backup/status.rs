@@ -118,7 +118,18 @@ impl<E: Env> Backup<E> {
             point_time_ms: image.backup_value(BackupKey::RestorePointTime).unwrap_or(-1),
             reason,
             detail,
+            warning: image
+                .backup_value(BackupKey::RestoreTruncated)
+                .map(truncation_warning)
+                .unwrap_or_default(),
             ..report.map(|it| it.progress.clone()).unwrap_or_default()
         })
     }
+}
+
+fn truncation_warning(partition_count: usize) -> String {
+    format!(
+        "records of the recovery point are missing in {partition_count} partition(s) that the original cluster truncated \
+         afterwards; `ottla backups verify` names them"
+    )
 }

@@ -88,6 +88,7 @@ impl Json for DescribedRestore {
         object.insert("downloadedBytes".to_owned(), self.downloaded_bytes.json(version));
         object.insert("reason".to_owned(), self.reason.json(version));
         object.insert("detail".to_owned(), self.detail.json(version));
+        object.insert("warning".to_owned(), self.warning.json(version));
         Value::Object(object)
     }
 }
@@ -105,6 +106,7 @@ impl Sample for DescribedRestore {
             downloaded_bytes: Sample::sample(random, version),
             reason: Sample::sample(random, version),
             detail: Sample::sample(random, version),
+            warning: Sample::sample(random, version),
         }
     }
 }

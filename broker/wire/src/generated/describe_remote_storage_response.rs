@@ -194,6 +194,7 @@ pub struct DescribedRestore {
     pub downloaded_bytes: i64,
     pub reason: String,
     pub detail: String,
+    pub warning: String,
 }
 
 impl Default for DescribedRestore {
@@ -209,6 +210,7 @@ impl Default for DescribedRestore {
             downloaded_bytes: -1,
             reason: String::new(),
             detail: String::new(),
+            warning: String::new(),
         }
     }
 }
@@ -225,6 +227,7 @@ impl DescribedRestore {
         let downloaded_bytes = d.i64()?;
         let reason = d.string(true)?;
         let detail = d.string(true)?;
+        let warning = d.string(true)?;
         d.skip_tagged_fields()?;
         Ok(Self {
             phase,
@@ -237,6 +240,7 @@ impl DescribedRestore {
             downloaded_bytes,
             reason,
             detail,
+            warning,
         })
     }
 
@@ -251,6 +255,7 @@ impl DescribedRestore {
         e.i64(self.downloaded_bytes);
         e.string(&self.reason, true)?;
         e.string(&self.detail, true)?;
+        e.string(&self.warning, true)?;
         e.no_tagged_fields();
         Ok(())
     }

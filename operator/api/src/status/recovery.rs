@@ -39,6 +39,9 @@ pub struct RestoreStatus {
     /// Number of bytes that are downloaded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub downloaded_bytes: Option<u64>,
+    /// What the restore lacks of its recovery point.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
 }
 
 impl RestoreStatus {

@@ -121,6 +121,9 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
     } else if cluster["restore"]["drill"] == true {
         screen.entry("Backup", "none: this cluster is a drill, and only reads the bucket", 1);
     }
+    if let Some(warning) = [cluster, backup].iter().find_map(|owner| owner["restore"]["warning"].as_str()) {
+        screen.entry("Restore", warning, 2);
+    }
     if let Ok(plan) = serde_json::from_value::<PlanStatus>(cluster["plan"].clone()) {
         let steps = plan.lines().into_iter().map(|(label, detail)| format!("{label} {detail}"));
         screen.entry("Plan", &format!("{}, with {}", plan.hash, counted(plan.restarts.len(), "restart")), 1);

@@ -20,6 +20,7 @@ import { card, code, empty, facts, heading, missingGroups, muted, notice, progre
  * @property {Figure} restoredPartitions
  * @property {Figure} downloadBytes
  * @property {Figure} downloadedBytes
+ * @property {string | null} warning
  */
 /** @typedef {{state: string, message: string, reason: string | null, ageSeconds: Figure, restore: Restore | null}} Backup */
 /**
@@ -142,6 +143,7 @@ function render(view, overview) {
   return [
     notice(overview.health.level, h("strong", {}, overview.health.message)),
     overview.backup && recovery(overview.backup),
+    overview.backup?.restore?.warning && notice("warning", `Restore: ${overview.backup.restore.warning}.`),
     inProgress(view, overview),
     overview.operatorFailure && notice("warning", `The operator's state is unknown. ${overview.operatorFailure.message}`),
     facts([

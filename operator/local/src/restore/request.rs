@@ -144,6 +144,16 @@ pub(super) fn resolve(
             );
             return Err(UpError::other(message, ""));
         }
+        let is_partial = |spec: &Restore| !(spec.topics.is_empty() && spec.exclude_topics.is_empty());
+        let is_unconfirmed = !options.is_some_and(|options| is_partial(&options.spec));
+        if next.is_taking_over() && is_partial(&recorded.options.spec) && is_unconfirmed {
+            let message = format!(
+                "{} is a drill of only some topics, so a takeover would end the backup of the others: name another \
+                 --data-dir to restore all, or repeat the drill's --topic and --exclude-topic",
+                path.display()
+            );
+            return Err(UpError::other(message, ""));
+        }
     }
     (spec.remote_storage, spec.restore) = (Some(Box::new(storage.clone())), Some(Box::new(next.spec())));
     if let Some(violation) = resources.cluster.violations().first() {
@@ -176,6 +186,11 @@ fn check_directory(name: &str, data_dir: &Path) -> Result<(), UpError> {
 impl Restored {
     pub(super) fn is_drill(&self) -> bool {
         !self.has_taken_over && !self.spec().take_over
+    }
+
+    /// Whether this is the first start that asks for a takeover.
+    pub(super) fn is_taking_over(&self) -> bool {
+        !self.has_taken_over && self.spec().take_over
     }
 
     fn spec(&self) -> Restore {

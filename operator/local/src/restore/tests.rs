@@ -35,6 +35,20 @@ fn a_request_is_remembered_and_can_be_corrected_until_its_point_is_verified() {
 }
 
 #[test]
+fn a_drill_of_some_topics_takes_over_only_if_they_are_named_again() {
+    let (_, mut drill) = start(Some(options("s3://a", "t")), &Restored::default()).unwrap();
+    drill.point = Some("20270131T120000Z-0123456789ab".to_owned());
+    let [all, named] = [RestoreOptions::default(), options("s3://a", "t")].map(|mut options| {
+        options.spec.take_over = true;
+        Some(options)
+    });
+    assert!(start(all, &drill).unwrap_err().contains("only some topics"));
+    let (_, owner) = start(named, &drill).unwrap();
+    assert!(owner.is_taking_over());
+    assert!(!start(None, &owner).unwrap().1.is_taking_over());
+}
+
+#[test]
 fn a_wrong_request_is_named() {
     for (wrong, says) in [
         (RestoreOptions::default(), "needs a bucket"),

@@ -11,6 +11,27 @@ fn of_producer(id: i64) -> BatchBuilder {
     BatchBuilder::new().producer(ProducerId(id), ProducerEpoch(0), 0)
 }
 
+impl Cluster {
+    async fn mark_change(&self, from: &str, to: &str) -> MirrorChange {
+        let id = self.client.topic(TOPIC).await.unwrap().id;
+        let [expected, mark] = [from, to].map(|link| MirrorMark { link: link.into(), info: String::new() });
+        MirrorChange { name: TOPIC.into(), id, expected, mark, partition_count: None }
+    }
+
+    async fn change_link(&self, from: &str, to: &str) {
+        let changes = [self.mark_change(from, to).await];
+        self.client.alter_mirror_topics(&changes).await.into_iter().for_each(|(_, it)| it.unwrap());
+    }
+
+    /// Truncates the topic as the link `back` would, and waits until the bucket has followed.
+    pub(super) async fn truncate_for_link(&self, offset: i64) {
+        self.change_link("", "held").await;
+        let cuts = [(self.mark_change("held", "back").await, [(PartitionIndex(0), Offset(offset))].into())];
+        self.client.truncate_mirror_topics(&cuts).await.into_iter().for_each(|(_, it)| it.unwrap());
+        self.until(async || self.head().unwrap().end() == Offset(offset)).await;
+    }
+}
+
 #[test]
 fn a_new_replica_copies_nothing_uploaded_and_knows_the_producers() {
     with_cluster(async |cluster| {
@@ -85,32 +106,11 @@ fn a_failback_truncates_the_bucket_and_no_leader_brings_the_records_back() {
             cluster.configure(&[("local.retention.bytes", local_bytes)]).await;
             cluster.write(0..100).await;
             cluster.world.sleep(5 * SECOND).await;
-            let id = cluster.client.topic(TOPIC).await.unwrap().id;
-            let change = |from: &str, to: &str| {
-                let [expected, mark] =
-                    [from, to].map(|link| MirrorMark { link: link.into(), info: String::new() });
-                MirrorChange { name: TOPIC.into(), id, expected, mark, partition_count: None }
-            };
-            let (client, cuts) = (&cluster.client, [(PartitionIndex(0), Offset(cut))].into());
-            client
-                .alter_mirror_topics(&[change("", "held")])
-                .await
-                .into_iter()
-                .for_each(|(_, it)| it.unwrap());
-            client
-                .truncate_mirror_topics(&[(change("held", "back"), cuts)])
-                .await
-                .into_iter()
-                .for_each(|(_, it)| it.unwrap());
-            cluster.until(async || cluster.head().unwrap().end() == Offset(cut)).await;
+            cluster.truncate_for_link(cut).await;
             cluster.host(1).kill();
             cluster.world.sleep(15 * SECOND).await;
             assert_eq!(cluster.read().await, Vec::from_iter(0..cut));
-            client
-                .alter_mirror_topics(&[change("back", "")])
-                .await
-                .into_iter()
-                .for_each(|(_, it)| it.unwrap());
+            cluster.change_link("back", "").await;
             cluster.configure(&[("local.retention.bytes", "0")]).await;
             cluster.write_remote(cut..cut + 10).await;
             assert_eq!(cluster.read().await, Vec::from_iter(0..cut + 10));

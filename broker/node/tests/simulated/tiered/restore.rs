@@ -136,6 +136,23 @@ fn a_deleted_topic_comes_back_from_an_older_point_until_the_delay_ends() {
 }
 
 #[test]
+fn a_point_from_before_a_truncation_is_restored_with_a_lasting_warning() {
+    with_backup(async |first| {
+        first.write(0..50).await;
+        let point = first.point().await;
+        first.truncate_for_link(20).await;
+        first.point().await;
+        first.destroy().await;
+        let second = first.restored("b", |it| it.point = PointChoice::Named(point)).await;
+        second.restart().await;
+        assert_eq!(second.read().await, Vec::from_iter(0..20));
+        let warning = second.status().await.restore.unwrap().warning;
+        assert!(warning.contains("missing in 1 partition"), "{warning}");
+        assert_eq!(first.restored("c", |_| {}).await.status().await.restore.unwrap().warning, "");
+    });
+}
+
+#[test]
 fn each_missing_or_corrupt_object_is_named_and_nothing_is_served_until_it_is_back() {
     for suffix in [".data", ".page", "/head", "/topics-0", "/metadata-0", "/offsets-0", "/complete"] {
         // Without `complete`, a point is unfinished.

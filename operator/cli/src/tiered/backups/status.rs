@@ -37,6 +37,7 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
     let mut json = recovery.as_ref().map_or(json!({}), backup::to_json);
     (json["state"], json["message"]) = (json!(state), json!(message));
     let Recovery { backup, restore, .. } = recovery.unwrap_or_default();
+    let warning = restore.as_ref().and_then(|restore| restore.warning.clone());
     let cells = vec![
         state.clone(),
         join(backup.point.as_ref().map(|point| &point.name)),
@@ -50,5 +51,8 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
     );
     output::print(&View { kind: "BackupStatus", columns, wide_columns: &[], rows }, args.output)?;
     note(&message);
+    if let Some(warning) = warning {
+        note(&format!("warning: {warning}"));
+    }
     Ok(if [State::Ready, State::Drill].iter().any(|it| it.name() == state) { 0 } else { DIFFERENT })
 }

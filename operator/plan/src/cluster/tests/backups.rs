@@ -125,6 +125,15 @@ fn a_drill_is_healthy_and_starts_workers_only_on_request() {
 }
 
 #[test]
+fn a_complete_restore_names_what_it_lacks() {
+    let (mut world, warning) = (restoring(), Some("records are missing".to_owned()));
+    let restore = Some(RestoreStatus { phase: "Complete".to_owned(), warning, ..RestoreStatus::default() });
+    probe(&mut world, Some(ProbedRecovery { restore, ..ProbedRecovery::default() }));
+    let message = &world.condition("Restored").unwrap().message;
+    assert!(message.starts_with("the restore is complete, but records are missing"), "{message}");
+}
+
+#[test]
 fn a_restore_of_an_existing_cluster_is_only_reported() {
     let mut world = running(BUCKET, 1);
     let template = world.template();

@@ -29,6 +29,7 @@ pub(super) fn recovery(buckets: &[&BucketState]) -> Option<ProbedRecovery> {
             restored_partitions: it.restored_partition_count,
             download_bytes: it.download_bytes,
             downloaded_bytes: it.downloaded_bytes,
+            warning: it.warning,
         }),
     })
 }

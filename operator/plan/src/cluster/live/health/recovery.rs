@@ -161,10 +161,12 @@ fn restored(facts: &Facts) -> Option<Finding> {
             .as_ref()
             .map(|_| Finding::new(false, Reason::RestoreIgnored, message));
     };
+    let warning = restore.warning.as_ref().map(|warning| format!(", but {warning}")).unwrap_or_default();
+    let complete = format!("the restore is complete{warning}");
     Some(match (restore.is_complete(), restore.drill) {
         (false, _) => progress(facts, &restore),
-        (true, true) => Finding::new(true, Reason::RestoreDrill, format!("the restore is complete; {DRILL}")),
-        (true, false) => Finding::new(true, Reason::RestoreComplete, "the restore is complete"),
+        (true, true) => Finding::new(true, Reason::RestoreDrill, format!("{complete}; {DRILL}")),
+        (true, false) => Finding::new(true, Reason::RestoreComplete, complete),
     })
 }
 
