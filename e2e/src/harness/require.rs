@@ -16,11 +16,16 @@ pub fn java() -> Result<()> {
     on_path("javac", "openjdk-17-jdk-headless")?;
     for program in ["java", "javac"] {
         let output = version(program, &["-version"], hint)?;
-        if numbers(&output).first().is_none_or(|major| *major < 17) {
+        if java_major(&output).is_none_or(|major| major < 17) {
             bail!("{program} is too old, install {hint}: {output}");
         }
     }
     Ok(())
+}
+
+/// A JVM echoes variables such as `JAVA_TOOL_OPTIONS` before its version.
+fn java_major(output: &str) -> Option<u32> {
+    output.lines().filter(|line| !line.contains("Picked up ")).find_map(|line| numbers(line).first().copied())
 }
 
 /// Maven.
@@ -241,6 +246,12 @@ fn numbers(text: &str) -> Vec<u32> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn echoed_options_are_not_the_java_version() {
+        assert_eq!(java_major("Picked up JAVA_TOOL_OPTIONS: -Xmx2g\nopenjdk version \"17.0.15\""), Some(17));
+        assert_eq!(java_major("NOTE: Picked up JDK_JAVA_OPTIONS: -Xmx512m\njavac 11.0.2"), Some(11));
+    }
 
     #[test]
     fn versions_are_compared_by_their_numbers() {
