@@ -1,5 +1,11 @@
 //! Pods that are not created, or are killed for memory.
 
+use std::fs::File;
+use std::io::{self, Seek};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::Duration;
+
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
@@ -62,9 +68,10 @@ pub fn oom_killed(lab: &Lab) -> Result<()> {
     let pool = json!({"resources": {"limits": {"memory": "64Mi"}}});
     create(lab, pool, json!({"config": config}), &[("t", json!({"partitions": 1}))])?;
     produce(lab, 10, "t")?;
+    let mut program = File::open(format!("/proc/{}/exe", lab.process(&lab.get(POD)?, "broker")?))?;
     let mut error = None;
     process::wait_for_slowly("the broker to be killed twice", LIMIT, || {
-        error = shell(lab, LARGE_REQUEST).err();
+        error = while_cached(&mut program, || shell(lab, LARGE_REQUEST).err())?;
         Ok((restarts(lab)? > 1).then_some(()))
     })
     .with_context(|| format!("the client's error: {error:?}{}", lab.describe()))?;
@@ -74,6 +81,26 @@ pub fn oom_killed(lab: &Lab) -> Result<()> {
     ensure_contains(&found, &["OOMKilled", "memory budget", "WARN", "queued.max.request.bytes"])?;
     follow(lab, OUT_OF_MEMORY, "Raise the limit", "memory=1Gi")?;
     ensure_records(lab, "t", 10)
+}
+
+/// Keeps a program in this process's part of the page cache during `work`. While the broker's cgroup has pages of its code, the
+/// kernel can evict and reload them for minutes instead of killing it.
+fn while_cached<T>(program: &mut File, work: impl FnOnce() -> T) -> Result<T> {
+    const INTERVAL: Duration = Duration::from_millis(20);
+    thread::scope(|scope| {
+        let (working, ended) = mpsc::channel::<()>();
+        let reader = scope.spawn(move || {
+            while ended.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                program.rewind()?;
+                io::copy(program, &mut io::sink())?;
+            }
+            io::Result::Ok(())
+        });
+        let outcome = work();
+        drop(working);
+        reader.join().expect("reading does not panic").context("failed to read the broker's program")?;
+        Ok(outcome)
+    })
 }
 
 /// All keys are dirty at once. The first record is superseded only by one after millions of others.
