@@ -87,3 +87,22 @@ pub fn check(scenario: &Scenario) -> Result<()> {
     );
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lost_repeated_or_unknown_order_is_named() {
+        let counts = |ids: &str| count(ids.split(' ').map(str::to_owned));
+        compare("orders", &counts("a b"), &counts("b a")).unwrap();
+        for (found, named) in [
+            ("a", r#"("b", Some(1), None)"#),
+            ("a b b", r#"("b", Some(1), Some(2))"#),
+            ("a b c", r#"("c", None, Some(1))"#),
+        ] {
+            let error = compare("orders", &counts("a b"), &counts(found)).unwrap_err().to_string();
+            assert!(error.contains(named), "{error}");
+        }
+    }
+}
