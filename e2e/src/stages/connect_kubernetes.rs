@@ -11,6 +11,7 @@ use anyhow::{Result, ensure};
 use serde_json::json;
 
 use self::shop::{CLUSTER, CONNECT, CONNECTOR, Shop, WORKERS, replaced};
+use super::scenarios::pages::{self, Example, Shell};
 use super::scenarios::{self, runner, upgrades};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
@@ -24,6 +25,7 @@ const STEPS: &[Step] = &[
     ("the REST API needs a client certificate", rest_api),
     ("each worker accepts a connector of the plugin from an image", foreign_connector),
     ("ottla connectors and ottla status show the connector", command_line),
+    ("the manual's commands run as written, and lose no change", manual),
     ("the status, the health check and the metric follow an invalid config and a pause", states),
     ("no change is lost when the task's worker is killed", faults::killed_worker),
     ("a new database password restarts one worker at a time", faults::database_password),
@@ -125,6 +127,16 @@ fn command_line(shop: &Shop) -> Result<()> {
         ensure!(task_session(shop)? != before, "it has the same session");
         Ok(())
     })
+}
+
+fn manual(shop: &Shop) -> Result<()> {
+    let mut pages = pages::all(shop.lab)?;
+    pages.retain(|page| page.example == Example::Debezium);
+    ensure!(!pages.is_empty(), "no page has commands for examples/debezium.yaml");
+    let shell = Shell::new(shop.lab, &shop.lab.context.scratch("manual")?)?;
+    shop.postgres.while_changing(|| pages.iter().try_for_each(|page| shell.run(&page.script)))?;
+    shop.wait_ready()?;
+    shop.topic_equals_table()
 }
 
 fn states(shop: &Shop) -> Result<()> {

@@ -15,10 +15,25 @@ pub struct Page {
     pub name: String,
     /// Its shell blocks, one after the other.
     pub script: String,
-    /// Whether it assumes the cluster `secure` instead of `large`.
-    pub is_secure: bool,
-    /// Whether it assumes the clusters of `examples/standby.yaml` instead.
-    pub is_about_links: bool,
+    /// The manifest that its commands assume.
+    pub example: Example,
+}
+
+/// A file in `examples/`. A page that names none of the others assumes the first.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Example {
+    SeparateControllers,
+    Secure,
+    Standby,
+    Debezium,
+}
+
+impl Example {
+    fn of(page: &str) -> Self {
+        let files = [("secure", Self::Secure), ("standby", Self::Standby), ("debezium", Self::Debezium)];
+        let named = files.into_iter().find(|(file, _)| page.contains(&format!("examples/{file}.yaml")));
+        named.map_or(Self::SeparateControllers, |(_, example)| example)
+    }
 }
 
 /// The pages that have shell blocks, by name.
@@ -30,9 +45,7 @@ pub fn all(lab: &Lab) -> Result<Vec<Page>> {
         let script = shell_blocks(&text);
         if !script.is_empty() {
             let name = entry.file_name().display().to_string();
-            let [is_secure, is_about_links] =
-                ["examples/secure.yaml", "examples/standby.yaml"].map(|file| text.contains(file));
-            pages.push(Page { name, script, is_secure, is_about_links });
+            pages.push(Page { name, script, example: Example::of(&text) });
         }
     }
     pages.sort_by(|one, other| one.name.cmp(&other.name));

@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::lab::{LIMIT, Lab, text};
-use super::pages::{self, Page, Shell};
+use super::pages::{self, Example, Page, Shell};
 use super::writer::{while_writing, with_writer, without_writing};
 use crate::harness::{process, timing};
 
@@ -284,7 +284,7 @@ pub fn pages_work(lab: &Lab) -> Result<()> {
     let shell = Shell::new(lab, lab.context.root())?;
     let mut count = 0;
     for Page { name, script, .. } in
-        pages::all(lab)?.into_iter().filter(|page| !page.is_secure && !page.is_about_links)
+        pages::all(lab)?.into_iter().filter(|page| page.example == Example::SeparateControllers)
     {
         let started = Instant::now();
         let result = match script.contains("Stopped") {

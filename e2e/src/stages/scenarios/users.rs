@@ -4,7 +4,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::changes::is_accepted;
 use super::lab::{LIMIT, Lab, text};
-use super::pages::{self, Page, Shell};
+use super::pages::{self, Example, Page, Shell};
 use super::replicated::ROLL_LIMIT;
 use super::secure::{CLUSTER, entry};
 use crate::harness::process;
@@ -17,7 +17,8 @@ pub fn pages_work(lab: &Lab) -> Result<()> {
         "printf 'by hand' > billing.password
          kubectl exec -i {CLUSTER}-nodes-0 -- ottla users set Billing_App < billing.password"
     ))?;
-    let pages: Vec<Page> = pages::all(lab)?.into_iter().filter(|page| page.is_secure).collect();
+    let pages: Vec<Page> =
+        pages::all(lab)?.into_iter().filter(|page| page.example == Example::Secure).collect();
     ensure!(pages.len() >= 5, "only {} pages have commands", pages.len());
     for Page { name, script, .. } in pages {
         shell.run(&script).context(name)?;
