@@ -86,6 +86,18 @@ impl Connection {
     }
 }
 
+/// The status in words, and where a redirect leads. A login and a query are left out, because they may hold secrets.
+pub fn describe_status<B>(response: &Response<B>) -> String {
+    let status = response.status();
+    let reason = status.canonical_reason().unwrap_or_default();
+    let location = response.headers().get(header::LOCATION).filter(|_| status.is_redirection());
+    let location = location.and_then(|location| location.to_str().ok()?.split(['?', '#', ';']).next());
+    match location.filter(|location| !location.is_empty() && !location.contains('@')) {
+        Some(location) => format!("{reason}, a redirect to {location:?}"),
+        None => reason.to_owned(),
+    }
+}
+
 async fn read_body(response: &mut Response<Incoming>, bytes_max: usize) -> Result<Vec<u8>, Error> {
     let framing = [header::CONTENT_LENGTH, header::TRANSFER_ENCODING];
     let ends_with_connection = !framing.iter().any(|name| response.headers().contains_key(name));

@@ -49,18 +49,19 @@ impl Transport {
         body: Option<Value>,
     ) -> Result<T, Error> {
         let (url, timeout) = (self.config.urls(), self.config.timeout);
-        let (status, bytes) = match tokio::time::timeout(timeout, self.send(method, target, body)).await {
-            Ok(Ok(response)) => (response.status(), response.into_body()),
+        let response = match tokio::time::timeout(timeout, self.send(method, target, body)).await {
+            Ok(Ok(response)) => response,
             Ok(Err(error)) => return Err(connection_error(url, &error)),
             Err(_) => return Err(Error::Timeout { url, timeout }),
         };
+        let (status, bytes) = (response.status(), response.body());
         if status.is_success() {
             let reason =
                 |error: serde_json::Error| printable(&format!("its JSON is not as expected ({error})"));
-            return serde_json::from_slice(&bytes)
+            return serde_json::from_slice(bytes)
                 .map_err(|error| Error::Malformed { url, reason: reason(error) });
         }
-        let (code, message) = match serde_json::from_slice(&bytes) {
+        let (code, message) = match serde_json::from_slice(bytes) {
             Ok(Refusal { error_code, message }) => (error_code, printable(&message)),
             // A proxy in front of a registry refuses a login in its own words.
             Err(_) if [401, 403].contains(&status.as_u16()) => (status.as_u16().into(), status.to_string()),
@@ -70,7 +71,11 @@ impl Transport {
                     reason: format!("a proxy or the server responds with {status}"),
                 });
             }
-            Err(_) => return Err(Error::Malformed { url, reason: format!("the status is {status}") }),
+            Err(_) => {
+                let reason =
+                    format!("the status is {} {}", status.as_u16(), http::describe_status(&response));
+                return Err(Error::Malformed { url, reason: printable(&reason) });
+            }
         };
         Err(Error::Refused { status: status.as_u16(), code, message })
     }

@@ -13,7 +13,8 @@ use tokio::net::{TcpListener, TcpSocket};
 type Requests = Arc<Mutex<Vec<String>>>;
 
 /// Responds to each request without a body with the status and body that `respond` gives for its
-/// path. Returns the server's address and the heads of the requests.
+/// path. Returns the server's address and the heads of the requests. A redirect's body is its target, and
+/// status 206 stands for a response that breaks off.
 async fn serve(respond: fn(&str) -> (u16, String)) -> (String, Requests) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let (address, requests) = (listener.local_addr().unwrap().to_string(), Requests::default());
@@ -24,7 +25,11 @@ async fn serve(respond: fn(&str) -> (u16, String)) -> (String, Requests) {
             while stream.read_line(&mut head).await.unwrap() > 2 {}
             let (status, body) = respond(head.split([' ', '?']).nth(1).unwrap());
             log.lock().push(head);
-            let response = format!("HTTP/1.1 {status} X\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+            let response = match status {
+                206 => format!("HTTP/1.1 200 X\r\ncontent-length: {}\r\n\r\n{body}", 2 * body.len()),
+                300..400 => format!("HTTP/1.1 {status} X\r\nlocation: {body}\r\ncontent-length: 0\r\n\r\n"),
+                _ => format!("HTTP/1.1 {status} X\r\ncontent-length: {}\r\n\r\n{body}", body.len()),
+            };
             // The client hangs up on a response that is too large.
             _ = stream.write_all(response.as_bytes()).await;
         }
@@ -138,6 +143,9 @@ async fn refusals_and_foreign_responses_are_told_apart() {
         "/schemas/ids/4" => (200, " ".repeat(33 << 20)),
         "/schemas/ids/5" => (401, String::new()),
         "/schemas/ids/6" => (503, "<html>".into()),
+        "/schemas/ids/7" => (308, "https://localhost/login?state=secret".into()),
+        "/schemas/ids/8" => (308, "https://me:secret@localhost/".into()),
+        "/schemas/ids/9" => (206, "{}".into()),
         _ => (404, r#"{"error_code":40408,"message":""}"#.into()),
     })
     .await;
@@ -149,9 +157,12 @@ async fn refusals_and_foreign_responses_are_told_apart() {
         "larger than 32 MiB",
         "(error 401",
         "cannot reach the schema registry",
+        "a redirect to \"https://localhost/login\";",
+        "308 Permanent Redirect;",
+        "end of file before message length reached",
     ]) {
         let error = registry.schema(SchemaId::Id(id), None).await.unwrap_err().to_string();
-        assert!(error.contains(expected), "{error}");
+        assert!(error.contains(expected) && !error.contains("if it uses TLS"), "{error}");
     }
     assert_eq!(registry.setting(Setting::Compatibility, Some("s"), false).await.unwrap(), None);
 }

@@ -129,19 +129,20 @@ impl Connect {
         body: Option<Value>,
     ) -> Result<T, Error> {
         let unreachable = |reason| Error::Unreachable { address: self.addresses.join(", "), reason };
-        let (status, bytes) = match timeout(self.timeout, self.send(method, target, body)).await {
-            Ok(Ok(response)) => (response.status(), response.into_body()),
+        let response = match timeout(self.timeout, self.send(method, target, body)).await {
+            Ok(Ok(response)) => response,
             Ok(Err(error)) => return Err(unreachable(error.to_string())),
             Err(_) => return Err(Error::Timeout { address: self.addresses.join(", "), limit: self.timeout }),
         };
+        let (status, bytes) = (response.status(), response.body().as_slice());
         if status.is_success() {
             // The parser's error could quote a password.
-            return serde_json::from_slice(if bytes.is_empty() { b"null" } else { &bytes })
+            return serde_json::from_slice(if bytes.is_empty() { b"null" } else { bytes })
                 .map_err(|_| unreachable(format!("what it sent for {target} is not Kafka Connect's JSON")));
         }
-        let refusal: Value = serde_json::from_slice(&bytes).unwrap_or_default();
+        let refusal: Value = serde_json::from_slice(bytes).unwrap_or_default();
         let message =
-            refusal["message"].as_str().or(status.canonical_reason()).unwrap_or_default().to_owned();
+            refusal["message"].as_str().map_or_else(|| http::describe_status(&response), str::to_owned);
         Err(Error::Refused { status: status.as_u16(), message })
     }
 
