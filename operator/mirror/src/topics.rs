@@ -160,7 +160,8 @@ pub(crate) async fn discover<E: Env>(
             TopicReport { target: facts.target_name(&topic.name), state, ..Default::default() },
         );
     }
-    let mut warnings = warnings(&facts, &routes, topics.is_empty());
+    let mut warnings = Vec::from_iter(topics.is_empty().then(|| no_topics(&decisions)));
+    warnings.extend(route_warnings(&facts, &routes));
     warnings.extend(unconfirmed.into_iter().chain(facts.left_out(&decisions)));
     warnings.extend(switched_against_spec(&facts, &topics));
     let deleted = without_source(&facts, &copies, &mut topics);
@@ -287,12 +288,21 @@ fn ignored_rival(facts: &Facts<'_>, topic: &Topic) -> Option<Problem> {
     Some(of_topic(Reason::UnconfirmedOrigin, &topic.name, message))
 }
 
-fn warnings(facts: &Facts<'_>, routes: &BTreeMap<String, Arc<Route>>, is_empty: bool) -> Vec<Problem> {
+/// The warning of a link that has nothing to copy. Its filters select the topics in `skipped`.
+fn no_topics(skipped: &[(&Topic, Decision)]) -> Problem {
+    let message = match skipped {
+        [] => "no topic of the source matches topics.include; check the expressions, and that the link may describe the topics".to_owned(),
+        _ => format!(
+            "the only selected topics are copies from the target, or had no copy when the link was switched: {}; \
+             remove the link if it has ended, or check topics.include",
+            some_of(skipped.iter().map(|(topic, _)| &topic.name))
+        ),
+    };
+    of_link(Reason::NoTopics, message)
+}
+
+fn route_warnings(facts: &Facts<'_>, routes: &BTreeMap<String, Arc<Route>>) -> Vec<Problem> {
     let mut warnings = Vec::new();
-    if is_empty {
-        let message = "no topic of the source matches topics.include; check the expressions, and that the link may describe the topics";
-        warnings.push(of_link(Reason::NoTopics, message.to_owned()));
-    }
     let replicas = |cluster: &ClusterSnapshot, name: &String| {
         cluster.metadata.topics.get(name).map_or(0, |topic| prepare::replicas(topic))
     };

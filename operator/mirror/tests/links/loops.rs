@@ -35,6 +35,15 @@ fn topics_do_not_multiply_whatever_the_aliases() {
 }
 
 #[test]
+fn a_link_that_selects_only_copies_from_its_target_names_them() {
+    with_clusters(1, 1, async |a, b| {
+        let _there = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+        let message = Link::start(b, a, PRESERVING, json!({})).reports(Reason::NoTopics).await.message;
+        assert!(message.contains("copies from the target") && message.contains(TOPIC), "{message}");
+    });
+}
+
+#[test]
 fn a_ring_of_identity_links_stops_before_the_origin() {
     with_clusters(1, 1, async |a, b| {
         let c = Cluster::start(&a.world, "c", 1).await;
