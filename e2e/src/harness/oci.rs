@@ -13,6 +13,7 @@ use flate2::{Compression, GzBuilder};
 use serde_json::{Value, json};
 
 use super::archive::Archive;
+use super::programs::LINKED_PROGRAM;
 
 /// The user and group of the programs: ids that no account on the host has.
 const USER: u64 = 10001;
@@ -71,7 +72,7 @@ impl Image<'_> {
 
     fn write_layer(&self, layer: Vec<u8>, architecture: &str, to: &Path) -> Result<Written> {
         // Only test images have libraries. They are large, and used once.
-        let level = if self.libraries.is_empty() { Compression::default() } else { Compression::fast() };
+        let level = if self.libraries.is_empty() { Compression::best() } else { Compression::fast() };
         let compressed = gzip(&layer, level)?;
         let labels: serde_json::Map<String, Value> = self
             .labels
@@ -136,6 +137,9 @@ impl Image<'_> {
             if name == "ottla" {
                 super::scripts::link_names()
                     .try_for_each(|link| layer.link(&format!("usr/bin/{link}"), "ottla"))?;
+                if !self.programs.iter().any(|program| program.ends_with(LINKED_PROGRAM)) {
+                    layer.link(&format!("usr/bin/{LINKED_PROGRAM}"), "ottla")?;
+                }
                 layer.directory("tmp", 0o1777, 0)?;
                 for parent in ["var", "var/lib", "var/lib/kafka"] {
                     layer.directory(parent, 0o755, 0)?;

@@ -20,8 +20,12 @@ pub const PROGRAMS: [(&str, &str); 6] = [
     ("ottla-registry", "ottla-registry"),
 ];
 
-/// A release has each program as a file of its own, so its `ottla` does not contain them again.
-pub const RELEASE_FEATURES: &str = "ottla-cli/commands,ottla-mirror/program,ottla-server/cloud";
+/// In the image, this program is a link to `ottla`, which has most of its code anyway.
+pub const LINKED_PROGRAM: &str = "ottla-registry";
+
+/// Of the other programs, the `ottla` of a release contains only [`LINKED_PROGRAM`].
+pub const RELEASE_FEATURES: &str =
+    "ottla-cli/commands,ottla-cli/registry,ottla-mirror/program,ottla-server/cloud";
 
 /// How programs are built. The profiles are defined in the workspace's `Cargo.toml`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

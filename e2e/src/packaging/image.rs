@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::harness::context::Context;
 use crate::harness::oci::{Image, Written};
-use crate::harness::programs::Build;
+use crate::harness::programs::{Build, LINKED_PROGRAM};
 use crate::harness::{process, require};
 
 /// The namespace of Docker's official images: no third party can publish under this name, and `docker load` shows it as
@@ -18,6 +18,9 @@ use crate::harness::{process, require};
 const REPOSITORY: &str = "docker.io/library/ottla";
 /// The limit on what a node must pull: 10 MiB for each of the six programs.
 const COMPRESSED_BYTES_MAX: usize = 60 << 20;
+/// The programs of a release that keep their function names, for profiles and backtraces. Every panic names its file and
+/// line without them.
+const WITH_SYMBOLS: [&str; 2] = ["ottla-broker", "ottla-mirror"];
 
 /// The image that the checkout's chart installs by default.
 pub fn reference() -> String {
@@ -34,7 +37,12 @@ pub fn write(context: &Context, reference: &str, to: &Path) -> Result<Written> {
     if context.build() == Build::Release {
         require::static_libc().context("cannot build the image's static programs")?;
     }
-    write_with(context, &context.programs()?, reference, to)
+    write_with(context, &programs(context)?, reference, to)
+}
+
+/// The programs that the image has as files, built if needed.
+pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
+    Ok(context.programs()?.into_iter().filter(|program| !program.ends_with(LINKED_PROGRAM)).collect())
 }
 
 /// Like [`write`], with the programs of any build.
@@ -59,7 +67,9 @@ pub fn write_with(context: &Context, built: &[PathBuf], reference: &str, to: &Pa
     let written = image.write(to)?;
     ensure!(
         context.build() != Build::Release || written.compressed_bytes <= COMPRESSED_BYTES_MAX,
-        "the image has {} compressed bytes, more than {COMPRESSED_BYTES_MAX}",
+        "the image {} was written, but has {} compressed bytes, and a release may have {COMPRESSED_BYTES_MAX}: see \
+         docs/internals/builds.md#limits-on-size-and-memory",
+        to.display(),
         written.compressed_bytes
     );
     Ok(written)
@@ -86,16 +96,17 @@ pub fn stripped(context: &Context, built: &[PathBuf]) -> Result<Vec<PathBuf>> {
             "{} needs a C library, which the image does not have: build it with -C target-feature=+crt-static",
             program.display()
         );
-        strip(program, &stripped)?;
+        let keeps_symbols =
+            context.build() != Build::Release || WITH_SYMBOLS.iter().any(|name| program.ends_with(name));
+        strip(if keeps_symbols { "--strip-debug" } else { "--strip-all" }, program, &stripped)?;
         programs.push(stripped);
     }
     Ok(programs)
 }
 
-/// Strips debug information, but keeps function names for backtraces.
-fn strip(program: &Path, to: &PathBuf) -> Result<()> {
+fn strip(option: &str, program: &Path, to: &PathBuf) -> Result<()> {
     let mut strip = Command::new("strip");
-    strip.arg("--strip-debug").arg("-o").arg(to).arg(program);
+    strip.arg(option).arg("-o").arg(to).arg(program);
     process::run("strip", &mut strip, Duration::from_secs(60))?.success("strip").map(drop)
 }
 

@@ -7,7 +7,7 @@ use local::{BROKER, MIRROR, REGISTRY};
 
 use crate::failure::note;
 
-#[cfg(feature = "broker")]
+#[cfg(any(feature = "broker", feature = "registry"))]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -23,7 +23,7 @@ pub fn build(context: &Context, engine: &Engine) -> Result<()> {
     engine.podman(&["import", path, &base.join("base.tar").to_string_lossy(), BASE])?;
 
     let archive = context.scratch("image")?.join("image.tar");
-    let programs = context.programs_named(&["ottla", "ottla-broker", "ottla-registry"])?;
+    let programs = context.programs_named(&["ottla", "ottla-broker"])?;
     image::write_with(context, &programs, MINIMAL, &archive)?;
     engine.podman(&["load", "--input", &archive.to_string_lossy()])?;
 

@@ -22,7 +22,7 @@ const SHARE_GROUP: &str = "workers";
 
 /// An upgraded operator writes nothing to the existing clusters.
 pub fn operator_upgraded(lab: &Lab) -> Result<()> {
-    load(lab, &lab.context.programs()?, NEXT)?;
+    load(lab, &image::programs(lab.context)?, NEXT)?;
     let before = lab.versions()?;
     lab.install(&["--set", "image.tag=next"])?;
     wait_for_new_operator(lab, NEXT)?;
@@ -41,7 +41,7 @@ pub fn previous_release_installed(lab: &Lab) -> Result<()> {
 /// The packaged chart replaces the previous release's operator without any values. No pod restarts.
 pub fn previous_operator_upgraded(lab: &Lab) -> Result<()> {
     let tag = tag::of_build(lab.context)?;
-    load(lab, &lab.context.programs()?, &image::with_tag(&tag))?;
+    load(lab, &image::programs(lab.context)?, &image::with_tag(&tag))?;
     let chart = dist::package_chart(lab.context, &tag, &lab.context.scratch("chart")?)?;
     replace_operator(lab, &chart, &tag)
 }
@@ -65,7 +65,7 @@ fn replace_operator(lab: &Lab, chart: &Path, tag: &str) -> Result<()> {
 
 /// Gives the operator another image, and waits until it leads.
 pub fn upgrade_operator(lab: &Lab) -> Result<()> {
-    load(lab, &lab.context.programs()?, NEXT)?;
+    load(lab, &image::programs(lab.context)?, NEXT)?;
     lab.install(&["--set", "image.tag=next"])?;
     wait_for_leader(lab, NEXT)
 }
