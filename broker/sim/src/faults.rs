@@ -423,7 +423,7 @@ fn start_fault(
             host.fail_disk(kind, rng.range(1..4) as u32);
             return Box::new(move || host.fail_disk(kind, 0));
         }
-        Fault::BitRot => host.flip_random_bit(|_, name| name.ends_with("index")),
+        Fault::BitRot => host.flip_random_bits(1, |_, name| name.ends_with("index")),
         // These run without other faults; see `inject_faults`.
         Fault::PauseUntilFailover | Fault::CorruptRecords | Fault::EmptyDisk => {}
         Fault::ClockJump => host.jump_clock(rng.range(0..7_200_000) as i64 - 3_600_000),

@@ -15,7 +15,7 @@ use model::Instant;
 use crate::World;
 use crate::agreement::Agreement;
 use crate::cluster::{Cluster, SYNC_LIMIT};
-use crate::faults::inject_faults;
+use crate::faults::{Fault, inject_faults};
 use crate::history::History;
 use crate::plan::{Plan, Workload};
 use crate::planted::Planted;
@@ -218,6 +218,9 @@ pub fn run_in(
         context.stop().await;
         tracing::info!(at = ?world.now().since_origin(), operations = ?history.operations(), "clients have stopped");
 
+        if transactions.is_some() && plan.faults.contains(&Fault::BitRot) {
+            corrupt_transaction_indexes(world, &cluster);
+        }
         if checks_reads {
             read_everything(&context, &shared, &expected).await;
         }
@@ -276,6 +279,13 @@ struct ExpectedState {
     topics: Topics,
     tables: Vec<Table>,
     transactions: Option<Transactions>,
+}
+
+/// A bit that flips during the faults rarely hits an entry that is read before a restart derives it again.
+fn corrupt_transaction_indexes(world: &World, cluster: &Cluster) {
+    const BITS_COUNT: usize = 16;
+    let member = world.random(|rng| rng.choose(cluster.members()));
+    member.host.flip_random_bits(BITS_COUNT, |_, name| name.ends_with(".txnindex"));
 }
 
 async fn read_everything(context: &WorkloadContext, shared: &[SharedTopic], expected: &ExpectedState) {

@@ -459,11 +459,11 @@ impl Host {
         self.shared.lock().hosts[self.id].disk.is_damaged(is_chosen)
     }
 
-    /// Flips a bit of a random file that `is_chosen` selects by directory name and file name.
-    pub fn flip_random_bit(&self, is_chosen: impl Fn(&str, &str) -> bool) {
+    /// Flips `count` bits, each in a random file that `is_chosen` selects by directory name and file name.
+    pub fn flip_random_bits(&self, count: usize, is_chosen: impl Fn(&str, &str) -> bool) {
         let mut state = self.shared.lock();
         let state = &mut *state;
-        if state.hosts[self.id].disk.flip_random_bit(is_chosen, &mut state.rng) {
+        if (0..count).all(|_| state.hosts[self.id].disk.flip_random_bit(&is_chosen, &mut state.rng)) {
             state.fault("bit-rot", &[self.id as u64]);
         }
     }

@@ -20,6 +20,7 @@ use std::time::Duration;
 
 use client::{Client, IsolationLevel, OffsetSpec, UpgradeType};
 use env::Env;
+use futures::future::join_all;
 use model::{Offset, TopicPartition};
 
 use super::{SharedTopic, WorkloadContext, await_empty_group};
@@ -139,11 +140,10 @@ impl Transactions {
     pub(crate) async fn check_all(&self) {
         self.await_stable_offsets().await;
         reader::drain_committed(self).await;
-        for topic in [&self.input, &self.output, &self.ledger] {
-            for partition in topic.partitions() {
-                replicas::compare_committed(self, &partition).await;
-            }
-        }
+        // One after the other, the reads of a bucket's tiny objects can take most of a run's time.
+        let topics = [&self.input, &self.output, &self.ledger];
+        let partitions: Vec<TopicPartition> = topics.into_iter().flat_map(SharedTopic::partitions).collect();
+        join_all(partitions.iter().map(|partition| replicas::compare_committed(self, partition))).await;
         self.history.check_processed(&processor::final_offsets(self).await);
         await_empty_group(&self.context, GROUP).await;
     }

@@ -173,7 +173,7 @@ impl Harness {
             93..95 => self.restart_cleanly().await,
             95..98 => self.crash(false).await,
             98..100 => self.crash(true).await,
-            100..104 => self.host.flip_random_bit(|_, name| name.ends_with(".txnindex")),
+            100..104 => self.host.flip_random_bits(1, |_, name| name.ends_with(".txnindex")),
             104..106 => self.restart_without_derived_files().await,
             106..110 => self.replicate(2).await,
             110..113 => self.clean_follower().await,
