@@ -91,8 +91,8 @@ pub fn describe_status<B>(response: &Response<B>) -> String {
     let status = response.status();
     let reason = status.canonical_reason().unwrap_or_default();
     let location = response.headers().get(header::LOCATION).filter(|_| status.is_redirection());
-    let location = location.and_then(|location| location.to_str().ok()?.split(['?', '#', ';']).next());
-    match location.filter(|location| !location.is_empty() && !location.contains('@')) {
+    let location = location.and_then(|location| location.to_str().ok()).filter(|text| !text.contains('@'));
+    match location.and_then(|text| text.split(['?', '#', ';']).next()).filter(|text| !text.is_empty()) {
         Some(location) => format!("{reason}, a redirect to {location:?}"),
         None => reason.to_owned(),
     }

@@ -144,7 +144,7 @@ async fn refusals_and_foreign_responses_are_told_apart() {
         "/schemas/ids/5" => (401, String::new()),
         "/schemas/ids/6" => (503, "<html>".into()),
         "/schemas/ids/7" => (308, "https://localhost/login?state=secret".into()),
-        "/schemas/ids/8" => (308, "https://me:secret@localhost/".into()),
+        "/schemas/ids/8" => (308, "https://me:sec;ret@localhost/".into()),
         "/schemas/ids/9" => (206, "{}".into()),
         _ => (404, r#"{"error_code":40408,"message":""}"#.into()),
     })
