@@ -32,10 +32,10 @@ pub use admin::{
     DescribedCluster, DescribedGroup, DescribedMember, DescribedPartition, DescribedTopic,
     DescribedTransaction, ElectionType, Feature, HangingTransaction, ListedGroup, ListedOffset,
     ListedTransaction, LogDir, LogDirReplica, MirrorChange, MirrorMark, MirrorTopic, NamedPoint,
-    NewPartitions, OffsetCommit, OffsetKind, OffsetSpec, PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity,
-    Reassignment, Recovery, RemoteProblem, RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage,
-    RestoreState, ScramChange, ScramCredentials, ShareOffset, ShareOffsets, StreamsTasks, TransactionFilter,
-    UpgradeType,
+    NewPartitions, OffsetCommit, OffsetKind, OffsetSpec, PointRequest, PrivilegedUsers, Quorum,
+    QuorumReplica, QuotaEntity, Reassignment, Recovery, RemoteProblem, RemoteReplica, RemoteReport,
+    RemoteSelection, RemoteStorage, RestoreState, ScramChange, ScramCredentials, ShareOffset, ShareOffsets,
+    StreamsTasks, TransactionFilter, UpgradeType,
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,

@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+mod backup;
 mod broker_rules;
 mod effective;
 mod group_limits;

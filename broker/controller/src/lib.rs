@@ -76,7 +76,7 @@ pub use scram::{
     decide_alter_scram_credentials, describe_scram_credentials, failed_scram_alteration,
     failed_scram_description,
 };
-pub use tiering::{ENABLE_REMOTE_COMMAND, REMOTE_FEATURE, REMOTE_URL_KEY};
+pub use tiering::{ENABLE_REMOTE_COMMAND, IMMUTABLE_POINTS_LEVEL, REMOTE_FEATURE, REMOTE_URL_KEY};
 pub use topics::{METADATA_TOPIC, PARTITIONS_PER_REQUEST_MAX, decide_create_topics, decide_delete_topics};
 
 #[cfg(test)]

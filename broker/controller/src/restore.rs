@@ -1,9 +1,11 @@
 //! AlterBackupState, with which a broker stores the state of the backup or of a restore, and restores metadata. A request
 //! names the restore phase that it belongs to, and can be repeated.
 
-use image::{BackupKey, ConfigResource, ConfigResourceType, MetadataImage, RestorePhase};
+use image::{
+    BackupKey, ConfigResource, ConfigResourceType, MetadataImage, RETENTION_HOLD_PREFIX, RestorePhase,
+};
 use model::{ErrorCode, PartitionIndex, is_internal_topic, validate_topic_name};
-use wire::alter_backup_state_request::RestoredTopic;
+use wire::alter_backup_state_request::{BackupStateValue, RestoredTopic};
 use wire::{
     AlterBackupStateRequest, AlterBackupStateResponse, ConfigRecord, FeatureLevelRecord, MetadataRecord,
     TopicRecord,
@@ -17,7 +19,7 @@ use crate::{ApiError, Context, Decision, REMOTE_FEATURE, VersionedRecord};
 /// Why a request must wait.
 pub const RESTORING: &str = "the cluster is being restored from its backup; retry when `ottla backups status` shows that it is complete";
 
-const VALUE_BYTES_MAX: usize = 100;
+const VALUE_BYTES_MAX: usize = 2000;
 
 pub(crate) fn config_record(resource: ConfigResource, name: &str, value: Option<&str>) -> VersionedRecord {
     let (resource_type, resource_name) = (resource.kind.id(), resource.name);
@@ -80,13 +82,7 @@ fn changes(
     require(request.topics.is_sorted_by(|a, b| a.name < b.name), "the topics are not in order")?;
     let mut records = Vec::new();
     for value in &request.values {
-        // So no request makes a restore of a cluster that serves.
-        let prefix = if image.is_restoring() { "restore/" } else { "backup/" };
-        require(
-            value.key.starts_with(prefix) && value.key.len() + value.value.len() <= VALUE_BYTES_MAX,
-            "a value is invalid",
-        )?;
-        records.push(config_record(ConfigResource::backup_state(), &value.key, Some(&value.value)));
+        records.extend(value_record(image, value)?);
     }
     for restored in &request.records {
         let record = MetadataRecord::decode(restored.record.clone());
@@ -97,6 +93,25 @@ fn changes(
         add_partitions(context, topic, random, &mut records)?;
     }
     Ok(records)
+}
+
+/// An empty value removes its key. `None` if nothing changes.
+fn value_record(
+    image: &MetadataImage,
+    BackupStateValue { key, value }: &BackupStateValue,
+) -> Result<Option<VersionedRecord>, ApiError> {
+    // So no request makes a restore of a cluster that serves.
+    let prefix = if image.is_restoring() { "restore/" } else { "backup/" };
+    let is_allowed = key.starts_with(prefix) || key.starts_with(RETENTION_HOLD_PREFIX);
+    require(is_allowed && key.len() + value.len() <= VALUE_BYTES_MAX, "a value is invalid")?;
+
+    // With a second identity, the cluster would lose its bucket.
+    if key == BackupKey::Identity.name() && image.backup_text(key).is_some() {
+        return Ok(None);
+    }
+
+    let value = (!value.is_empty()).then_some(value.as_str());
+    Ok(Some(config_record(ConfigResource::backup_state(), key, value)))
 }
 
 /// What the cluster has already stays, such as the credentials of its own nodes.

@@ -11,6 +11,10 @@ use crate::config::{NodeConfigs, validate_tiered_topic};
 /// its first local offset as the log start, and its successor would delete the records before that.
 pub const REMOTE_FEATURE: &str = "ottla.remote.version";
 
+/// From this level on, recovery points are immutable, and the bucket's owner has a random identity. A broker of 0.3.0 would
+/// delete the objects of such points, and cannot join a cluster that has this level.
+pub const IMMUTABLE_POINTS_LEVEL: i16 = 2;
+
 /// The static key that names a node's bucket.
 pub const REMOTE_URL_KEY: &str = "ottla.remote.url";
 

@@ -2,7 +2,22 @@
 
 use std::str::FromStr;
 
+use model::Uuid;
+
 use crate::{ConfigResource, MetadataImage};
+
+/// How the key of a retention hold begins. The topic's id follows, and the value is the retention that is held.
+pub const RETENTION_HOLD_PREFIX: &str = "hold/";
+
+/// The key of a topic's retention hold.
+pub fn retention_hold_key(topic: Uuid) -> String {
+    format!("{RETENTION_HOLD_PREFIX}{topic}")
+}
+
+/// The key of the offset at which a partition's restore ends, because a later object is missing or corrupt.
+pub fn restore_limit_key(topic: Uuid, partition: i32) -> String {
+    format!("restore/limit/{topic}/{partition}")
+}
 
 /// One value of that state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,6 +30,24 @@ pub enum BackupKey {
     Point,
     /// Its time.
     PointTime,
+    /// A random number that is set once. It tells this cluster from any other with the same id and configuration.
+    Identity,
+    /// A client waits for a point whose name sorts after this text.
+    RequestedAfter,
+    /// How many partitions were unavailable for the newest point.
+    LackingCount,
+    /// The newest point that has passed the verification.
+    VerifiedPoint,
+    /// Its time or, without one, when the first verification was begun.
+    VerifiedTime,
+    /// How many verifications have passed.
+    VerificationCount,
+    /// The point that is being verified, and how many of its partitions have passed.
+    VerificationCursor,
+    /// Where the last verification failed.
+    Damage,
+    /// When an administrator last deleted points.
+    ErasedTime,
     /// The [`RestorePhase`] of a cluster that was created by a restore.
     RestorePhase,
     /// The recovery point of that restore.
@@ -27,6 +60,12 @@ pub enum BackupKey {
     RestoreId,
     /// How many partitions the original cluster truncated after the restore's point.
     RestoreTruncated,
+    /// Whether the restore leaves out all records after its point.
+    RestoreEndsAtPoint,
+    /// What the restore lacks.
+    RestoreWarning,
+    /// The original cluster's `ottla.remote.delete.delay.ms`.
+    RestoreDeleteDelay,
 }
 
 impl BackupKey {
@@ -37,12 +76,24 @@ impl BackupKey {
             Self::StartedPoint => "backup/started",
             Self::Point => "backup/point",
             Self::PointTime => "backup/time",
+            Self::Identity => "backup/identity",
+            Self::RequestedAfter => "backup/requested",
+            Self::LackingCount => "backup/lacking",
+            Self::VerifiedPoint => "backup/verified",
+            Self::VerifiedTime => "backup/verified-time",
+            Self::VerificationCount => "backup/verifications",
+            Self::VerificationCursor => "backup/verifying",
+            Self::Damage => "backup/damage",
+            Self::ErasedTime => "backup/erased",
             Self::RestorePhase => "restore/phase",
             Self::RestorePoint => "restore/point",
             Self::RestorePointTime => "restore/time",
             Self::RestoreGeneration => "restore/generation",
             Self::RestoreId => "restore/id",
             Self::RestoreTruncated => "restore/truncated",
+            Self::RestoreEndsAtPoint => "restore/exact",
+            Self::RestoreWarning => "restore/warning",
+            Self::RestoreDeleteDelay => "restore/delete-delay",
         }
     }
 }
@@ -90,7 +141,19 @@ impl ConfigResource {
 impl MetadataImage {
     /// `None` if it is not set.
     pub fn backup_value<T: FromStr>(&self, key: BackupKey) -> Option<T> {
-        self.configs.get(&ConfigResource::backup_state())?.get(key.name())?.parse().ok()
+        self.backup_text(key.name())?.parse().ok()
+    }
+
+    /// The stored value of any key of the backup's state.
+    pub fn backup_text(&self, key: &str) -> Option<&str> {
+        self.configs.get(&ConfigResource::backup_state())?.get(key).map(String::as_str)
+    }
+
+    /// The topics that have a retention hold. A hold has no effect once its topic is deleted or has another retention.
+    pub fn retention_holds(&self) -> impl Iterator<Item = Uuid> {
+        let keys =
+            self.configs.get(&ConfigResource::backup_state()).into_iter().flat_map(|state| state.keys());
+        keys.filter_map(|key| key.strip_prefix(RETENTION_HOLD_PREFIX)?.parse().ok())
     }
 
     /// `None` unless the cluster was created by a restore.

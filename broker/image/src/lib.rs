@@ -18,7 +18,7 @@ mod snapshot;
 mod topics;
 mod versions;
 
-pub use backup::{BackupKey, RestorePhase};
+pub use backup::{BackupKey, RETENTION_HOLD_PREFIX, RestorePhase, restore_limit_key, retention_hold_key};
 pub use cluster::{BrokerRegistration, ClusterImage, ControllerRegistration, Endpoint, FeatureRange};
 pub use configs::{ClientQuotaEntity, ConfigResource, ConfigResourceType};
 pub use delta::{MetadataDelta, TopicChange, TopicDelta};

@@ -183,6 +183,8 @@ mod list_partition_reassignments_request;
 mod list_partition_reassignments_response;
 mod list_transactions_request;
 mod list_transactions_response;
+mod manage_backup_request;
+mod manage_backup_response;
 mod metadata_request;
 mod metadata_response;
 mod mirror_append_request;
@@ -481,6 +483,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::ListPartitionReassignmentsResponse>(Kind::Response),
     MessageType::of::<wire::ListTransactionsRequest>(Kind::Request(66)),
     MessageType::of::<wire::ListTransactionsResponse>(Kind::Response),
+    MessageType::of::<wire::ManageBackupRequest>(Kind::Request(20011)),
+    MessageType::of::<wire::ManageBackupResponse>(Kind::Response),
     MessageType::of::<wire::MetadataRequest>(Kind::Request(3)),
     MessageType::of::<wire::MetadataResponse>(Kind::Response),
     MessageType::of::<wire::MirrorAppendRequest>(Kind::Request(20002)),

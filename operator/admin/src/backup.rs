@@ -143,6 +143,7 @@ mod tests {
                 point: has_point.then(|| NamedPoint { name: "p".to_owned(), time: model::TimestampMs(1) }),
                 age: Some(Duration::from_secs(seconds)),
                 problem: reason.map(|it| RemoteProblem { reason: it.to_owned(), message: String::new() }),
+                ..Default::default()
             };
             let recovery = Recovery { backup, ..Default::default() };
             assert_eq!(state(&recovery).0, expected, "{recovery:?}");

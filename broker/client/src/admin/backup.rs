@@ -12,6 +12,8 @@ use crate::{BucketState, RemoteProblem, RemoteStorage};
 const PHASES: [&str; 4] = ["Verifying", "Metadata", "Records", "Complete"];
 /// The least age at which a point is overdue, however short the interval is.
 const OVERDUE_MIN: Duration = Duration::from_secs(300);
+/// The same for the newest verified point. The verification's rate is limited, so it takes long in a large cluster.
+const UNVERIFIED_MIN: Duration = Duration::from_hours(3);
 
 /// A recovery point.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,8 +35,20 @@ pub struct BackupState {
     pub point: Option<NamedPoint>,
     /// Its age, or without one the time since the first attempt, if that is known.
     pub age: Option<Duration>,
-    /// Why the next point is not complete.
+    /// Why the next point is not complete, or what is wrong with the newest.
     pub problem: Option<RemoteProblem>,
+    /// Whether new points are immutable, which needs `ottla.remote.version` 2. Only those are verified.
+    pub is_immutable: bool,
+    /// The newest point that the brokers have verified.
+    pub verified_point: Option<NamedPoint>,
+    /// Its age, or without one the time since the first immutable point, if that is known.
+    pub verified_age: Option<Duration>,
+    /// How often a verification is begun; `None` if the brokers do not verify.
+    pub verify_interval: Option<Duration>,
+    /// How many partitions were unavailable for the newest point, which has only their earlier state.
+    pub lacking_partition_count: u32,
+    /// What an administrator should change, although the backup works.
+    pub warning: Option<String>,
 }
 
 /// The restore that created a cluster. A number that is unknown is `None`.
@@ -54,8 +68,10 @@ pub struct RestoreState {
     pub downloaded_bytes: Option<u64>,
     /// What it waits for. [`RestoreState::fault`] leaves out normal progress.
     pub problem: Option<RemoteProblem>,
-    /// What it lacks of its recovery point.
+    /// What it lacks, and which topics' retention is held.
     pub warning: Option<String>,
+    /// For how many topics retention is held, because it would delete restored records at once.
+    pub held_topic_count: u32,
 }
 
 /// The responses of all brokers together.
@@ -81,7 +97,19 @@ impl BackupState {
             point: point(described.point, described.point_time_ms),
             age: described.age_ms.try_into().ok().map(Duration::from_millis),
             problem: problem(described.reason, described.detail),
+            is_immutable: described.is_immutable,
+            verified_point: point(described.verified_point, described.verified_point_time_ms),
+            verified_age: described.verified_age_ms.try_into().ok().map(Duration::from_millis),
+            verify_interval: described.verify_interval_ms.try_into().ok().map(Duration::from_millis),
+            lacking_partition_count: described.lacking_partition_count.unsigned_abs(),
+            warning: Some(described.warning).filter(|warning| !warning.is_empty()),
         }
+    }
+
+    /// Whether no point was verified for three intervals of the verification, and for at least three hours.
+    pub fn is_verification_overdue(&self) -> bool {
+        let Some(interval) = self.verify_interval else { return false };
+        self.is_enabled && self.verified_age > Some(interval.saturating_mul(3).max(UNVERIFIED_MIN))
     }
 
     /// Whether no point was completed for three intervals, and for at least five minutes.
@@ -99,6 +127,7 @@ impl RestoreState {
             restored_partition_count: described.restored_partition_count.try_into().ok(),
             download_bytes: described.download_bytes.try_into().ok(),
             downloaded_bytes: described.downloaded_bytes.try_into().ok(),
+            held_topic_count: described.held_topic_count.unsigned_abs(),
             warning: Some(described.warning).filter(|warning| !warning.is_empty()),
             problem: problem(described.reason, described.detail),
         }
@@ -125,6 +154,7 @@ impl RestoreState {
             downloaded_bytes: self.downloaded_bytes.or(other.downloaded_bytes),
             problem: self.problem.or(other.problem),
             warning: self.warning.or(other.warning),
+            held_topic_count: self.held_topic_count.max(other.held_topic_count),
         }
     }
 }

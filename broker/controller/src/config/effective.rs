@@ -190,21 +190,6 @@ impl<'a> NodeConfigs<'a> {
         self.is_tiering_enabled() && self.has_remote_storage(topic)
     }
 
-    /// Whether `ottla.remote.backup.enable` is set, although the feature level may be too low for it.
-    pub fn requests_backup(&self) -> bool {
-        self.effective_broker(crate::BACKUP_KEY) == Some(ConfigValue::Boolean(true))
-    }
-
-    /// Whether the cluster is backed up.
-    pub fn has_backup(&self) -> bool {
-        self.is_tiering_enabled() && self.requests_backup()
-    }
-
-    /// Whether the backup has this topic's records.
-    pub fn is_backed_up(&self, topic: &str) -> bool {
-        self.has_backup() && !model::is_internal_topic(topic)
-    }
-
     /// Whether this topic is tiered or backed up.
     pub fn is_in_bucket(&self, topic: &str) -> bool {
         self.is_tiered(topic) || self.is_backed_up(topic)

@@ -90,16 +90,19 @@ impl<E: Env> Backup<E> {
                 partition: it.index as i32,
                 leader_epoch: it.epoch.0,
                 end_offset: it.end.0,
+                ..Default::default()
             }));
-            let results =
-                match self.send(leader, CheckBackupPartitionsRequest { is_restore, partitions }).await {
-                    Ok(results) => results,
-                    Err(error) => {
-                        return Some(
-                            Problem::waiting(error).of_partition(&topics[part[0].topic].name, part[0].index),
-                        );
-                    }
-                };
+            let results = match self
+                .send(leader, CheckBackupPartitionsRequest { is_restore, partitions, ..Default::default() })
+                .await
+            {
+                Ok(results) => results,
+                Err(error) => {
+                    return Some(
+                        Problem::waiting(error).of_partition(&topics[part[0].topic].name, part[0].index),
+                    );
+                }
+            };
             for (it, result) in part.iter_mut().zip(results) {
                 (it.is_done, it.end, it.size_bytes) =
                     (result.is_done, Offset(result.end_offset), result.size_bytes.unsigned_abs());

@@ -8,13 +8,20 @@ impl Json for CheckBackupPartitionsRequest {
         let mut object = Map::new();
         object.insert("isRestore".to_owned(), self.is_restore.json(version));
         object.insert("partitions".to_owned(), self.partitions.json(version));
+        if !self.point.is_empty() {
+            object.insert("point".to_owned(), self.point.json(version));
+        }
         Value::Object(object)
     }
 }
 
 impl Sample for CheckBackupPartitionsRequest {
     fn sample(random: &mut Random, version: i16) -> Self {
-        Self { is_restore: Sample::sample(random, version), partitions: Sample::sample(random, version) }
+        Self {
+            is_restore: Sample::sample(random, version),
+            partitions: Sample::sample(random, version),
+            point: Sample::sample(random, version),
+        }
     }
 }
 
@@ -25,6 +32,12 @@ impl Json for BackupPartition {
         object.insert("partition".to_owned(), self.partition.json(version));
         object.insert("leaderEpoch".to_owned(), self.leader_epoch.json(version));
         object.insert("endOffset".to_owned(), self.end_offset.json(version));
+        if self.known_fingerprint != 0 {
+            object.insert("knownFingerprint".to_owned(), self.known_fingerprint.json(version));
+        }
+        if self.damaged_offset != -1 {
+            object.insert("damagedOffset".to_owned(), self.damaged_offset.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -36,6 +49,8 @@ impl Sample for BackupPartition {
             partition: Sample::sample(random, version),
             leader_epoch: Sample::sample(random, version),
             end_offset: Sample::sample(random, version),
+            known_fingerprint: Sample::sample(random, version),
+            damaged_offset: Sample::sample(random, version),
         }
     }
 }

@@ -33,6 +33,18 @@ impl Json for CheckedBackupPartition {
         object.insert("sizeBytes".to_owned(), self.size_bytes.json(version));
         object.insert("reason".to_owned(), self.reason.json(version));
         object.insert("detail".to_owned(), self.detail.json(version));
+        if self.obstacle != 0 {
+            object.insert("obstacle".to_owned(), self.obstacle.json(version));
+        }
+        if self.start_offset != 0 {
+            object.insert("startOffset".to_owned(), self.start_offset.json(version));
+        }
+        if self.fingerprint != 0 {
+            object.insert("fingerprint".to_owned(), self.fingerprint.json(version));
+        }
+        if self.manifest_id != 0 {
+            object.insert("manifestId".to_owned(), self.manifest_id.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -45,6 +57,10 @@ impl Sample for CheckedBackupPartition {
             size_bytes: Sample::sample(random, version),
             reason: Sample::sample(random, version),
             detail: Sample::sample(random, version),
+            obstacle: Sample::sample(random, version),
+            start_offset: Sample::sample(random, version),
+            fingerprint: Sample::sample(random, version),
+            manifest_id: Sample::sample(random, version),
         }
     }
 }

@@ -57,6 +57,27 @@ impl Json for DescribedBackup {
         object.insert("ageMs".to_owned(), self.age_ms.json(version));
         object.insert("reason".to_owned(), self.reason.json(version));
         object.insert("detail".to_owned(), self.detail.json(version));
+        if self.is_immutable {
+            object.insert("isImmutable".to_owned(), self.is_immutable.json(version));
+        }
+        if !self.verified_point.is_empty() {
+            object.insert("verifiedPoint".to_owned(), self.verified_point.json(version));
+        }
+        if self.verified_point_time_ms != -1 {
+            object.insert("verifiedPointTimeMs".to_owned(), self.verified_point_time_ms.json(version));
+        }
+        if self.verified_age_ms != -1 {
+            object.insert("verifiedAgeMs".to_owned(), self.verified_age_ms.json(version));
+        }
+        if self.verify_interval_ms != -1 {
+            object.insert("verifyIntervalMs".to_owned(), self.verify_interval_ms.json(version));
+        }
+        if self.lacking_partition_count != 0 {
+            object.insert("lackingPartitionCount".to_owned(), self.lacking_partition_count.json(version));
+        }
+        if !self.warning.is_empty() {
+            object.insert("warning".to_owned(), self.warning.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -71,6 +92,13 @@ impl Sample for DescribedBackup {
             age_ms: Sample::sample(random, version),
             reason: Sample::sample(random, version),
             detail: Sample::sample(random, version),
+            is_immutable: Sample::sample(random, version),
+            verified_point: Sample::sample(random, version),
+            verified_point_time_ms: Sample::sample(random, version),
+            verified_age_ms: Sample::sample(random, version),
+            verify_interval_ms: Sample::sample(random, version),
+            lacking_partition_count: Sample::sample(random, version),
+            warning: Sample::sample(random, version),
         }
     }
 }
@@ -89,6 +117,9 @@ impl Json for DescribedRestore {
         object.insert("reason".to_owned(), self.reason.json(version));
         object.insert("detail".to_owned(), self.detail.json(version));
         object.insert("warning".to_owned(), self.warning.json(version));
+        if self.held_topic_count != 0 {
+            object.insert("heldTopicCount".to_owned(), self.held_topic_count.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -107,6 +138,7 @@ impl Sample for DescribedRestore {
             reason: Sample::sample(random, version),
             detail: Sample::sample(random, version),
             warning: Sample::sample(random, version),
+            held_topic_count: Sample::sample(random, version),
         }
     }
 }

@@ -135,6 +135,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::DescribeResourceOwners, Some((0, 0)), None),
     (ApiKey::AlterResourceOwners, Some((0, 0)), Some((0, 0))),
     (ApiKey::DescribeTraffic, Some((0, 0)), None),
+    (ApiKey::ManageBackup, Some((0, 0)), None),
 ];
 
 #[cfg(test)]

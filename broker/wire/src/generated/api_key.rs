@@ -103,4 +103,5 @@ crate::api_key::api_keys! {
     20008 DescribeResourceOwners 0..=0 Some(0);
     20009 AlterResourceOwners 0..=0 Some(0);
     20010 DescribeTraffic 0..=0 Some(0);
+    20011 ManageBackup 0..=0 Some(0);
 }

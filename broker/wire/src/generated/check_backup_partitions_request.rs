@@ -6,6 +6,7 @@ use crate::generated_code::*;
 pub struct CheckBackupPartitionsRequest {
     pub is_restore: bool,
     pub partitions: Vec<BackupPartition>,
+    pub point: String,
 }
 
 impl Message for CheckBackupPartitionsRequest {
@@ -17,8 +18,15 @@ impl Message for CheckBackupPartitionsRequest {
         known_version::<Self>(version)?;
         let is_restore = d.bool()?;
         let partitions = d.array(true, |d| BackupPartition::decode(d, version))?;
-        d.skip_tagged_fields()?;
-        Ok(Self { is_restore, partitions })
+        let mut point = String::new();
+        d.tagged_fields(|d, tag| {
+            match tag {
+                0 => point = d.string(true)?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
+        Ok(Self { is_restore, partitions, point })
     }
 
     fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError> {
@@ -28,7 +36,15 @@ impl Message for CheckBackupPartitionsRequest {
         for item in &self.partitions {
             item.encode(e, version)?;
         }
-        e.no_tagged_fields();
+        let has_point = !self.point.is_empty();
+        e.unsigned_varint(u32::from(has_point));
+        if has_point {
+            e.tagged_field(0, |e| {
+                e.string(&self.point, true)?;
+                Ok(())
+            })?;
+        }
+
         Ok(())
     }
 }
@@ -44,11 +60,20 @@ pub struct BackupPartition {
     pub partition: i32,
     pub leader_epoch: i32,
     pub end_offset: i64,
+    pub known_fingerprint: i64,
+    pub damaged_offset: i64,
 }
 
 impl Default for BackupPartition {
     fn default() -> Self {
-        Self { topic_id: Uuid::ZERO, partition: 0, leader_epoch: 0, end_offset: -1 }
+        Self {
+            topic_id: Uuid::ZERO,
+            partition: 0,
+            leader_epoch: 0,
+            end_offset: -1,
+            known_fingerprint: 0,
+            damaged_offset: -1,
+        }
     }
 }
 
@@ -58,8 +83,17 @@ impl BackupPartition {
         let partition = d.i32()?;
         let leader_epoch = d.i32()?;
         let end_offset = d.i64()?;
-        d.skip_tagged_fields()?;
-        Ok(Self { topic_id, partition, leader_epoch, end_offset })
+        let mut known_fingerprint = 0;
+        let mut damaged_offset = -1;
+        d.tagged_fields(|d, tag| {
+            match tag {
+                0 => known_fingerprint = d.i64()?,
+                1 => damaged_offset = d.i64()?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
+        Ok(Self { topic_id, partition, leader_epoch, end_offset, known_fingerprint, damaged_offset })
     }
 
     pub(super) fn encode(&self, e: &mut Encoder, _version: i16) -> Result<(), EncodeError> {
@@ -67,7 +101,22 @@ impl BackupPartition {
         e.i32(self.partition);
         e.i32(self.leader_epoch);
         e.i64(self.end_offset);
-        e.no_tagged_fields();
+        let has_known_fingerprint = self.known_fingerprint != 0;
+        let has_damaged_offset = self.damaged_offset != -1;
+        e.unsigned_varint(u32::from(has_known_fingerprint) + u32::from(has_damaged_offset));
+        if has_known_fingerprint {
+            e.tagged_field(0, |e| {
+                e.i64(self.known_fingerprint);
+                Ok(())
+            })?;
+        }
+        if has_damaged_offset {
+            e.tagged_field(1, |e| {
+                e.i64(self.damaged_offset);
+                Ok(())
+            })?;
+        }
+
         Ok(())
     }
 }

@@ -55,11 +55,25 @@ pub struct CheckedBackupPartition {
     pub size_bytes: i64,
     pub reason: String,
     pub detail: String,
+    pub obstacle: i8,
+    pub start_offset: i64,
+    pub fingerprint: i64,
+    pub manifest_id: i64,
 }
 
 impl Default for CheckedBackupPartition {
     fn default() -> Self {
-        Self { is_done: false, end_offset: -1, size_bytes: 0, reason: String::new(), detail: String::new() }
+        Self {
+            is_done: false,
+            end_offset: -1,
+            size_bytes: 0,
+            reason: String::new(),
+            detail: String::new(),
+            obstacle: 0,
+            start_offset: 0,
+            fingerprint: 0,
+            manifest_id: 0,
+        }
     }
 }
 
@@ -70,8 +84,31 @@ impl CheckedBackupPartition {
         let size_bytes = d.i64()?;
         let reason = d.string(true)?;
         let detail = d.string(true)?;
-        d.skip_tagged_fields()?;
-        Ok(Self { is_done, end_offset, size_bytes, reason, detail })
+        let mut obstacle = 0;
+        let mut start_offset = 0;
+        let mut fingerprint = 0;
+        let mut manifest_id = 0;
+        d.tagged_fields(|d, tag| {
+            match tag {
+                0 => obstacle = d.i8()?,
+                1 => start_offset = d.i64()?,
+                2 => fingerprint = d.i64()?,
+                3 => manifest_id = d.i64()?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
+        Ok(Self {
+            is_done,
+            end_offset,
+            size_bytes,
+            reason,
+            detail,
+            obstacle,
+            start_offset,
+            fingerprint,
+            manifest_id,
+        })
     }
 
     pub(super) fn encode(&self, e: &mut Encoder, _version: i16) -> Result<(), EncodeError> {
@@ -80,7 +117,41 @@ impl CheckedBackupPartition {
         e.i64(self.size_bytes);
         e.string(&self.reason, true)?;
         e.string(&self.detail, true)?;
-        e.no_tagged_fields();
+        let has_obstacle = self.obstacle != 0;
+        let has_start_offset = self.start_offset != 0;
+        let has_fingerprint = self.fingerprint != 0;
+        let has_manifest_id = self.manifest_id != 0;
+        e.unsigned_varint(
+            u32::from(has_obstacle)
+                + u32::from(has_start_offset)
+                + u32::from(has_fingerprint)
+                + u32::from(has_manifest_id),
+        );
+        if has_obstacle {
+            e.tagged_field(0, |e| {
+                e.i8(self.obstacle);
+                Ok(())
+            })?;
+        }
+        if has_start_offset {
+            e.tagged_field(1, |e| {
+                e.i64(self.start_offset);
+                Ok(())
+            })?;
+        }
+        if has_fingerprint {
+            e.tagged_field(2, |e| {
+                e.i64(self.fingerprint);
+                Ok(())
+            })?;
+        }
+        if has_manifest_id {
+            e.tagged_field(3, |e| {
+                e.i64(self.manifest_id);
+                Ok(())
+            })?;
+        }
+
         Ok(())
     }
 }

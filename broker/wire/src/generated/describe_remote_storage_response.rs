@@ -140,6 +140,13 @@ pub struct DescribedBackup {
     pub age_ms: i64,
     pub reason: String,
     pub detail: String,
+    pub is_immutable: bool,
+    pub verified_point: String,
+    pub verified_point_time_ms: i64,
+    pub verified_age_ms: i64,
+    pub verify_interval_ms: i64,
+    pub lacking_partition_count: i32,
+    pub warning: String,
 }
 
 impl Default for DescribedBackup {
@@ -152,6 +159,13 @@ impl Default for DescribedBackup {
             age_ms: -1,
             reason: String::new(),
             detail: String::new(),
+            is_immutable: false,
+            verified_point: String::new(),
+            verified_point_time_ms: -1,
+            verified_age_ms: -1,
+            verify_interval_ms: -1,
+            lacking_partition_count: 0,
+            warning: String::new(),
         }
     }
 }
@@ -165,8 +179,42 @@ impl DescribedBackup {
         let age_ms = d.i64()?;
         let reason = d.string(true)?;
         let detail = d.string(true)?;
-        d.skip_tagged_fields()?;
-        Ok(Self { is_enabled, interval_ms, point, point_time_ms, age_ms, reason, detail })
+        let mut is_immutable = false;
+        let mut verified_point = String::new();
+        let mut verified_point_time_ms = -1;
+        let mut verified_age_ms = -1;
+        let mut verify_interval_ms = -1;
+        let mut lacking_partition_count = 0;
+        let mut warning = String::new();
+        d.tagged_fields(|d, tag| {
+            match tag {
+                0 => is_immutable = d.bool()?,
+                1 => verified_point = d.string(true)?,
+                2 => verified_point_time_ms = d.i64()?,
+                3 => verified_age_ms = d.i64()?,
+                4 => verify_interval_ms = d.i64()?,
+                5 => lacking_partition_count = d.i32()?,
+                6 => warning = d.string(true)?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
+        Ok(Self {
+            is_enabled,
+            interval_ms,
+            point,
+            point_time_ms,
+            age_ms,
+            reason,
+            detail,
+            is_immutable,
+            verified_point,
+            verified_point_time_ms,
+            verified_age_ms,
+            verify_interval_ms,
+            lacking_partition_count,
+            warning,
+        })
     }
 
     pub(super) fn encode(&self, e: &mut Encoder, _version: i16) -> Result<(), EncodeError> {
@@ -177,7 +225,65 @@ impl DescribedBackup {
         e.i64(self.age_ms);
         e.string(&self.reason, true)?;
         e.string(&self.detail, true)?;
-        e.no_tagged_fields();
+        let has_is_immutable = self.is_immutable;
+        let has_verified_point = !self.verified_point.is_empty();
+        let has_verified_point_time_ms = self.verified_point_time_ms != -1;
+        let has_verified_age_ms = self.verified_age_ms != -1;
+        let has_verify_interval_ms = self.verify_interval_ms != -1;
+        let has_lacking_partition_count = self.lacking_partition_count != 0;
+        let has_warning = !self.warning.is_empty();
+        e.unsigned_varint(
+            u32::from(has_is_immutable)
+                + u32::from(has_verified_point)
+                + u32::from(has_verified_point_time_ms)
+                + u32::from(has_verified_age_ms)
+                + u32::from(has_verify_interval_ms)
+                + u32::from(has_lacking_partition_count)
+                + u32::from(has_warning),
+        );
+        if has_is_immutable {
+            e.tagged_field(0, |e| {
+                e.bool(self.is_immutable);
+                Ok(())
+            })?;
+        }
+        if has_verified_point {
+            e.tagged_field(1, |e| {
+                e.string(&self.verified_point, true)?;
+                Ok(())
+            })?;
+        }
+        if has_verified_point_time_ms {
+            e.tagged_field(2, |e| {
+                e.i64(self.verified_point_time_ms);
+                Ok(())
+            })?;
+        }
+        if has_verified_age_ms {
+            e.tagged_field(3, |e| {
+                e.i64(self.verified_age_ms);
+                Ok(())
+            })?;
+        }
+        if has_verify_interval_ms {
+            e.tagged_field(4, |e| {
+                e.i64(self.verify_interval_ms);
+                Ok(())
+            })?;
+        }
+        if has_lacking_partition_count {
+            e.tagged_field(5, |e| {
+                e.i32(self.lacking_partition_count);
+                Ok(())
+            })?;
+        }
+        if has_warning {
+            e.tagged_field(6, |e| {
+                e.string(&self.warning, true)?;
+                Ok(())
+            })?;
+        }
+
         Ok(())
     }
 }
@@ -195,6 +301,7 @@ pub struct DescribedRestore {
     pub reason: String,
     pub detail: String,
     pub warning: String,
+    pub held_topic_count: i32,
 }
 
 impl Default for DescribedRestore {
@@ -211,6 +318,7 @@ impl Default for DescribedRestore {
             reason: String::new(),
             detail: String::new(),
             warning: String::new(),
+            held_topic_count: 0,
         }
     }
 }
@@ -228,7 +336,14 @@ impl DescribedRestore {
         let reason = d.string(true)?;
         let detail = d.string(true)?;
         let warning = d.string(true)?;
-        d.skip_tagged_fields()?;
+        let mut held_topic_count = 0;
+        d.tagged_fields(|d, tag| {
+            match tag {
+                0 => held_topic_count = d.i32()?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
         Ok(Self {
             phase,
             is_drill,
@@ -241,6 +356,7 @@ impl DescribedRestore {
             reason,
             detail,
             warning,
+            held_topic_count,
         })
     }
 
@@ -256,7 +372,15 @@ impl DescribedRestore {
         e.string(&self.reason, true)?;
         e.string(&self.detail, true)?;
         e.string(&self.warning, true)?;
-        e.no_tagged_fields();
+        let has_held_topic_count = self.held_topic_count != 0;
+        e.unsigned_varint(u32::from(has_held_topic_count));
+        if has_held_topic_count {
+            e.tagged_field(0, |e| {
+                e.i32(self.held_topic_count);
+                Ok(())
+            })?;
+        }
+
         Ok(())
     }
 }

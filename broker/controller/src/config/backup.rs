@@ -1,0 +1,84 @@
+//! What the configuration says about the backup: whether it is on, which topics it has, and whose retention is held.
+
+use image::retention_hold_key;
+
+use super::{ConfigValue, NodeConfigs};
+use crate::{BACKUP_KEY, IMMUTABLE_POINTS_LEVEL, REMOTE_FEATURE};
+
+impl NodeConfigs<'_> {
+    /// Whether `ottla.remote.backup.enable` is set, although the feature level may be too low for it.
+    pub fn requests_backup(&self) -> bool {
+        self.effective_broker(BACKUP_KEY) == Some(ConfigValue::Boolean(true))
+    }
+
+    /// Whether the cluster is backed up.
+    pub fn has_backup(&self) -> bool {
+        self.is_tiering_enabled() && self.requests_backup()
+    }
+
+    /// Whether every node keeps the objects that a recovery point names.
+    pub fn has_immutable_points(&self) -> bool {
+        self.image.features.level(REMOTE_FEATURE) >= IMMUTABLE_POINTS_LEVEL
+    }
+
+    /// Whether the backup has this topic's records.
+    pub fn is_backed_up(&self, topic: &str) -> bool {
+        if !self.has_backup() || model::is_internal_topic(topic) {
+            return false;
+        }
+        !self.backup_exclusions().iter().any(|pattern| matches_pattern(topic, pattern))
+    }
+
+    /// The patterns of the topics that the backup leaves out.
+    pub fn backup_exclusions(&self) -> Vec<String> {
+        // At level 1, a broker of 0.3.0 may write the points, and would wait for those topics.
+        if !self.has_immutable_points() {
+            return Vec::new();
+        }
+        match self.effective_broker("ottla.remote.backup.exclude.topics") {
+            Some(ConfigValue::List(patterns)) => patterns,
+            _ => Vec::new(),
+        }
+    }
+
+    /// A topic's `retention.ms` and `retention.bytes`, as a retention hold stores them.
+    pub fn retention_text(&self, topic: &str) -> String {
+        let limit = |key| match self.topic_value(topic, key) {
+            Some(ConfigValue::Long(limit)) => limit,
+            _ => -1,
+        };
+        format!("{},{}", limit("retention.ms"), limit("retention.bytes"))
+    }
+
+    /// Whether a restore has suspended this topic's retention, and the retention has not been changed since.
+    pub fn is_retention_held(&self, topic: &str) -> bool {
+        let hold = self.image.topic(topic).and_then(|it| self.image.backup_text(&retention_hold_key(it.id)));
+        hold.is_some_and(|held| held == self.retention_text(topic))
+    }
+}
+
+/// Whether `name` is `pattern`, with any characters in place of each `*`.
+fn matches_pattern(name: &str, pattern: &str) -> bool {
+    let Some((prefix, pattern)) = pattern.split_once('*') else { return name == pattern };
+    let (middle, suffix) = pattern.rsplit_once('*').unwrap_or(("", pattern));
+
+    let Some(rest) = name.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(suffix)) else {
+        return false;
+    };
+    middle.split('*').try_fold(rest, |rest, part| Some(rest.split_once(part)?.1)).is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::matches_pattern;
+
+    #[test]
+    fn a_star_stands_for_any_characters() {
+        for pattern in ["app-a-log", "*", "app-*", "*-log", "app*log", "*a-*o*", "app-a-log*", "a**g"] {
+            assert!(matches_pattern("app-a-log", pattern), "{pattern}");
+        }
+        for pattern in ["", "app", "app.a.log", "*app", "app-a*a-log", "*log*app*"] {
+            assert!(!matches_pattern("app-a-log", pattern), "{pattern}");
+        }
+    }
+}
