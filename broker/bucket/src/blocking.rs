@@ -1,4 +1,4 @@
-//! Threads for the bucket's files and name lookups. If those hang, the logs keep their own threads, and the process can exit.
+//! Threads for the bucket's files, checksums and name lookups. If those hang, the logs keep their own threads, and the process can exit.
 
 use std::io;
 use std::sync::LazyLock;

@@ -2,11 +2,14 @@
 
 mod error;
 mod http;
+mod progress;
+mod proxy;
 mod secrets;
 mod settings;
 mod store;
 #[cfg(test)]
 mod tests;
+mod upload;
 
 use std::fmt;
 use std::ops::Range;
@@ -93,7 +96,7 @@ impl Bucket for Cloud {
         parts: Vec<Bytes>,
         condition: PutCondition,
     ) -> BucketFuture<'a, ObjectVersion> {
-        Box::pin(async move {
+        progress::track(async move {
             let mode = match condition {
                 PutCondition::Always => PutMode::Overwrite,
                 PutCondition::IfAbsent => PutMode::Create,
@@ -103,8 +106,8 @@ impl Bucket for Cloud {
             };
             let store = self.store().await?;
             let written =
-                store.objects.put_opts(&self.path(key)?, parts.into_iter().collect(), mode.into()).await;
-            match written.map_err(|error| store.explain(&error)) {
+                store.put(&self.settings, &self.path(key)?, parts.into_iter().collect(), mode).await;
+            match written.map_err(|error| store.explain(&*error)) {
                 Ok(written) => self.version(written.e_tag, written.version),
                 Err(error) if error.kind == BucketErrorKind::NotFound => {
                     Err(BucketError { kind: BucketErrorKind::ConditionFailed, ..error })
@@ -115,7 +118,7 @@ impl Bucket for Cloud {
     }
 
     fn get<'a>(&'a self, key: &'a str) -> BucketFuture<'a, (Bytes, ObjectVersion)> {
-        Box::pin(async move {
+        progress::track(async move {
             let store = self.store().await?;
             let mut found = store
                 .objects
@@ -128,7 +131,7 @@ impl Bucket for Cloud {
     }
 
     fn get_range<'a>(&'a self, key: &'a str, range: Range<u64>) -> BucketFuture<'a, Bytes> {
-        Box::pin(async move {
+        progress::track(async move {
             let (store, options) =
                 (self.store().await?, GetOptions { range: Some(range.into()), ..Default::default() });
             match store.objects.get_opts(&self.path(key)?, options).await {
@@ -140,7 +143,7 @@ impl Bucket for Cloud {
     }
 
     fn list<'a>(&'a self, folder: &'a str, page: Option<&'a str>) -> BucketFuture<'a, Listing> {
-        Box::pin(async move {
+        progress::track(async move {
             let (store, prefix) = (self.store().await?, format!("{}{folder}", self.settings.prefix));
             let options = PaginatedListOptions {
                 delimiter: Some("/".into()),
@@ -164,7 +167,7 @@ impl Bucket for Cloud {
     }
 
     fn delete<'a>(&'a self, key: &'a str) -> BucketFuture<'a, ()> {
-        Box::pin(async move {
+        progress::track(async move {
             match self.store().await?.delete(&self.settings, &self.path(key)?).await {
                 Err(error) if error.kind == BucketErrorKind::NotFound => Ok(()),
                 outcome => outcome,

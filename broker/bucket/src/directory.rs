@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use env::{
     Bucket, BucketError, BucketErrorKind, BucketFuture, Listing, ObjectVersion, PutCondition,
-    WHOLE_OBJECT_BYTES_MAX,
+    TransferProgress, WHOLE_OBJECT_BYTES_MAX,
 };
 use parking_lot::Mutex;
 
@@ -27,6 +27,8 @@ const LOCK: &str = ".lock";
 const PARTIAL: &str = ".partial";
 /// A file that is older was left by a killed process.
 const PARTIAL_AGE_MAX: Duration = Duration::from_hours(1);
+/// Progress is reported after each chunk, because the directory may be on a slow network.
+const CHUNK_BYTES: usize = 256 << 10;
 const PAGE_NAME_COUNT: usize = 1000;
 /// How much of each end of a file is part of its version, because its time may be coarse.
 const VERSION_SAMPLE_BYTES: u64 = 4096;
@@ -49,18 +51,21 @@ impl Directory {
         Self { root, cleaned_at: Mutex::default() }
     }
 
-    /// Calls `work` with the root and the key's path. `absent` is the result if that path does not exist.
+    /// Calls `work` with the root, the key's path and the progress. `absent` is the result if that path does not exist.
     fn run<T: Send + 'static>(
         &self,
         key: &str,
         absent: Result<T, BucketErrorKind>,
-        work: impl FnOnce(&Path, &Path) -> io::Result<T> + Send + 'static,
+        work: impl FnOnce(&Path, &Path, &TransferProgress) -> io::Result<T> + Send + 'static,
     ) -> BucketFuture<'static, T> {
         let (root, path) = (self.root.clone(), self.root.join(key));
         let is_inside = !key.starts_with('/') && key.split('/').all(|name| !name.starts_with('.'));
-        let attempt = move || {
-            let outcome =
-                if is_inside { work(&root, &path) } else { Err(io::Error::other("the key is invalid")) };
+        let attempt = move |progress| {
+            let outcome = if is_inside {
+                work(&root, &path, &progress)
+            } else {
+                Err(io::Error::other("the key is invalid"))
+            };
             outcome.or_else(|error| {
                 let outcome = match error.kind() {
                     ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem => {
@@ -79,8 +84,8 @@ impl Directory {
                 outcome.map_err(|kind| BucketError::new(kind, error.to_string()))
             })
         };
-        Box::pin(async {
-            blocking::run(attempt)
+        BucketFuture::new(|progress| async {
+            blocking::run(|| attempt(progress))
                 .await
                 .map_err(|error| BucketError::new(BucketErrorKind::Unavailable, error.to_string()))?
         })
@@ -99,37 +104,39 @@ impl Bucket for Directory {
         if cleans {
             *cleaned_at = Some(Instant::now());
         }
-        self.run(key, Err(BucketErrorKind::ConditionFailed), move |root, path| {
+        self.run(key, Err(BucketErrorKind::ConditionFailed), move |root, path, progress| {
             if cleans {
                 remove_abandoned(&root.join(PARTIAL));
             }
-            write(root, path, &parts, &condition)
+            write(root, path, &parts, &condition, progress)
         })
     }
 
     fn get<'a>(&'a self, key: &'a str) -> BucketFuture<'a, (Bytes, ObjectVersion)> {
-        self.run(key, Err(BucketErrorKind::NotFound), |root, path| {
+        self.run(key, Err(BucketErrorKind::NotFound), |root, path, progress| {
             let file = File::open(path)?;
             if file.metadata()?.len() > WHOLE_OBJECT_BYTES_MAX {
                 return Err(io::Error::other(format!("it is larger than {WHOLE_OBJECT_BYTES_MAX} bytes")));
             }
             // A replica may delete records on seeing a head that its writer has yet to sync. A read-only mount refuses this.
             let _ = sync(path.parent().unwrap_or(root));
-            Ok((read(&file, 0..u64::MAX)?, version(&file)?))
+            Ok((read(&file, 0..u64::MAX, progress)?, version(&file)?))
         })
     }
 
     fn get_range<'a>(&'a self, key: &'a str, range: Range<u64>) -> BucketFuture<'a, Bytes> {
-        self.run(key, Err(BucketErrorKind::NotFound), |_, path| read(&File::open(path)?, range))
+        self.run(key, Err(BucketErrorKind::NotFound), |_, path, progress| {
+            read(&File::open(path)?, range, progress)
+        })
     }
 
     fn list<'a>(&'a self, folder: &'a str, page: Option<&'a str>) -> BucketFuture<'a, Listing> {
         let after = page.unwrap_or_default().to_owned();
-        self.run(folder, Ok(Listing::default()), move |_, path| list(path, &after))
+        self.run(folder, Ok(Listing::default()), move |_, path, _| list(path, &after))
     }
 
     fn delete<'a>(&'a self, key: &'a str) -> BucketFuture<'a, ()> {
-        self.run(key, Ok(()), |root, path| {
+        self.run(key, Ok(()), |root, path, _| {
             // While the file is open, its blocks are not freed under the lock.
             let (_file, _lock) = (File::open(path)?, lock(root)?);
             fs::remove_file(path)?;
@@ -140,11 +147,20 @@ impl Bucket for Directory {
     }
 }
 
-fn write(root: &Path, path: &Path, parts: &[Bytes], condition: &PutCondition) -> io::Result<ObjectVersion> {
+fn write(
+    root: &Path,
+    path: &Path,
+    parts: &[Bytes],
+    condition: &PutCondition,
+    progress: &TransferProgress,
+) -> io::Result<ObjectVersion> {
     let (partial, folder) = (root.join(PARTIAL), path.parent().unwrap_or(root));
     fs::create_dir(&partial).or_else(|error| if partial.is_dir() { Ok(()) } else { Err(error) })?;
     let mut file = tempfile::Builder::new().make_in(partial, |path| File::create_new(path))?;
-    parts.iter().try_for_each(|part| file.write_all(part))?;
+    for chunk in parts.iter().flat_map(|part| part.chunks(CHUNK_BYTES)) {
+        file.write_all(chunk)?;
+        progress.advance();
+    }
     file.as_file().sync_all()?;
     let written = version(file.as_file())?;
     let lock = lock(root)?;
@@ -178,19 +194,23 @@ fn sync(dir: &Path) -> io::Result<()> {
     File::open(dir)?.sync_all()
 }
 
-fn read(mut file: &File, range: Range<u64>) -> io::Result<Bytes> {
+fn read(mut file: &File, range: Range<u64>, progress: &TransferProgress) -> io::Result<Bytes> {
     let size_bytes = range.end.min(file.metadata()?.len()).saturating_sub(range.start);
     let mut bytes = Vec::with_capacity(size_bytes as usize);
     file.seek(SeekFrom::Start(range.start))?;
-    file.take(size_bytes).read_to_end(&mut bytes)?;
+
+    let mut rest = file.take(size_bytes);
+    while rest.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut bytes)? > 0 {
+        progress.advance();
+    }
     Ok(bytes.into())
 }
 
 fn version(file: &File) -> io::Result<ObjectVersion> {
     let (metadata, mut hasher) = (file.metadata()?, DefaultHasher::new());
     let last = metadata.len().saturating_sub(VERSION_SAMPLE_BYTES)..metadata.len();
-    (metadata.len(), metadata.modified()?, read(file, 0..VERSION_SAMPLE_BYTES)?, read(file, last)?)
-        .hash(&mut hasher);
+    let sample = |range| read(file, range, &TransferProgress::default());
+    (metadata.len(), metadata.modified()?, sample(0..VERSION_SAMPLE_BYTES)?, sample(last)?).hash(&mut hasher);
     Ok(ObjectVersion(format!("{:016x}", hasher.finish())))
 }
 

@@ -26,6 +26,12 @@ pub const TRUSTSTORE: &str = "ottla.remote.truststore.location";
 pub const CREDENTIALS: &str = "ottla.remote.credentials.location";
 /// The key that says where credentials come from.
 pub const CREDENTIALS_SOURCE: &str = "ottla.remote.credentials.source";
+/// The key of the proxy's address.
+pub const PROXY: &str = "ottla.remote.proxy.url";
+/// The key of the file or directory with the proxy's login.
+pub const PROXY_CREDENTIALS: &str = "ottla.remote.proxy.credentials.location";
+/// The key that names the KMS key or encryption scope of new objects.
+pub const KMS_KEY: &str = "ottla.remote.kms.key";
 
 const URL_FORMS: &str =
     "must be s3://BUCKET/PREFIX, gs://BUCKET/PREFIX, azure://CONTAINER/PREFIX or file:///DIR";
@@ -38,6 +44,9 @@ pub fn open(lookup: Lookup<'_>) -> Result<Option<Arc<dyn Bucket>>, KeyError> {
     let given = |key: &str| lookup(key).filter(|value| !value.is_empty());
     let Some(url) = given(URL) else { return Ok(None) };
     match url.split_once("://") {
+        Some(("file", _)) if given(KMS_KEY).is_some() => {
+            Err(KeyError::new(KMS_KEY, "cannot encrypt a directory; remove it, and encrypt the volume"))
+        }
         Some(("file", path)) if path.starts_with('/') => {
             Ok(Some(Arc::new(directory::Directory::new(path.into()))))
         }

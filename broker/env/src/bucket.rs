@@ -1,16 +1,16 @@
 //! An object store. It is a trait object, unlike the rest of the environment, because most nodes have none.
 
+mod transfer;
+
 use std::fmt;
 use std::ops::Range;
-use std::pin::Pin;
 
 use bytes::Bytes;
 
+pub use transfer::{BucketFuture, TransferProgress};
+
 /// The largest object that [`Bucket::get`] returns whole.
 pub const WHOLE_OBJECT_BYTES_MAX: u64 = 16 << 20;
-
-/// The result of one request. Dropping it does not undo a write, which may still happen later.
-pub type BucketFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, BucketError>> + Send + 'a>>;
 
 /// The objects under one prefix of a bucket. Keys are relative to it, and `/` separates their folders. The caller sets
 /// time limits and retries. `Display` gives the URL, without credentials.
@@ -82,8 +82,12 @@ pub enum BucketErrorKind {
     NoBucket,
     /// The credentials are missing, wrong or expired.
     InvalidCredentials,
-    /// The credentials lack the right.
+    /// The credentials lack a permission, or the state of the object or of its KMS key forbids the request.
     Denied,
+    /// The store asks for fewer requests, in all or to this object.
+    Throttled,
+    /// The store refused an upload because what arrived does not match its checksum.
+    ChecksumMismatch,
     /// Any other cause.
     Unavailable,
 }

@@ -17,7 +17,7 @@ mod net;
 
 pub use bucket::{
     Bucket, BucketError, BucketErrorKind, BucketFuture, Listing, ObjectVersion, PutCondition,
-    WHOLE_OBJECT_BYTES_MAX,
+    TransferProgress, WHOLE_OBJECT_BYTES_MAX,
 };
 pub use disk::{DirEntry, Disk, DiskUsage, File, OpenMode, is_out_of_file_descriptors};
 pub use net::{Conn, ConnReader, ConnWriter, Listener, Net, Part};

@@ -8,7 +8,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use env::{Bucket, BucketError, BucketErrorKind, BucketFuture, Env, Listing, ObjectVersion, PutCondition};
+use env::{
+    Bucket, BucketError, BucketErrorKind, BucketFuture, Env, Listing, ObjectVersion, PutCondition,
+    TransferProgress,
+};
+use model::Instant;
 use parking_lot::Mutex;
 
 use crate::{SimEnv, TraceHash, World};
@@ -18,6 +22,8 @@ const LATENCY: Range<Duration> = Duration::from_millis(1)..Duration::from_millis
 const LATE_WRITE_MAX: Duration = Duration::from_secs(8);
 /// Small, so that listings have several pages.
 const PAGE_COUNT: usize = 20;
+/// A slow link carries bytes in steps of this time.
+const LINK_STEP: Duration = Duration::from_millis(100);
 
 /// The content of a bucket.
 pub type Objects = BTreeMap<String, Bytes>;
@@ -54,6 +60,25 @@ struct State {
     mode: BucketMode,
     request_count: u64,
     observer: Option<Observer>,
+    link_bytes_per_second: Option<u32>,
+    write_interval: Option<Duration>,
+    /// The objects that were changed within the write interval, and when each may change again.
+    throttled_until: BTreeMap<String, Instant>,
+    uploads_to_corrupt: u32,
+    refusal_count: u64,
+}
+
+impl State {
+    /// Why a write is refused whatever its condition, if it is.
+    fn refusal(&mut self, key: &str, content: Option<&Bytes>, now: Instant) -> Option<BucketErrorKind> {
+        if content.is_some() && self.uploads_to_corrupt > 0 {
+            self.uploads_to_corrupt -= 1;
+            return Some(BucketErrorKind::ChecksumMismatch);
+        }
+
+        self.throttled_until.retain(|_, until| now < *until);
+        self.throttled_until.contains_key(key).then_some(BucketErrorKind::Throttled)
+    }
 }
 
 /// Like an ETag, it recurs with the content.
@@ -74,6 +99,26 @@ impl SimBucket {
     /// Applies to the requests that begin from now on.
     pub fn set_mode(&self, mode: BucketMode) {
         self.state.lock().mode = mode;
+    }
+
+    /// Limits the speed of each upload and download, also of running ones. At 0 they stall.
+    pub fn set_link_speed(&self, bytes_per_second: Option<u32>) {
+        self.state.lock().link_bytes_per_second = bytes_per_second;
+    }
+
+    /// Throttles a write or deletion within `interval` of the object's previous change.
+    pub fn set_write_interval(&self, interval: Option<Duration>) {
+        self.state.lock().write_interval = interval;
+    }
+
+    /// Corrupts the next `count` uploads on their way, so that the store refuses their checksums.
+    pub fn corrupt_uploads(&self, count: u32) {
+        self.state.lock().uploads_to_corrupt = count;
+    }
+
+    /// How many requests were refused for the write interval or for their checksum.
+    pub fn refusal_count(&self) -> u64 {
+        self.state.lock().refusal_count
     }
 
     /// Reads or changes the objects, unseen by the observer.
@@ -101,6 +146,20 @@ impl SimBucket {
         if self.strikes() { Err(failure(BucketErrorKind::Unavailable)) } else { Ok(()) }
     }
 
+    /// The way of a body over the link.
+    async fn carry(&self, size_bytes: usize, progress: &TransferProgress) {
+        let mut remaining_bytes = size_bytes as f64;
+        while remaining_bytes > 0.0 {
+            let Some(speed) = self.state.lock().link_bytes_per_second else { return };
+            self.world.sleep(LINK_STEP).await;
+
+            if speed > 0 {
+                remaining_bytes -= f64::from(speed) * LINK_STEP.as_secs_f64();
+                progress.advance();
+            }
+        }
+    }
+
     async fn arrive(&self) -> Result<(), BucketError> {
         self.state.lock().request_count += 1;
         let mode = self.state.lock().mode;
@@ -118,8 +177,11 @@ impl SimBucket {
         key: &str,
         content: Option<Bytes>,
         condition: PutCondition,
+        progress: TransferProgress,
     ) -> Result<(), BucketError> {
         self.arrive().await?;
+        self.carry(content.as_ref().map_or(0, Bytes::len), &progress).await;
+
         if self.strikes() {
             let (this, key) = (self.clone(), key.to_owned());
             let delay = self.world.random(|rng| rng.duration(Duration::ZERO..LATE_WRITE_MAX));
@@ -134,7 +196,14 @@ impl SimBucket {
     }
 
     fn apply(&self, key: &str, content: Option<Bytes>, condition: &PutCondition) -> Result<(), BucketError> {
-        let State { objects, mode, observer, .. } = &mut *self.state.lock();
+        let now = self.world.now();
+        let mut state = self.state.lock();
+        if let Some(kind) = state.refusal(key, content.as_ref(), now) {
+            state.refusal_count += 1;
+            return Err(failure(kind));
+        }
+
+        let State { objects, mode, observer, write_interval, throttled_until, .. } = &mut *state;
         let holds = match condition {
             PutCondition::Always => true,
             PutCondition::IfAbsent => !objects.contains_key(key),
@@ -142,6 +211,10 @@ impl SimBucket {
         };
         if !holds && *mode != BucketMode::IgnoresConditions {
             return Err(failure(BucketErrorKind::ConditionFailed));
+        }
+
+        if let Some(interval) = *write_interval {
+            throttled_until.insert(key.to_owned(), now + interval);
         }
         let before = match content {
             Some(content) => objects.insert(key.to_owned(), content),
@@ -179,27 +252,30 @@ impl Bucket for SimBucket {
         condition: PutCondition,
     ) -> BucketFuture<'a, ObjectVersion> {
         let content = Bytes::from(parts.concat());
-        Box::pin(async move {
-            self.write(key, Some(content.clone()), condition).await.map(|()| version_of(&content))
+        BucketFuture::new(|progress| async move {
+            self.write(key, Some(content.clone()), condition, progress).await.map(|()| version_of(&content))
         })
     }
 
     fn get<'a>(&'a self, key: &'a str) -> BucketFuture<'a, (Bytes, ObjectVersion)> {
-        Box::pin(async {
-            self.read(key).await.map(|content| (self.as_received(content.clone()), version_of(&content)))
+        BucketFuture::new(|progress| async move {
+            let content = self.read(key).await?;
+            self.carry(content.len(), &progress).await;
+            Ok((self.as_received(content.clone()), version_of(&content)))
         })
     }
 
     fn get_range<'a>(&'a self, key: &'a str, range: Range<u64>) -> BucketFuture<'a, Bytes> {
-        Box::pin(async move {
+        BucketFuture::new(|progress| async move {
             let content = self.read(key).await?;
             let [start, end] = [range.start, range.end].map(|position| content.len().min(position as usize));
+            self.carry(end - start, &progress).await;
             Ok(self.as_received(content.slice(start..end)))
         })
     }
 
     fn list<'a>(&'a self, folder: &'a str, page: Option<&'a str>) -> BucketFuture<'a, Listing> {
-        Box::pin(async move {
+        BucketFuture::new(|_| async move {
             self.arrive().await?;
             let mut names: Vec<String> = self.with_objects(|objects| {
                 let inside =
@@ -217,7 +293,7 @@ impl Bucket for SimBucket {
     }
 
     fn delete<'a>(&'a self, key: &'a str) -> BucketFuture<'a, ()> {
-        Box::pin(self.write(key, None, PutCondition::Always))
+        BucketFuture::new(|progress| self.write(key, None, PutCondition::Always, progress))
     }
 }
 

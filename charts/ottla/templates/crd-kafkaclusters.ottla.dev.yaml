@@ -1771,6 +1771,13 @@ spec:
                     maxLength: 512
                     minLength: 1
                     type: string
+                  kmsKey:
+                    description: |-
+                      The key with which the store encrypts new objects: a KMS key's id, ARN or alias for `s3://`, its resource name
+                      for `gs://`, or an encryption scope for `azure://`. Defaults to the bucket's encryption.
+                    maxLength: 512
+                    minLength: 1
+                    type: string
                   movedFrom:
                     description: |-
                       Confirms that a changed `url`, `endpoint` or `account` has all objects of the previous location. Its value is
@@ -1778,6 +1785,31 @@ spec:
                     maxLength: 1200
                     minLength: 1
                     type: string
+                  proxy:
+                    description: A proxy for the connections to the store. Variables such as `HTTPS_PROXY` are ignored.
+                    properties:
+                      secretName:
+                        description: A Secret with the proxy's `username` and `password`. A change of its content restarts no pod.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      url:
+                        description: '`http://HOST:PORT`. TLS to the store runs inside the tunnel.'
+                        maxLength: 512
+                        minLength: 1
+                        type: string
+                    required:
+                    - url
+                    type: object
+                    x-kubernetes-validations:
+                    - fieldPath: .url
+                      message: use http://HOST:PORT, also for a store with HTTPS; a login belongs in the Secret secretName
+                      reason: FieldValueForbidden
+                      rule: self.url.matches('^http://([A-Za-z0-9][A-Za-z0-9._-]*|[[][0-9A-Fa-f:]+[]]):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])/?$')
+                    - fieldPath: .secretName
+                      message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                      reason: FieldValueForbidden
+                      rule: '!has(self.secretName) || self.secretName.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
                   region:
                     description: 'For `s3://`: the bucket''s region. Defaults to `us-east-1`.'
                     maxLength: 64
@@ -1822,6 +1854,13 @@ spec:
                 - message: 'a directory takes no endpoint, ca or credentials: remove them'
                   reason: FieldValueForbidden
                   rule: '!self.url.startsWith(''file:'') || !(has(self.endpoint) || has(self.ca) || has(self.credentials))'
+                - message: 'a directory takes no proxy or kmsKey: remove them'
+                  reason: FieldValueForbidden
+                  rule: '!self.url.startsWith(''file:'') || !(has(self.proxy) || has(self.kmsKey))'
+                - fieldPath: .kmsKey
+                  message: use a key's id, ARN or alias for s3://, projects/PROJECT/locations/LOCATION/keyRings/RING/cryptoKeys/KEY for gs://, or the name of an encryption scope for azure://
+                  reason: FieldValueForbidden
+                  rule: '!has(self.kmsKey) || self.kmsKey.matches(''^[A-Za-z0-9][A-Za-z0-9._:/-]*$'') && (!self.url.startsWith(''gs:'') || self.kmsKey.startsWith(''projects/'')) && (!self.url.startsWith(''azure:'') || self.kmsKey.matches(''^[A-Za-z0-9-]+$''))'
               restore:
                 description: |-
                   Fills a new cluster from the backup in the bucket of `remoteStorage`. `{}` restores everything from the newest

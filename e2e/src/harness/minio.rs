@@ -18,6 +18,8 @@ pub const ACCESS_KEY: &str = "ottla-test";
 pub const SECRET_KEY: &str = "ottla-test-secret";
 /// It exists from the start.
 pub const BUCKET: &str = "records";
+/// The one key of the built-in KMS.
+pub const KMS_KEY: &str = "ottla-test-key";
 
 const PACKAGE: &str = "minio-server=2025.01.20.14.49.07";
 const LIMIT: Duration = Duration::from_secs(60);
@@ -78,6 +80,7 @@ impl Minio {
         let mut command = Command::new(conda::install("minio", &[PACKAGE])?.join("minio"));
         command.envs([("MINIO_ROOT_USER", ACCESS_KEY), ("MINIO_ROOT_PASSWORD", SECRET_KEY)]);
         command.envs(["MINIO_UPDATE", "MINIO_BROWSER", "MINIO_CALLHOME_ENABLE"].map(|name| (name, "off")));
+        command.env("MINIO_KMS_SECRET_KEY", format!("{KMS_KEY}:{}=", "A".repeat(43)));
         command.args(["server", "--quiet", "--certs-dir", "certs", "--address", &self.address().to_string()]);
         command.args(["--console-address", &format!("{}:{}", self.ip, self.ports[1].number())]);
         let log = self.dir.join("log");
@@ -124,6 +127,25 @@ impl Minio {
                 .map(|path| ("ottla.remote.truststore.location", path.display().to_string())),
         );
         properties
+    }
+
+    /// Creates a bucket in which Object Lock retains every version for a day.
+    pub fn create_locked_bucket(&self, name: &str) -> Result<()> {
+        const RULE: &str = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule>\
+                            <DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention>\
+                            </Rule></ObjectLockConfiguration>";
+        self.request(
+            "s3",
+            name,
+            &["-X", "PUT", "-H", UNSIGNED, "-H", "x-amz-bucket-object-lock-enabled: true"],
+        )?;
+        self.request("s3", &format!("{name}?object-lock="), &["-X", "PUT", "-H", UNSIGNED, "-d", RULE])
+            .map(drop)
+    }
+
+    /// The response headers for `BUCKET/KEY`.
+    pub fn headers(&self, path: &str) -> Result<String> {
+        self.request("s3", path, &["--head", "-H", UNSIGNED])
     }
 
     pub fn allow_anonymous_reads(&self) -> Result<()> {

@@ -4,9 +4,11 @@ mod access;
 mod azurite;
 mod lab;
 mod lifecycle;
+mod proxy;
 mod reads;
 mod store;
 mod tools;
+mod uploads;
 
 use anyhow::Result;
 
@@ -35,6 +37,11 @@ const FULL: &[Scenario] = &[
     ("Apache Kafka and Ottla open an export", tools::export),
 ];
 
+const CORRUPT_UPLOAD: Scenario =
+    ("an upload that a proxy corrupts is refused and repeated", uploads::corrupted);
+const LOCKED_BUCKET: Scenario =
+    ("Object Lock and a KMS key apply, through a proxy", uploads::locked_and_encrypted);
+
 pub fn run(context: &Context) -> Result<Tally> {
     let (mut checks, mut clients) = (Checks::new(), Clients::start(context)?);
     let mut run_on = |name: &str, mut store: Store, scenarios: &[&[Scenario]]| {
@@ -55,16 +62,24 @@ pub fn run(context: &Context) -> Result<Tally> {
             ("wrong credentials are named, and new ones are loaded", access::credentials);
         let damage: Scenario = ("verify names each missing or corrupt object", tools::damage);
         let live: Scenario = ("verify accepts a bucket that is being written", tools::live);
-        run_on("MinIO", minio, &[STANDARD, FULL, &[rotation, live]]);
-        run_on("MinIO over TLS", Store::Minio(Minio::start(context)?.with_tls()?), &[&STANDARD[..1]]);
+        run_on("MinIO", minio, &[STANDARD, FULL, &[CORRUPT_UPLOAD, rotation, live]]);
+        run_on(
+            "MinIO over TLS",
+            Store::Minio(Minio::start(context)?.with_tls()?),
+            &[&STANDARD[..1], &[LOCKED_BUCKET]],
+        );
         run_on(
             "a directory",
             Store::Directory(context.scratch("bucket")?),
             &[STANDARD, FULL, &[damage, live]],
         );
-        run_on("Azurite", Store::Azurite(azurite::Azurite::start(context)?), &[STANDARD, FULL, &[rotation]]);
+        run_on(
+            "Azurite",
+            Store::Azurite(azurite::Azurite::start(context)?),
+            &[STANDARD, FULL, &[CORRUPT_UPLOAD, rotation]],
+        );
     } else {
-        run_on("MinIO", minio, &[STANDARD]);
+        run_on("MinIO", minio, &[STANDARD, &[CORRUPT_UPLOAD, LOCKED_BUCKET]]);
     }
     Ok(checks.tally())
 }

@@ -26,7 +26,7 @@ pub(crate) use kerberos::NOT_A_SERVICE_NAME;
 pub use kerberos::{DEFAULT_SERVICE_NAME, DelegationTokens, KeytabSource};
 pub use listener::*;
 pub use log_level::LogLevel;
-pub use remote_storage::{BucketCredentials, BucketCredentialsType, RemoteStorage};
+pub use remote_storage::{BucketCredentials, BucketCredentialsType, BucketProxy, RemoteStorage};
 pub use restore::Restore;
 pub use schema_registry::{RegistryIngress, RegistryService, SchemaRegistry, ServiceType};
 pub use storage::*;

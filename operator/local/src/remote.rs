@@ -26,6 +26,8 @@ const CREDENTIAL_KEYS: [&str; 5] = [
     "AZURE_STORAGE_ACCOUNT_KEY",
     "credentials.json",
 ];
+/// The keys of the proxy's Secret.
+const PROXY_KEYS: [&str; 2] = ["username", "password"];
 /// How long the start waits for a broker's first check of the bucket.
 const CHECK_TIME_MAX: Duration = Duration::from_secs(3);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -62,6 +64,11 @@ impl Files {
         };
         if let Some(name) = storage.secret_name() {
             take(NodeRemote::CREDENTIALS, name, &CREDENTIAL_KEYS.map(|key| (key, key)))?;
+        }
+        if let Some(name) = storage.proxy_secret_name() {
+            for key in PROXY_KEYS {
+                take(NodeRemote::PROXY, name, &[(key, key)])?;
+            }
         }
         if let Some(ca) = &storage.ca {
             take(

@@ -11,8 +11,9 @@ use crate::{NodeRemote, NodeSecurity};
 ///
 /// A field that an older reader may ignore is added without a new version. A change that it must not ignore needs one.
 /// Version 2 added [`NodeSpec::security`], version 3 listeners that refuse TLS 1.2 or accept any audience, version 4
-/// Kerberos and delegation tokens, version 5 [`NodeSpec::remote`], and version 6 the backup and [`NodeSpec::restore`].
-pub const NODE_SPEC_VERSION: u32 = 6;
+/// Kerberos and delegation tokens, version 5 [`NodeSpec::remote`], version 6 the backup and [`NodeSpec::restore`], and
+/// version 7 the bucket's proxy and KMS key.
+pub const NODE_SPEC_VERSION: u32 = 7;
 
 /// The listener of the metadata quorum; no listener of a cluster has this name.
 pub const CONTROLLER_LISTENER: &str = "controller";
@@ -89,6 +90,7 @@ impl NodeSpec {
         let security = NodeSecurity::of(spec, pool.roles.contains(&Role::Broker));
         let remote = NodeRemote::of(spec, pool.roles.contains(&Role::Broker));
         let remote_version = match &remote {
+            Some(remote) if remote.storage.has_proxy_or_kms_key() => 7,
             Some(_) if spec.has_backup() || spec.restore.is_some() => 6,
             Some(_) => 5,
             None => 1,
@@ -168,8 +170,8 @@ mod tests {
     fn a_newer_writer_may_add_fields_but_not_change_the_rest() {
         let more = JSON.replacen('{', r#"{"later":{"a":[1]},"#, 1);
         assert_eq!(NodeSpec::from_json(&more).unwrap(), NodeSpec::from_json(JSON).unwrap());
-        let newer = r#"{"version":7,"everything":"else"}"#;
-        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 7 })));
+        let newer = r#"{"version":8,"everything":"else"}"#;
+        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 8 })));
         for bad in ["", "{}", r#"{"version":1}"#, &JSON.replace("[\"broker\"]", "[\"witness\"]")] {
             assert!(matches!(NodeSpec::from_json(bad), Err(NodeSpecError::Malformed(_))), "{bad}");
         }

@@ -18,7 +18,7 @@ pub struct NodeRemote {
     pub storage: RemoteStorage,
     /// What distinguishes the cluster from copies of its volumes.
     pub owner: String,
-    /// The directory that holds [`Self::CREDENTIALS`] and [`Self::CA`].
+    /// The directory that holds [`Self::CREDENTIALS`], [`Self::PROXY`] and [`Self::CA`].
     pub dir: String,
     /// The annotations of the ServiceAccount that select a workload identity.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -28,6 +28,8 @@ pub struct NodeRemote {
 impl NodeRemote {
     /// The directory with the files of the credentials.
     pub const CREDENTIALS: &str = "credentials";
+    /// The directory with the files of the proxy's login.
+    pub const PROXY: &str = "proxy";
     /// The directory with [`Self::CA_FILE`].
     pub const CA: &str = "ca";
     /// The file with the CAs of the endpoint.
@@ -37,8 +39,13 @@ impl NodeRemote {
     pub(crate) fn of(spec: &KafkaClusterSpec, is_broker: bool) -> Option<Self> {
         let mut storage = RemoteStorage { moved_from: None, ..*spec.remote_storage.clone()? };
         if !is_broker {
-            (storage.endpoint, storage.region, storage.ca) = (None, None, None);
-            (storage.credentials, storage.takeover_generation) = (None, None);
+            storage.endpoint = None;
+            storage.region = None;
+            storage.ca = None;
+            storage.credentials = None;
+            storage.proxy = None;
+            storage.kms_key = None;
+            storage.takeover_generation = None;
         }
         let mut identity = spec.service_account.clone().unwrap_or_default().annotations;
         identity.retain(|key, _| {
@@ -68,6 +75,12 @@ impl NodeRemote {
                 "ottla.remote.credentials.location",
                 storage.secret_name().map(|_| format!("{dir}/{}", Self::CREDENTIALS)),
             ),
+            ("ottla.remote.proxy.url", storage.proxy.as_ref().map(|proxy| proxy.url.clone())),
+            (
+                "ottla.remote.proxy.credentials.location",
+                storage.proxy_secret_name().map(|_| format!("{dir}/{}", Self::PROXY)),
+            ),
+            ("ottla.remote.kms.key", storage.kms_key.clone()),
             ("ottla.remote.backup.enable", storage.backup.then(|| "true".to_owned())),
             ("ottla.remote.owner", Some(owner.clone())),
             ("ottla.remote.takeover.generation", storage.takeover_generation.map(|it| it.to_string())),

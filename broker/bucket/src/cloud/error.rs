@@ -24,6 +24,24 @@ const CREDENTIAL_CODES: [&str; 11] = [
     "TokenRefreshRequired",
 ];
 
+const CHECKSUM_CODES: [&str; 5] =
+    ["BadDigest", "CrcMismatch", "InvalidDigest", "Md5Mismatch", "XAmzContentChecksumMismatch"];
+
+const THROTTLING_CODES: [&str; 6] = [
+    "KMS.ThrottlingException",
+    "ServerBusy",
+    "SlowDown",
+    "SlowDownRead",
+    "SlowDownWrite",
+    "ThrottlingException",
+];
+
+/// Azure responds with 409 where the others respond with 403.
+const OBJECT_STATE_CODES: [&str; 4] =
+    ["BlobArchived", "BlobBeingRehydrated", "BlobImmutableDueToLegalHold", "BlobImmutableDueToPolicy"];
+
+pub(super) type BoxError = Box<dyn Error + Send + Sync>;
+
 /// A response without success.
 #[derive(Debug)]
 pub(super) struct Refusal {
@@ -74,11 +92,18 @@ impl Refusal {
                 BucketErrorKind::ConditionFailed
             }
             (_, "RequestTimeTooSkewed", _) => BucketErrorKind::Unavailable,
+            (429, ..) => BucketErrorKind::Throttled,
+            _ if THROTTLING_CODES.contains(&code) => BucketErrorKind::Throttled,
+            _ if CHECKSUM_CODES.contains(&code) => BucketErrorKind::ChecksumMismatch,
+            // Azurite has no code of its own for it.
+            (400, "InvalidOperation", _) if text.contains("contentMD5") => BucketErrorKind::ChecksumMismatch,
             (401, ..) => BucketErrorKind::InvalidCredentials,
             _ if CREDENTIAL_CODES.contains(&code) || text.starts_with("Server failed to authenticate") => {
                 BucketErrorKind::InvalidCredentials
             }
             (403, ..) => BucketErrorKind::Denied,
+            (400, ..) if code.starts_with("KMS.") => BucketErrorKind::Denied,
+            (409, ..) if OBJECT_STATE_CODES.contains(&code) => BucketErrorKind::Denied,
             // Also the 404 of a proxy, which says nothing about the object.
             _ => BucketErrorKind::Unavailable,
         };
@@ -110,13 +135,24 @@ pub(super) fn unavailable(reason: impl fmt::Display) -> BucketError {
 }
 
 /// The errors around it name the request's URL, which may hold a token.
-pub(super) fn root_cause<'a>(error: &'a (dyn Error + 'static)) -> &'a (dyn Error + 'static) {
+fn root_cause<'a>(error: &'a (dyn Error + 'static)) -> &'a (dyn Error + 'static) {
     error.source().map_or(error, root_cause)
 }
 
 pub(super) fn classify(error: &(dyn Error + 'static)) -> BucketError {
     let cause = root_cause(error);
-    cause.downcast_ref::<Refusal>().map_or_else(|| unavailable(cause), |refusal| refusal.error.clone())
+    if let Some(refusal) = cause.downcast_ref::<Refusal>() {
+        return refusal.error.clone();
+    }
+    cause.downcast_ref::<BucketError>().cloned().unwrap_or_else(|| unavailable(cause))
+}
+
+/// Whether the store refused the request as it would refuse a header that it does not support.
+pub(super) fn may_be_unsupported(error: &(dyn Error + 'static)) -> bool {
+    root_cause(error).downcast_ref::<Refusal>().is_some_and(|refusal| {
+        matches!(refusal.status, StatusCode::BAD_REQUEST | StatusCode::NOT_IMPLEMENTED)
+            && refusal.error.kind == BucketErrorKind::Unavailable
+    })
 }
 
 pub(super) fn is_past_the_end(error: &object_store::Error) -> bool {

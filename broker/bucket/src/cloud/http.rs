@@ -1,5 +1,5 @@
-//! HTTP/1.1 on reused connections, with the broker's TLS. It follows no redirect and uses no proxy. The kernel sizes the
-//! buffers of its sockets.
+//! HTTP/1.1 on reused connections, with the broker's TLS. It follows no redirect, and reads no proxy variable. The
+//! kernel sizes the buffers of its sockets.
 
 use std::net::ToSocketAddrs;
 use std::path::PathBuf;
@@ -24,7 +24,10 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 
-use super::error::{Refusal, root_cause, unavailable};
+use super::error::{BoxError, Refusal, classify, unavailable};
+use super::progress::{self, SocketMeter};
+use super::proxy::Proxy;
+use super::upload::{CrcConfirmed, UploadHeaders};
 use crate::blocking;
 
 /// For each address of a host.
@@ -35,13 +38,12 @@ const BUFFER_BYTES_MAX: usize = 128 << 10;
 const ERROR_BYTES_MAX: u64 = 256 << 10;
 const AGENT: &str = concat!("ottla/", env!("CARGO_PKG_VERSION"));
 
-type BoxError = Box<dyn std::error::Error + Send + Sync>;
-
 #[derive(Clone, Debug)]
 pub(super) struct Http {
     /// The store's scheme, host and port. Any other is a service for credentials.
     origin: String,
     tls: Option<Arc<Tls>>,
+    proxy: Option<Proxy>,
     /// Connections to the store; at most as many as there were concurrent requests.
     idle: Arc<Mutex<Vec<(Instant, Connection)>>>,
 }
@@ -50,6 +52,13 @@ pub(super) struct Http {
 struct Connection {
     sender: SendRequest<HttpRequestBody>,
     task: JoinHandle<hyper::Result<()>>,
+    meter: SocketMeter,
+}
+
+impl Connection {
+    async fn send(&mut self, request: HttpRequest) -> hyper::Result<Response<Incoming>> {
+        self.meter.watch(self.sender.send_request(request)).await
+    }
 }
 
 /// An abandoned upload frees its memory even if the store never reads it.
@@ -73,10 +82,14 @@ fn with_own_keys(error: impl ToString) -> String {
 }
 
 impl Http {
-    pub(super) fn new(endpoint: &url::Url, truststore: Option<PathBuf>) -> Result<Self, BucketError> {
+    pub(super) fn new(
+        endpoint: &url::Url,
+        truststore: Option<PathBuf>,
+        proxy: Option<Proxy>,
+    ) -> Result<Self, BucketError> {
         let tls = (endpoint.scheme() == "https").then(|| trusting(truststore)).transpose();
         let tls = tls.map_err(|reason| unavailable(with_own_keys(reason)))?;
-        Ok(Self { origin: endpoint.origin().ascii_serialization(), tls, idle: Arc::default() })
+        Ok(Self { origin: endpoint.origin().ascii_serialization(), tls, proxy, idle: Arc::default() })
     }
 
     fn take_idle(&self) -> Option<Connection> {
@@ -95,7 +108,7 @@ impl Http {
             && connection.sender.ready().await.is_ok()
         {
             // The store may have closed it just now. A write that was sent may have happened, and is not repeated.
-            match connection.sender.send_request(request.clone()).await {
+            match connection.send(request.clone()).await {
                 Ok(response) => return Ok((connection, response)),
                 Err(error) if request.method() == Method::PUT && !error.is_canceled() => {
                     return Err(error.into());
@@ -103,20 +116,31 @@ impl Http {
                 Err(_) => {}
             }
         }
+
+        let mut connection = self.open(uri, is_store).await?;
+        let response = connection.send(request).await?;
+        Ok((connection, response))
+    }
+
+    async fn open(&self, uri: &Uri, is_store: bool) -> Result<Connection, BoxError> {
         let tls = if is_store {
             self.tls.clone()
         } else {
             (uri.scheme_str() == Some("https")).then(|| trusting(None)).transpose()?
         };
-        let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
-        let stream =
-            connect(host.to_owned(), uri.port_u16().unwrap_or(if tls.is_some() { 443 } else { 80 })).await?;
-        let mut connection = match tls {
-            Some(tls) => handshake(tls.wrap(host, stream).await.map_err(with_own_keys)?).await?,
-            None => handshake(stream).await?,
+        let host = uri.host().unwrap_or_default();
+        let port = uri.port_u16().unwrap_or(if tls.is_some() { 443 } else { 80 });
+
+        // A service for credentials without TLS is an agent on this machine, which a proxy cannot reach.
+        let stream = match &self.proxy {
+            Some(proxy) if is_store || tls.is_some() => proxy.tunnel(host, port).await?,
+            _ => connect(host, port).await?,
         };
-        let response = connection.sender.send_request(request).await?;
-        Ok((connection, response))
+        let meter = SocketMeter::new(&stream)?;
+
+        let Some(tls) = tls else { return Ok(handshake(stream, meter).await?) };
+        let stream = tls.wrap(without_brackets(host), stream).await.map_err(with_own_keys)?;
+        Ok(handshake(stream, meter).await?)
     }
 
     async fn exchange(
@@ -124,16 +148,28 @@ impl Http {
         mut request: HttpRequest,
         is_store: bool,
     ) -> Result<Response<Vec<u8>>, BoxError> {
-        let (uri, is_write) = (request.uri().clone(), request.method() == Method::PUT);
+        if let Some(headers) = request.extensions_mut().remove::<UploadHeaders>() {
+            headers.apply(&mut request)?;
+        }
+
+        let uri = request.uri().clone();
+        let is_write = request.method() == Method::PUT;
         let bytes_max = range_bytes(&request).unwrap_or(WHOLE_OBJECT_BYTES_MAX);
         *request.uri_mut() = uri
             .query()
             .map_or_else(|| uri.path().parse(), |query| format!("{}?{query}", uri.path()).parse())?;
         request.headers_mut().entry(HOST).or_insert(authority(&uri).parse()?);
         request.headers_mut().entry(USER_AGENT).or_insert(HeaderValue::from_static(AGENT));
+
         let (connection, response) = self.send(request, &uri, is_store).await?;
-        let (parts, body) = response.into_parts();
-        let body = collect(body, if parts.status.is_success() { bytes_max } else { ERROR_BYTES_MAX }).await?;
+        let (mut parts, body) = response.into_parts();
+        if let Some(confirmed) = CrcConfirmed::from_response(&parts.headers) {
+            parts.extensions.insert(confirmed);
+        }
+
+        let bytes_max = if parts.status.is_success() { bytes_max } else { ERROR_BYTES_MAX };
+        let body = connection.meter.watch(collect(body, bytes_max)).await?;
+
         // A write may be refused before its body is read.
         if is_store && (parts.status.is_success() || !is_write) {
             self.idle.lock().push((Instant::now(), connection));
@@ -152,7 +188,13 @@ fn range_bytes(request: &HttpRequest) -> Option<u64> {
     last.parse::<u64>().ok()?.checked_sub(first.parse().ok()?)?.checked_add(1)
 }
 
-async fn connect(host: String, port: u16) -> Result<TcpStream, BoxError> {
+/// A URL has an IPv6 address in brackets.
+fn without_brackets(host: &str) -> &str {
+    host.trim_matches(['[', ']'])
+}
+
+pub(super) async fn connect(host: &str, port: u16) -> Result<TcpStream, BoxError> {
+    let host = without_brackets(host).to_owned();
     let mut failure = BoxError::from("its name has no address");
     for address in blocking::run(move || (host, port).to_socket_addrs()).await?? {
         failure = match tokio::time::timeout(CONNECT_LIMIT, TcpStream::connect(address)).await {
@@ -166,10 +208,11 @@ async fn connect(host: String, port: u16) -> Result<TcpStream, BoxError> {
 
 async fn handshake(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    meter: SocketMeter,
 ) -> hyper::Result<Connection> {
     let (sender, connection) =
         Builder::new().writev(true).max_buf_size(BUFFER_BYTES_MAX).handshake(TokioIo::new(stream)).await?;
-    Ok(Connection { sender, task: tokio::spawn(connection) })
+    Ok(Connection { sender, task: tokio::spawn(connection), meter })
 }
 
 /// One buffer of the body's size, which is what the caller has reserved.
@@ -182,6 +225,7 @@ async fn collect(mut body: Incoming, bytes_max: u64) -> Result<Vec<u8>, BoxError
             return Err(format!("the response is longer than the expected {bytes_max} bytes").into());
         }
         bytes.extend_from_slice(&data);
+        progress::advance();
     }
     Ok(bytes)
 }
@@ -193,10 +237,8 @@ impl HttpService for Http {
             format!("{}://{}", request.uri().scheme_str().unwrap_or_default(), authority(request.uri()));
         let is_store = origin.eq_ignore_ascii_case(&self.origin);
         let failed = |error: BoxError| {
-            HttpError::new(
-                HttpErrorKind::Unknown,
-                unavailable(format_args!("{origin}: {}", root_cause(&*error))),
-            )
+            let BucketError { kind, message } = classify(&*error);
+            HttpError::new(HttpErrorKind::Unknown, BucketError::new(kind, format!("{origin}: {message}")))
         };
         let (parts, body) = self.exchange(request, is_store).await.map_err(failed)?.into_parts();
         if parts.status.is_success() {

@@ -8,11 +8,16 @@ use credentials::{Lookup, read_small_file, text};
 use env::{BucketError, BucketErrorKind};
 
 use super::error::unavailable;
+use super::proxy::ProxyLogin;
 use super::settings::{Provider, Settings, Source, is_name};
 use crate::{CREDENTIALS, CREDENTIALS_SOURCE};
 
 /// The key of a Google service account.
 pub(super) const GOOGLE_KEY: &str = "credentials.json";
+/// The proxy's login in a file or directory, named as in a Secret of the type `kubernetes.io/basic-auth`.
+const PROXY_NAMES: [&str; 2] = ["username", "password"];
+/// The proxy's login in the environment.
+const PROXY_VARIABLES: [&str; 2] = ["BUCKET_PROXY_USERNAME", "BUCKET_PROXY_PASSWORD"];
 
 type Values = BTreeMap<&'static str, String>;
 
@@ -23,6 +28,7 @@ pub(super) struct Secrets {
     pub(super) values: Values,
     /// From the environment, if the credentials are.
     pub(super) region: Option<String>,
+    pub(super) proxy_login: Option<ProxyLogin>,
     truststore: Option<Vec<u8>>,
 }
 
@@ -32,10 +38,10 @@ impl Secrets {
             Source::File(None) => {
                 Err(format!("no credentials are configured; set {CREDENTIALS} or {CREDENTIALS_SOURCE}"))
             }
-            Source::File(Some(path)) => from_path(settings.provider, path),
+            Source::File(Some(path)) => from_path(static_names(settings.provider), path),
             Source::Environment if settings.provider == Provider::Google => {
                 match variable("GOOGLE_APPLICATION_CREDENTIALS") {
-                    Some(path) => from_path(Provider::Google, path.as_ref()),
+                    Some(path) => from_path(static_names(Provider::Google), path.as_ref()),
                     None => Err("the environment lacks GOOGLE_APPLICATION_CREDENTIALS".to_owned()),
                 }
             }
@@ -49,6 +55,10 @@ impl Secrets {
             values: values
                 .map_err(|message| BucketError::new(BucketErrorKind::InvalidCredentials, message))?,
             region: region.filter(|region| is_name(region) && !matches!(settings.source, Source::File(_))),
+            proxy_login: proxy_login(settings, variable).map_err(|reason| {
+                let message = format!("the proxy's login is unusable: {reason}");
+                BucketError::new(BucketErrorKind::InvalidCredentials, message)
+            })?,
             truststore: settings
                 .truststore
                 .as_deref()
@@ -103,8 +113,26 @@ fn identity(provider: Provider, variable: Lookup<'_>) -> Result<Values, String> 
     Ok(values)
 }
 
-fn from_path(provider: Provider, path: &Path) -> Result<Values, String> {
-    let (names, place) = (static_names(provider), path.display().to_string());
+fn proxy_login(settings: &Settings, variable: Lookup<'_>) -> Result<Option<ProxyLogin>, String> {
+    let login = |values: Values, [username, password]: [&str; 2]| {
+        ProxyLogin::new(&values[username], &values[password])
+    };
+
+    if let Some(path) = &settings.proxy_credentials {
+        let values = from_path((&PROXY_NAMES, &[]), path)?;
+        return Ok(Some(login(values, PROXY_NAMES)));
+    }
+
+    let uses_environment = settings.proxy.is_some() && settings.source == Source::Environment;
+    if uses_environment && PROXY_VARIABLES.iter().any(|name| variable(name).is_some()) {
+        let values = collect((&PROXY_VARIABLES, &[]), "the environment", |name| Ok(variable(name)))?;
+        return Ok(Some(login(values, PROXY_VARIABLES)));
+    }
+    Ok(None)
+}
+
+fn from_path(names: Names, path: &Path) -> Result<Values, String> {
+    let place = path.display().to_string();
     if path.is_dir() {
         // Kubernetes replaces all files of a Secret at once, by this link.
         let dir = path.join("..data").canonicalize().unwrap_or_else(|_| path.to_owned());

@@ -5,7 +5,11 @@ use std::path::PathBuf;
 use credentials::{KeyError, Lookup};
 use url::Url;
 
-use crate::{AZURE_ACCOUNT, CREDENTIALS, CREDENTIALS_SOURCE, ENDPOINT, REGION, TRUSTSTORE, URL, URL_FORMS};
+use super::proxy::ProxyAddress;
+use crate::{
+    AZURE_ACCOUNT, CREDENTIALS, CREDENTIALS_SOURCE, ENDPOINT, KMS_KEY, PROXY, PROXY_CREDENTIALS, REGION,
+    TRUSTSTORE, URL, URL_FORMS,
+};
 
 /// Stores allow keys of 1,024 bytes, and ours need about 120.
 const PREFIX_BYTES_MAX: usize = 800;
@@ -38,6 +42,9 @@ pub(crate) struct Settings {
     pub(super) account: Option<String>,
     pub(super) truststore: Option<PathBuf>,
     pub(super) source: Source,
+    pub(super) proxy: Option<ProxyAddress>,
+    pub(super) proxy_credentials: Option<PathBuf>,
+    pub(super) kms_key: Option<String>,
 }
 
 /// Whether it can be part of a host name and of a path.
@@ -96,6 +103,10 @@ impl Settings {
                 ));
             }
         };
+        if given(PROXY_CREDENTIALS).is_some() && given(PROXY).is_none() {
+            return Err(KeyError::new(PROXY_CREDENTIALS, "needs the URL of a proxy; set that too"));
+        }
+
         Ok(Self {
             url: format!("{scheme}://{path}"),
             provider,
@@ -106,6 +117,9 @@ impl Settings {
             account: name(AZURE_ACCOUNT)?,
             truststore: given(TRUSTSTORE).map(Into::into),
             source,
+            proxy: given(PROXY).as_deref().map(ProxyAddress::parse).transpose()?,
+            proxy_credentials: given(PROXY_CREDENTIALS).map(Into::into),
+            kms_key: given(KMS_KEY).map(|name| kms_key(provider, name)).transpose()?,
         })
     }
 }
@@ -120,4 +134,17 @@ fn endpoint(text: &str) -> Result<String, KeyError> {
     url.ok_or_else(|| {
         KeyError::new(ENDPOINT, "must be an https:// or http:// URL without a user name or a query")
     })
+}
+
+fn kms_key(provider: Provider, name: String) -> Result<String, KeyError> {
+    let has_only = |others: &str| name.chars().all(|it| it.is_ascii_alphanumeric() || others.contains(it));
+    let expected = match provider {
+        Provider::S3 if !has_only("._:/-") => "the id, ARN or alias of a KMS key",
+        Provider::Google if !has_only("._:/-") || !name.starts_with("projects/") => {
+            "projects/PROJECT/locations/LOCATION/keyRings/RING/cryptoKeys/KEY"
+        }
+        Provider::Azure if !has_only("-") => "the name of an encryption scope of the storage account",
+        _ => return Ok(name),
+    };
+    Err(KeyError::new(KMS_KEY, format!("must be {expected}")))
 }

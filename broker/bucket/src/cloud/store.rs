@@ -1,10 +1,10 @@
 //! A provider's client, for one set of credentials.
 
 use std::error::Error;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use env::{BucketError, BucketErrorKind};
-use object_store::aws::AmazonS3Builder;
+use object_store::aws::{AmazonS3Builder, AwsCredentialProvider};
 use object_store::azure::{AzureAuthorizer, AzureCredentialProvider, MicrosoftAzureBuilder};
 use object_store::client::{HttpRequestBody, HttpService};
 use object_store::gcp::GoogleCloudStorageBuilder;
@@ -15,8 +15,10 @@ use url::Url;
 
 use super::error::{self, unavailable};
 use super::http::Http;
+use super::proxy::Proxy;
 use super::secrets::{GOOGLE_KEY, Secrets};
 use super::settings::{Provider, Settings, Source};
+use super::upload::Checksum;
 use crate::AZURE_ACCOUNT;
 
 pub(super) trait Objects: ObjectStore + PaginatedListStore {}
@@ -26,9 +28,18 @@ impl<T: ObjectStore + PaginatedListStore> Objects for T {}
 pub(super) struct Store {
     pub(super) objects: Arc<dyn Objects>,
     pub(super) secrets: Secrets,
+    pub(super) credentials: Credentials,
+    /// The checksum that an S3 store verifies, once an upload has shown it.
+    pub(super) s3_checksum: OnceLock<Checksum>,
     endpoint: Url,
     http: Http,
-    azure_credentials: Option<AzureCredentialProvider>,
+}
+
+/// The client's credentials, for the requests that are signed outside it.
+pub(super) enum Credentials {
+    S3 { provider: AwsCredentialProvider, region: String },
+    Azure { provider: AzureCredentialProvider, account: String },
+    Google,
 }
 
 impl Store {
@@ -55,11 +66,13 @@ impl Store {
             (None, Provider::Azure) => format!("https://{account}.blob.core.windows.net"),
         };
         let url = Url::parse(&endpoint).map_err(unavailable)?;
-        let http = Http::new(&url, settings.truststore.clone())?;
+        let proxy =
+            settings.proxy.clone().map(|address| Proxy { address, login: secrets.proxy_login.clone() });
+        let http = Http::new(&url, settings.truststore.clone(), proxy)?;
         let retry = RetryConfig { max_retries: 0, ..RetryConfig::default() };
         // The library's own messages may quote a key.
         let invalid = |message: &str| BucketError::new(BucketErrorKind::InvalidCredentials, message);
-        let mut azure_credentials = None;
+        let credentials;
         let objects: Arc<dyn Objects> = match provider {
             Provider::S3 => {
                 let mut builder = AmazonS3Builder::new()
@@ -72,13 +85,14 @@ impl Store {
                 for (name, value) in &secrets.values {
                     builder = builder.with_config(name.to_lowercase().parse().map_err(unavailable)?, value);
                 }
-                Arc::new(
-                    builder
-                        .with_retry(retry)
-                        .with_http_connector(http.clone())
-                        .build()
-                        .map_err(|_| invalid("the credentials are incomplete"))?,
-                )
+                let s3 = builder
+                    .with_retry(retry)
+                    .with_http_connector(http.clone())
+                    .build()
+                    .map_err(|_| invalid("the credentials are incomplete"))?;
+                credentials =
+                    Credentials::S3 { provider: Arc::clone(s3.credentials()), region: region.to_owned() };
+                Arc::new(s3)
             }
             Provider::Google => {
                 let mut builder = GoogleCloudStorageBuilder::new()
@@ -88,6 +102,7 @@ impl Store {
                 if settings.source != Source::WorkloadIdentity {
                     builder = builder.with_service_account_key(&secrets.values[GOOGLE_KEY]);
                 }
+                credentials = Credentials::Google;
                 Arc::new(
                     builder
                         .with_retry(retry)
@@ -115,11 +130,14 @@ impl Store {
                     .with_http_connector(http.clone())
                     .build()
                     .map_err(|_| invalid("AZURE_STORAGE_ACCOUNT_KEY is not in base64"))?;
-                azure_credentials = Some(Arc::clone(azure.credentials()));
+                credentials = Credentials::Azure {
+                    provider: Arc::clone(azure.credentials()),
+                    account: account.to_owned(),
+                };
                 Arc::new(azure)
             }
         };
-        Ok(Self { objects, secrets, endpoint: url, http, azure_credentials })
+        Ok(Self { objects, secrets, credentials, s3_checksum: OnceLock::new(), endpoint: url, http })
     }
 
     pub(super) fn explain(&self, error: &(dyn Error + 'static)) -> BucketError {
@@ -128,8 +146,7 @@ impl Store {
     }
 
     pub(super) async fn delete(&self, settings: &Settings, path: &Path) -> Result<(), BucketError> {
-        let Some((credentials, account)) = self.azure_credentials.as_ref().zip(settings.account.as_ref())
-        else {
+        let Credentials::Azure { provider, account } = &self.credentials else {
             return self.objects.delete(path).await.map_err(|error| self.explain(&error));
         };
         // The library deletes Azure's blobs only in batches, which hide the cause of a failure in their body.
@@ -137,7 +154,7 @@ impl Store {
         url.set_path(&format!("{}/{}/{path}", self.endpoint.path().trim_end_matches('/'), settings.bucket));
         let mut request =
             hyper::Request::delete(url.as_str()).body(HttpRequestBody::empty()).map_err(unavailable)?;
-        let credential = credentials.get_credential().await.map_err(|error| self.explain(&error))?;
+        let credential = provider.get_credential().await.map_err(|error| self.explain(&error))?;
         AzureAuthorizer::new(&credential, account)
             .try_authorize(&mut request)
             .map_err(|error| self.explain(&error))?;

@@ -1,5 +1,7 @@
 //! What no local store can show. The stage `tiered` runs MinIO and Azurite.
 
+mod uploads;
+
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::sync::mpsc;
@@ -7,7 +9,9 @@ use std::sync::mpsc;
 use env::BucketErrorKind::*;
 
 use super::*;
-use crate::{AZURE_ACCOUNT, CREDENTIALS, CREDENTIALS_SOURCE, ENDPOINT, REGION, URL};
+use crate::{
+    AZURE_ACCOUNT, CREDENTIALS, CREDENTIALS_SOURCE, ENDPOINT, KMS_KEY, PROXY, PROXY_CREDENTIALS, REGION, URL,
+};
 
 const SECRET: &str = "very/secret+key=";
 const KEYS: &str = "AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=very/secret+key=\n";
@@ -56,6 +60,12 @@ fn malformed_values_are_refused_without_being_shown() {
         (ENDPOINT, "minio:9000"),
         (ENDPOINT, "http://id:hunter2@a"),
         (REGION, "a/b"),
+        (PROXY, "http://id:hunter2@a:3128"),
+        (PROXY, "a:3128"),
+        (PROXY, "https://a:3128"),
+        (PROXY, "http://a/hunter2"),
+        (PROXY_CREDENTIALS, "/without/a/proxy"),
+        (KMS_KEY, "two\nlines"),
         (CREDENTIALS_SOURCE, "any"),
     ];
     for (key, value) in urls.map(|url| (URL, url)).into_iter().chain(others) {
@@ -116,7 +126,15 @@ async fn refusals_are_told_apart() {
         (400, "ExpiredToken", InvalidCredentials),
         (301, "PermanentRedirect", NoBucket),
         (409, "ConditionalRequestConflict", ConditionFailed),
-        (503, "SlowDown", Unavailable),
+        (503, "SlowDown", Throttled),
+        (503, "ServerBusy", Throttled),
+        (429, "", Throttled),
+        (503, "", Unavailable),
+        (400, "BadDigest", ChecksumMismatch),
+        (400, "Md5Mismatch", ChecksumMismatch),
+        (403, "InvalidObjectState", Denied),
+        (409, "BlobArchived", Denied),
+        (400, "KMS.DisabledException", Denied),
     ] {
         let (endpoint, _) = respond_once(status, &format!("<Code>{code}</Code><Message>{SECRET}</Message>"));
         let bucket = crate::open(&lookup(&[(URL, "s3://b"), (ENDPOINT, &endpoint), (CREDENTIALS, &path)]))

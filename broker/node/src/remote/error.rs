@@ -21,7 +21,7 @@ pub enum RemoteErrorKind {
     NoBucket,
     /// The store does not accept the credentials.
     InvalidCredentials,
-    /// The credentials lack a right.
+    /// The credentials lack a permission, or the state of an object or of its KMS key forbids the request.
     Denied,
     /// The store overwrites objects although a write's condition does not hold.
     IgnoresConditions,
@@ -62,13 +62,15 @@ impl RemoteErrorKind {
         }
     }
 
-    /// Whether it concerns one partition, and not the whole bucket.
+    /// Whether the failure concerns one partition, and not the whole bucket.
     pub(super) fn is_of_partition(self) -> bool {
         matches!(self, Self::Conflict | Self::Missing)
     }
 }
 
-const RESTORE: &str = "restore it, and check the others with `ottla remote verify`";
+const RESTORE_ADVICE: &str = "restore it, and check the others with `ottla remote verify`";
+const DENIED_ADVICE: &str = "allow reading, writing, listing and deleting objects and the use of their KMS key, \
+                             and keep them out of archive storage";
 
 impl RemoteError {
     pub(super) fn new(kind: RemoteErrorKind, message: impl Into<String>) -> Self {
@@ -80,29 +82,39 @@ impl RemoteError {
     }
 
     pub(super) fn corrupt(key: &str, reason: impl std::fmt::Display) -> Self {
-        Self::new(RemoteErrorKind::Missing, format!("the object {key} is corrupt: {reason}; {RESTORE}"))
+        Self::new(
+            RemoteErrorKind::Missing,
+            format!("the object {key} is corrupt: {reason}; {RESTORE_ADVICE}"),
+        )
     }
 
     pub(super) fn missing(key: &str) -> Self {
-        Self::new(RemoteErrorKind::Missing, format!("the object {key} is missing; {RESTORE}"))
+        Self::new(RemoteErrorKind::Missing, format!("the object {key} is missing; {RESTORE_ADVICE}"))
     }
 
-    /// `action` completes "failed to".
-    pub(super) fn of_request(action: std::fmt::Arguments<'_>, error: &BucketError) -> Self {
+    /// The error for a failed request. `action` completes "failed to".
+    pub(super) fn from_request(action: std::fmt::Arguments<'_>, error: &BucketError) -> Self {
         let (kind, advice) = match error.kind {
-            BucketErrorKind::NotFound => (RemoteErrorKind::Missing, RESTORE),
+            BucketErrorKind::NotFound => (RemoteErrorKind::Missing, RESTORE_ADVICE),
             BucketErrorKind::ConditionFailed => (RemoteErrorKind::Retry, "retrying"),
             BucketErrorKind::NoBucket => (RemoteErrorKind::NoBucket, "create the bucket, or correct its URL"),
             BucketErrorKind::InvalidCredentials => {
                 (RemoteErrorKind::InvalidCredentials, "correct the credentials")
             }
-            BucketErrorKind::Denied => {
-                (RemoteErrorKind::Denied, "allow reading, writing, listing and deleting objects")
-            }
+            BucketErrorKind::Denied => (RemoteErrorKind::Denied, DENIED_ADVICE),
+            BucketErrorKind::Throttled => (
+                RemoteErrorKind::Unreachable,
+                "the store keeps throttling requests, so check its load and its rate limits",
+            ),
+            BucketErrorKind::ChecksumMismatch => (
+                RemoteErrorKind::Unreachable,
+                "uploads keep arriving corrupt, so check the network and any proxy",
+            ),
             BucketErrorKind::Unavailable => {
                 (RemoteErrorKind::Unreachable, "check the store and its endpoint")
             }
         };
+
         Self::new(kind, format!("failed to {action}: {error}; {advice}"))
     }
 }

@@ -1,5 +1,16 @@
 //! Requests to the bucket, with their limits, backoff and metrics.
+//!
+//! A request waits for a slot in its [`Lane`], and backs off if that lane keeps failing. It then runs for as long as
+//! bytes move. If the store throttles it or refuses its checksum, the request gives up its slot, waits, and is
+//! repeated a few times. Every other failure, and the last refusal, goes to the caller.
+//!
+//! A repeated write has the same content and the same condition. To the store it is one write that arrives late, so
+//! it cannot replace what another writer has stored meanwhile. If a refused attempt was applied after all, the next one
+//! fails on its condition. So no error, not even a failed condition, proves that the object was not written.
 
+mod silence;
+
+use std::fmt::Display;
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -16,18 +27,26 @@ use super::{RemoteError, RemoteErrorKind};
 use crate::config::RemoteConfig;
 use crate::context::NodeContext;
 use crate::metrics::{Metrics, RemoteRequests};
+use silence::SilenceLimit;
 
 /// After this many failures in a row, requests of that kind back off.
 const FAILURES_TOLERATED: u32 = 3;
 const BACKOFF_MIN: Duration = Duration::from_millis(20);
 const BACKOFF_MAX: Duration = Duration::from_secs(1);
+/// How often a request is repeated after throttling or a refused checksum.
+const REPEAT_COUNT_MAX: u32 = 5;
+/// Google Cloud Storage and Cloudflare R2 allow one write to an object in this time.
+const OBJECT_WRITE_INTERVAL: Duration = Duration::from_secs(1);
+/// Doubles with each repetition of a request.
+const REPEAT_BACKOFF_MIN: Duration = Duration::from_millis(100);
 /// A connection needs buffers, so each concurrent read has this much of the pool.
 const BYTES_PER_CONNECTION: usize = 512 << 10;
 
+/// A node's access to its bucket.
 pub(super) struct Store<E: Env> {
     env: E,
     bucket: Arc<dyn Bucket>,
-    timeout: Duration,
+    silence_limit: SilenceLimit,
     metrics: Arc<Metrics>,
     pub(super) reads: Lane,
     pub(super) writes: Lane,
@@ -42,6 +61,207 @@ pub(super) struct Lane {
     /// Until when the rate limit is used up.
     paced_until: Mutex<Instant>,
     metrics: fn(&Metrics) -> &RemoteRequests,
+}
+
+#[derive(Clone, Copy)]
+enum Action {
+    Read,
+    List,
+    Write { size_bytes: usize },
+    Delete,
+}
+
+/// A corrupt response is read a second time, because the network may have caused it.
+#[derive(Clone, Copy)]
+enum ReadAttempt {
+    First,
+    Second,
+}
+
+impl<E: Env> Store<E> {
+    pub(super) fn new(node: &NodeContext<E>, config: &RemoteConfig) -> Self {
+        let read_count = (config.memory_bytes / BYTES_PER_CONNECTION).clamp(8, 32);
+        Self {
+            env: node.env.clone(),
+            bucket: Arc::clone(&config.bucket),
+            silence_limit: SilenceLimit::new(config.request_timeout),
+            metrics: Arc::clone(&node.metrics),
+            reads: Lane::new(read_count, |metrics| &metrics.remote.fetch),
+            writes: Lane::new(read_count / 2, |metrics| &metrics.remote.copy),
+            deletions: Lane::new(4, |metrics| &metrics.remote.delete),
+            cache: Cache::new(config.cache_bytes()),
+        }
+    }
+
+    /// Writes an object. A condition that does not hold gives [`RemoteErrorKind::Retry`].
+    pub(super) async fn put(
+        &self,
+        key: &str,
+        parts: Vec<Bytes>,
+        condition: PutCondition,
+    ) -> Result<ObjectVersion, RemoteError> {
+        let size_bytes = parts.iter().map(Bytes::len).sum();
+        let send = || self.bucket.put(key, parts.clone(), condition.clone());
+        let version = self.request(Action::Write { size_bytes }, key, send).await?;
+
+        self.metrics.remote.copy.bytes.add(size_bytes as u64);
+        Ok(version)
+    }
+
+    /// Reads and decodes a whole object, and returns it with its version and size; `None` if it does not exist.
+    pub(super) async fn get<T, X: Display>(
+        &self,
+        key: &str,
+        decode: impl Fn(&[u8]) -> Result<T, X>,
+    ) -> Result<Option<(T, ObjectVersion, usize)>, RemoteError> {
+        let mut attempt = ReadAttempt::First;
+        loop {
+            let (bytes, version) = match self.request(Action::Read, key, || self.bucket.get(key)).await {
+                Err(error) if error.kind == RemoteErrorKind::Missing => return Ok(None),
+                found => found?,
+            };
+            self.metrics.remote.fetch.bytes.add(bytes.len() as u64);
+
+            match decode(&bytes) {
+                Ok(value) => return Ok(Some((value, version, bytes.len()))),
+                Err(reason) => attempt = self.after_corrupt_read(attempt, key, &reason)?,
+            }
+        }
+    }
+
+    /// Reads and decodes a range.
+    pub(super) async fn get_range<T, X: Display>(
+        &self,
+        key: &str,
+        range: Range<u64>,
+        decode: impl Fn(&Bytes) -> Result<T, X>,
+    ) -> Result<T, RemoteError> {
+        let mut attempt = ReadAttempt::First;
+        loop {
+            let send = || self.bucket.get_range(key, range.clone());
+            let bytes = self.request(Action::Read, key, send).await?;
+            self.metrics.remote.fetch.bytes.add(bytes.len() as u64);
+
+            match decode(&bytes) {
+                Ok(value) => return Ok(value),
+                Err(reason) => attempt = self.after_corrupt_read(attempt, key, &reason)?,
+            }
+        }
+    }
+
+    /// One page of a folder.
+    pub(super) async fn list(&self, folder: &str, page: Option<&str>) -> Result<Listing, RemoteError> {
+        self.request(Action::List, folder, || self.bucket.list(folder, page)).await
+    }
+
+    /// All folders in a folder.
+    pub(super) async fn folders(&self, folder: &str) -> Result<Vec<String>, RemoteError> {
+        let mut all = self.list(folder, None).await?;
+        while let Some(page) = all.next_page {
+            let more = self.list(folder, Some(&page)).await?;
+            all.folders.extend(more.folders);
+            all.next_page = more.next_page;
+        }
+        Ok(all.folders)
+    }
+
+    /// Deletes an object, if it exists.
+    pub(super) async fn delete(&self, key: &str) -> Result<(), RemoteError> {
+        self.request(Action::Delete, key, || self.bucket.delete(key)).await
+    }
+
+    /// Counts a corrupt response, and returns the next attempt if there is one.
+    fn after_corrupt_read(
+        &self,
+        attempt: ReadAttempt,
+        key: &str,
+        reason: &dyn Display,
+    ) -> Result<ReadAttempt, RemoteError> {
+        self.metrics.remote.fetch.errors.add(1);
+        match attempt {
+            ReadAttempt::First => Ok(ReadAttempt::Second),
+            ReadAttempt::Second => Err(RemoteError::corrupt(key, reason)),
+        }
+    }
+
+    async fn request<'a, T>(
+        &self,
+        action: Action,
+        key: &str,
+        send: impl Fn() -> BucketFuture<'a, T>,
+    ) -> Result<T, RemoteError> {
+        let (lane, verb) = match action {
+            Action::Read => (&self.reads, "read"),
+            Action::List => (&self.reads, "list"),
+            Action::Write { .. } => (&self.writes, "write"),
+            Action::Delete => (&self.deletions, "delete"),
+        };
+
+        let mut repeat_count = 0;
+        loop {
+            let error = match self.attempt(lane, action, send()).await {
+                Ok(response) => {
+                    lane.record_response();
+                    return Ok(response);
+                }
+                Err(error) => error,
+            };
+
+            let Some(delay) = self.repeat_delay(error.kind, repeat_count) else {
+                lane.record_error(error.kind, &self.metrics);
+                return Err(RemoteError::from_request(
+                    format_args!("{verb} {key} in {}", self.bucket),
+                    &error,
+                ));
+            };
+
+            if error.kind == BucketErrorKind::ChecksumMismatch {
+                tracing::warn!(key, %error, "an upload arrived corrupt at the store; repeating it");
+                lane.record_error(error.kind, &self.metrics);
+            }
+            self.env.sleep(delay).await;
+            repeat_count += 1;
+        }
+    }
+
+    async fn attempt<T>(
+        &self,
+        lane: &Lane,
+        action: Action,
+        request: BucketFuture<'_, T>,
+    ) -> Result<T, BucketError> {
+        let _slot = lane.slots.acquire().await;
+        if let Some(backoff) = lane.backoff() {
+            self.env.sleep(jittered(&self.env, backoff)).await;
+        }
+
+        (lane.metrics)(&self.metrics).requests.add(1);
+        let upload_bytes = if let Action::Write { size_bytes } = action { size_bytes } else { 0 };
+        let limit = self.silence_limit.for_request(upload_bytes);
+        let start = self.env.now();
+        let response = request.unless_silent(limit, |duration| self.env.sleep(duration)).await;
+
+        let elapsed = self.env.now().saturating_since(start);
+        match &response {
+            Ok(_) => self.silence_limit.record_success(upload_bytes, elapsed),
+            Err(_) => self.silence_limit.record_failure(upload_bytes, elapsed, limit),
+        }
+        response
+    }
+
+    /// How long a failed request waits before it is repeated; `None` if it is not repeated.
+    fn repeat_delay(&self, kind: BucketErrorKind, repeat_count: u32) -> Option<Duration> {
+        if repeat_count == REPEAT_COUNT_MAX {
+            return None;
+        }
+
+        let delay_min = match kind {
+            BucketErrorKind::Throttled => OBJECT_WRITE_INTERVAL,
+            BucketErrorKind::ChecksumMismatch => Duration::ZERO,
+            _ => return None,
+        };
+        Some(delay_min + jittered(&self.env, REPEAT_BACKOFF_MIN * (1 << repeat_count)))
+    }
 }
 
 impl Lane {
@@ -61,17 +281,42 @@ impl Lane {
     /// Waits until `count` units fit into a rate per second. A raised rate applies within a second.
     pub(super) async fn pace(&self, env: &impl Env, mut count: u64, rate: impl Fn() -> u64) {
         while count > 0 {
-            let (rate, now) = (rate().max(1), env.now());
-            let (part, start);
-            {
-                let mut until = self.paced_until.lock();
-                (part, start) = (count.min(rate), now.max(*until));
-                *until = start + Duration::from_secs_f64(part as f64 / rate as f64);
-            }
+            let rate = rate().max(1);
+            let part = count.min(rate);
+            let now = env.now();
+
+            let start = self.reserve(now, Duration::from_secs_f64(part as f64 / rate as f64));
             if start.saturating_since(now) >= Duration::from_millis(1) {
                 env.sleep_until(start).await;
             }
             count -= part;
+        }
+    }
+
+    /// Uses up the rate limit for `duration`, and returns when that time starts.
+    fn reserve(&self, now: Instant, duration: Duration) -> Instant {
+        let mut paced_until = self.paced_until.lock();
+        let start = now.max(*paced_until);
+        *paced_until = start + duration;
+        start
+    }
+
+    fn backoff(&self) -> Option<Duration> {
+        let excess_count = self.failure_count.load(Ordering::Relaxed).checked_sub(FAILURES_TOLERATED)?;
+        Some(BACKOFF_MAX.min(BACKOFF_MIN * (1 << excess_count.min(8))))
+    }
+
+    fn record_response(&self) {
+        self.failure_count.store(0, Ordering::Relaxed);
+    }
+
+    /// A missing object and a failed condition are the responses of a healthy store.
+    fn record_error(&self, kind: BucketErrorKind, metrics: &Metrics) {
+        if matches!(kind, BucketErrorKind::NotFound | BucketErrorKind::ConditionFailed) {
+            self.record_response();
+        } else {
+            self.failure_count.fetch_add(1, Ordering::Relaxed);
+            (self.metrics)(metrics).errors.add(1);
         }
     }
 }
@@ -79,138 +324,4 @@ impl Lane {
 /// Between half of `duration` and all of it.
 pub(super) fn jittered(env: &impl Env, duration: Duration) -> Duration {
     duration.mul_f64(0.5 + (env.random_u64() % 512) as f64 / 1024.0)
-}
-
-impl<E: Env> Store<E> {
-    pub(super) fn new(node: &NodeContext<E>, config: &RemoteConfig) -> Self {
-        let read_count = (config.memory_bytes / BYTES_PER_CONNECTION).clamp(8, 32);
-        Self {
-            env: node.env.clone(),
-            bucket: Arc::clone(&config.bucket),
-            timeout: config.request_timeout,
-            metrics: Arc::clone(&node.metrics),
-            reads: Lane::new(read_count, |metrics| &metrics.remote.fetch),
-            writes: Lane::new(read_count / 2, |metrics| &metrics.remote.copy),
-            deletions: Lane::new(4, |metrics| &metrics.remote.delete),
-            cache: Cache::new(config.cache_bytes()),
-        }
-    }
-
-    async fn request<'a, T>(
-        &self,
-        lane: &Lane,
-        (action, key): (&str, &str),
-        send: impl FnOnce() -> BucketFuture<'a, T>,
-    ) -> Result<T, RemoteError> {
-        let _slot = lane.slots.acquire().await;
-        if let Some(count) = lane.failure_count.load(Ordering::Relaxed).checked_sub(FAILURES_TOLERATED) {
-            self.env.sleep(jittered(&self.env, BACKOFF_MAX.min(BACKOFF_MIN * (1 << count.min(8))))).await;
-        }
-        let metrics = (lane.metrics)(&self.metrics);
-        metrics.requests.add(1);
-        let result = env::timeout(&self.env, self.timeout, send()).await.unwrap_or_else(|| {
-            Err(BucketError::new(
-                BucketErrorKind::Unavailable,
-                format!("no response within {:?}", self.timeout),
-            ))
-        });
-        match result.as_ref().map_err(|error| error.kind) {
-            Ok(_) | Err(BucketErrorKind::NotFound | BucketErrorKind::ConditionFailed) => {
-                lane.failure_count.store(0, Ordering::Relaxed);
-            }
-            Err(_) => {
-                lane.failure_count.fetch_add(1, Ordering::Relaxed);
-                metrics.errors.add(1);
-            }
-        }
-        result.map_err(|error| {
-            RemoteError::of_request(format_args!("{action} {key} in {}", self.bucket), &error)
-        })
-    }
-
-    /// A condition that does not hold gives [`RemoteErrorKind::Retry`].
-    pub(super) async fn put(
-        &self,
-        key: &str,
-        parts: Vec<Bytes>,
-        condition: PutCondition,
-    ) -> Result<ObjectVersion, RemoteError> {
-        let size_bytes: usize = parts.iter().map(Bytes::len).sum();
-        let version =
-            self.request(&self.writes, ("write", key), || self.bucket.put(key, parts, condition)).await?;
-        self.metrics.remote.copy.bytes.add(size_bytes as u64);
-        Ok(version)
-    }
-
-    /// Reads and decodes a whole object; `None` if it does not exist.
-    pub(super) async fn get<T, X: std::fmt::Display>(
-        &self,
-        key: &str,
-        decode: impl Fn(&[u8]) -> Result<T, X>,
-    ) -> Result<Option<(T, ObjectVersion, usize)>, RemoteError> {
-        let mut is_retry = false;
-        loop {
-            let (bytes, version) =
-                match self.request(&self.reads, ("read", key), || self.bucket.get(key)).await {
-                    Err(error) if error.kind == RemoteErrorKind::Missing => return Ok(None),
-                    found => found?,
-                };
-            if let Some(value) = self.checked(key, &bytes, decode(&bytes), &mut is_retry)? {
-                return Ok(Some((value, version, bytes.len())));
-            }
-        }
-    }
-
-    /// Reads and decodes a range.
-    pub(super) async fn get_range<T, X: std::fmt::Display>(
-        &self,
-        key: &str,
-        range: Range<u64>,
-        decode: impl Fn(&Bytes) -> Result<T, X>,
-    ) -> Result<T, RemoteError> {
-        let mut is_retry = false;
-        loop {
-            let bytes = self
-                .request(&self.reads, ("read", key), || self.bucket.get_range(key, range.clone()))
-                .await?;
-            if let Some(value) = self.checked(key, &bytes, decode(&bytes), &mut is_retry)? {
-                return Ok(value);
-            }
-        }
-    }
-
-    /// `None` after a first corrupt response, which the network may have caused.
-    fn checked<T>(
-        &self,
-        key: &str,
-        bytes: &[u8],
-        decoded: Result<T, impl std::fmt::Display>,
-        is_retry: &mut bool,
-    ) -> Result<Option<T>, RemoteError> {
-        self.metrics.remote.fetch.bytes.add(bytes.len() as u64);
-        self.metrics.remote.fetch.errors.add(decoded.is_err().into());
-        match decoded {
-            Err(reason) if std::mem::replace(is_retry, true) => Err(RemoteError::corrupt(key, reason)),
-            decoded => Ok(decoded.ok()),
-        }
-    }
-
-    pub(super) async fn list(&self, folder: &str, page: Option<&str>) -> Result<Listing, RemoteError> {
-        self.request(&self.reads, ("list", folder), || self.bucket.list(folder, page)).await
-    }
-
-    /// All folders in a folder.
-    pub(super) async fn folders(&self, folder: &str) -> Result<Vec<String>, RemoteError> {
-        let mut all = self.list(folder, None).await?;
-        while let Some(page) = all.next_page {
-            let more = self.list(folder, Some(&page)).await?;
-            all.folders.extend(more.folders);
-            all.next_page = more.next_page;
-        }
-        Ok(all.folders)
-    }
-
-    pub(super) async fn delete(&self, key: &str) -> Result<(), RemoteError> {
-        self.request(&self.deletions, ("delete", key), || self.bucket.delete(key)).await
-    }
 }

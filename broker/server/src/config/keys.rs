@@ -164,6 +164,28 @@ pub const OWN_KEYS: &[OwnKey] = &[
               `credentials.json` in the directory.",
     },
     OwnKey {
+        name: bucket::PROXY,
+        is_per_listener: false,
+        default: "",
+        doc: "`http://HOST:PORT` of a proxy that tunnels the connections to the store, and those with HTTPS to its \
+              token service. Variables such as `HTTPS_PROXY` are ignored.",
+    },
+    OwnKey {
+        name: bucket::PROXY_CREDENTIALS,
+        is_per_listener: false,
+        default: "",
+        doc: "The proxy's `username` and `password`: a directory with these files, or one file of `NAME=value` \
+              lines, reloaded when it changes. If empty and the credentials are from the environment, \
+              `BUCKET_PROXY_USERNAME` and `BUCKET_PROXY_PASSWORD`.",
+    },
+    OwnKey {
+        name: bucket::KMS_KEY,
+        is_per_listener: false,
+        default: "",
+        doc: "The key with which the store encrypts new objects: a KMS key's id, ARN or alias for S3, its resource \
+              name for Google, or an encryption scope for Azure. If empty, the bucket's default.",
+    },
+    OwnKey {
         name: REMOTE_OWNER,
         is_per_listener: false,
         default: "",

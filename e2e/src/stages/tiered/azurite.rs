@@ -1,5 +1,6 @@
 //! Azurite, Microsoft's emulator of Azure Blob Storage, with an account of its own and without telemetry.
 
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
@@ -50,8 +51,12 @@ impl Azurite {
         Ok(azurite)
     }
 
+    pub(super) fn address(&self) -> SocketAddr {
+        (Ipv4Addr::LOCALHOST, self.port.number()).into()
+    }
+
     fn endpoint(&self) -> String {
-        format!("http://127.0.0.1:{}/{ACCOUNT}", self.port.number())
+        format!("http://{}/{ACCOUNT}", self.address())
     }
 
     fn create_container(&self) -> Result<()> {

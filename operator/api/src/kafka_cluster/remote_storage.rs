@@ -35,6 +35,14 @@ pub struct RemoteStorage {
     /// How the brokers log in. Required, except for a directory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub credentials: Option<BucketCredentials>,
+    /// A proxy for the connections to the store. Variables such as `HTTPS_PROXY` are ignored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proxy: Option<BucketProxy>,
+    /// The key with which the store encrypts new objects: a KMS key's id, ARN or alias for `s3://`, its resource name
+    /// for `gs://`, or an encryption scope for `azure://`. Defaults to the bucket's encryption.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 512))]
+    pub kms_key: Option<String>,
     /// Continuously backs up all topics to the bucket, with group offsets, configs, ACLs, credentials and quotas.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub backup: bool,
@@ -78,6 +86,20 @@ pub enum BucketCredentialsType {
     Environment,
 }
 
+/// A proxy that tunnels connections with CONNECT.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = validations(PROXY, &[])))]
+pub struct BucketProxy {
+    /// `http://HOST:PORT`. TLS to the store runs inside the tunnel.
+    #[schemars(length(min = 1, max = 512))]
+    pub url: String,
+    /// A Secret with the proxy's `username` and `password`. A change of its content restarts no pod.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub secret_name: Option<String>,
+}
+
 impl RemoteStorage {
     /// The feature whose level 1 allows tiered topics.
     pub const FEATURE: &str = "ottla.remote.version";
@@ -90,6 +112,16 @@ impl RemoteStorage {
     /// The Secret with the credentials, if they come from one.
     pub fn secret_name(&self) -> Option<&str> {
         self.credentials.as_ref()?.secret_name.as_deref()
+    }
+
+    /// The Secret with the proxy's login, if there is one.
+    pub fn proxy_secret_name(&self) -> Option<&str> {
+        self.proxy.as_ref()?.secret_name.as_deref()
+    }
+
+    /// Whether `proxy` or `kmsKey` is set.
+    pub fn has_proxy_or_kms_key(&self) -> bool {
+        self.proxy.is_some() || self.kms_key.is_some()
     }
 
     /// Whether the credentials are those of the pods' ServiceAccount.
@@ -177,6 +209,44 @@ const STORAGE: &[Rule<RemoteStorage>] = &[
             it.directory().is_none() || (it.endpoint.is_none() && it.ca.is_none() && it.credentials.is_none())
         },
     },
+    Rule {
+        field: "",
+        message: "a directory takes no proxy or kmsKey: remove them",
+        cel: "!self.url.startsWith('file:') || !(has(self.proxy) || has(self.kmsKey))",
+        holds: |it| it.directory().is_none() || !it.has_proxy_or_kms_key(),
+    },
+    Rule {
+        field: "kmsKey",
+        message: "use a key's id, ARN or alias for s3://, projects/PROJECT/locations/LOCATION/keyRings/RING/cryptoKeys/KEY \
+                  for gs://, or the name of an encryption scope for azure://",
+        cel: "!has(self.kmsKey) || self.kmsKey.matches('^[A-Za-z0-9][A-Za-z0-9._:/-]*$') && \
+              (!self.url.startsWith('gs:') || self.kmsKey.startsWith('projects/')) && \
+              (!self.url.startsWith('azure:') || self.kmsKey.matches('^[A-Za-z0-9-]+$'))",
+        holds: |it| {
+            it.kms_key.as_deref().is_none_or(|key| {
+                consists_of(key, "", "._:/-")
+                    && (!it.url.starts_with("gs:") || key.starts_with("projects/"))
+                    && (!it.url.starts_with("azure:") || consists_of(key, "", "-"))
+            })
+        },
+    },
+];
+
+const PROXY: &[Rule<BucketProxy>] = &[
+    Rule {
+        field: "url",
+        message: "use http://HOST:PORT, also for a store with HTTPS; a login belongs in the Secret secretName",
+        cel: "self.url.matches('^http://([A-Za-z0-9][A-Za-z0-9._-]*|[[][0-9A-Fa-f:]+[]]):\
+              ([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])/?$')",
+        holds: |it| is_proxy_url(&it.url),
+    },
+    Rule {
+        field: "secretName",
+        message: NOT_A_SECRET_NAME,
+        cel: "!has(self.secretName) || \
+              self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')",
+        holds: |it| it.secret_name.as_deref().is_none_or(is_object_name),
+    },
 ];
 
 const CREDENTIALS: &[Rule<BucketCredentials>] = &[
@@ -202,9 +272,24 @@ pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation
     if let Some(credentials) = &storage.credentials {
         check(CREDENTIALS, "spec.remoteStorage.credentials", credentials, violations);
     }
+    if let Some(proxy) = &storage.proxy {
+        check(PROXY, "spec.remoteStorage.proxy", proxy, violations);
+    }
     if let Some(ca) = &storage.ca {
         check(CA_SOURCE, "spec.remoteStorage.ca", ca, violations);
     }
+}
+
+fn is_proxy_url(url: &str) -> bool {
+    let address = url.strip_suffix('/').unwrap_or(url).strip_prefix("http://");
+    let Some((host, port)) = address.and_then(|it| it.rsplit_once(':')) else { return false };
+
+    let is_host = match host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+        Some(ipv6) => !ipv6.is_empty() && ipv6.chars().all(|c| c.is_ascii_hexdigit() || c == ':'),
+        None => consists_of(host, "", "._-"),
+    };
+    let is_port = !port.starts_with(['0', '+']) && port.parse::<u16>().is_ok();
+    is_host && is_port
 }
 
 fn is_name(text: &str) -> bool {

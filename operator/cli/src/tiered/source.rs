@@ -6,14 +6,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
-use env::{Bucket, BucketError, BucketErrorKind, BucketFuture, Listing};
+use env::{Bucket, BucketErrorKind, BucketFuture, Listing};
 use model::Uuid;
 use remote::{FormatError, Head, keys};
 
 use crate::failure::Failure;
 use crate::storage_command::config::Config;
 
-const REQUEST_LIMIT: Duration = Duration::from_secs(120);
+/// A request fails if no byte moves for this time.
+const SILENCE_LIMIT: Duration = Duration::from_secs(120);
 const BACKOFFS_MS: [u64; 4] = [100, 300, 1000, 3000];
 const HELP: &str = "ottla remote verify --help";
 
@@ -44,6 +45,12 @@ pub(super) struct SourceArgs {
     /// Where credentials come from [default: the configuration's, else file with --credentials, else environment]
     #[arg(long, value_name = "SOURCE", value_parser = ["file", "environment", "workload-identity"])]
     credentials_source: Option<String>,
+    /// A proxy for the connections to the store, as http://HOST:PORT; HTTPS_PROXY is ignored
+    #[arg(long, value_name = "URL")]
+    proxy: Option<String>,
+    /// A file with the proxy's username=... and password=..., or a directory with these two files
+    #[arg(long, value_name = "PATH")]
+    proxy_credentials: Option<String>,
 }
 
 /// An open bucket.
@@ -106,10 +113,16 @@ impl SourceArgs {
             (bucket::TRUSTSTORE, "--truststore", &self.truststore),
             (bucket::CREDENTIALS, "--credentials", &self.credentials),
             (bucket::CREDENTIALS_SOURCE, "--credentials-source", &source),
+            (bucket::PROXY, "--proxy", &self.proxy),
+            (bucket::PROXY_CREDENTIALS, "--proxy-credentials", &self.proxy_credentials),
         ];
         let typed = |key: &str| options.iter().find(|(name, _, value)| *name == key && value.is_some());
-        let opened =
-            bucket::open(&|key| typed(key).map_or_else(|| config.value(key), |option| option.2.clone()));
+        let opened = bucket::open(&|key| match typed(key) {
+            Some((_, _, value)) => (*value).clone(),
+            // Only writes name the KMS key, and it may not fit the bucket of --url.
+            None if key == bucket::KMS_KEY => None,
+            None => config.value(key),
+        });
         let opened = opened.map_err(|error| {
             Failure::usage(
                 format!("{} {}", typed(error.key).map_or(error.key, |option| option.1), error.reason),
@@ -131,17 +144,14 @@ impl Source {
     ) -> Result<Option<T>, Failure> {
         let mut backoffs = BACKOFFS_MS.into_iter();
         loop {
-            let error = match tokio::time::timeout(REQUEST_LIMIT, send()).await {
-                Ok(Ok(value)) => return Ok(Some(value)),
-                Ok(Err(error)) => error,
-                Err(_) => BucketError::new(
-                    BucketErrorKind::Unavailable,
-                    format!("no response within {REQUEST_LIMIT:?}"),
-                ),
+            let error = match send().unless_silent(SILENCE_LIMIT, tokio::time::sleep).await {
+                Ok(value) => return Ok(Some(value)),
+                Err(error) => error,
             };
+
             match (error.kind, backoffs.next()) {
                 (BucketErrorKind::NotFound, _) => return Ok(None),
-                (BucketErrorKind::Unavailable, Some(ms)) => {
+                (BucketErrorKind::Unavailable | BucketErrorKind::Throttled, Some(ms)) => {
                     tokio::time::sleep(Duration::from_millis(ms)).await
                 }
                 _ => return Err(Failure::new(format!("cannot read {key} in {}: {error}", self.0), HELP)),

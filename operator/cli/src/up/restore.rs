@@ -33,6 +33,13 @@ pub(super) struct RestoreArgs {
     /// The storage account of an Azure container
     #[arg(long, requires = "restore", value_name = "NAME")]
     azure_account: Option<String>,
+    /// A proxy for the connections to the store, as http://HOST:PORT. With credentials from the environment, its login is
+    /// in BUCKET_PROXY_USERNAME and BUCKET_PROXY_PASSWORD
+    #[arg(long, requires = "restore", value_name = "URL")]
+    proxy: Option<String>,
+    /// The KMS key, or Azure's encryption scope, of the objects that are written after a takeover
+    #[arg(long, requires = "restore", value_name = "KEY")]
+    kms_key: Option<String>,
 }
 
 /// A URL as it is, or the URL of a directory.
@@ -61,15 +68,19 @@ impl RestoreArgs {
             endpoint,
             region,
             azure_account: account,
+            proxy,
+            kms_key,
             ..
         } = self;
         let bucket = match self.restore {
             None => return Ok(None),
-            Some(Some(text)) => Some(RestoreBucket { url: bucket_url(&text)?, endpoint, region, account }),
-            Some(None) if endpoint.is_none() && region.is_none() && account.is_none() => None,
+            Some(Some(text)) => {
+                Some(RestoreBucket { url: bucket_url(&text)?, endpoint, region, account, proxy, kms_key })
+            }
+            Some(None) if [endpoint, region, account, proxy, kms_key].iter().all(Option::is_none) => None,
             Some(None) => {
                 return Err(Failure::usage(
-                    "--endpoint, --region and --azure-account need a URL after --restore",
+                    "--endpoint, --region, --azure-account, --proxy and --kms-key need a URL after --restore",
                     "ottla up --help",
                 ));
             }

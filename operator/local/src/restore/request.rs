@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use api::{BucketCredentials, BucketCredentialsType, RemoteStorage, Restore};
+use api::{BucketCredentials, BucketCredentialsType, BucketProxy, RemoteStorage, Restore};
 use serde::{Deserialize, Serialize};
 
 use crate::UpError;
@@ -30,6 +30,7 @@ pub struct RestoreOptions {
 
 /// A bucket on the command line, with the fields of `spec.remoteStorage`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct RestoreBucket {
     /// Its URL.
     pub url: String,
@@ -39,6 +40,12 @@ pub struct RestoreBucket {
     pub region: Option<String>,
     /// The storage account of an Azure container.
     pub account: Option<String>,
+    /// The URL of a proxy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proxy: Option<String>,
+    /// The KMS key of new objects.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kms_key: Option<String>,
 }
 
 /// What the data directory keeps of the restore that created it.
@@ -210,6 +217,14 @@ impl RestoreBucket {
     fn over(&self, declared: Option<&RemoteStorage>) -> RemoteStorage {
         let similar = declared.filter(|it| it.url.split(':').next() == self.url.split(':').next());
         let environment = BucketCredentials { kind: BucketCredentialsType::Environment, secret_name: None };
+
+        // The manifest's login is not sent to another proxy.
+        let proxy = match (&self.proxy, similar.and_then(|it| it.proxy.clone())) {
+            (Some(url), Some(declared)) if declared.url == *url => Some(declared),
+            (Some(url), _) => Some(BucketProxy { url: url.clone(), secret_name: None }),
+            (None, declared) => declared,
+        };
+
         RemoteStorage {
             url: self.url.clone(),
             endpoint: self.endpoint.clone().or_else(|| similar?.endpoint.clone()),
@@ -219,6 +234,8 @@ impl RestoreBucket {
             credentials: similar
                 .and_then(|it| it.credentials.clone())
                 .or((!self.url.starts_with("file:")).then_some(environment)),
+            proxy,
+            kms_key: self.kms_key.clone().or_else(|| similar?.kms_key.clone()),
             backup: declared.is_none_or(|it| it.backup),
             takeover_generation: declared.and_then(|it| it.takeover_generation),
             moved_from: None,

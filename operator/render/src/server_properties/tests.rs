@@ -293,3 +293,18 @@ delegation.token.secret.key=hunter2
     let text = server_properties(&spec, &facts).unwrap();
     assert!(text.contains(expected) && !format!("{facts:?}").contains("hunter2"), "{text}");
 }
+
+#[test]
+fn a_proxy_and_a_kms_key() {
+    let (spec, facts) = sample(include_str!("../../../../e2e/valid/remote-proxy-and-kms-key.yaml"));
+    let text = server_properties(&spec, &facts).unwrap();
+
+    assert_eq!(spec.version, 7);
+    for line in [
+        "ottla.remote.proxy.url=http://[fd00::1]:3128",
+        "ottla.remote.proxy.credentials.location=/etc/ottla-remote/proxy",
+        "ottla.remote.kms.key=arn:aws:kms:eu-west-1:111122223333:alias/records",
+    ] {
+        assert!(text.contains(line), "{text}");
+    }
+}

@@ -183,6 +183,7 @@ fn add_bucket(
     broker: &mut Container,
 ) {
     let credentials = storage.secret_name().map(|name| (NodeRemote::CREDENTIALS, name, None));
+    let proxy = storage.proxy_secret_name().map(|name| (NodeRemote::PROXY, name, None));
     let ca = storage.ca.as_ref().map(|ca| {
         let key = ca.key.as_deref().unwrap_or(NodeRemote::CA_FILE).into();
         (
@@ -191,7 +192,7 @@ fn add_bucket(
             Some(vec![KeyToPath { key, path: NodeRemote::CA_FILE.into(), mode: None }]),
         )
     });
-    for (part, secret, items) in credentials.into_iter().chain(ca) {
+    for (part, secret, items) in credentials.into_iter().chain(ca).chain(proxy) {
         let name = format!("remote-{part}");
         let source = SecretVolumeSource { items, optional: Some(true), ..secret_source(secret.to_owned()) };
         volumes.push(Volume { secret: Some(source), ..volume(&name) });

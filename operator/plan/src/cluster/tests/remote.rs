@@ -149,3 +149,29 @@ fn keys_that_brokers_report_only_when_set_can_be_added() {
         assert_eq!(world.reconcile().restarts.len(), count, "{key}");
     }
 }
+
+#[test]
+fn a_proxy_and_a_kms_key_wait_for_an_image_that_has_them() {
+    let report_key = |world: &mut World, key: &str| {
+        world.facts.configs.as_mut().unwrap().known_keys.insert(key.to_owned(), None);
+    };
+    for field in ["proxy: {url: 'http://proxy:3128'}", "kmsKey: alias/records"] {
+        let fields = format!("{BUCKET}, {field}");
+        let mut world = running(BUCKET, 1);
+        report_key(&mut world, "ottla.remote.url");
+        assert!(set(&mut world, &fields).is_empty());
+        assert_eq!(world.health(), "False ImageTooOld Stalled");
+
+        report_key(&mut world, "ottla.remote.backup.keep.hourly");
+        assert_eq!(set(&mut world, &fields), RESTART);
+    }
+}
+
+#[test]
+fn the_login_of_a_proxy_is_mounted() {
+    let mut world = running(&format!("{BUCKET}, proxy: {{url: 'http://proxy:3128', secretName: login}}"), 1);
+    let pod = world.template().to_string();
+
+    assert!(pod.contains(r#""secretName":"login""#), "{pod}");
+    assert!(pod.contains(r#""mountPath":"/etc/ottla-remote/proxy""#), "{pod}");
+}

@@ -23,7 +23,7 @@ struct Feature {
 }
 
 const ENABLED_PROTOCOLS: &str = "ssl.enabled.protocols";
-const FEATURES: [Feature; 8] = [
+const FEATURES: [Feature; 9] = [
     Feature {
         name: "remoteStorage",
         is_used: |spec| spec.remote_storage.is_some(),
@@ -35,6 +35,12 @@ const FEATURES: [Feature; 8] = [
         is_used: |spec| spec.has_backup() || spec.restore.is_some(),
         is_supported: |configs| configs.effective_keys.contains("log.local.retention.ms"),
         refusal: Some(["node spec version 6", "is newer than"]),
+    },
+    Feature {
+        name: "remoteStorage.proxy and remoteStorage.kmsKey",
+        is_used: |spec| spec.remote_storage.as_ref().is_some_and(|storage| storage.has_proxy_or_kms_key()),
+        is_supported: may_support_proxy_and_kms_key,
+        refusal: Some(["node spec version 7", "is newer than"]),
     },
     Feature {
         name: "tls, authentication and authorization",
@@ -76,6 +82,13 @@ const FEATURES: [Feature; 8] = [
         refusal: Some(["placement version", "is newer than"]),
     },
 ];
+
+/// A broker reports these keys only once they are set, so another key of the same release stands for them. A broker
+/// without a bucket reports neither; then the agent's refusal stops the rolling restart.
+fn may_support_proxy_and_kms_key(configs: &BrokerConfigs) -> bool {
+    let has_bucket = configs.known_keys.contains_key("ottla.remote.url");
+    !has_bucket || configs.known_keys.contains_key("ottla.remote.backup.keep.hourly")
+}
 
 /// Whether `spec.config` has TLS settings with which the brokers of older releases do not start.
 fn restricts_tls(spec: &KafkaClusterSpec) -> bool {

@@ -1,0 +1,10 @@
+# refused: spec.remoteStorage.proxy.url: use http://HOST:PORT
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: demo}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  remoteStorage: {url: "s3://records", credentials: {secretName: keys}, proxy: {url: "http://ann:secret@proxy:3128"}}
