@@ -32,29 +32,108 @@ fn alter(world: &mut World, phase: &str, request: &AlterBackupStateRequest) -> E
     code(world.append(decision).error_code)
 }
 
-#[test]
-fn a_restore_keeps_static_retention_unless_it_has_its_own_and_takes_nothing_of_the_old_nodes() {
-    let (mut old, mut new) = (with_bucket(), restoring());
-    old.file
-        .extend([("log.retention.hours".into(), "1000".into()), ("log.retention.bytes".into(), "5".into())]);
-    new.file.insert("log.retention.bytes".into(), "7".into());
-    set(&mut old, ConfigResource::cluster_default(), BACKUP_KEY, "true");
-    set(&mut old, ConfigResource::broker(NodeId(1)), "log.cleaner.threads", "2");
-    set(&mut old, ConfigResource::topic("a"), "leader.replication.throttled.replicas", "0:1");
-    set(&mut old, ConfigResource::topic("a"), "retention.ms", "1");
-    set(&mut old, ConfigResource::topic("excluded"), "retention.ms", "1");
-    set(&mut old, ConfigResource::resource_owners(), "topic/a", "shop/a");
+fn with_file(mut world: World, values: &[(&str, &str)]) -> World {
+    world.file.extend(values.iter().map(|(name, value)| (name.to_string(), value.to_string())));
+    world
+}
+
+/// Restores the metadata of `old` and its topic `a`. Returns the dynamic configs as `resource/name=value`.
+fn restore(old: &World, new: &mut World) -> Vec<String> {
     let records = saved_records(&old.context().configs())
         .filter_map(|(record, _)| restored_record(record, &new.context().configs(), |name| name == "a", 1))
         .map(|record| RestoredRecord { record: record.encode(0).unwrap() });
     let request = AlterBackupStateRequest { records: records.collect(), ..Default::default() };
-    assert_eq!(alter(&mut new, "Metadata", &request), ErrorCode::None);
-    let configs = new.image.configs.values().flatten().map(|(name, value)| format!("{name}={value}"));
-    assert_eq!(
-        Vec::from_iter(configs),
-        ["retention.ms=1", "restore/phase=Metadata", "topic/a=shop/a", "log.retention.ms=3600000000"]
-    );
+    assert_eq!(alter(new, "Metadata", &request), ErrorCode::None);
+
+    let mut configs = Vec::new();
+    for (resource, values) in &new.image.configs.without(&ConfigResource::backup_state()) {
+        configs.extend(values.iter().map(|(name, value)| format!("{}/{name}={value}", resource.name)));
+    }
+    configs
+}
+
+#[test]
+fn a_restore_takes_no_throttles_and_no_configs_of_other_topics() {
+    let mut old = with_bucket();
+    set(&mut old, ConfigResource::broker(NodeId(1)), "leader.replication.throttled.rate", "2");
+    set(&mut old, ConfigResource::topic("a"), "leader.replication.throttled.replicas", "0:1");
+    set(&mut old, ConfigResource::topic("a"), "retention.ms", "1");
+    set(&mut old, ConfigResource::topic("excluded"), "retention.ms", "1");
+    set(&mut old, ConfigResource::resource_owners(), "topic/a", "shop/a");
+
+    let mut new = restoring();
+    assert_eq!(restore(&old, &mut new), ["a/retention.ms=1", "ottla:owners/topic/a=shop/a"]);
     assert_eq!(new.image.next_producer_id, (2 << 32) + 1);
+}
+
+#[test]
+fn a_saved_dynamic_value_outranks_the_new_file() {
+    let file = [
+        ("log.retention.hours", "168"),
+        ("message.max.bytes", "100"),
+        ("ottla.remote.backup.keep.daily", "1"),
+    ];
+    let dynamic = [
+        ("log.retention.ms", "-1"),
+        ("message.max.bytes", "200"),
+        (BACKUP_KEY, "true"),
+        ("ottla.remote.backup.keep.daily", "30"),
+        ("ottla.remote.upload.interval.ms", "1000"),
+    ];
+    let mut old = with_file(with_bucket(), &file);
+    for (name, value) in dynamic {
+        set(&mut old, ConfigResource::cluster_default(), name, value);
+    }
+
+    let restored = restore(&old, &mut with_file(restoring(), &file));
+    assert_eq!(restored, dynamic.map(|(name, value)| format!("/{name}={value}")));
+}
+
+#[test]
+fn a_static_value_becomes_dynamic_only_if_the_new_file_differs() {
+    let file = [
+        ("log.retention.hours", "1000"),
+        ("log.roll.hours", "1"),
+        ("num.io.threads", "3"),
+        (BACKUP_KEY, "true"),
+        ("ottla.remote.backup.exclude.topics", "a*, b"),
+        ("ottla.remote.backup.keep.weekly", "4"),
+    ];
+    let old = with_file(with_bucket(), &file);
+    assert_eq!(restore(&old, &mut with_file(restoring(), &file)), [""; 0]);
+
+    let other_file = [
+        ("compression.type", "zstd"),
+        ("log.retention.bytes", "7"),
+        ("log.roll.ms", "3600000"),
+        ("ottla.remote.backup.keep.weekly", "1"),
+    ];
+    assert_eq!(
+        restore(&old, &mut with_file(restoring(), &other_file)),
+        [
+            "/log.retention.bytes=-1",
+            "/log.retention.ms=3600000000",
+            "/ottla.remote.backup.exclude.topics=a*,b",
+            "/ottla.remote.backup.keep.weekly=4",
+        ]
+    );
+}
+
+#[test]
+fn a_value_of_all_brokers_becomes_cluster_wide_and_others_follow_the_broker_id() {
+    let mut old = with_bucket();
+    old.start_broker(3, 3);
+    for id in 1..=3 {
+        let broker = ConfigResource::broker(NodeId(id));
+        set(&mut old, broker.clone(), "log.retention.ms", "-1");
+        set(&mut old, broker.clone(), "log.retention.bytes", &id.to_string());
+        set(&mut old, broker, "cordoned.log.dirs", "/data");
+    }
+
+    assert_eq!(
+        restore(&old, &mut restoring()),
+        ["/log.retention.ms=-1", "1/log.retention.bytes=1", "2/log.retention.bytes=2"]
+    );
 }
 
 #[test]
