@@ -169,6 +169,8 @@ mistakes! {
         OldBatchesAreReadUnchecked
         /// Recovery keeps the segments after one that has lost its last batches.
         RecoveryAcceptsHoles
+        /// A log that has lost a segment file opens as if its records had been deleted.
+        LostSegmentsCountAsDeleted
         /// Recovery does not rewrite data that a failed fsync left only in the page cache.
         RecoveryTrustsThePageCache
     }

@@ -9,6 +9,7 @@ mod close;
 mod directories;
 mod directory_report;
 mod failure;
+mod file_check;
 mod flusher;
 mod housekeeping;
 mod open;

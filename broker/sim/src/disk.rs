@@ -338,6 +338,17 @@ impl crate::Host {
         self.shared.lock().hosts[self.id].disk.files.flip_bits(path, position as usize, mask);
     }
 
+    /// The names in a directory; none if it does not exist.
+    pub fn file_names(&self, dir: &Path) -> Vec<String> {
+        let entries = self.shared.lock().hosts[self.id].disk.files.list(dir).unwrap_or_default();
+        entries.into_iter().map(|entry| entry.name).collect()
+    }
+
+    /// Removes a file as another program would: open handles stay usable. Panics if there is no such file.
+    pub fn lose_file(&self, path: &Path) {
+        self.shared.lock().hosts[self.id].disk.files.remove_file(path).expect("the file exists");
+    }
+
     /// The contents of a file, whether or not a process could read them.
     pub fn file_contents(&self, path: &Path) -> Option<Vec<u8>> {
         self.shared.lock().hosts[self.id].disk.files.read_path(path).ok().map(<[u8]>::to_vec)

@@ -3,7 +3,9 @@
 //! If flushing is left to the OS, fewer than `min.insync.replicas` brokers may lose power, combined with any other
 //! faults; a broker counts until its partitions are in sync again. Without eligible leader replicas, or if one replica
 //! can commit alone, one node may lose power, only while all replicas are in sync and with no other fault until they are
-//! again. The same restriction always applies to replaced disks and corrupt records.
+//! again. The same restriction always applies to replaced disks, corrupt records and lost segments.
+
+mod lost_segment;
 
 use std::path::Path;
 use std::time::Duration;
@@ -59,13 +61,15 @@ pub(crate) enum Fault {
     BitRot,
     /// A sector of a log segment is overwritten.
     CorruptRecords,
+    /// The log file of a segment is removed, with or without its other files.
+    LostSegment,
     /// A disk that held partitions is replaced with an empty one.
     EmptyDisk,
     ClockJump,
 }
 
 /// All faults, with the important ones repeated to give them more weight.
-pub(crate) const FAULTS: [Fault; 34] = [
+pub(crate) const FAULTS: [Fault; 35] = [
     Fault::Kill,
     Fault::Kill,
     Fault::KillAll,
@@ -98,6 +102,7 @@ pub(crate) const FAULTS: [Fault; 34] = [
     Fault::DiskErrors(DiskFault::Sync),
     Fault::BitRot,
     Fault::CorruptRecords,
+    Fault::LostSegment,
     Fault::EmptyDisk,
     Fault::ClockJump,
 ];
@@ -134,6 +139,7 @@ impl Fault {
                 | Fault::OneWayPartition
                 | Fault::OthersIsolatedFromClients
                 | Fault::CorruptRecords
+                | Fault::LostSegment
                 | Fault::EmptyDisk
         )
     }
@@ -178,7 +184,7 @@ pub(crate) async fn inject_faults(
         let loses_records = match fault {
             Fault::PowerLoss if plan.allows_data_loss || plan.flush == Flush::EveryRecord => false,
             Fault::PowerLoss => plan.lossy_brokers_max() == 0 || rng.one_in(3),
-            Fault::CorruptRecords | Fault::EmptyDisk => true,
+            Fault::CorruptRecords | Fault::LostSegment | Fault::EmptyDisk => true,
             _ => false,
         };
         if loses_records && plan.brokers_count > 1 {
@@ -206,7 +212,7 @@ pub(crate) async fn inject_faults(
     ends.drain(..).for_each(|(_, undo)| undo());
 }
 
-/// Cuts the power of one node of a healthy cluster, also corrupts records or empties a disk if `fault` says so, and waits
+/// Cuts the power of one node of a healthy cluster, also damages its disk if `fault` says so, and waits
 /// until the cluster is in sync again.
 async fn lose_data_on_one_node(
     world: &World,
@@ -230,7 +236,11 @@ async fn lose_data_on_one_node(
         }
         tracing::info!(at = ?world.now().since_origin(), node = member.id.0, ?fault, "cutting the power of one node of a healthy cluster");
         member.host.lose_power();
-        cluster.checker().partitions.lock().record_possible_loss(member.id, fault == Fault::PowerLoss);
+        let keeps_flushed_end = matches!(fault, Fault::PowerLoss | Fault::LostSegment);
+        cluster.checker().partitions.lock().record_possible_loss(member.id, keeps_flushed_end);
+        if fault == Fault::LostSegment {
+            lost_segment::lose_and_await_repair(world, cluster, plan, member, rng).await;
+        }
         if fault == Fault::EmptyDisk {
             let metadata = storage::metadata_partition_dir(Path::new(LOG_DIR));
             member.host.lose_dirs(Path::new(rng.choose(plan.log_dirs)), |name| !metadata.ends_with(name));
@@ -425,7 +435,7 @@ fn start_fault(
         }
         Fault::BitRot => host.flip_random_bits(1, |_, name| name.ends_with("index")),
         // These run without other faults; see `inject_faults`.
-        Fault::PauseUntilFailover | Fault::CorruptRecords | Fault::EmptyDisk => {}
+        Fault::PauseUntilFailover | Fault::CorruptRecords | Fault::LostSegment | Fault::EmptyDisk => {}
         Fault::ClockJump => host.jump_clock(rng.range(0..7_200_000) as i64 - 3_600_000),
     }
     Box::new(|| {})

@@ -10,6 +10,7 @@ use crate::error::{AppendError, LogError, ReadError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
 use crate::log::{
     AppendInfo, Dirtiness, Log, Reach, ReadRequest, ReadSlice, RemoteHistory, Removal, derive_transactions,
+    unlist_segments,
 };
 use crate::mirrored_batches::MirroredBatches;
 use crate::pages::{Missing, Pages};
@@ -186,6 +187,8 @@ pub async fn delete_old_segments_after<E: Env>(
         return prepared.map(|_| removal);
     }
     checkpoint.await;
+    let first_kept = log.with(|log| log.segment_base_of(Offset(0)));
+    unlist_segments(log, |base| base < first_kept).await?;
     removal.mark_deleted(env.disk()).await?;
     Ok(removal)
 }

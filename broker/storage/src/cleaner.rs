@@ -36,7 +36,9 @@ use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::config::LogConfig;
 use crate::error::{ReadError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
-use crate::log::{CleaningRound, SourceSegment, commit_cleaned, drop_cleaned, finish_committed};
+use crate::log::{
+    CleaningRound, SourceSegment, commit_cleaned, drop_cleaned, finish_committed, unlist_segments,
+};
 use crate::segment::{AppendedBatch, LogLocation, Segment};
 
 /// How much is written at once.
@@ -294,6 +296,8 @@ async fn replace<E: Env>(
     cleaned: Segment,
 ) -> Result<u64, ReadError> {
     let base = cleaned.base;
+    let merged = base.plus(1)..sources[sources.len() - 1].end;
+    unlist_segments(log, |listed| merged.contains(&listed)).await?;
     commit_cleaned(env, dir, base).await.map_err(|error| log.with(|log| log.handle_error(error)))?;
     let (old, generation) = log.with(|log| {
         log.replace_segments(sources, location.log, cleaned);

@@ -60,9 +60,18 @@ impl StorageError {
 
     /// The base offset of the segment whose log or index file [could not be read](Self::is_unreadable).
     pub fn unreadable_segment(&self) -> Option<Offset> {
+        self.segment().filter(|_| self.is_unreadable())
+    }
+
+    /// The base offset of the segment whose log or index file is gone. That is no failure of the log directory either.
+    pub fn lost_segment(&self) -> Option<Offset> {
+        self.segment().filter(|_| self.is_log_usable && self.source.kind() == io::ErrorKind::NotFound)
+    }
+
+    fn segment(&self) -> Option<Offset> {
         let (stem, suffix) = self.path.file_name()?.to_str()?.split_once('.')?;
         let is_of_segment = ["log", "index", "timeindex", "txnindex"].contains(&suffix);
-        parse_offset(stem).filter(|_| is_of_segment && self.is_unreadable())
+        parse_offset(stem).filter(|_| is_of_segment)
     }
 
     /// Whether the volume has no free space or quota left.

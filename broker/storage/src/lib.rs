@@ -68,6 +68,7 @@ pub use leader_epochs::LeaderEpochs;
 pub use log::{
     AppendInfo, Dirtiness, FutureLog, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice, Relocation,
     RemoteHistory, Removal, TransactionCheck, Uploaded, VerificationGuard, locate, producers_at,
+    segments_without_files,
 };
 pub use log_dir::{
     LogDir, LogDirContents, LogDirError, PartitionDir, PartitionDirState, RetireError,
@@ -82,7 +83,7 @@ pub use produced_batch::ProducedBatch;
 pub use producer_state::{PRODUCER_COUNT_MAX, ProducedRange, ProducerEntry, ProducerState, SnapshotError};
 pub use quorum_state_file::{read_quorum_state, write_quorum_state};
 pub use read_only::ReadOnly;
-pub use repair::{RepairError, Unrecoverable, repair_segment};
+pub use repair::{RepairError, Unrecoverable, recopy_cleaned_segments, repair_segment};
 pub use shards::Shards;
 pub use small_file::FileError;
 pub use snapshot_file::{

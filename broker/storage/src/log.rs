@@ -14,6 +14,8 @@ mod corruption;
 mod creation;
 mod derivation;
 mod flush;
+mod lost_at_open;
+mod lost_in_use;
 mod mirror;
 mod missing;
 mod open;
@@ -25,6 +27,7 @@ mod relocation;
 mod replacement;
 mod retention;
 mod scan;
+mod segment_list;
 mod space;
 mod tiering;
 mod transactions;
@@ -50,6 +53,8 @@ pub use cleaning::Dirtiness;
 pub(crate) use cleaning::{CleaningRound, LastBatch, SourceSegment};
 pub(crate) use corruption::SET_ASIDE_SUFFIX;
 pub(crate) use derivation::{Derived, LostMarker, Outcome, is_filler};
+pub(crate) use lost_in_use::replace_lost_files;
+pub use lost_in_use::segments_without_files;
 pub use open::OpenLog;
 pub(crate) use open::{is_leftover, parse_offset};
 pub(crate) use read::{FoundBatch, SearchRange};
@@ -60,6 +65,8 @@ pub use relocation::{FutureLog, Relocation};
 pub(crate) use replacement::{commit_cleaned, drop_cleaned, finish_committed};
 pub use retention::Removal;
 pub(crate) use retention::{ignore_missing, scan_for_unset_timestamps};
+pub(crate) use segment_list::unlist_segments;
+use segment_list::{ListState, SegmentList};
 pub use tiering::{RemoteHistory, Uploaded, locate, producers_at};
 use transactions::RecentMarkers;
 pub use transactions::{TransactionCheck, VerificationGuard};
@@ -79,6 +86,9 @@ pub struct Log<E: Env> {
     config: Arc<LogConfig>,
     /// By base offset; never empty. The last one is active.
     segments: Vec<Segment>,
+    /// The durable segments, for the [`segment_list`].
+    listed: SegmentList,
+    list_state: ListState,
     log_start_offset: Offset,
     high_watermark: Offset,
     log_end_offset: Offset,

@@ -27,7 +27,7 @@ pub use partition_dir::{PartitionDir, PartitionDirState};
 
 const LOCK_FILE_NAME: &str = ".lock";
 /// The metadata log's directory; it belongs to the quorum.
-const METADATA_PARTITION_DIR_NAME: &str = "__cluster_metadata-0";
+pub(crate) const METADATA_PARTITION_DIR_NAME: &str = "__cluster_metadata-0";
 /// Kafka's cache of indexes of tiered segments.
 const REMOTE_INDEX_DIR_NAME: &str = "remote-log-index-cache";
 
@@ -196,6 +196,15 @@ impl<E: Env> LogDir<E> {
     /// Where the log of a partition is.
     pub fn partition_path(&self, at: &TopicPartition) -> PathBuf {
         self.path.join(at.to_string())
+    }
+
+    /// Whether a partition's directory is missing, or has neither its topic id nor its leader epochs.
+    pub fn lacks_partition(&self, partition: &TopicPartition) -> bool {
+        let dir = self.partition_path(partition);
+        [crate::partition_metadata::FILE_NAME, crate::LeaderEpochs::FILE_NAME].iter().all(|name| {
+            let opened = self.env.disk().open(&dir.join(name), env::OpenMode::Read);
+            opened.is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
+        })
     }
 
     /// Whether a partition has a directory here.

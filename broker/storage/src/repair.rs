@@ -21,6 +21,7 @@ use crate::error::{ReadError, StorageError, is_media_error};
 use crate::leader_epochs::LeaderEpochs;
 use crate::log::{
     Derived, Reach, RepairRound, SET_ASIDE_SUFFIX, SourceSegment, derive_transactions, is_filler,
+    replace_lost_files,
 };
 use crate::salvage::{Bounds, CorruptRange, Piece, Salvage, restore_batch};
 use crate::segment::{AppendedBatch, LogLocation, Segment, file_path};
@@ -62,6 +63,8 @@ pub enum Unrecoverable {
 
 #[derive(Clone, Copy)]
 enum Strategy {
+    /// Replaces the intact batches too.
+    CopyAll,
     CopyRest,
     Salvage(Unrecoverable),
 }
@@ -79,6 +82,7 @@ pub async fn repair_segment<E: Env, C: Future<Output = Result<Bytes, String>> + 
 ) -> Result<bool, RepairError> {
     let locks = log.with(|log| log.file_locks());
     let _rewriting = locks.rewriting.lock().await;
+    let had_lost_files = replace_lost_files(log).await?;
     correct_epochs(log, at).await?;
     let outcome = match rewrite(log, at, Strategy::CopyRest, &copy).await {
         Err(RepairError::NoCopy { .. }) => rewrite(log, at, Strategy::Salvage(unrecoverable), &copy).await?,
@@ -97,7 +101,29 @@ pub async fn repair_segment<E: Env, C: Future<Output = Result<Bytes, String>> + 
         // A marker that stays makes the next process verify the segment once more.
         let _ = env.disk().remove_file(&marker).await;
     }
-    Ok(outcome == Outcome::Rewritten)
+    Ok(outcome == Outcome::Rewritten || had_lost_files)
+}
+
+/// Prepares the repair of the segment that holds `at` from a copy that is less compacted than the log. That repair brings
+/// back records whose tombstones and abort markers the cleaner may have removed from later segments, so those segments
+/// are replaced by the copy's first. Returns false if the log changed meanwhile.
+///
+/// # Errors
+/// [`RepairError`]. The newest segment is replaced first, so no record is back without its tombstone.
+pub async fn recopy_cleaned_segments<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
+    log: &impl LogAccess<E>,
+    at: Offset,
+    copy: impl Fn(Offset) -> C + Send + Sync,
+) -> Result<bool, RepairError> {
+    let locks = log.with(|log| log.file_locks());
+    let _rewriting = locks.rewriting.lock().await;
+
+    for base in log.with(|log| log.cleaned_segments_after(at)).into_iter().rev() {
+        if rewrite(log, base, Strategy::CopyAll, &copy).await? == Outcome::Interrupted {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 /// `leader-epoch-checkpoint` has no checksum either. One batch that contradicts it is corrupt, but if several intact ones
@@ -153,7 +179,10 @@ async fn rewrite<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
     let Some((Derived { aborted, lost, .. }, has_transactions)) = derivation.run(log).await? else {
         return Ok(Outcome::Interrupted);
     };
-    let corrupt = first_corrupt(&round).await?;
+    let corrupt = match strategy {
+        Strategy::CopyAll => Some((0, round.source.base)),
+        Strategy::CopyRest | Strategy::Salvage(_) => first_corrupt(&round).await?,
+    };
     if corrupt.is_none() && lost.is_empty() {
         return Ok(Outcome::Intact);
     }
@@ -171,6 +200,7 @@ async fn rewrite<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
     let keeps_intact_batches = round.config.cleanup_policy.compact && has_transactions;
     let written = async {
         match (strategy, corrupt) {
+            (Strategy::CopyAll, _) => output.copy_until(round.source.end, None, copy).await?,
             (Strategy::CopyRest, Some(corrupt)) if !keeps_intact_batches => {
                 output.copy_rest(corrupt, copy).await?
             }
@@ -349,6 +379,9 @@ impl<E: Env> Output<'_, E> {
                 if header.base_offset < self.next || header.next_offset() > end {
                     return Err(no_copy(format!("the other replica has a batch at {}", header.base_offset)));
                 }
+                if !self.has_space_for(header) {
+                    return Err(no_copy("the records do not fit into one segment".to_owned()));
+                }
                 self.round.unverified.epochs.verify(header).map_err(no_copy)?;
                 self.append(header, &batch.bytes[BATCH_HEADER_SIZE_BYTES..]).await?;
             }
@@ -356,6 +389,13 @@ impl<E: Env> Output<'_, E> {
                 return Err(no_copy(format!("the other replica has nothing at offset {from}")));
             }
         }
+    }
+
+    /// Whether the indexes can hold the offset and the position of a batch.
+    fn has_space_for(&self, header: &BatchHeader) -> bool {
+        let relative_offset = header.last_offset().0 - self.segment.base.0;
+        let size_bytes = self.segment.size_bytes + header.size_bytes() as u64;
+        i32::try_from(relative_offset).is_ok() && i32::try_from(size_bytes).is_ok()
     }
 
     /// Saves the bytes of a corrupt range beside the segment. Those that cannot be read are zeros there.

@@ -430,6 +430,18 @@ impl Segment {
         Ok(())
     }
 
+    /// Appends bytes that may not be batches. Nothing may be appended to the segment after them, other than more of them.
+    pub fn append_unverified<E: Env>(
+        &mut self,
+        location: &LogLocation<E>,
+        bytes: &[u8],
+    ) -> Result<(), StorageError> {
+        let written = self.log_file(location)?.write_at(&mut [IoSlice::new(bytes)], self.size_bytes);
+        written.map_err(StorageError::of("write", &location.path(self.base, "log")))?;
+        self.size_bytes += bytes.len() as u64;
+        Ok(())
+    }
+
     /// Accounts for a batch at the end of the segment, and indexes it.
     pub fn add_batch(&mut self, batch: &AppendedBatch, config: &LogConfig) {
         if self.first_timestamp.is_none_or(|first| first == ONLY_GAPS) {
@@ -516,6 +528,11 @@ impl Segment {
         self.write_indexes(location)?;
         self.transactions.write_pending(location)?;
         self.release_preallocated(location)
+    }
+
+    /// Makes [`Segment::seal`] leave the files alone, because they are lost and will be replaced.
+    pub fn abandon_files(&mut self) {
+        self.appended_bytes = 0;
     }
 
     /// Releases the disk space that the segment or the file system has preallocated beyond the last batch.

@@ -1,5 +1,5 @@
 //! Disk errors. A failed write or fsync stops the node, even if it has other log directories. Operations that fail for
-//! lack of disk space or file descriptors can be retried. A segment that is corrupt or unreadable is queued for repair.
+//! lack of disk space or file descriptors can be retried. A segment that is corrupt, unreadable or lost is queued for repair.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -42,7 +42,7 @@ impl<E: Env> DiskFailures<E> {
 
     /// Handles a storage error. This is the only place that takes a log directory offline.
     pub(crate) fn storage_failed(&self, at: &TopicPartition, error: &StorageError) {
-        if let Some(segment) = error.unreadable_segment() {
+        if let Some(segment) = error.unreadable_segment().or_else(|| error.lost_segment()) {
             return self.segment_failed(at, segment, error);
         }
         if error.is_unreadable() {
@@ -97,12 +97,20 @@ impl<E: Env> DiskFailures<E> {
         }
     }
 
-    /// Queues the segments in which recovery or a truncation kept corrupt batches.
+    /// Queues the segments in which recovery or a truncation kept corrupt batches, and those that are lost.
     pub(crate) fn queue_corrupt_segments(&self, partition: &impl LogOwner<E>) {
         for segment in partition.with(|log| log.corrupt_segments().clone()) {
             let reason =
                 "the segment has corrupt records, and the partition rejects produce requests meanwhile";
             self.segment_failed(partition.at(), segment, &reason);
+        }
+        self.queue_lost_segments(partition.at(), partition.with(|log| log.lost_segments().collect()));
+    }
+
+    /// Queues segments that have lost a file.
+    pub(super) fn queue_lost_segments(&self, at: &TopicPartition, segments: Vec<Offset>) {
+        for segment in segments {
+            self.segment_failed(at, segment, &"a file of the segment is lost");
         }
     }
 

@@ -23,6 +23,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             node.spawn("move-logs", Arc::clone(self).move_logs());
         }
         node.spawn("retention", Arc::clone(self).retention_loop());
+        node.spawn("file-check", Arc::clone(self).file_check_loop());
         if config.scrub_bytes_per_second > 0 {
             node.spawn("scrub", Arc::clone(self).scrub_loop());
         }

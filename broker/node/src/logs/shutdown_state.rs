@@ -11,7 +11,8 @@ use crate::logs::checkpoints::Offsets;
 pub(crate) struct ShutdownState {
     /// Whether everything was flushed and closed.
     pub(crate) is_clean: bool,
-    /// The broker epoch at the last shutdown, if all directories have a clean shutdown marker with the same one.
+    /// The broker epoch at the last shutdown, if all directories have a clean shutdown marker with the same one, and no
+    /// log was lost since. Only then does the controller count on this broker's records.
     pub(crate) previous_epoch: Option<BrokerEpoch>,
     /// One for each log directory.
     pub(crate) checkpointed: Vec<Checkpointed>,
@@ -51,10 +52,30 @@ impl ShutdownState {
             epochs.push(clean.and_then(|clean| clean.broker_epoch));
         }
         epochs.dedup();
-        if let [epoch] = epochs[..] {
+        if let [epoch] = epochs[..]
+            && epoch.is_some()
+            && !shutdown_state.report_lost_logs(log_dirs)
+        {
             shutdown_state.previous_epoch = epoch;
         }
         Ok(shutdown_state)
+    }
+
+    /// Logs each partition that had records and whose directory is gone or emptied. Returns whether there is one.
+    fn report_lost_logs<E: Env>(&self, log_dirs: &[LogDir<E>]) -> bool {
+        let mut has_lost_logs = false;
+        for Checkpointed { recovery_points, log_starts, .. } in &self.checkpointed {
+            for (partition, end) in recovery_points {
+                let start = log_starts.get(partition).copied().unwrap_or_default();
+                if start < *end && log_dirs.iter().all(|log_dir| log_dir.lacks_partition(partition)) {
+                    tracing::error!(%partition, first_offset = start.0, last_offset = end.0 - 1,
+                        "the directory of a partition is lost; fetching its records from another replica or the bucket, \
+                         if there is one");
+                    has_lost_logs = true;
+                }
+            }
+        }
+        has_lost_logs
     }
 }
 

@@ -1,6 +1,6 @@
-//! The repair of corrupt segments from other replicas.
+//! The repair of corrupt and lost segments from other replicas, or else from the bucket.
 //!
-//! If no replica has the records, the segment stays as it is and the repair is retried. Corrupt records are removed only if the
+//! If neither has the records, the segment stays as it is and the repair is retried. Corrupt records are removed only if the
 //! topic allows data loss (`docs/decisions/0010`).
 
 use std::collections::BTreeMap;
@@ -100,18 +100,27 @@ impl<E: Env> Repairer<E> {
             self.node.configs(&self.metadata.image()).topic_value(&at.topic, ACCEPTS_DATA_LOSS),
             Some(ConfigValue::Boolean(true))
         );
-        let unrecoverable = match accepts_loss && (has_waited || self.other_replicas(&partition).is_empty()) {
-            true => Unrecoverable::SetAside,
-            false => Unrecoverable::Keep,
+        let may_have_copy =
+            !self.other_replicas(&partition).is_empty() || self.bucket_of(&partition).is_some();
+        let unrecoverable = if accepts_loss && (has_waited || !may_have_copy) {
+            Unrecoverable::SetAside
+        } else {
+            Unrecoverable::Keep
         };
-        let copy = |offset| self.copy(&partition, offset);
-        match storage::repair_segment(&*partition, *segment, unrecoverable, copy).await {
+
+        let repaired = self.rewrite(&partition, *segment, unrecoverable).await;
+        // The repair may have found that other segments are lost too.
+        self.logs.failures.queue_corrupt_segments(&*partition);
+        match repaired {
             Ok(is_rewritten) => {
                 if is_rewritten {
                     self.node.metrics.repaired_segments.add(1);
                     tracing::info!(partition = %at, segment = segment.0, "repaired a corrupt segment");
                 }
-                !partition.with(|log| log.corrupt_segments().contains(segment))
+                !partition.with(|log| {
+                    log.corrupt_segments().contains(segment)
+                        || log.lost_segments().any(|lost| lost == *segment)
+                })
             }
             Err(RepairError::Log(error)) => {
                 tracing::warn!(partition = %at, segment = segment.0, %error, "failed to repair a corrupt segment; retrying");
@@ -129,6 +138,49 @@ impl<E: Env> Repairer<E> {
         }
     }
 
+    /// Returns whether the segment was rewritten.
+    async fn rewrite(
+        &self,
+        partition: &Partition<E>,
+        segment: Offset,
+        unrecoverable: Unrecoverable,
+    ) -> Result<bool, RepairError> {
+        let from_replicas = |offset| self.copy_from_replicas(partition, offset);
+        let Some(remote) = self.bucket_of(partition) else {
+            return storage::repair_segment(partition, segment, unrecoverable, from_replicas).await;
+        };
+        let from_bucket = |offset| async move {
+            remote.copy(partition, offset).await.map_err(|error| format!("the bucket: {error}"))
+        };
+        let from_either = |offset| async move {
+            match from_replicas(offset).await {
+                Ok(batches) => Ok(batches),
+                Err(reason) => from_bucket(offset).await.map_err(|error| format!("{reason}; {error}")),
+            }
+        };
+
+        // The bucket keeps records for days after compaction has removed them, so using it takes more work.
+        if partition.with(|log| log.config().cleanup_policy.compact) {
+            match storage::repair_segment(partition, segment, Unrecoverable::Keep, from_replicas).await {
+                Err(RepairError::NoCopy { .. }) => {}
+                repaired => return repaired,
+            }
+            match storage::recopy_cleaned_segments(partition, segment, from_bucket).await {
+                Ok(true) => {}
+                Err(RepairError::NoCopy { .. }) if unrecoverable == Unrecoverable::SetAside => {
+                    return storage::repair_segment(partition, segment, unrecoverable, from_replicas).await;
+                }
+                unfinished => return unfinished,
+            }
+        }
+        storage::repair_segment(partition, segment, unrecoverable, from_either).await
+    }
+
+    /// The remote storage, if the partition is tiered or backed up.
+    fn bucket_of(&self, partition: &Partition<E>) -> Option<&super::Remote<E>> {
+        self.remote.as_deref().filter(|_| partition.with(|log| log.config().is_in_bucket()))
+    }
+
     /// All other replicas, including those on offline brokers.
     fn other_replicas(&self, partition: &Partition<E>) -> Vec<NodeId> {
         let image = self.metadata.image();
@@ -138,8 +190,8 @@ impl<E: Env> Repairer<E> {
         replicas.filter(|id| **id != self.node.config.node_id).copied().collect()
     }
 
-    /// Whole batches from `offset` on, from any replica that has them, or else from the bucket.
-    async fn copy(&self, partition: &Partition<E>, offset: Offset) -> Result<Bytes, String> {
+    /// Whole batches from `offset` on, from any replica that has them.
+    async fn copy_from_replicas(&self, partition: &Partition<E>, offset: Offset) -> Result<Bytes, String> {
         let mut reason = "no other replica is online".to_owned();
         // A replica outside the ISR serves what it knows to be committed, which is enough for older records.
         let image = self.metadata.image();
@@ -153,12 +205,7 @@ impl<E: Env> Repairer<E> {
                 Err(error) => reason = format!("broker {source}: {error}"),
             }
         }
-        match self.remote.as_ref().filter(|_| partition.with(|log| log.config().tiering.is_some())) {
-            Some(remote) => {
-                remote.copy(partition, offset).await.map_err(|error| format!("{reason}; the bucket: {error}"))
-            }
-            None => Err(reason),
-        }
+        Err(reason)
     }
 
     /// Fetches as a consumer, because followers also serve consumer fetches.

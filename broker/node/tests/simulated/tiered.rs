@@ -2,10 +2,12 @@
 
 mod backup;
 mod losses;
+mod lost_segments;
 mod ownership;
 mod reads;
 mod restore;
 mod retention;
+mod stores;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -157,6 +159,7 @@ impl Cluster {
         self.stop.notify_one();
         self.world.sleep(5 * SECOND).await;
         self.boot(1);
+        self.until(async || self.client.broker(NodeId(1), client::Lane::Shared).await.is_ok()).await;
     }
 
     async fn create(&self, name: &str, partition_count: usize) {

@@ -24,6 +24,8 @@ pub(crate) struct Partitions {
     undetected_losses: BTreeSet<NodeId>,
     /// The brokers that may have lost records, until all replicas of their partitions are in sync again.
     lossy_brokers: BTreeSet<NodeId>,
+    /// The node, directory name and base offset of a segment whose file was removed, until its log is opened.
+    pub(crate) lost_segment: Option<(NodeId, String, Offset)>,
     /// See [`Plan::allows_data_loss`](crate::plan::Plan::may_lose).
     pub(crate) allows_data_loss: bool,
 }
@@ -38,6 +40,7 @@ struct Logs {
 
 struct Replica {
     process: u64,
+    start: Offset,
     end: Offset,
     /// The highest offset that any process of this node knew to be committed.
     committed: Offset,
@@ -61,16 +64,19 @@ impl Partitions {
         let (end, last) = (log.log_end_offset(), log.recovery_point().plus(-1));
         let flushed =
             Some(last).filter(|last| *last >= log.log_start_offset()).zip(log.leader_epochs().epoch_of(last));
-        // A replica that starts after the bucket's records shows its new end before that is durable.
-        let flushed = flushed.filter(|_| {
-            last >= log.local_start_offset()
-                || logs.replicas.get(&node).is_some_and(|it| it.flushed == flushed)
-        });
         let has_just_rolled = log.segment_base_offsets().last() > Some(log.recovery_point());
         let known = logs.replicas.get(&node).map_or(Offset(0), |before| before.committed);
         let committed = known.min(end).max(log.high_watermark());
+        let start = log.log_start_offset();
         let before =
-            logs.replicas.insert(node, Replica { process, end, committed, flushed, has_just_rolled });
+            logs.replicas.insert(node, Replica { process, start, end, committed, flushed, has_just_rolled });
+        if let Some((.., base)) = self.lost_segment.take_if(|(id, dir, _)| *id == node && dir == name) {
+            let was_needed = log.has_files() && before.as_ref().is_some_and(|before| before.start <= base);
+            assert!(
+                !was_needed || log.segment_base_offsets().any(|known| known == base),
+                "lost: node {node} takes the lost segment {name}@{base} for deleted"
+            );
+        }
         if before.as_ref().is_some_and(|before| before.process == process) && end > log.log_start_offset() {
             assert!(
                 end >= known || self.allows_data_loss,

@@ -135,6 +135,12 @@ impl<E: Env> Log<E> {
         Ok(end)
     }
 
+    /// The base offsets after `offset` of the segments from which the cleaner may have removed tombstones or markers. It
+    /// removes none in its first pass over a segment.
+    pub(crate) fn cleaned_segments_after(&self, offset: Offset) -> Vec<Offset> {
+        self.segment_base_offsets().filter(|base| offset < *base && *base < self.first_dirty_offset).collect()
+    }
+
     /// The first dirty offset, reset to the log start offset if it is outside the log.
     fn valid_first_dirty(&self) -> Offset {
         let is_valid = (self.log_start_offset..=self.log_end_offset).contains(&self.first_dirty_offset);

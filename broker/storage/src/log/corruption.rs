@@ -121,11 +121,16 @@ impl<E: Env> Log<E> {
             tracing::error!(file = %self.location.path(base, "log").display(), position = bytes.start,
                 first_offset = offsets.start.0, last_offset = offsets.end.0 - 1, reason,
                 "found corrupt records in a segment; keeping them and the later records for a repair");
-            self.corrupt_segments.insert(base);
-            // Without the marker, the next process finds the corruption when it reads or scrubs the segment.
-            let _ = self.env.disk().open(&self.location.path(base, CORRUPT_SUFFIX), OpenMode::Create);
-            self.unsynced.dir = true;
+            self.mark_producers_incomplete(base);
         }
+    }
+
+    /// Adds a segment to [`Log::corrupt_segments`].
+    pub(super) fn mark_producers_incomplete(&mut self, base: Offset) {
+        self.corrupt_segments.insert(base);
+        // Without the marker, the next process finds the corruption when it reads or scrubs the segment.
+        let _ = self.env.disk().open(&self.location.path(base, CORRUPT_SUFFIX), OpenMode::Create);
+        self.unsynced.dir = true;
     }
 
     /// Returns the marker file, which the caller removes.

@@ -2,7 +2,7 @@
 //!
 //! A flush starts under the log's lock, which fixes its files and end offset, runs without the lock, and finishes under
 //! it. Before it advances the recovery point, it makes durable: the batches, the indexes of inactive segments, the
-//! transaction indexes, their directory entries, and the leader epochs.
+//! transaction indexes, their directory entries, the leader epochs, and the segment list.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -13,6 +13,7 @@ use bytes::Bytes;
 use env::{Disk, Env, File, OpenMode};
 use model::{Offset, TimestampMs};
 
+use super::segment_list::{ListState, ListUpdate};
 use super::{FileLocks, Log, LogCheckpoint, LogState, Unsynced};
 use crate::error::{LogError, StorageError};
 use crate::file_cache::FileKind;
@@ -27,12 +28,19 @@ pub(crate) struct FlushJob<E: Env> {
     snapshots: Vec<PathBuf>,
     epochs: Option<(PathBuf, Bytes)>,
     dirs: Vec<PathBuf>,
+    list: Option<ListUpdate<E>>,
     end_offset: Offset,
     /// The log's directory, if it has a [`flushed_offset`] file.
     flushed_offset_dir: Option<PathBuf>,
     active_base: Offset,
     generation: u64,
     locks: Arc<FileLocks>,
+}
+
+/// The result of a flush.
+pub(crate) struct Flushed {
+    /// `None` if the flush did not touch the segment list.
+    list_state: Option<ListState>,
 }
 
 impl<E: Env> Log<E> {
@@ -60,7 +68,8 @@ impl<E: Env> Log<E> {
         let active_base = self.active().base;
         let is_flushed = self.recovery_point == self.log_end_offset && self.unsynced_base == active_base;
         let unsynced = self.unsynced.union(self.syncing);
-        if !self.is_created || is_flushed && !unsynced.dir && !unsynced.epochs {
+        let has_other_work = unsynced.dir || unsynced.epochs || self.has_unlisted_segments();
+        if !self.is_created || is_flushed && !has_other_work {
             return Ok(None);
         }
         let mut files = Vec::new();
@@ -95,6 +104,7 @@ impl<E: Env> Log<E> {
             active_base,
             generation: self.generation,
             locks: self.file_locks(),
+            list: self.begin_listing(),
         };
         self.unsynced = Unsynced::default();
         self.syncing = unsynced;
@@ -106,13 +116,16 @@ impl<E: Env> Log<E> {
     pub(crate) fn finish_flush(
         &mut self,
         job: &FlushJob<E>,
-        result: Result<(), StorageError>,
+        result: Result<Flushed, StorageError>,
         now: TimestampMs,
     ) -> Result<(), LogError> {
         if self.is_retired() {
             return Err(LogError::NotLeader);
         }
-        result.map_err(|error| self.handle_error(error))?;
+        let flushed = result.map_err(|error| self.handle_error(error))?;
+        if let Some((update, state)) = job.list.as_ref().zip(flushed.list_state) {
+            self.finish_listing(update, state);
+        }
         self.syncing = Unsynced::default();
         // The flushed records may have been truncated meanwhile; the next flush covers their replacements.
         if self.generation == job.generation {
@@ -147,9 +160,9 @@ impl<E: Env> Log<E> {
         }
         if let Some(mut job) = self.begin_flush()? {
             job.files.extend(self.active().files_to_sync(&location, false)?);
-            job.run().await?;
+            let flushed = job.run().await?;
             let now = self.env.wall_clock();
-            self.finish_flush(&job, Ok(()), now)?;
+            self.finish_flush(&job, Ok(flushed), now)?;
         }
         Ok(self.checkpoint())
     }
@@ -157,11 +170,11 @@ impl<E: Env> Log<E> {
 
 impl<E: Env> FlushJob<E> {
     /// Waits until everything is on disk. Stops early if the log is retired, since a flush may take long.
-    pub async fn run(&self) -> Result<(), StorageError> {
+    pub async fn run(&self) -> Result<Flushed, StorageError> {
         let disk = self.env.disk();
         for (path, file) in &self.files {
             if self.locks.is_retired.load(Ordering::Relaxed) {
-                return Ok(());
+                return Ok(Flushed { list_state: None });
             }
             file.sync().await.map_err(failed_fsync(path))?;
         }
@@ -184,7 +197,11 @@ impl<E: Env> FlushJob<E> {
         if let Some(dir) = &self.flushed_offset_dir {
             flushed_offset::write(&self.env, dir, self.end_offset);
         }
-        Ok(())
+        let list_state = match &self.list {
+            Some(update) => Some(update.write().await?),
+            None => None,
+        };
+        Ok(Flushed { list_state })
     }
 }
 

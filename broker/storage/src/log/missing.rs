@@ -4,7 +4,6 @@
 //! offsets taken and is [repaired](crate::repair_segment) like any corrupt range. A sealed segment that merely ends too
 //! early is found when it is [verified](crate::verification).
 
-use std::io::IoSlice;
 use std::ops::Range;
 
 use env::{Disk, Env, File, OpenMode};
@@ -12,14 +11,46 @@ use model::Offset;
 
 use super::Log;
 use crate::batch_scanner::{BatchScanner, Scanned};
-use crate::error::StorageError;
+use crate::error::{ReadError, StorageError};
 use crate::salvage::CorruptRange;
 
-const PLACEHOLDER: &[u8] = b"records are missing here\n";
+/// Shorter than any batch.
+pub(super) const PLACEHOLDER: &[u8] = b"records are missing here\n";
 /// An entry of the offset index ends with its position.
 const POSITION_BYTES: usize = 4;
 
+/// Whether a segment of this size has nothing but a placeholder.
+pub(super) fn is_placeholder(size_bytes: u64) -> bool {
+    size_bytes == PLACEHOLDER.len() as u64
+}
+
 impl<E: Env> Log<E> {
+    /// The base offsets of the segments that have lost all their records, until they are [repaired](crate::repair_segment).
+    pub fn lost_segments(&self) -> impl Iterator<Item = Offset> {
+        self.segments().filter(|(_, size_bytes)| is_placeholder(*size_bytes)).map(|(base, _)| base)
+    }
+
+    /// Fails if a segment has lost records that are not deleted.
+    pub(super) fn check_not_lost(&self, index: usize) -> Result<(), ReadError> {
+        let segment = &self.segments[index];
+        let end = self.end_of(index);
+        if !is_placeholder(segment.size_bytes) || end <= self.log_start_offset {
+            return Ok(());
+        }
+        Err(ReadError::Corrupt {
+            path: self.location.path(segment.base, "log"),
+            segment: segment.base,
+            position: 0,
+            reason: format!("the file with offsets {} to {} was lost", segment.base, end.plus(-1)),
+        })
+    }
+
+    pub(super) fn report_lost(&self, offsets: &Range<Offset>) {
+        tracing::error!(file = %self.location.path(offsets.start, "log").display(),
+            first_offset = offsets.start.0, last_offset = offsets.end.0 - 1,
+            "a segment file is lost; reads of its records fail until it is repaired from another replica or the bucket");
+    }
+
     /// Whether a hole in the offsets up to `end` would mean lost records, and not compaction.
     pub(super) fn must_reach(&self, base: Offset, end: Offset) -> bool {
         !self.config.cleanup_policy.compact && !self.is_compaction_gap(base, end)
@@ -67,9 +98,7 @@ impl<E: Env> Log<E> {
     pub(super) fn mark_missing(&mut self, index: usize, offsets: Range<Offset>) -> Result<(), StorageError> {
         let segment = &mut self.segments[index];
         let (base, start) = (segment.base, segment.size_bytes);
-        let written = segment.log_file(&self.location)?.write_at(&mut [IoSlice::new(PLACEHOLDER)], start);
-        written.map_err(StorageError::of("write", &self.location.path(base, "log")))?;
-        segment.size_bytes += PLACEHOLDER.len() as u64;
+        segment.append_unverified(&self.location, PLACEHOLDER)?;
         let reason = "they were flushed, but their file was shortened or deleted".to_owned();
         let bytes = start..segment.size_bytes;
         self.mark_corrupt(base, &[CorruptRange { bytes, offsets, reason, is_unreadable: false }]);

@@ -16,9 +16,12 @@ use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader};
 
 use super::corruption::{CORRUPT_SUFFIX, SET_ASIDE_SUFFIX, scan_for_indexes};
 use super::derivation::{IndexState, Span};
+use super::lost_at_open::Shutdown;
+use super::missing::is_placeholder;
 use super::replacement::{CLEANED_SUFFIX, finish_replacement};
 use super::retention::{DELETED_SUFFIX, ignore_missing};
 use super::scan::{ScanRange, scan_segment};
+use super::segment_list::{self, ListState};
 use super::{FAILED_FSYNC_FILE_NAME, Log, LogState, SUPERSEDES_FILE_NAME, TRUNCATING_FILE_NAME, Unsynced};
 use crate::config::LogConfig;
 use crate::disk_space::ReserveAccess;
@@ -65,6 +68,9 @@ pub(super) struct Listing {
     /// See [`TRUNCATING_FILE_NAME`].
     pub was_truncating: bool,
     pub has_flushed_offset: bool,
+    pub has_segment_list: bool,
+    /// The segments whose log files were renamed for deletion.
+    deleted: BTreeSet<Offset>,
     /// See [`Log::corrupt_segments`].
     corrupt_segments: BTreeSet<Offset>,
     /// See [`Log::set_aside`].
@@ -88,10 +94,8 @@ impl<E: Env> OpenLog<E> {
             entries = disk.list(&self.dir).await.map_err(StorageError::of("list", &self.dir))?;
         }
         let mut listing = Listing::read(&self.dir, &entries);
-        listing.drop_orphans(&self.dir);
-        for path in &listing.leftovers {
-            ignore_missing(disk.remove_file(path).await).map_err(StorageError::of("remove", path))?;
-        }
+        // First, because a placeholder needs free disk space.
+        listing.remove_leftovers(&disk).await?;
         let location = LogLocation {
             log: self.files.register_log(),
             files: self.files,
@@ -106,6 +110,8 @@ impl<E: Env> OpenLog<E> {
             location,
             config: self.config,
             segments: listing.segments(),
+            listed: Default::default(),
+            list_state: ListState::Absent,
             log_start_offset: self.log_start_offset,
             high_watermark: self.high_watermark,
             log_end_offset: self.log_start_offset,
@@ -116,7 +122,7 @@ impl<E: Env> OpenLog<E> {
             producers: ProducerState::default(),
             recent_markers: Default::default(),
             epochs: LeaderEpochs::default(),
-            snapshots: std::mem::take(&mut listing.snapshots),
+            snapshots: BTreeSet::new(),
             intact_snapshot: None,
             topic: None,
             is_created: true,
@@ -136,10 +142,17 @@ impl<E: Env> OpenLog<E> {
             local_retention_end: Offset(0),
         };
         log.start_segment_age();
+
+        let shutdown = if self.is_clean { Shutdown::Clean } else { Shutdown::Crash };
+        Box::pin(log.mark_lost_segments(&mut listing, shutdown)).await?;
+        listing.drop_orphans(&log.location.dir);
+        listing.remove_leftovers(&disk).await?;
+        log.snapshots = std::mem::take(&mut listing.snapshots);
+
         if log.segments.is_empty() {
-            if self.is_clean && self.log_start_offset < self.recovery_point {
-                tracing::error!(dir = %log.location.dir.display(), flushed_offset = %self.recovery_point,
-                    "all segments of a log are gone; it starts empty, so let another replica lead until it has caught up");
+            if self.log_start_offset < self.recovery_point {
+                tracing::warn!(dir = %log.location.dir.display(), flushed_offset = %self.recovery_point,
+                    "a log has no segments: it was truncated just before the shutdown, or files were removed; starting it empty");
             }
             if listing.has_flushed_offset {
                 log.remove_marker(flushed_offset::FILE_NAME).await?;
@@ -193,6 +206,7 @@ impl Listing {
             }
             listing.was_truncating |= entry.name == TRUNCATING_FILE_NAME;
             listing.has_flushed_offset |= entry.name == flushed_offset::FILE_NAME;
+            listing.has_segment_list |= entry.name == segment_list::FILE_NAME;
             if entry.name == SUPERSEDES_FILE_NAME {
                 listing.leftovers.push(path());
                 continue;
@@ -217,6 +231,9 @@ impl Listing {
                     continue;
                 }
                 _ if is_leftover(&entry.name) => {
+                    if suffix.strip_suffix(DELETED_SUFFIX) == Some("log") {
+                        listing.deleted.insert(offset);
+                    }
                     listing.leftovers.push(path());
                     continue;
                 }
@@ -250,8 +267,32 @@ impl Listing {
         });
     }
 
-    fn segments(&self) -> Vec<Segment> {
-        let segments = self.segments.iter();
+    async fn remove_leftovers(&mut self, disk: &impl Disk) -> Result<(), StorageError> {
+        for path in std::mem::take(&mut self.leftovers) {
+            ignore_missing(disk.remove_file(&path).await).map_err(StorageError::of("remove", &path))?;
+        }
+        Ok(())
+    }
+
+    /// The base offsets of the indexes whose log file is gone, although it was not being deleted.
+    pub(super) fn orphaned_indexes(&self) -> impl Iterator<Item = Offset> {
+        let orphans = self.segments.iter().filter(|(_, [log_bytes, ..])| log_bytes.is_none());
+        orphans.map(|(base, _)| *base).filter(|base| !self.deleted.contains(base))
+    }
+
+    pub(super) fn has_snapshot_from(&self, offset: Offset) -> bool {
+        self.snapshots.last().is_some_and(|newest| *newest >= offset)
+    }
+
+    /// Adds a log file that has no offset index and no time index.
+    pub(super) fn add_segment(&mut self, base: Offset, size_bytes: u64) {
+        let sizes = self.segments.entry(base).or_default();
+        let [.., aborted_bytes] = *sizes;
+        *sizes = [Some(size_bytes), None, None, aborted_bytes];
+    }
+
+    pub(super) fn segments(&self) -> Vec<Segment> {
+        let segments = self.segments.iter().filter(|(_, [log_bytes, ..])| log_bytes.is_some());
         segments.map(|(base, sizes)| Segment::existing(*base, sizes.map(Option::unwrap_or_default))).collect()
     }
 
@@ -376,7 +417,9 @@ impl<E: Env> Log<E> {
                 continue;
             }
             let scan = scan_for_indexes(&self.location, &self.config, range_of(segment)).await?;
-            if let Some(reason) = scan.torn {
+            if let Some(reason) = scan.torn
+                && !is_placeholder(segment.size_bytes)
+            {
                 // Recovery does not reach back here; a read of these batches reports the corruption.
                 let path = self.location.path(segment.base, "log");
                 tracing::error!(path = %path.display(), reason, "found corrupt records before the recovery point while rebuilding indexes; reads of them fail until the segment is repaired");

@@ -119,6 +119,7 @@ impl<E: Env> Log<E> {
         }
         // If a segment's last batches were compacted away, the first batch at or after the offset is in a later segment.
         for index in self.segment_of(offset)..self.segments.len() {
+            self.check_not_lost(index)?;
             let segment = &self.segments[index];
             let found = segment.batch_at_or_after(&self.location, pages, offset)?;
             // A corrupt header could wrongly suggest that no batch has the offset, or that the batch is beyond the upper
@@ -257,6 +258,7 @@ impl<E: Env> Log<E> {
         }
         let from = from.max(self.log_start_offset);
         for index in self.segment_of(from)..self.segments.len() {
+            self.check_not_lost(index)?;
             let segment = &mut self.segments[index];
             if segment.largest(&self.location, pages)?.timestamp < timestamp.0 {
                 continue;
@@ -284,6 +286,7 @@ impl<E: Env> Log<E> {
         }
         let mut best = None;
         for index in 0..self.segments.len() {
+            self.check_not_lost(index)?;
             let largest = self.segments[index].largest(&self.location, pages)?;
             if largest.timestamp >= 0 && best.is_none_or(|(_, timestamp, _)| largest.timestamp > timestamp) {
                 best = Some((index, largest.timestamp, largest.offset));

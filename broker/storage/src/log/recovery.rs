@@ -333,6 +333,7 @@ impl<E: Env> Log<E> {
 
     async fn remove_segments_from(&mut self, kept: usize) -> Result<(), StorageError> {
         let removed = self.segments.split_off(kept);
+        self.unlist_absent_segments().await?;
         for path in removed.iter().rev().flat_map(|segment| self.forget_segment(segment.base)) {
             let result = self.env.disk().remove_file(&path).await;
             ignore_missing(result).map_err(StorageError::of("remove", &path))?;

@@ -21,8 +21,8 @@ use std::sync::Arc;
 use env::{Disk, Env, File, OpenMode};
 use model::{Offset, TopicPartition, Uuid};
 
-use super::Log;
 use super::retention::{SUFFIXES, ignore_missing};
+use super::{Log, segment_list};
 use crate::access::LogAccess;
 use crate::disk_space::DiskSpace;
 use crate::error::{LogError, StorageError};
@@ -189,6 +189,7 @@ impl<E: Env> Relocation<E> {
         for offset in snapshots.into_iter().filter(|offset| !self.copied.contains_key(offset)) {
             self.copy_small(log, &file_path(Path::new(""), offset, "snapshot")).await?;
         }
+        self.copy_small(log, segment_list::FILE_NAME.as_ref()).await?;
         self.write_small(LeaderEpochs::FILE_NAME.as_ref(), &epochs).await?;
         Ok(self.sync_dir(&self.dir).await?)
     }

@@ -8,6 +8,7 @@ use env::{Disk, Env};
 use model::{Offset, TimestampMs};
 
 use super::Log;
+use super::missing::is_placeholder;
 use super::scan::{ScanRange, scan_segment};
 use crate::access::LogAccess;
 use crate::error::{LogError, ReadError, StorageError};
@@ -192,17 +193,22 @@ impl<E: Env> Log<E> {
         pages: &Pages,
     ) -> Result<usize, ReadError> {
         let Some(retention_ms) = limit_ms else { return Ok(0) };
+        let mut count = 0;
         for index in 0..self.segments.len() {
             if !self.is_removable(index) {
-                return Ok(index);
+                return Ok(count);
             }
             let segment = &mut self.segments[index];
+            // The timestamps of a lost segment are unknown, so it expires with the next one.
+            if is_placeholder(segment.size_bytes) {
+                continue;
+            }
             let is_retained = |timestamp: i64| now.0.saturating_sub(timestamp) <= retention_ms;
             let largest = segment.largest(&self.location, pages)?.timestamp;
             // A timestamp in the future must not keep uploaded segments on the disk.
             let largest = if is_local && largest > now.0 { -1 } else { largest };
             if largest >= 0 && is_retained(largest) {
-                return Ok(index);
+                return Ok(count);
             }
             let is_indexed =
                 if largest < 0 { Some(false) } else { segment.has_unset_timestamps.map(|has| !has) };
@@ -210,11 +216,12 @@ impl<E: Env> Log<E> {
             if is_indexed != Some(true) && is_retained(segment.modified(&self.location)?.0) {
                 return match is_indexed {
                     None => Err(ReadError::Missing(Missing::UnsetTimestamps(segment.base))),
-                    Some(_) => Ok(index),
+                    Some(_) => Ok(count),
                 };
             }
+            count = index + 1;
         }
-        Ok(self.segments.len())
+        Ok(count)
     }
 
     fn remove_oldest(&mut self, count: usize, log_start: Offset) -> Result<Removal, LogError> {

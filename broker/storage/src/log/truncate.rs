@@ -12,6 +12,7 @@ use model::Offset;
 use super::corruption::CorruptScan;
 use super::derivation::{Derived, LogFiles, Span};
 use super::retention::ignore_missing;
+use super::segment_list::ListUpdate;
 use super::{FAILED_FSYNC_FILE_NAME, Log, LogState, RemoteHistory, Removal, TRUNCATING_FILE_NAME};
 use crate::error::{LogError, StorageError};
 use crate::flushed_offset;
@@ -25,6 +26,8 @@ pub(crate) struct Truncation<E: Env> {
     /// What remains of the last segment; `None` for a full truncation.
     last: Option<Span>,
     removed: Vec<PathBuf>,
+    /// The segment list without the removed segments.
+    list: Option<ListUpdate<E>>,
     /// The files that must be durable before the new segment exists, because no local record has their content.
     created: Vec<(PathBuf, bytes::Bytes)>,
 }
@@ -74,7 +77,8 @@ impl<E: Env> Log<E> {
         self.segments.push(Segment::empty(offset));
         self.log_start_offset = history.offsets.start;
         self.high_watermark = offset;
-        self.recovery_point = offset;
+        // The new end is durable only after the next flush, and the old records are about to be deleted.
+        self.recovery_point = self.recovery_point.min(history.offsets.start);
         self.unsynced_base = offset;
         self.unsynced.epochs |= self.epochs != history.epochs;
         (self.epochs, self.producers) = (history.epochs, history.producers);
@@ -88,6 +92,7 @@ impl<E: Env> Log<E> {
         self.generation += 1;
         (self.uploaded, self.local_retention_end) = (None, Offset(0));
         let removed = self.segments.split_off(kept);
+        let list = self.begin_unlisting(|base| removed.first().is_some_and(|first| base >= first.base));
         let removed = removed.iter().rev().flat_map(|segment| self.forget_segment(segment.base));
         let mut removed: Vec<PathBuf> = removed.collect();
         let strays = self.snapshots.split_off(&if kept == 0 { Offset(0) } else { offset.plus(1) });
@@ -100,7 +105,7 @@ impl<E: Env> Log<E> {
             pending: last.transactions.pending().to_vec(),
             ..Span::whole(last.base, last.size_bytes, offset)
         });
-        Ok(Truncation { files: self.files(), last, removed, created: Vec::new() })
+        Ok(Truncation { files: self.files(), last, removed, list, created: Vec::new() })
     }
 
     /// The log file of the last segment, and its path.
@@ -193,6 +198,9 @@ impl<E: Env> Truncation<E> {
     /// Durably deletes the truncated segments, and rebuilds the state of the remaining log.
     pub async fn run(&self) -> Result<Truncated, StorageError> {
         let disk = self.files.env.disk();
+        if let Some(list) = &self.list {
+            list.write_or_remove().await?;
+        }
         let flushed = self.files.location.dir.join(flushed_offset::FILE_NAME);
         ignore_missing(disk.remove_file(&flushed).await).map_err(StorageError::of("remove", &flushed))?;
         if self.last.is_some() {

@@ -95,7 +95,11 @@ impl<E: Env> Log<E> {
         Ok(range.map(|range| self.unverified(index, range)).transpose()?)
     }
 
-    fn unverified(&self, index: usize, range: Range<u64>) -> Result<UnverifiedOf<E>, StorageError> {
+    pub(super) fn unverified(
+        &self,
+        index: usize,
+        range: Range<u64>,
+    ) -> Result<UnverifiedOf<E>, StorageError> {
         let (segment, end) = (&self.segments[index], self.end_of(index));
         let unverified = segment.unverified(&self.location, range, end, (self.generation, &self.epochs))?;
         Ok(Unverified {

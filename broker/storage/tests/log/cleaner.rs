@@ -151,6 +151,7 @@ fn a_corrupt_log_is_not_cleaned_and_loses_nothing() {
             log.put("a", Some("value"), 1).await;
             log.log.lock().roll().unwrap();
         }
+        ottla_storage::flush_all(&log.log).await.unwrap();
         let before: BTreeSet<_> = names(&env).await.into_iter().collect();
         overwrite(&env, "00000000000000000001.log", 70, b"x");
         let error = log.clean().await.unwrap_err();

@@ -6,6 +6,7 @@ mod consumer;
 mod corruption;
 mod faults;
 mod log_model;
+mod lost_segments;
 mod markers;
 mod repair;
 mod retired;

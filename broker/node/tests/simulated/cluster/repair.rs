@@ -116,6 +116,54 @@ fn an_unreadable_segment_is_repaired_without_a_restart() {
 }
 
 #[test]
+fn a_lost_segment_of_a_leader_or_a_follower_is_repaired_and_deleted_nowhere() {
+    for (replicas, is_running) in
+        [([1, 2, 3], false), ([1, 2, 3], true), ([2, 3, 1], false), ([2, 3, 1], true)]
+    {
+        let (world, hosts) = new_world(1, 900);
+        world.block_on(async {
+            let checking = || NodeConfig { retention_check_interval: Duration::from_secs(5), ..config(1) };
+            let nodes = Nodes::default();
+            for (host, node) in hosts.iter().zip(NODES) {
+                format(host, node).await;
+                match node {
+                    1 => start_with_into(host, checking(), &nodes),
+                    _ => start(host, node),
+                }
+            }
+            let client = client_of_all(&world, &NODES).await;
+            let topic = CreateTopic {
+                name: TOPIC.to_owned(),
+                assignments: vec![replicas.map(NodeId).to_vec()],
+                configs: [("internal.segment.bytes".to_owned(), "1024".to_owned())].into(),
+                ..CreateTopic::default()
+            };
+            client.create_topics(&[topic], false).await.remove(0).1.unwrap();
+            write_batches(&client, 0..40).await;
+            let whole = hosts[0].file_contents(&segment());
+
+            if is_running {
+                hosts[0].lose_file(&segment());
+            } else {
+                let node = nodes.lock().unwrap().remove(0);
+                assert!(node.stop().await);
+                hosts[0].kill();
+                hosts[0].lose_file(&segment());
+                start_with_into(&hosts[0], checking(), &nodes);
+            }
+            let is_repaired = |node: &Node<SimEnv>| {
+                node.metrics().repaired_segments.get() == 1 && node.metrics().corrupt_segments.get() == 0
+            };
+            until(&world, || nodes.lock().unwrap().iter().any(is_repaired)).await;
+
+            assert!(hosts.iter().all(|host| host.file_contents(&segment()) == whole));
+            reassign(&world, &client, &partition(), &[1]).await;
+            expect(&client, 0..40).await;
+        });
+    }
+}
+
+#[test]
 fn a_replica_that_recovery_cannot_read_is_replicated_anew() {
     let (world, hosts) = new_world(1, 120);
     world.block_on(async {

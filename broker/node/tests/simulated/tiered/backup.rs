@@ -38,7 +38,7 @@ impl Cluster {
         self.status().await.backup.unwrap().point
     }
 
-    async fn put(&self, key: i64, value: Option<i64>) {
+    pub(super) async fn put(&self, key: i64, value: Option<i64>) {
         let (mut batch, value) = (BatchBuilder::new(), value.map(|it| format!("{it:0100}")));
         batch.push(
             self.env.wall_clock(),
@@ -56,7 +56,7 @@ impl Cluster {
             .unwrap();
     }
 
-    async fn table(&self) -> BTreeMap<i64, i64> {
+    pub(super) async fn table(&self) -> BTreeMap<i64, i64> {
         let (mut fetcher, mut table) =
             (Fetcher::new(self.client.clone(), Default::default()), BTreeMap::new());
         let number = |bytes: Bytes| str::from_utf8(&bytes).unwrap().parse::<i64>().unwrap();
@@ -74,7 +74,7 @@ impl Cluster {
     }
 }
 
-const COMPACTED: [(&str, &str); 3] =
+pub(super) const COMPACTED: [(&str, &str); 3] =
     [("cleanup.policy", "compact"), ("delete.retention.ms", "0"), ("min.cleanable.dirty.ratio", "0")];
 
 #[test]

@@ -15,6 +15,7 @@ use crate::error::StorageError;
 use crate::file_cache::FileKind;
 use crate::index_file::{Entry, entries};
 use crate::leader_epochs::LeaderEpochs;
+use crate::log::missing::is_placeholder;
 use crate::salvage::{CorruptRange, MARKER_BYTES, Piece, Salvage, restore_batch};
 use crate::small_file;
 
@@ -74,6 +75,8 @@ impl<E: Env> LogFiles<E> {
         let is_whole =
             stored.as_ref().is_some_and(|bytes| bytes.len().is_multiple_of(AbortedTransaction::SIZE_BYTES));
         let complete_end = match span.index {
+            // The index may have been lost with the log file.
+            _ if is_placeholder(span.size_bytes) => span.base,
             IndexState::Complete if is_whole => span.end,
             IndexState::FlushedUpTo(flushed_end) if is_whole => flushed_end,
             _ => span.base,
