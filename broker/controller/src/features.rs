@@ -43,7 +43,7 @@ pub fn supported_features(has_bucket: bool) -> BTreeMap<&'static str, FeatureRan
         ("streams.version", up_to(1)),
         (TRANSACTION_FEATURE, up_to(2)),
     ]);
-    features.extend(has_bucket.then_some((REMOTE_FEATURE, up_to(1))));
+    features.extend(has_bucket.then_some((REMOTE_FEATURE, up_to(tiering::IMMUTABLE_POINTS_LEVEL))));
     features
 }
 
@@ -61,7 +61,7 @@ pub struct UnsupportedFeature {
 
 impl UnsupportedFeature {
     fn explanation(&self) -> String {
-        if self.feature == REMOTE_FEATURE && self.level == 1 {
+        if self.feature == REMOTE_FEATURE && self.supported.max == 0 {
             return format!(
                 "it uses tiered storage, but this node has no bucket. Set {REMOTE_URL_KEY} as on the other nodes. The key \
                  can be removed after: ottla features downgrade {REMOTE_FEATURE}=0"
@@ -203,6 +203,9 @@ fn update_feature(
         return reject("a level cannot be negative".into());
     }
     let remedy = match feature {
+        REMOTE_FEATURE if level > 1 => {
+            "; every node must run Ottla 0.4.0 or later with a bucket (ottla.remote.url)"
+        }
         REMOTE_FEATURE => "; every node must run Ottla 0.3.0 or later with a bucket (ottla.remote.url)",
         _ => "",
     };
@@ -235,6 +238,10 @@ fn update_feature(
         );
     }
     let current = context.image.features.level(feature);
+    // Scripts enable the bucket with level 1, also in a new cluster, which begins at a higher one.
+    if feature == REMOTE_FEATURE && upgrade_type == UPGRADE && (1..current).contains(&level) {
+        return Ok(Vec::new());
+    }
     if level < current && upgrade_type == UPGRADE {
         return reject(format!("changing the level from {current} to {level} requires a downgrade"));
     }

@@ -14,7 +14,7 @@ use wire::{
 use crate::decision::{RECORDS_PER_REQUEST_MAX, outcome_fields};
 use crate::partitions::partition_record;
 use crate::placement::place;
-use crate::{ApiError, Context, Decision, REMOTE_FEATURE, VersionedRecord};
+use crate::{ApiError, Context, Decision, IMMUTABLE_POINTS_LEVEL, REMOTE_FEATURE, VersionedRecord};
 
 /// Why a request must wait.
 pub const RESTORING: &str = "the cluster is being restored from its backup; retry when `ottla backups status` shows that it is complete";
@@ -33,7 +33,11 @@ pub(crate) fn config_record(resource: ConfigResource, name: &str, value: Option<
 /// The bootstrap records that make a new cluster a restore, so that no client ever sees it empty.
 pub fn restore_bootstrap_records() -> [VersionedRecord; 2] {
     [
-        (FeatureLevelRecord { name: REMOTE_FEATURE.to_owned(), feature_level: 1 }.into(), 0),
+        (
+            FeatureLevelRecord { name: REMOTE_FEATURE.to_owned(), feature_level: IMMUTABLE_POINTS_LEVEL }
+                .into(),
+            0,
+        ),
         config_record(
             ConfigResource::backup_state(),
             BackupKey::RestorePhase.name(),
@@ -102,11 +106,12 @@ fn value_record(
 ) -> Result<Option<VersionedRecord>, ApiError> {
     // So no request makes a restore of a cluster that serves.
     let prefix = if image.is_restoring() { "restore/" } else { "backup/" };
-    let is_allowed = key.starts_with(prefix) || key.starts_with(RETENTION_HOLD_PREFIX);
+    let is_identity = key == BackupKey::Identity.name();
+    let is_allowed = is_identity || key.starts_with(prefix) || key.starts_with(RETENTION_HOLD_PREFIX);
     require(is_allowed && key.len() + value.len() <= VALUE_BYTES_MAX, "a value is invalid")?;
 
     // With a second identity, the cluster would lose its bucket.
-    if key == BackupKey::Identity.name() && image.backup_text(key).is_some() {
+    if is_identity && image.backup_text(key).is_some() {
         return Ok(None);
     }
 
@@ -114,13 +119,18 @@ fn value_record(
     Ok(Some(config_record(ConfigResource::backup_state(), key, value)))
 }
 
-/// What the cluster has already stays, such as the credentials of its own nodes.
+/// Except for broker configs, what the cluster has already stays, such as the credentials of its own nodes.
 fn is_new(image: &MetadataImage, record: &MetadataRecord) -> Result<bool, ApiError> {
     Ok(match record {
         MetadataRecord::Config(it) => {
             let resource =
                 ConfigResource::new(ConfigResourceType::from_id(it.resource_type), &*it.resource_name);
-            resource != ConfigResource::backup_state() && !image.config(&resource).contains_key(&it.name)
+            let current = image.config(&resource).get(&it.name).cloned();
+            match resource.kind {
+                // A new cluster sets `min.insync.replicas` by itself.
+                ConfigResourceType::Broker => current != it.value,
+                _ => current.is_none() && resource != ConfigResource::backup_state(),
+            }
         }
         MetadataRecord::AccessControlEntry(it) => !image.acls.contains_key(&it.id),
         MetadataRecord::UserScramCredential(it) => {

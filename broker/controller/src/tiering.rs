@@ -7,7 +7,7 @@ use image::{ConfigResource, MetadataImage};
 use crate::VersionedRecord;
 use crate::config::{NodeConfigs, validate_tiered_topic};
 
-/// At level 1, topics may be tiered. Only a node with a bucket supports it, because a leader without one would announce
+/// From level 1 on, topics may be tiered. Only a node with a bucket supports it, because a leader without one would announce
 /// its first local offset as the log start, and its successor would delete the records before that.
 pub const REMOTE_FEATURE: &str = "ottla.remote.version";
 
@@ -18,11 +18,22 @@ pub const IMMUTABLE_POINTS_LEVEL: i16 = 2;
 /// The static key that names a node's bucket.
 pub const REMOTE_URL_KEY: &str = "ottla.remote.url";
 
-/// Enables tiered storage in an existing cluster.
-pub const ENABLE_REMOTE_COMMAND: &str = "ottla features upgrade ottla.remote.version=1";
+/// Enables tiered storage and immutable recovery points in an existing cluster.
+pub const ENABLE_REMOTE_COMMAND: &str = "ottla features upgrade ottla.remote.version=2";
 
 /// Why the feature cannot change to `level`. The level decides whose remote records a topic has.
 pub(crate) fn check_level_change(configs: &NodeConfigs<'_>, level: i16) -> Result<(), String> {
+    let current = configs.image.features.level(REMOTE_FEATURE);
+    if current > 0 && level > current {
+        return Ok(());
+    }
+    if level > 0 && level < current {
+        return Err(format!(
+            "the bucket has objects of level {current}, which older releases cannot read; it can only be lowered to 0, \
+             after the backup and tiered storage are turned off"
+        ));
+    }
+
     if level == 0 && configs.image.is_restoring() {
         return Err(crate::RESTORING.to_owned());
     }

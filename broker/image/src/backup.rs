@@ -34,7 +34,7 @@ pub enum BackupKey {
     Identity,
     /// A client waits for a point whose name sorts after this text.
     RequestedAfter,
-    /// How many partitions were unavailable for the newest point.
+    /// How many partitions were unavailable for the newest point, and one of them with its cause.
     LackingCount,
     /// The newest point that has passed the verification.
     VerifiedPoint,

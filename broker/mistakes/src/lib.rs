@@ -195,6 +195,10 @@ mistakes! {
         PointDoesNotAwaitUploads
         /// A recovery point saves the group offsets after the ends of the partitions.
         OffsetsAreSavedLast
+        /// The objects that a head drops are deleted at once, although manifests name them.
+        HeadForgetsItsManifests
+        /// A sweep deletes the manifests of the points that were begun after it read the points.
+        SweepIgnoresLaterPoints
     }
     ShareAndStreams {
         /// An acknowledgement is confirmed before it is stored.

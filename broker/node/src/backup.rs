@@ -1,27 +1,43 @@
-//! Writes recovery points, and restores a new cluster from one. The unfenced broker with the lowest id drives both; what a
-//! successor needs is in the metadata. See `docs/decisions/0027-a-recovery-point-is-a-lower-bound.md`.
+//! Writes, verifies and expires recovery points, and restores a new cluster from one.
+//!
+//! The unfenced broker with the lowest id is the backup's *coordinator*, and does all of that. What its successor needs is
+//! in the metadata log or in the bucket. The reasons are in `docs/decisions/0027-a-recovery-point-is-immutable.md`.
 
-mod partitions;
+mod expiry;
+mod leader;
+mod manage;
+mod offsets;
+mod parts;
 mod point;
 mod requests;
 mod restore;
+mod retention_hold;
+mod shortfall;
 mod source;
 mod status;
+mod uploads;
+mod verification;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
+use image::BackupKey;
+use model::Offset;
 use parking_lot::Mutex;
+use remote::PartitionId;
+use tokio::sync::Notify;
 
 use crate::context::NodeContext;
 use crate::coordinators::{BrokerConnections, Coordinators};
 use crate::raft::{ControllerChannel, MetadataCache};
 use crate::replicas::{Logs, Remote, ReplicaManager};
+use expiry::Catalog;
 use status::{Problem, Report};
 
-/// How often a broker looks whether it must drive.
-const ROLE_INTERVAL: Duration = Duration::from_millis(250);
+/// How often a broker looks whether its duty has changed.
+const DUTY_INTERVAL: Duration = Duration::from_millis(250);
 const RETRY_BACKOFF: Duration = Duration::from_millis(100);
 /// How often a request is tried before its point or phase starts over.
 const ATTEMPT_COUNT: u32 = 6;
@@ -36,12 +52,21 @@ pub(crate) struct Backup<E: Env> {
     controller: Arc<ControllerChannel<E>>,
     brokers: BrokerConnections<E>,
     report: Mutex<Report>,
+    /// Held while a point is completed, pinned or revoked, so that each of those sees the others' results.
+    catalog: tokio::sync::Mutex<Catalog>,
+    /// Notified when an administrator deletes points.
+    has_deletions: Notify,
+    /// Where the last verification has failed.
+    damaged: Mutex<BTreeMap<PartitionId, Offset>>,
 }
 
+/// What the coordinator does.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Duty {
     Restore,
-    Points,
+    BackUp,
+    /// The backup is off, but the points and retention holds that exist must still end.
+    CleanUp,
 }
 
 impl<E: Env> Backup<E> {
@@ -59,59 +84,111 @@ impl<E: Env> Backup<E> {
             controller: Arc::clone(controller),
             brokers: BrokerConnections::new(&replicas.node, &replicas.metadata, "backup"),
             report: Mutex::default(),
+            catalog: Default::default(),
+            has_deletions: Notify::new(),
+            damaged: Mutex::default(),
         }))
     }
 
     pub(crate) fn start(self: &Arc<Self>) {
-        if self.restore_config().is_some() && self.metadata.image().restore_phase().is_none() {
+        if self.remote.config().restore.is_some() && self.metadata.image().restore_phase().is_none() {
             tracing::warn!(
                 "ignoring ottla.restore.point, because this cluster was not created with it; to restore, set it on all nodes of a new cluster"
             );
         }
+        self.node.spawn("backup-identity", Arc::clone(self).create_identity());
         self.node.spawn("backup", Arc::clone(self).run());
     }
 
-    fn duty(&self) -> Option<Duty> {
-        let image = self.remote.is_first_broker().then(|| self.metadata.image())?;
-        image.is_restoring().then_some(Duty::Restore).or(self
-            .node
-            .configs(&image)
-            .has_backup()
-            .then_some(Duty::Points))
+    /// Gives the cluster the identity under which it owns its bucket. Every broker tries, and the controller takes the first.
+    async fn create_identity(self: Arc<Self>) {
+        while self.value::<u64>(BackupKey::Identity).is_none() {
+            if self.has_immutable_points() {
+                let phase = self.metadata.image().restore_phase();
+                let identity =
+                    (BackupKey::Identity.name().to_owned(), self.node.env.random_u64().to_string());
+                if let Err(problem) = self.send_values(phase, vec![identity]).await {
+                    tracing::debug!(
+                        error = problem.detail,
+                        "failed to store the cluster's identity; retrying"
+                    );
+                }
+            }
+            self.node.env.sleep(DUTY_INTERVAL).await;
+        }
     }
 
     async fn run(self: Arc<Self>) {
         loop {
             let duty = self.duty();
-            let changed = async {
-                while self.duty() == duty {
-                    self.node.env.sleep(ROLE_INTERVAL).await;
-                }
-            };
             tokio::select! {
                 biased;
-                () = changed => {}
-                () = self.restore(), if duty == Some(Duty::Restore) => {}
-                () = self.write_points(), if duty == Some(Duty::Points) => {}
+                () = self.wait_until(|| self.duty() != duty) => {}
+                () = self.perform(duty) => {}
             }
+
             if duty == Some(Duty::Restore) && !self.metadata.image().is_restoring() {
                 tracing::info!("the restore is complete; serving clients");
             }
             *self.report.lock() = Report::default();
+            self.damaged.lock().clear();
         }
     }
 
+    /// `None` unless this broker is the coordinator.
+    fn duty(&self) -> Option<Duty> {
+        let image = self.metadata.image();
+        if !self.remote.is_first_broker() {
+            None
+        } else if image.is_restoring() {
+            Some(Duty::Restore)
+        } else if self.node.configs(&image).has_backup() {
+            Some(Duty::BackUp)
+        } else {
+            Some(Duty::CleanUp)
+        }
+    }
+
+    /// Only a restore ends by itself.
+    async fn perform(&self, duty: Option<Duty>) {
+        match duty {
+            None => std::future::pending().await,
+            Some(Duty::Restore) => Box::pin(self.restore()).await,
+            Some(Duty::CleanUp) => Box::pin(self.expiry_loop()).await,
+            Some(Duty::BackUp) => {
+                Box::pin(futures::future::join3(
+                    self.point_loop(),
+                    self.verification_loop(),
+                    self.expiry_loop(),
+                ))
+                .await;
+            }
+        }
+    }
+
+    async fn wait_until(&self, holds: impl Fn() -> bool) {
+        while !holds() {
+            self.node.env.sleep(DUTY_INTERVAL).await;
+        }
+    }
+
+    /// A value of the backup's state in the metadata.
+    fn value<T: std::str::FromStr>(&self, key: BackupKey) -> Option<T> {
+        self.metadata.image().backup_value(key)
+    }
+
+    fn has_immutable_points(&self) -> bool {
+        self.node.configs(&self.metadata.image()).has_immutable_points()
+    }
+
     /// Tries a request a few times, so that an unreliable store does not undo the work before it.
-    async fn attempt<T, X: Into<Problem>, F: Future<Output = Result<T, X>>>(
-        &self,
-        request: impl Fn() -> F,
-    ) -> Result<T, Problem> {
+    async fn attempt<T, X, F: Future<Output = Result<T, X>>>(&self, request: impl Fn() -> F) -> Result<T, X> {
         for count in 1..ATTEMPT_COUNT {
             if let Ok(value) = request().await {
                 return Ok(value);
             }
             self.node.env.sleep(RETRY_BACKOFF * count).await;
         }
-        request().await.map_err(Into::into)
+        request().await
     }
 }

@@ -1,11 +1,21 @@
 //! The bucket of tiered storage and backups: uploads, reads, and retention.
 //!
-//! Producers, replication and local reads never wait for this layer, and a node without a bucket does not have it. The
-//! rules are in `docs/decisions/0026-the-bucket-describes-itself.md`.
+//! Producers, replication and local reads never wait for this layer, and a node without a bucket does not have it.
+//!
+//! - `ownership` finds out whether this cluster may write.
+//! - `schedule` gives each partition that needs it an upload pass (`leader`). A pass changes the partition's head through a
+//!   `HeadWriter`, and saves a copy of it if a recovery point waits for one (`manifests`).
+//! - `deletion` alone deletes objects. It takes only a [`remote::Garbage`], which `sweep` finds.
+//! - `reads` serves consumers, and `recovery` gives a replica the records that it lacks. In a restored cluster they see each
+//!   partition as its recovery point has it (`origin`).
+//!
+//! The reasons are in decisions 0026 and 0027 in `docs/decisions`.
 
 mod agreement;
 mod blocks;
 mod cache;
+mod claim;
+mod damage;
 mod deleted_topics;
 mod deletion;
 mod downloads;
@@ -13,9 +23,13 @@ mod error;
 mod head_writer;
 mod leader;
 mod lookup;
+mod manifests;
+mod origin;
 mod ownership;
 mod points;
+mod probe;
 mod reads;
+mod reconcile;
 mod recopy;
 mod recovery;
 mod refill;
@@ -23,7 +37,9 @@ mod schedule;
 mod shorten;
 mod state;
 mod store;
+mod sweep;
 mod time_lookup;
+mod unreadable;
 mod upload;
 
 use std::collections::BTreeSet;
@@ -33,20 +49,25 @@ use env::Env;
 use model::{LeaderEpoch, Uuid};
 use parking_lot::Mutex;
 use storage::{Log, ReadError};
-use tokio::sync::Semaphore;
+use tokio::sync::{OnceCell, Semaphore};
 
 use crate::config::RemoteConfig;
 use crate::context::NodeContext;
-use crate::logs::{LogManager, LogOwner};
+use crate::logs::{LogManager, LogOwner, PartitionKey};
 use crate::raft::{MetadataCache, MetadataLog};
 use blocks::Blocks;
-use deletion::Garbage;
+use deletion::DeletionQueue;
+use origin::Origin;
 use ownership::Ownership;
 use store::Store;
+use sweep::Sweeps;
 
+pub(crate) use damage::{Damage, Reading};
 pub use error::{RemoteError, RemoteErrorKind};
+pub(crate) use manifests::{SaveRequest, SavedHead};
+pub(crate) use origin::RestoreEnd;
 pub(crate) use reads::RemoteRead;
-pub(crate) use recovery::{Adoption, Recovery};
+pub(crate) use recovery::{Adoption, LogExtent, Recovery};
 pub(crate) use state::RemoteState;
 pub use state::{RemoteStatus, RemoteView};
 pub(crate) use time_lookup::TimeQuery;
@@ -81,7 +102,12 @@ pub(crate) struct RemoteStorage<E: Env, P> {
     /// Bounds the heads and footers that are in use outside the cache.
     lookups: Semaphore,
     upload_memory: Arc<Semaphore>,
-    garbage: Garbage,
+    deletions: DeletionQueue,
+    sweeps: Sweeps,
+    /// The recovery point from which this cluster was restored, once it is read.
+    origin: OnceCell<Origin>,
+    /// The partitions that need an upload pass although their logs have not changed.
+    woken: Mutex<BTreeSet<PartitionKey>>,
     /// This cluster's topics that may have a folder in the bucket, until they are deleted and it is marked.
     stored_topics: Mutex<BTreeSet<Uuid>>,
 }
@@ -105,7 +131,10 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             blocks: Blocks::new(config.download_bytes()),
             lookups: Semaphore::new(32),
             upload_memory: Arc::new(Semaphore::new(config.upload_bytes())),
-            garbage: Garbage::default(),
+            deletions: DeletionQueue::default(),
+            sweeps: Sweeps::default(),
+            origin: OnceCell::new(),
+            woken: Mutex::default(),
             stored_topics: Mutex::default(),
             config,
         }))
@@ -129,6 +158,23 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     /// The current value of a broker key that is a positive number.
     pub(crate) fn setting(&self, key: &str) -> u64 {
         self.node.setting(&self.metadata.image(), key)
+    }
+
+    /// Whether this is the unfenced broker with the lowest id, which works for the whole cluster.
+    pub(crate) fn is_first_broker(&self) -> bool {
+        let image = self.metadata.image();
+        let first = image.cluster.brokers.values().find(|broker| !broker.fenced);
+        first.is_some_and(|broker| broker.id == self.node.config.node_id)
+    }
+
+    /// The settings of the bucket.
+    pub(crate) fn config(&self) -> &RemoteConfig {
+        &self.config
+    }
+
+    /// Makes the schedule look at a partition.
+    fn wake(&self, partition: &P) {
+        self.woken.lock().insert(partition.key());
     }
 
     /// Reports a failed read of the local log, which may start a repair.

@@ -6,6 +6,7 @@ use bytes::{Buf, BufMut, Bytes};
 use model::{LeaderEpoch, Offset, TimestampMs};
 
 use crate::codec::{self, FormatError, require};
+use crate::keys::{ObjectKind, ObjectName};
 
 /// More than any page covers. It keeps sums from overflowing.
 const DATA_BYTES_MAX: u64 = 1 << 42;
@@ -58,19 +59,19 @@ impl Writer {
 }
 
 impl Entry {
+    /// The name of the object that it describes.
+    pub fn name(&self, kind: ObjectKind) -> ObjectName {
+        ObjectName { start: self.start, writer: self.writer, random: self.random, kind }
+    }
+
     /// The key of a data object in its partition's folder.
     pub fn data_key(&self, folder: &str) -> String {
-        self.key(folder, "data")
+        format!("{folder}{}", self.name(ObjectKind::Data))
     }
 
     /// The key of a page in its partition's folder.
     pub fn page_key(&self, folder: &str) -> String {
-        self.key(folder, "page")
-    }
-
-    fn key(&self, folder: &str, suffix: &str) -> String {
-        let Self { start, writer: Writer { generation, epoch }, random, .. } = self;
-        format!("{folder}{:020}-{generation}-{}-{random:016x}.{suffix}", start.0, epoch.0)
+        format!("{folder}{}", self.name(ObjectKind::Page))
     }
 
     /// Where a data object has its footer.
@@ -169,6 +170,24 @@ pub struct Retention {
 }
 
 impl Retention {
+    /// Keeps everything.
+    pub const NONE: Self = Self { expired_before: None, excess_bytes: 0 };
+
+    /// What `retention.ms` and `retention.bytes` mean `now`, for a log of this size.
+    pub fn new(limit_ms: Option<i64>, limit_bytes: Option<u64>, size_bytes: u64, now: TimestampMs) -> Self {
+        Self {
+            expired_before: limit_ms.map(|ms| TimestampMs(now.0.saturating_sub(ms))),
+            excess_bytes: limit_bytes.map_or(0, |limit| size_bytes.saturating_sub(limit)),
+        }
+    }
+
+    /// Whether it may delete records of a log's `oldest` object once that is downloaded into segments. A segment may end
+    /// within the object, so this errs towards yes.
+    pub fn may_delete_segment(self, oldest: &Entry, segment_bytes: u64) -> bool {
+        let is_excess = self.excess_bytes >= oldest.data_bytes.min(segment_bytes / 2).max(1);
+        is_excess || Some(oldest.retained_from.min(oldest.created)) < self.expired_before
+    }
+
     /// The log start offset after it is applied to the log's oldest objects; `None` if it keeps the first.
     pub fn log_start(mut self, oldest: &[Entry]) -> Option<Offset> {
         let expired = oldest.iter().take_while(|entry| {

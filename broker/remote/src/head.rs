@@ -6,9 +6,13 @@ use bytes::{Buf, BufMut, Bytes};
 use model::{LeaderEpoch, Offset, TimestampMs};
 use storage::LeaderEpochs;
 
-use crate::codec::{self, FormatError, require};
+use crate::codec::{self, FormatError, Version, require};
 use crate::entry::require_consecutive;
 use crate::{Entry, Writer};
+
+/// The flags of version 2.
+const HAS_MANIFESTS: u8 = 1;
+const WAS_COMPACTED: u8 = 2;
 
 /// The records of one partition in the bucket. They have no gap, and the first object has the log start offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,6 +33,19 @@ pub struct Head {
     pub pages: Vec<Entry>,
     /// The objects after those; at least one if there is a page.
     pub objects: Vec<Entry>,
+    /// Whether manifests of recovery points may name its objects. Then only a sweep can tell that one is garbage.
+    pub has_manifests: bool,
+    /// Whether it was written for a compacted log, and so may have records that compaction has erased since.
+    pub was_compacted: bool,
+}
+
+/// Whether a leader has begun to serve.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Serving {
+    /// It has accepted no write in its epoch, so it may still take records from the bucket.
+    NotYet,
+    /// Clients may have seen its log.
+    Begun,
 }
 
 /// What a leader does if its log lacks records of the head.
@@ -45,9 +62,27 @@ pub enum Resolution {
 impl Head {
     /// A head without records.
     pub fn empty(topic: &str, writer: Writer, log_start: Offset) -> Self {
-        let (random, epochs, pages, objects) = Default::default();
-        let protected_until = TimestampMs::NONE;
-        Self { topic: topic.to_owned(), writer, random, log_start, protected_until, epochs, pages, objects }
+        Self {
+            topic: topic.to_owned(),
+            writer,
+            random: 0,
+            log_start,
+            protected_until: TimestampMs::NONE,
+            epochs: LeaderEpochs::default(),
+            pages: Vec::new(),
+            objects: Vec::new(),
+            has_manifests: false,
+            was_compacted: false,
+        }
+    }
+
+    /// Identifies its start offset and objects, whoever wrote it. It is never 0, and is stored in recovery points.
+    pub fn fingerprint(&self) -> u64 {
+        const ODD_MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
+
+        let mix =
+            |hash: u64, entry: &Entry| (hash ^ entry.random).wrapping_mul(ODD_MULTIPLIER).rotate_left(29);
+        self.entries().fold(self.log_start.0 as u64, mix).max(1)
     }
 
     /// The offset after its records.
@@ -77,13 +112,12 @@ impl Head {
         differing.chain([log.end]).min().filter(|offset| *offset < self.end())
     }
 
-    /// Decides about a divergence. `own` is the epoch of the log there, if it goes on. A leader that `may_adopt` has not
-    /// accepted a write yet.
-    pub fn resolve(&self, leader: Writer, own: Option<LeaderEpoch>, may_adopt: bool) -> Resolution {
+    /// Decides about a divergence. `own` is the epoch of the log there, if it goes on.
+    pub fn resolve(&self, leader: Writer, own: Option<LeaderEpoch>, serving: Serving) -> Resolution {
         if own > Some(self.writer.epoch) {
             // A later leader has written other records there, which consumers may have read.
             Resolution::Truncate
-        } else if may_adopt && self.epochs.latest() < Some(leader.epoch) {
+        } else if serving == Serving::NotYet && self.epochs.latest() < Some(leader.epoch) {
             Resolution::Adopt
         } else if leader.generation > self.writer.generation {
             Resolution::Truncate
@@ -92,19 +126,20 @@ impl Head {
         }
     }
 
-    /// Adds an object that starts at the end, or replaces the last one and returns that. `epochs` are those of the log.
-    pub fn push(&mut self, entry: Entry, epochs: &LeaderEpochs) -> Option<Entry> {
+    /// Adds an object that starts at the end, or replaces the last ones and returns those. `epochs` are those of the log.
+    pub fn push(&mut self, entry: Entry, epochs: &LeaderEpochs) -> Vec<Entry> {
         let end = self.end();
-        let replaced = self.objects.pop_if(|last| last.start == entry.start);
-        assert!(
-            entry.end > end && (entry.start == end || replaced.is_some()),
-            "an object does not continue its head"
-        );
+        let replaced = self.objects.split_off(self.objects.partition_point(|it| it.start < entry.start));
+        let start = replaced.first().map_or(end, |first| first.start);
+        assert!(entry.start == start && entry.end > end, "an object does not continue its head");
+
         let later = epochs.entries().iter().copied().filter(|(_, start)| (end..entry.end).contains(start));
         for (epoch, start) in epochs.epoch_of(end).map(|epoch| (epoch, end)).into_iter().chain(later) {
             self.epochs.assign(epoch, start);
         }
-        self.objects.push(Entry { created: replaced.unwrap_or(entry).created, ..entry });
+
+        let created = replaced.first().unwrap_or(&entry).created;
+        self.objects.push(Entry { created, ..entry });
         replaced
     }
 
@@ -141,7 +176,14 @@ impl Head {
     /// It could not be read again.
     pub fn encode(&self) -> Result<Bytes, FormatError> {
         self.check()?;
-        Ok(codec::encode(b"OTHE", |out| {
+
+        let flags =
+            u8::from(self.has_manifests) * HAS_MANIFESTS + u8::from(self.was_compacted) * WAS_COMPACTED;
+        let version = if flags == 0 { Version::V1 } else { Version::V2 };
+        Ok(codec::encode_version(b"OTHE", version, |out| {
+            if version == Version::V2 {
+                out.put_u8(flags);
+            }
             codec::put_text(out, &self.topic);
             self.writer.put(out);
             out.put_u64(self.random);
@@ -158,7 +200,13 @@ impl Head {
 
     /// Reads the stored form.
     pub fn decode(bytes: &[u8]) -> Result<Self, FormatError> {
-        let head = codec::decode(b"OTHE", bytes, |fields| {
+        let head = codec::decode_up_to(b"OTHE", Version::V2, bytes, |version, fields| {
+            let mut flags = 0;
+            if version == Version::V2 {
+                flags = fields.try_get_u8()?;
+                require((1..=HAS_MANIFESTS + WAS_COMPACTED).contains(&flags), "its flags are invalid")?;
+            }
+
             Ok(Self {
                 topic: codec::get_text(fields)?,
                 writer: Writer::get(fields)?,
@@ -168,6 +216,8 @@ impl Head {
                 epochs: get_epochs(fields)?,
                 pages: codec::get_list(fields, Entry::get)?,
                 objects: codec::get_list(fields, Entry::get)?,
+                has_manifests: flags & HAS_MANIFESTS != 0,
+                was_compacted: flags & WAS_COMPACTED != 0,
             })
         })?;
         head.check().map(|()| head)

@@ -1,11 +1,15 @@
 //! The names of objects. A folder ends with a slash.
 
+use std::fmt;
+
 use model::{LeaderEpoch, Offset, Uuid};
 
 use crate::{Section, Writer};
 
 /// The [`Owner`](crate::Owner).
 pub const OWNER: &str = "owner";
+/// The [`Pins`](crate::Pins).
+pub const PINS: &str = "pins";
 /// The folder of all topics.
 pub const TOPICS: &str = "topics/";
 /// The folder of all recovery points.
@@ -50,15 +54,72 @@ pub fn partition(topic_id: Uuid, index: i32) -> String {
     format!("{TOPICS}{topic_id}/{index}/")
 }
 
-/// The first offset and the writer in the name of a data object or a page.
-pub fn parse_name(name: &str) -> Option<(Offset, Writer)> {
-    let stem = name.strip_suffix(".data").or(name.strip_suffix(".page"))?;
-    let [offset, generation, epoch, _] = stem.splitn(4, '-').collect::<Vec<_>>()[..] else { return None };
-    let writer = Writer { generation: generation.parse().ok()?, epoch: LeaderEpoch(epoch.parse().ok()?) };
-    Some((Offset(offset.parse().ok()?), writer))
+/// The [`Head`](crate::Head) of the partition with this folder.
+pub fn head(folder: &str) -> String {
+    format!("{folder}{HEAD}")
 }
 
-/// The random number in the name of a data object.
-pub fn random_of_data(name: &str) -> Option<u64> {
-    u64::from_str_radix(name.strip_suffix(".data")?.rsplit_once('-')?.1, 16).ok()
+/// A topic's [`DeletionMark`](crate::DeletionMark).
+pub fn deletion_mark(id: Uuid) -> String {
+    format!("{}{DELETED}", topic(id))
+}
+
+/// What an [`Entry`](crate::Entry) describes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ObjectKind {
+    /// Batches.
+    Data,
+    /// A [`Page`](crate::Page).
+    Page,
+}
+
+/// The name of a data object or a page within its folder. It takes less memory than its text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ObjectName {
+    /// The object's first offset.
+    pub start: Offset,
+    /// Who wrote it.
+    pub writer: Writer,
+    /// Makes the name unique.
+    pub random: u64,
+    /// What it holds.
+    pub kind: ObjectKind,
+}
+
+impl ObjectName {
+    /// `None` for any other name.
+    pub fn parse(text: &str) -> Option<Self> {
+        let (stem, kind) = match text.rsplit_once('.')? {
+            (stem, "data") => (stem, ObjectKind::Data),
+            (stem, "page") => (stem, ObjectKind::Page),
+            _ => return None,
+        };
+
+        let [start, generation, epoch, random] = stem.splitn(4, '-').collect::<Vec<_>>()[..] else {
+            return None;
+        };
+        let name = Self {
+            start: Offset(start.parse().ok()?),
+            writer: Writer { generation: generation.parse().ok()?, epoch: LeaderEpoch(epoch.parse().ok()?) },
+            random: u64::from_str_radix(random, 16).ok()?,
+            kind,
+        };
+        (name.to_string() == text).then_some(name)
+    }
+}
+
+impl fmt::Display for ObjectName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { start, writer: Writer { generation, epoch }, random, kind } = self;
+        let suffix = match kind {
+            ObjectKind::Data => "data",
+            ObjectKind::Page => "page",
+        };
+        write!(f, "{:020}-{generation}-{}-{random:016x}.{suffix}", start.0, epoch.0)
+    }
+}
+
+/// The first offset and the writer in the name of a data object or a page.
+pub fn parse_name(name: &str) -> Option<(Offset, Writer)> {
+    ObjectName::parse(name).map(|name| (name.start, name.writer))
 }

@@ -2,38 +2,54 @@
 //!
 //! ```text
 //! owner                                     the cluster that may write
+//! pins                                      the recovery points that are kept by name
 //! topics/<topic id>/deleted                 when the topic was found to be deleted
 //! topics/<topic id>/<partition>/head        the partition's objects, and who wrote them last
 //! topics/<topic id>/<partition>/<offset>-<generation>-<epoch>-<random>.data    batches, footer, producer snapshot
 //! topics/<topic id>/<partition>/<offset>-<generation>-<epoch>-<random>.page    older entries of the head
+//! topics/<topic id>/<partition>/<point>-<random>.manifest                      the head as it was at a recovery point
 //! points/<time>-<random>/{topics,metadata,offsets}-<n>                         the parts of a recovery point
 //! points/<time>-<random>/complete                                              its description, written last
 //! ```
 //!
-//! Only `owner` and heads are replaced, by compare-and-set. An object counts once the head names it, and no name is used
-//! twice. See `docs/decisions/0026-the-bucket-describes-itself.md`.
+//! Only `owner`, `pins` and heads are replaced, by compare-and-set. An object counts once the head names it, and no name is
+//! used twice. [`Garbage`] decides what may be deleted. See decisions 0026 and 0027 in `docs/decisions`.
 
 mod builder;
 mod codec;
+mod continuation;
 mod entry;
 mod footer;
+mod garbage;
 mod head;
+mod kept_points;
 pub mod keys;
+mod manifest;
+mod merge;
 mod owner;
+mod pins;
 mod point;
 mod point_name;
 mod point_parts;
+mod point_retention;
+mod point_topic;
 #[cfg(test)]
 mod tests;
 
 pub use builder::{BuiltObject, EndState, ObjectBuilder, shows_compaction};
 pub use codec::FormatError;
+pub use continuation::continued;
 pub use entry::{Entry, Page, Retention, Writer, containing};
 pub use footer::{Block, Footer};
-pub use head::{Head, Resolution};
+pub use garbage::{FolderListing, FolderSweep, Garbage, SweepOutcome};
+pub use head::{Head, Resolution, Serving};
+pub use kept_points::{KeptPoints, LaterPoints, PartitionId};
+pub use manifest::{ManifestName, SavedLog};
+pub use merge::{MergePolicy, merge_start};
 pub use owner::{Claim, DeletionMark, Owner};
-pub use point::{RecoveryPoint, Section};
+pub use pins::{PinError, Pins, is_pin_name};
+pub use point::{PointDetails, RecoveryPoint, Section};
 pub use point_name::{PointChoice, is_point_name, point_name};
-pub use point_parts::{
-    GroupOffset, PointEnd, PointItem, PointTopic, SavedRecord, decode_items, encode_items,
-};
+pub use point_parts::{GroupOffset, PointItem, SavedRecord, decode_items, encode_items};
+pub use point_retention::{ListedPoint, PointRetention, PointState};
+pub use point_topic::{PointContent, PointPartition, PointTopic};

@@ -3,7 +3,7 @@
 use bytes::{Buf, BufMut, Bytes};
 use model::TimestampMs;
 
-use crate::codec::{self, FormatError};
+use crate::codec::{self, FormatError, Version};
 
 /// The content of `owner`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,6 +14,9 @@ pub struct Owner {
     pub cluster_id: String,
     /// `ottla.remote.owner`, which distinguishes copies of a cluster's volumes.
     pub name: String,
+    /// A random number in the cluster's metadata log, so an empty volume with the same configuration has another one.
+    /// `None` before level 2 of `ottla.remote.version`.
+    pub identity: Option<u64>,
 }
 
 /// What a cluster does about the stored owner.
@@ -21,40 +24,62 @@ pub struct Owner {
 pub enum Claim {
     /// It is the owner, in this generation.
     Holds(u32),
-    /// It becomes the owner by writing this.
-    Writes(Owner),
+    /// It was told to take over, and becomes the owner by writing this.
+    TakesOver(Owner),
+    /// The bucket has no owner, or one with this cluster's names but no identity. The cluster writes this, unless the
+    /// bucket's content is that of another cluster.
+    Unproven(Owner),
     /// This other cluster is the owner.
     OnlyReads(Owner),
 }
 
 impl Owner {
     /// `self` is a cluster, with the generation that it was told to take over with, or else 0.
-    pub fn claim(&self, stored: Option<Owner>) -> Claim {
-        match stored.filter(|stored| stored.generation >= self.generation) {
-            None => Claim::Writes(Self { generation: self.generation.max(1), ..self.clone() }),
-            Some(stored) if (&stored.cluster_id, &stored.name) == (&self.cluster_id, &self.name) => {
-                Claim::Holds(stored.generation)
-            }
-            Some(stored) => Claim::OnlyReads(stored),
+    pub fn claim(&self, stored: Option<&Owner>) -> Claim {
+        if self.generation > stored.map_or(0, |stored| stored.generation) {
+            return Claim::TakesOver(self.clone());
+        }
+        let Some(stored) = stored else {
+            return Claim::Unproven(Self { generation: 1, ..self.clone() });
+        };
+
+        if !self.has_names_of(stored) {
+            Claim::OnlyReads(stored.clone())
+        } else if stored.identity == self.identity {
+            Claim::Holds(stored.generation)
+        } else if stored.identity.is_none() {
+            Claim::Unproven(Self { generation: stored.generation, ..self.clone() })
+        } else {
+            Claim::OnlyReads(stored.clone())
         }
     }
 
-    /// The stored form.
+    /// Whether both have the same cluster id and `ottla.remote.owner`.
+    pub fn has_names_of(&self, other: &Owner) -> bool {
+        self.cluster_id == other.cluster_id && self.name == other.name
+    }
+
+    /// The stored form. A broker of 0.3.0 cannot read one with an identity, and so leaves the bucket alone.
     pub fn encode(&self) -> Bytes {
-        codec::encode(b"OTOW", |out| {
+        let version = if self.identity.is_some() { Version::V2 } else { Version::V1 };
+        codec::encode_version(b"OTOW", version, |out| {
             out.put_u32(self.generation);
             codec::put_text(out, &self.cluster_id);
             codec::put_text(out, &self.name);
+            if let Some(identity) = self.identity {
+                out.put_u64(identity);
+            }
         })
     }
 
     /// Reads the stored form.
     pub fn decode(bytes: &[u8]) -> Result<Self, FormatError> {
-        codec::decode(b"OTOW", bytes, |fields| {
+        codec::decode_up_to(b"OTOW", Version::V2, bytes, |version, fields| {
             Ok(Self {
                 generation: fields.try_get_u32()?,
                 cluster_id: codec::get_text(fields)?,
                 name: codec::get_text(fields)?,
+                identity: if version == Version::V2 { Some(fields.try_get_u64()?) } else { None },
             })
         })
     }

@@ -44,6 +44,8 @@ pub enum PointChoice {
     Named(String),
     /// The newest before this time, which has the form `2027-01-31T12:00:00Z`.
     Before(String),
+    /// The one with this pin, written as `pin:NAME`. [`Pins::resolve`](crate::Pins::resolve) finds its name.
+    Pinned(String),
 }
 
 impl PointChoice {
@@ -54,6 +56,7 @@ impl PointChoice {
                 Self::Latest => true,
                 Self::Named(named) => named == name,
                 Self::Before(time) => name[..TIME_LEN] < *time.replace(['-', ':'], ""),
+                Self::Pinned(_) => false,
             }
     }
 }
@@ -62,6 +65,10 @@ impl FromStr for PointChoice {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
+        if let Some(pin) = text.strip_prefix("pin:").filter(|pin| crate::is_pin_name(pin)) {
+            return Ok(Self::Pinned(pin.to_owned()));
+        }
+
         let fields =
             [(5, "01"..="12"), (8, "01"..="31"), (11, "00"..="23"), (14, "00"..="59"), (17, "00"..="59")];
         let is_time = has_shape(text, "9999-99-99T99:99:99Z")
@@ -71,8 +78,8 @@ impl FromStr for PointChoice {
             _ if is_point_name(text) => Ok(Self::Named(text.to_owned())),
             _ if is_time => Ok(Self::Before(text.to_owned())),
             _ => Err(format!(
-                "{text:?} is no recovery point; use latest, a name from `ottla backups list`, or a time in UTC such as \
-                 2027-01-31T12:00:00Z"
+                "{text:?} is no recovery point; use latest, a name from `ottla backups list`, pin:NAME, or a time in \
+                 UTC such as 2027-01-31T12:00:00Z"
             )),
         }
     }
@@ -85,6 +92,7 @@ impl fmt::Display for PointChoice {
             Self::Latest => write!(f, "complete recovery point"),
             Self::Named(name) => write!(f, "complete recovery point {name}"),
             Self::Before(time) => write!(f, "complete recovery point before {time}"),
+            Self::Pinned(pin) => write!(f, "recovery point with the pin {pin}"),
         }
     }
 }

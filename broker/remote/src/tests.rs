@@ -1,3 +1,7 @@
+mod continuation;
+mod garbage;
+mod points;
+
 use bytes::Bytes;
 use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
 use records::BatchBuilder;
@@ -99,15 +103,15 @@ fn a_log_diverges_where_it_ends_or_has_another_epoch() {
 
 #[test]
 fn only_a_later_leader_or_a_takeover_truncates_a_head() {
-    for (leader, own, may_adopt, expected) in [
-        (writer(1, 5), None, true, Resolution::Adopt),
-        (writer(1, 5), Some(2), true, Resolution::Adopt),
-        (writer(1, 5), Some(4), true, Resolution::Truncate),
-        (writer(1, 5), Some(2), false, Resolution::Conflict),
-        (writer(1, 3), None, true, Resolution::Conflict),
-        (writer(2, 2), Some(2), true, Resolution::Truncate),
+    for (leader, own, serving, expected) in [
+        (writer(1, 5), None, Serving::NotYet, Resolution::Adopt),
+        (writer(1, 5), Some(2), Serving::NotYet, Resolution::Adopt),
+        (writer(1, 5), Some(4), Serving::NotYet, Resolution::Truncate),
+        (writer(1, 5), Some(2), Serving::Begun, Resolution::Conflict),
+        (writer(1, 3), None, Serving::NotYet, Resolution::Conflict),
+        (writer(2, 2), Some(2), Serving::NotYet, Resolution::Truncate),
     ] {
-        assert_eq!(head().resolve(leader, own.map(LeaderEpoch), may_adopt), expected, "{leader:?} {own:?}");
+        assert_eq!(head().resolve(leader, own.map(LeaderEpoch), serving), expected, "{leader:?} {own:?}");
     }
 }
 
@@ -124,12 +128,77 @@ fn retention_removes_only_a_prefix() {
     );
 }
 
+fn owner(generation: u32, name: &str, identity: Option<u64>) -> Owner {
+    Owner { generation, cluster_id: "same".into(), name: name.into(), identity }
+}
+
 #[test]
 fn another_cluster_needs_a_higher_generation() {
-    let owner = |generation, name: &str| Owner { generation, cluster_id: "same".into(), name: name.into() };
-    assert_eq!(Owner::decode(&owner(3, "a").encode()), Ok(owner(3, "a")));
-    assert_eq!(owner(0, "a").claim(None), Claim::Writes(owner(1, "a")));
-    assert_eq!(owner(0, "a").claim(Some(owner(2, "a"))), Claim::Holds(2));
-    assert_eq!(owner(2, "b").claim(Some(owner(2, "a"))), Claim::OnlyReads(owner(2, "a")));
-    assert_eq!(owner(3, "b").claim(Some(owner(2, "a"))), Claim::Writes(owner(3, "b")));
+    let stored = owner(2, "a", None);
+    assert_eq!(Owner::decode(&stored.encode()).as_ref(), Ok(&stored));
+
+    assert_eq!(owner(0, "a", None).claim(None), Claim::Unproven(owner(1, "a", None)));
+    assert_eq!(owner(0, "a", None).claim(Some(&stored)), Claim::Holds(2));
+    assert_eq!(owner(2, "b", None).claim(Some(&stored)), Claim::OnlyReads(stored.clone()));
+    assert_eq!(owner(3, "b", None).claim(Some(&stored)), Claim::TakesOver(owner(3, "b", None)));
+}
+
+#[test]
+fn the_same_names_with_another_identity_are_another_cluster() {
+    let stored = owner(2, "a", Some(1));
+    assert_eq!(Owner::decode(&stored.encode()).as_ref(), Ok(&stored));
+
+    assert_eq!(owner(0, "a", Some(1)).claim(Some(&stored)), Claim::Holds(2));
+    for identity in [None, Some(9)] {
+        assert_eq!(owner(2, "a", identity).claim(Some(&stored)), Claim::OnlyReads(stored.clone()));
+    }
+    assert_eq!(owner(0, "a", Some(1)).claim(Some(&owner(2, "a", None))), Claim::Unproven(stored));
+}
+
+#[test]
+fn only_a_head_with_flags_has_a_version_that_old_brokers_refuse() {
+    let version = |head: &Head| head.encode().unwrap()[5];
+    assert_eq!(version(&head()), 1);
+
+    for flagged in [Head { has_manifests: true, ..head() }, Head { was_compacted: true, ..head() }] {
+        assert_eq!(version(&flagged), 2);
+        assert_eq!(Head::decode(&flagged.encode().unwrap()), Ok(flagged));
+    }
+}
+
+/// An object of one byte for each record. `id` is its random number and its time of creation.
+fn entry(offsets: std::ops::Range<i64>, id: u64) -> Entry {
+    Entry {
+        start: Offset(offsets.start),
+        end: Offset(offsets.end),
+        random: id,
+        created: TimestampMs(id as i64),
+        data_bytes: offsets.end.abs_diff(offsets.start),
+        ..object(0..1, EndState::default(), &[]).entry
+    }
+}
+
+/// A head with these objects, all of epoch 1.
+fn head_with(objects: &[Entry]) -> Head {
+    let mut head = Head::empty("orders", writer(1, 3), objects[0].start);
+    for object in objects {
+        head.push(*object, &epochs(&[(1, 0)]));
+    }
+    Head { random: head.fingerprint(), ..head }
+}
+
+#[test]
+fn a_trickle_is_stored_a_few_times_and_in_few_objects() {
+    const UPLOAD_COUNT: i64 = 1000;
+    let mut head = head_with(&[entry(0..1, 0)]);
+    let mut written_bytes = 0;
+
+    for offset in 1..UPLOAD_COUNT {
+        let start = merge_start(&head.objects, 1, MergePolicy::Geometric, 1 << 20, |_| true);
+        let object = entry(start.map_or(offset, |start| start.0)..offset + 1, 0);
+        written_bytes += object.data_bytes as i64;
+        head.push(object, &epochs(&[]));
+        assert!(head.objects.len() <= 10);
+    }
+    assert!(written_bytes < 8 * UPLOAD_COUNT, "{written_bytes}");
 }

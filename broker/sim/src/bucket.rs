@@ -30,6 +30,22 @@ pub type Objects = BTreeMap<String, Bytes>;
 /// Sees each change: the objects after it, the key, and its former content.
 type Observer = Box<dyn Fn(&Objects, &str, Option<&Bytes>) + Send>;
 
+/// Sees each request, with its key or folder.
+type RequestObserver = Box<dyn FnMut(BucketRequest, &str) + Send>;
+
+/// The kinds of requests, as stores charge for them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum BucketRequest {
+    /// Writes an object.
+    Put,
+    /// Reads an object, or a range of it.
+    Get,
+    /// Lists one page of a folder.
+    List,
+    /// Deletes an object.
+    Delete,
+}
+
 /// How the store behaves.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BucketMode {
@@ -60,6 +76,11 @@ struct State {
     mode: BucketMode,
     request_count: u64,
     observer: Option<Observer>,
+    request_observer: Option<RequestObserver>,
+    /// The keys whose reads are refused.
+    archived: Vec<String>,
+    /// How many names a page of a listing has, if not [`PAGE_COUNT`].
+    page_count: Option<usize>,
     link_bytes_per_second: Option<u32>,
     write_interval: Option<Duration>,
     /// The objects that were changed within the write interval, and when each may change again.
@@ -84,6 +105,22 @@ impl State {
 /// Like an ETag, it recurs with the content.
 fn version_of(content: &Bytes) -> ObjectVersion {
     ObjectVersion(TraceHash::EMPTY.with(content).to_string())
+}
+
+/// The names of the objects and folders in a folder, in order. Those of folders end with a slash.
+fn direct_names(objects: &Objects, folder: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    let mut from = folder.to_owned();
+
+    while let Some(path) = objects.range(from..).next().and_then(|(key, _)| key.strip_prefix(folder)) {
+        let name = path.split_inclusive('/').next().unwrap_or(path);
+        names.push(name.to_owned());
+
+        // The first key after that object, or after everything in that folder.
+        let successor = if name.ends_with('/') { char::MAX } else { char::MIN };
+        from = format!("{folder}{name}{successor}");
+    }
+    names
 }
 
 fn failure(kind: BucketErrorKind) -> BucketError {
@@ -136,6 +173,21 @@ impl SimBucket {
         self.state.lock().observer = Some(Box::new(observer));
     }
 
+    /// Calls `observer` when a request begins.
+    pub fn watch_requests(&self, observer: impl FnMut(BucketRequest, &str) + Send + 'static) {
+        self.state.lock().request_observer = Some(Box::new(observer));
+    }
+
+    /// From now on, exactly these objects cannot be read, as after a lifecycle rule has archived them.
+    pub fn archive(&self, keys: impl IntoIterator<Item = String>) {
+        self.state.lock().archived = keys.into_iter().collect();
+    }
+
+    /// Sets how many names a page of a listing has.
+    pub fn set_page_count(&self, count: usize) {
+        self.state.lock().page_count = Some(count);
+    }
+
     fn strikes(&self) -> bool {
         self.state.lock().mode == BucketMode::Unreliable && self.world.random(|rng| rng.one_in(12))
     }
@@ -160,7 +212,10 @@ impl SimBucket {
         }
     }
 
-    async fn arrive(&self) -> Result<(), BucketError> {
+    async fn arrive(&self, request: BucketRequest, key: &str) -> Result<(), BucketError> {
+        if let Some(observer) = &mut self.state.lock().request_observer {
+            observer(request, key);
+        }
         self.state.lock().request_count += 1;
         let mode = self.state.lock().mode;
         self.travel().await?;
@@ -179,7 +234,7 @@ impl SimBucket {
         condition: PutCondition,
         progress: TransferProgress,
     ) -> Result<(), BucketError> {
-        self.arrive().await?;
+        self.arrive(if content.is_some() { BucketRequest::Put } else { BucketRequest::Delete }, key).await?;
         self.carry(content.as_ref().map_or(0, Bytes::len), &progress).await;
 
         if self.strikes() {
@@ -225,7 +280,11 @@ impl SimBucket {
     }
 
     async fn read(&self, key: &str) -> Result<Bytes, BucketError> {
-        self.arrive().await?;
+        self.arrive(BucketRequest::Get, key).await?;
+        if self.state.lock().archived.iter().any(|archived| archived == key) {
+            return Err(failure(BucketErrorKind::Denied));
+        }
+
         let found = self.with_objects(|objects| objects.get(key).cloned());
         self.travel().await.and(found.ok_or_else(|| failure(BucketErrorKind::NotFound)))
     }
@@ -276,17 +335,14 @@ impl Bucket for SimBucket {
 
     fn list<'a>(&'a self, folder: &'a str, page: Option<&'a str>) -> BucketFuture<'a, Listing> {
         BucketFuture::new(|_| async move {
-            self.arrive().await?;
-            let mut names: Vec<String> = self.with_objects(|objects| {
-                let inside =
-                    objects.range(folder.to_owned()..).map_while(|(key, _)| key.strip_prefix(folder));
-                let names = inside.filter_map(|path| path.split_inclusive('/').next());
-                names.filter(|name| Some(*name) > page).map(str::to_owned).collect()
-            });
-            names.dedup();
-            let next_page = (names.len() > PAGE_COUNT).then(|| names[PAGE_COUNT - 1].clone());
+            self.arrive(BucketRequest::List, folder).await?;
+            let mut names = self.with_objects(|objects| direct_names(objects, folder));
+            names.retain(|name| Some(name.as_str()) > page);
+
+            let page_count = self.state.lock().page_count.unwrap_or(PAGE_COUNT);
+            let next_page = (names.len() > page_count).then(|| names[page_count - 1].clone());
             let (folders, objects): (Vec<_>, _) =
-                names.into_iter().take(PAGE_COUNT).partition(|name| name.ends_with('/'));
+                names.into_iter().take(page_count).partition(|name| name.ends_with('/'));
             let folders = folders.iter().map(|name| name.trim_end_matches('/').to_owned()).collect();
             self.travel().await.map(|()| Listing { objects, folders, next_page })
         })

@@ -109,7 +109,10 @@ impl Cluster {
             formatted.unwrap_or_else(|error| panic!("failed to format a healthy disk: {error}"));
             agreement.checker.watch(member.id, &member.host);
             let mut config = plan.node_config(world, member.id);
-            cluster.bucket.iter().for_each(|bucket| crate::tiered::configure(world, bucket, &mut config));
+            cluster
+                .bucket
+                .iter()
+                .for_each(|bucket| crate::tiered::configure(world, plan, bucket, &mut config));
             if let Some(remote) = &mut config.remote {
                 remote.restore = restore.as_ref().map(|(_, config)| config.clone());
             }
@@ -295,7 +298,7 @@ fn format(plan: &Plan, node_id: NodeId) -> Format {
                 .filter(|_| plan.workload == crate::Workload::Queue)
                 .map(|name| (name.to_owned(), 1)),
         )
-        .chain(plan.is_tiered.then(|| ("ottla.remote.version".to_owned(), 1)))
+        .chain(plan.is_tiered.then(|| ("ottla.remote.version".to_owned(), plan.remote_level)))
         .collect(),
         controllers: match plan.controllers().any(|id| id == node_id) && !plan.has_static_voters {
             true => InitialControllers::Listed(plan.controllers().map(controller).collect()),

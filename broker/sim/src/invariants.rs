@@ -5,6 +5,7 @@
 
 pub(crate) mod bucket;
 mod partitions;
+pub(crate) mod points;
 mod voters;
 
 use std::any::Any;
@@ -28,6 +29,7 @@ pub(crate) struct InvariantChecker {
     pub(crate) voters: Mutex<Voters>,
     pub(crate) partitions: Mutex<Partitions>,
     pub(crate) heads: Mutex<bucket::Heads>,
+    pub(crate) points: Mutex<points::Points>,
 }
 
 impl InvariantChecker {

@@ -58,7 +58,7 @@ mod value;
 mod workload;
 mod world;
 
-pub use bucket::{BucketMode, Objects, SimBucket};
+pub use bucket::{BucketMode, BucketRequest, Objects, SimBucket};
 pub use disk::{DiskFault, SimDisk, SimFile, SimLock};
 pub use history::{Bounds, History};
 pub use net::{SimConn, SimListener, SimNet, SimReader, SimWriter};

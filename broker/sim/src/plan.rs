@@ -122,6 +122,10 @@ pub struct Plan {
     pub is_tiered: bool,
     /// Whether the cluster is backed up too, and restored at the end.
     pub has_backup: bool,
+    /// The level of `ottla.remote.version`, if there is a bucket.
+    pub(crate) remote_level: i16,
+    /// How long recovery points and deleted topics stay in the bucket.
+    pub(crate) delete_delay: Duration,
     /// The log directories of each node.
     pub(crate) log_dirs: &'static [&'static str],
     /// The request memory for clients and that for nodes, if it is so small that requests wait for it all the time.
@@ -206,6 +210,8 @@ impl Plan {
             is_secured: rng.one_in(4),
             is_tiered: false,
             has_backup: false,
+            remote_level: 2,
+            delete_delay: Duration::ZERO,
             pool_bytes: *rng.choose(&POOL_BYTES),
             cluster,
         }

@@ -1,5 +1,5 @@
-//! Loses all disks at a random moment of the faults, and restores a new cluster from the bucket of that moment, under further
-//! faults. The run goes on in between, which shows the outcomes of the requests that were in doubt.
+//! Loses all disks at a random moment of the faults, and restores a new cluster from a random recovery point in the bucket of
+//! that moment, under further faults. The run goes on in between, which shows the outcomes of the requests that were in doubt.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -8,14 +8,15 @@ use std::time::Duration;
 
 use env::Env;
 use image::{BackupKey, RestorePhase};
-use model::{PartitionIndex, TopicPartition};
+use model::{Offset, PartitionIndex, TopicPartition};
 use node::RestoreConfig;
 use parking_lot::Mutex;
-use remote::{PointChoice, keys};
+use remote::{PointChoice, PointTopic, continued, keys};
 
 use crate::agreement::Agreement;
 use crate::cluster::{Cluster, POLL_INTERVAL, SYNC_LIMIT};
 use crate::invariants::bucket as heads;
+use crate::invariants::points::{complete_points, read_manifest, read_point};
 use crate::run::GROUP;
 use crate::workload::{Original, Promise, WorkloadContext};
 use crate::{BucketMode, History, Objects, Plan, World};
@@ -24,53 +25,26 @@ use crate::{BucketMode, History, Objects, Plan, World};
 const RESTORE_LIMIT: Duration = Duration::from_secs(120);
 const FAULT_COUNT_MAX: u64 = 8;
 
-/// The bucket at the disaster, and what its newest recovery point promises.
+/// What is left after the disaster, once that has happened.
 #[derive(Clone, Default)]
-pub(crate) struct Disaster(Arc<Mutex<Option<(Objects, Promise)>>>);
+pub(crate) struct Disaster(Arc<Mutex<Option<Remains>>>);
 
-fn newest_point(objects: &Objects) -> Option<String> {
-    let points =
-        objects.range(keys::POINTS.to_owned()..).map_while(|(key, _)| key.strip_prefix(keys::POINTS));
-    points.filter_map(|key| key.strip_suffix("/complete")).last().map(str::to_owned)
+struct Remains {
+    objects: Objects,
+    /// The point to restore.
+    point: String,
+    promise: Promise,
 }
 
 impl Disaster {
-    /// In half of the runs it waits for the end of a point, when the bucket has least to spare.
     pub(crate) fn schedule(world: &World, cluster: &Cluster, history: &History, length: Duration) -> Self {
-        let (disaster, world, cluster, history) =
-            (Self::default(), world.clone(), cluster.clone(), history.clone());
-        let (due_at, awaits_point) = (
-            world.now() + world.random(|rng| rng.duration(length / 8..length)),
-            world.random(|rng| rng.one_in(2)),
-        );
-        let (this, bucket) = (disaster.clone(), cluster.bucket.clone().expect("a backup has a bucket"));
+        let disaster = Self::default();
+        let remains = Arc::clone(&disaster.0);
+
+        let striking = strike(world.clone(), cluster.clone(), history.clone(), length);
         world.host("bucket").boot().spawn("disaster", async move {
-            let started = || {
-                cluster.checker().partitions.lock().image().backup_value::<String>(BackupKey::StartedPoint)
-            };
-            let mut promises = BTreeMap::new();
-            loop {
-                let (ends, before) = (
-                    cluster.checker().partitions.lock().committed(),
-                    bucket.with_objects(|it| newest_point(it)),
-                );
-                let (promise, was_started) = (
-                    Promise { ends, commits: history.known_commits(GROUP), ..Promise::default() },
-                    started(),
-                );
-                world.sleep(POLL_INTERVAL / 2).await;
-                promises.extend(
-                    started().filter(|name| Some(name) != was_started.as_ref()).map(|name| (name, promise)),
-                );
-                let newest = bucket.with_objects(|it| newest_point(it));
-                if world.now() >= due_at
-                    && (!awaits_point || newest != before)
-                    && let Some(promise) = newest.and_then(|name| promises.remove(&name))
-                {
-                    *this.0.lock() = Some((bucket.with_objects(|objects| objects.clone()), promise));
-                    return;
-                }
-            }
+            let left = striking.await;
+            *remains.lock() = Some(left);
         });
         disaster
     }
@@ -83,21 +57,24 @@ impl Disaster {
         plan: &Plan,
         original: Option<Original>,
     ) {
-        let (objects, mut promise) =
+        let Remains { objects, point, mut promise } =
             self.0.lock().take().expect("backup: a healthy cluster wrote no recovery point");
         for member in stopped.members() {
             member.host.lose_power();
             member.host.lose_dirs(Path::new("/"), |_| true);
         }
         let (plan, takes_over) = world.random(|rng| (plan.restored(rng), rng.one_in(2)));
-        tracing::info!(?plan, takes_over, point = newest_point(&objects), "restoring");
+        let is_exact = read_point(&objects, &point).0.is_immutable() && world.random(|rng| rng.one_in(2));
+        tracing::info!(?plan, takes_over, is_exact, point, "restoring");
         let config = RestoreConfig {
             takes_over,
+            is_exact,
             broker_count: plan.brokers().count(),
-            ..RestoreConfig::new(PointChoice::Latest)
+            ..RestoreConfig::new(PointChoice::Named(point.clone()))
         };
         let (history, agreement) = (History::new(), Agreement::new(&plan));
-        let cluster = Cluster::start(world, &plan, &history, &agreement, Some((&objects, config))).await;
+        let cluster =
+            Cluster::start(world, &plan, &history, &agreement, Some((&objects, config.clone()))).await;
         let (bucket, phase) = (cluster.bucket.clone().expect("a restore has a bucket"), || {
             cluster.checker().partitions.lock().image().restore_phase()
         });
@@ -128,15 +105,7 @@ impl Disaster {
             .in_sync(3 * SYNC_LIMIT)
             .await
             .unwrap_or_else(|reason| panic!("restore: not in sync: {reason}"));
-        for (key, head) in objects
-            .iter()
-            .filter(|(key, _)| key.ends_with(keys::HEAD))
-            .map(|(key, it)| (key, heads::decode(it)))
-        {
-            let index =
-                key.rsplit('/').nth(1).and_then(|index| index.parse().ok()).expect("a partition's folder");
-            promise.uploaded.insert(TopicPartition::new(&*head.topic, PartitionIndex(index)), head.end());
-        }
+        add_saved_offsets(&mut promise, &objects, &point, &config);
         if let Some(original) = original {
             original.check_restored(&context, &promise).await;
         }
@@ -146,4 +115,81 @@ impl Disaster {
         );
         cluster.stop().await;
     }
+}
+
+/// Notes what each point promises until the disaster. In half of the runs that comes at the end of a point, when the bucket
+/// has least to spare, and that point is restored. In the others it is any point that is kept.
+async fn strike(world: World, cluster: Cluster, history: History, length: Duration) -> Remains {
+    let due_at = world.now() + world.random(|rng| rng.duration(length / 8..length));
+    let awaits_point = world.random(|rng| rng.one_in(2));
+
+    let bucket = cluster.bucket.clone().expect("a backup has a bucket");
+    let kept = || bucket.with_objects(|objects| complete_points(objects));
+    let started =
+        || cluster.checker().partitions.lock().image().backup_value::<String>(BackupKey::StartedPoint);
+
+    let mut promises = BTreeMap::new();
+    loop {
+        let ends = cluster.checker().partitions.lock().committed();
+        let promise = Promise { ends, commits: history.known_commits(GROUP), ..Promise::default() };
+        let started_before = started();
+        let kept_before = if world.now() >= due_at { Some(kept()) } else { None };
+
+        world.sleep(POLL_INTERVAL / 2).await;
+        if started() != started_before {
+            promises.extend(started().map(|name| (name, promise)));
+        }
+        let Some(kept_before) = kept_before else { continue };
+
+        let mut candidates = kept();
+        candidates
+            .retain(|name| promises.contains_key(name) && !(awaits_point && kept_before.contains(name)));
+        if !candidates.is_empty() {
+            let point = world.random(|rng| rng.choose(&candidates).clone());
+            let promise = promises.remove(&point).expect("a candidate has a promise");
+            return Remains { objects: bucket.with_objects(|objects| objects.clone()), point, promise };
+        }
+    }
+}
+
+/// Adds where each restored partition starts and ends, and takes back what the point says that it lacks.
+fn add_saved_offsets(promise: &mut Promise, objects: &Objects, name: &str, config: &RestoreConfig) {
+    let (point, topics) = read_point(objects, name);
+    if point.details.is_some_and(|details| !details.lacking_offsets_partitions.is_empty()) {
+        promise.commits.clear();
+    }
+
+    for topic in &topics {
+        for (index, saved) in topic.partitions.iter().enumerate() {
+            let partition = TopicPartition::new(&*topic.name, PartitionIndex(index as i32));
+            if saved.is_lacking() {
+                promise.lacks_partitions = true;
+                promise.ends.insert(partition.clone(), saved.end);
+                promise
+                    .commits
+                    .entry(partition.clone())
+                    .and_modify(|offset| *offset = saved.end.min(*offset));
+            }
+            if let Some(log) = saved.saved().filter(|log| log.manifest.is_some()) {
+                promise.starts.insert(partition.clone(), log.start);
+            }
+            promise.uploaded.insert(partition, restored_end(objects, topic, index, config));
+        }
+    }
+    promise.is_exact = config.is_exact;
+}
+
+/// The offset after the point's records, and after the later ones that the restore includes.
+fn restored_end(objects: &Objects, topic: &PointTopic, index: usize, config: &RestoreConfig) -> Offset {
+    let saved = &topic.partitions[index];
+    let folder = keys::partition(topic.id, index as i32);
+    let Some(live) = objects.get(&keys::head(&folder)).map(heads::decode) else { return saved.end };
+    if config.is_exact && saved.saved().is_some() {
+        return saved.end;
+    }
+    let Some((_, manifest)) = read_manifest(objects, topic, index) else { return live.end() };
+
+    let mut later = heads::data_entries(objects, &folder, &live);
+    later.retain(|object| object.end >= saved.end);
+    continued(&manifest, &live, &later).end()
 }

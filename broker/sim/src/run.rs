@@ -56,6 +56,10 @@ const FAULTS_MIN: u64 = 5;
 const TIERED_ONE_IN: u64 = 5;
 /// One in this many of those has no backup.
 const WITHOUT_BACKUP_ONE_IN: u64 = 3;
+/// One in this many has level 1 of `ottla.remote.version`, as after an upgrade.
+const FIRST_LEVEL_ONE_IN: u64 = 7;
+/// In half of the runs with a backup, all points are kept for this time. In the others, they expire as early as possible.
+const DELETE_DELAY: Duration = Duration::from_secs(15);
 
 pub(crate) const GROUP: &str = "readers";
 const QUIET_GROUP: &str = "pair";
@@ -114,6 +118,12 @@ pub fn run_in(
     let mut plan = world.random(|rng| Plan::draw(rng, brokers_count, workload));
     plan.is_tiered = is_tiered || planted.is_none() && world.seed() % TIERED_ONE_IN == TIERED_ONE_IN - 1;
     plan.has_backup = plan.is_tiered && !world.seed().is_multiple_of(WITHOUT_BACKUP_ONE_IN);
+    if world.seed().is_multiple_of(FIRST_LEVEL_ONE_IN) {
+        plan.remote_level = 1;
+    }
+    if plan.has_backup && world.seed().is_multiple_of(2) {
+        plan.delete_delay = DELETE_DELAY;
+    }
     tracing::info!(?plan, "starting a run");
     if plan.buggifies {
         world.buggify();

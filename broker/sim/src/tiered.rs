@@ -24,17 +24,18 @@ pub(crate) fn bucket(world: &World, plan: &Plan, checker: &Arc<InvariantChecker>
     let (bucket, checker, allows_data_loss) =
         (SimBucket::new(world), Arc::clone(checker), plan.allows_data_loss);
     bucket.watch(move |objects, key, before| {
-        checker.heads.lock().check_change(objects, key, before, allows_data_loss)
+        checker.heads.lock().check_change(objects, key, before, allows_data_loss);
+        checker.points.lock().check_change(objects, key);
     });
     bucket
 }
 
 /// Objects of a few KiB, and daily work every few seconds.
-pub(crate) fn configure(world: &World, bucket: &SimBucket, config: &mut NodeConfig) {
+pub(crate) fn configure(world: &World, plan: &Plan, bucket: &SimBucket, config: &mut NodeConfig) {
     let draw = |range| world.random(|rng| rng.range(range));
     config.static_config.insert("ottla.remote.url".to_owned(), bucket.to_string());
     config.remote = Some(RemoteConfig {
-        delete_delay: Duration::ZERO,
+        delete_delay: plan.delete_delay,
         memory_bytes: 16 << draw(10..17),
         object_bytes_max: 1 << draw(11..18),
         page_entry_count: draw(2..12) as usize,
@@ -121,8 +122,8 @@ fn unsettled(objects: &Objects, plan: &Plan, checker: &InvariantChecker) -> Opti
     let mut stored = objects
         .keys()
         .filter(|key| folders.iter().any(|it| key.starts_with(it)) && !key.ends_with(keys::HEAD));
-    match stored.find(|key| !named.contains(*key)) {
-        Some(orphan) => Some(format!("no head names {orphan}")),
+    match stored.find(|key| !named.contains(*key) && checker.points.lock().naming(key).is_none()) {
+        Some(orphan) => Some(format!("neither a head nor a point names {orphan}")),
         None => {
             (checker.heads.lock().early_deletion_count == 0).then(|| "no segment has left a disk".to_owned())
         }

@@ -67,17 +67,22 @@ pub fn remote_objects() {
     let objects = vec![remote::Entry { start: Offset(1), end: Offset(2), ..entry }];
     let paged = remote::Head { pages: vec![page.entry(writer, 8)], objects, ..head.clone() };
     let [head, paged] = [head, paged].map(|head| head.encode().expect("it has no gap"));
-    let owner = remote::Owner { generation: 1, cluster_id: "c".to_owned(), name: "n".to_owned() };
+    let owner =
+        remote::Owner { generation: 1, cluster_id: "c".to_owned(), name: "n".to_owned(), identity: Some(7) };
     let mark = remote::DeletionMark { generation: 1, time: now };
     let mut point = remote::RecoveryPoint::new(POINT_NAME.to_owned(), now, 1, "c".to_owned());
     let (offset, epoch, text) = (Offset(1), writer.epoch, || "t".to_owned());
-    let ends = vec![remote::PointEnd { offset, epoch }];
+    let manifest = remote::ManifestName { point: POINT_NAME.to_owned(), random: 7 };
+    write(&dir, "manifest-name", manifest.key("").as_bytes());
+    let log = remote::SavedLog { start: Offset(0), fingerprint: 1, manifest: Some(manifest) };
+    let contents = [remote::PointContent::LowerBound, remote::PointContent::Stale(log, now)];
+    let partitions = contents.map(|content| remote::PointPartition { end: offset, epoch, content }).into();
     let (_, topics) = point.add_part(&[remote::PointTopic {
         name: text(),
         id: model::Uuid([1; 16]),
         replication_factor: 1,
         is_tiered: true,
-        ends,
+        partitions,
     }]);
     let (_, metadata) = point.add_part(&[remote::SavedRecord(text().into())]);
     let (_, offsets) = point.add_part(&[remote::GroupOffset {
@@ -89,9 +94,22 @@ pub fn remote_objects() {
         epoch,
         metadata: text(),
     }]);
+    let mut immutable = point.clone();
+    immutable.details = Some(remote::PointDetails {
+        finished: now,
+        lacking_partition_count: 1,
+        lacking_offsets_partitions: vec![1],
+        excluded_topics: vec![text()],
+        delete_delay_ms: 1,
+    });
+    let mut pins = remote::Pins::default();
+    pins.add("pin", POINT_NAME).expect("the pin is valid");
     write(&dir, "name", POINT_NAME.as_bytes());
     write(&dir, "time", b"2027-01-31T12:00:01Z");
     for (name, framed) in [
+        ("pins", vec![pins.encode()]),
+        ("immutable", vec![immutable.encode(), topics.clone()]),
+        ("continued", vec![head.clone(), paged.clone()]),
         ("ends", vec![head.clone(), topics.clone()]),
         ("topics", vec![point.encode(), topics]),
         ("metadata", vec![point.encode(), metadata]),

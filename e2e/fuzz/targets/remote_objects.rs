@@ -8,8 +8,9 @@ use libfuzzer_sys::fuzz_target;
 use model::Offset;
 use ottla_fuzz::seeds::{self, POINT_NAME, REMOTE_SEPARATOR};
 use remote::{
-    DeletionMark, Footer, GroupOffset, Head, Owner, Page, PointChoice, PointItem, PointTopic, RecoveryPoint,
-    Retention, SavedRecord, containing, decode_items, encode_items, keys,
+    DeletionMark, Footer, GroupOffset, Head, ManifestName, Owner, Page, Pins, PointChoice, PointItem,
+    PointTopic, RecoveryPoint, Retention, SavedRecord, containing, continued, decode_items, encode_items,
+    keys,
 };
 
 fn next_part(input: &mut &[u8]) -> Vec<u8> {
@@ -28,12 +29,15 @@ fn check_part<T: PointItem + PartialEq>(point: Option<&RecoveryPoint>, bytes: &[
 }
 
 fn check_choice(text: &str) {
+    assert!(ManifestName::parse(text).is_none_or(|name| name.key("") == text));
+    assert!(keys::ObjectName::parse(text).is_none_or(|name| name.to_string() == text));
     assert_eq!(PointChoice::Latest.allows(text), remote::is_point_name(text));
     match text.parse() {
         Ok(choice @ PointChoice::Named(_)) => assert!(choice.allows(text) && !text.contains(['/', '.'])),
         Ok(choice @ PointChoice::Before(_)) => {
             assert_eq!(choice.allows(POINT_NAME), text > "2027-01-31T12:00:00Z")
         }
+        Ok(PointChoice::Pinned(pin)) => assert!(remote::is_pin_name(&pin)),
         Ok(PointChoice::Latest) | Err(_) => {}
     }
 }
@@ -43,14 +47,22 @@ fn check(mut input: &[u8]) {
     let (first, second) = (next_part(&mut input), next_part(&mut input));
     assert!(Owner::decode(&first).ok().is_none_or(|owner| owner.encode() == first));
     assert!(DeletionMark::decode(&first).ok().is_none_or(|mark| mark.encode() == first));
+    assert!(Pins::decode(&first).ok().is_none_or(|pins| pins.encode() == first));
     let point = RecoveryPoint::decode(POINT_NAME, &first).ok();
     assert!(point.as_ref().is_none_or(|point| point.encode() == first));
     check_part::<SavedRecord>(point.as_ref(), &second);
     check_part::<GroupOffset>(point.as_ref(), &second);
     let topics = check_part::<PointTopic>(point.as_ref(), &second);
     let Ok(head) = Head::decode(&first) else { return };
-    for end in topics.iter().flat_map(|topic| &topic.ends) {
-        assert!(end.within(1, Some(&head)).ok() <= Some(end.offset));
+    for end in topics.iter().flat_map(|topic| &topic.partitions) {
+        assert!(end.within(1, Some(&head)).ok() <= Some(end.end));
+    }
+    if let Ok(live) = Head::decode(&second)
+        && live.pages.is_empty()
+    {
+        let later = &live.objects[live.objects.partition_point(|object| object.end < head.end())..];
+        let restored = continued(&head, &live, later);
+        assert!(restored.encode().is_ok() && restored.end() >= head.end());
     }
     assert_eq!(head.encode().expect("what was read can be written"), first);
     assert!(head.divergence(&head.epochs, Offset(0)..head.end()) < Some(head.end()));

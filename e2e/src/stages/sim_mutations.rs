@@ -2,10 +2,13 @@
 //!
 //! `OTTLA_WORKLOAD=basic` or `transactional` selects the bugs that one workload detects.
 
+use std::time::Duration;
+
 use anyhow::{Result, bail};
 use mistakes::Mistake;
 
 use crate::harness::context::Context;
+use crate::harness::process;
 use crate::harness::simulator::{Simulator, verdicts};
 use crate::harness::tally::{Checks, Tally};
 
@@ -31,6 +34,9 @@ const MISTAKES: &[Mistake] = &[
     Mistake::ThrottledFetchSleepsOn,
     Mistake::HeadIsWrittenUnconditionally,
     Mistake::ObjectsAreDeletedBeforeTheHeadWrite,
+    Mistake::HeadForgetsItsManifests,
+    Mistake::SweepIgnoresLaterPoints,
+    Mistake::LostSegmentsCountAsDeleted,
 ];
 /// The transactional workload's mistakes, and the checks of which one must be the first to detect each.
 const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
@@ -52,6 +58,19 @@ const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
     (Mistake::RevocationIsNotAwaited, &["two owners", "exactly once"]),
     (Mistake::StaleMemberEpochMayCommit, &["exactly once"]),
 ];
+/// The mistakes that random faults seldom expose, and the simulated scenario of `node` that must fail for each.
+const DIRECTED_MISTAKES: &[(Mistake, &str)] = &[
+    (
+        Mistake::OffsetsAreSavedLast,
+        "tiered::points::a_group_does_not_skip_input_whose_output_came_after_the_point",
+    ),
+    (
+        Mistake::CompactedBatchesAreAppendedToTheBackup,
+        "tiered::backup::a_tombstone_that_is_cleaned_during_an_outage_still_deletes_its_key",
+    ),
+];
+/// How long a scenario may take, with its build.
+const SCENARIO_LIMIT: Duration = Duration::from_secs(1800);
 /// The percentage of the basic workload's mistakes that must be detected.
 const DETECTED_PERCENT_MIN: usize = 95;
 /// The prefix of the failure of a seed whose clients made too little progress. It does not count as a detection.
@@ -80,6 +99,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             seeds_count,
             &mut checks,
         )?;
+        check_directed(context, &mut checks)?;
     }
     if has_transactional {
         for (mistake, expected) in TRANSACTIONAL_MISTAKES {
@@ -113,6 +133,25 @@ fn check_planted(simulator: &Simulator, checks: &mut Checks) -> Result<()> {
     Ok(())
 }
 
+/// Each scenario must pass as it is, and fail in its comparison of the restored cluster with the mistake.
+fn check_directed(context: &Context, checks: &mut Checks) -> Result<()> {
+    for (mistake, scenario) in DIRECTED_MISTAKES {
+        let mut command = context.cargo(&["test", "--test", "simulated", "--", "--exact", scenario]);
+
+        let correct = process::run(scenario, &mut command, SCENARIO_LIMIT)?.stdout;
+        checks.that(format_args!("{scenario} passes"), correct.contains("ok. 1 passed"), &correct);
+
+        command.env("OTTLA_MISTAKE", mistake.to_string());
+        let mistaken = process::run(scenario, &mut command, SCENARIO_LIMIT)?.stdout;
+        let is_detected = mistaken.contains("assertion `left == right` failed");
+        checks.that(format_args!("{mistake} is detected"), is_detected, &mistaken);
+
+        let found = if is_detected { "its scenario" } else { "never" };
+        println!("  | {:?} | {} | {found} | restore |", mistake.area(), mistake.text());
+    }
+    Ok(())
+}
+
 /// Checks that the basic workload detects nearly all of `mistakes` that are not the transactional workload's.
 fn check_basic(
     simulator: &Simulator,
@@ -120,7 +159,10 @@ fn check_basic(
     seeds_count: u64,
     checks: &mut Checks,
 ) -> Result<()> {
-    let is_basic = |mistake: &&Mistake| TRANSACTIONAL_MISTAKES.iter().all(|(other, _)| other != *mistake);
+    let is_basic = |mistake: &&Mistake| {
+        TRANSACTIONAL_MISTAKES.iter().all(|(other, _)| other != *mistake)
+            && DIRECTED_MISTAKES.iter().all(|(other, _)| other != *mistake)
+    };
     let (mut count, mut missed) = (0, Vec::new());
     for mistake in mistakes.iter().filter(is_basic) {
         count += 1;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use client::{Recovery, RemoteProblem, RestoreState};
+use client::{BackupState, Recovery, RemoteProblem, RestoreState};
 use serde_json::{Value, json};
 
 /// Whether a cluster could be restored.
@@ -18,7 +18,7 @@ pub enum State {
     Pending,
     /// The newest point is recent.
     Ready,
-    /// It is too old, or the next one has failed.
+    /// It is too old, damaged or incomplete, none was verified for too long, or the next one has failed.
     Failing,
 }
 
@@ -75,10 +75,18 @@ pub fn state(recovery: &Recovery) -> (State, String) {
         (None, None) => (State::Pending, "there is no recovery point yet".to_owned()),
     };
     let has_failed = backup.problem.as_ref().is_some_and(|it| it.reason != "RecoveryPointDelayed");
-    (
-        if has_failed || backup.is_overdue() { State::Failing } else { state },
-        text + &cause(backup.problem.as_ref()),
-    )
+    let is_overdue = backup.is_overdue() || backup.is_verification_overdue();
+    let state = if has_failed || is_overdue { State::Failing } else { state };
+    (state, text + &verification(backup) + &cause(backup.problem.as_ref()))
+}
+
+/// Continues the sentence about the newest point.
+fn verification(backup: &BackupState) -> String {
+    match (&backup.verified_point, backup.verified_age) {
+        (Some(_), Some(age)) => format!(", and the newest verified one {}", format_age(age)),
+        _ if backup.is_immutable && backup.point.is_some() => ", and none is verified".to_owned(),
+        _ => String::new(),
+    }
 }
 
 /// Lines with their labels; none for a cluster without a backup or a restore.
@@ -90,7 +98,10 @@ pub fn lines(recovery: &Recovery) -> Vec<(&'static str, String)> {
     match state(recovery) {
         (State::Restoring, message) => vec![("Restore", message)],
         (State::Off, _) => Vec::from_iter(restored),
-        (_, message) => restored.chain([("Backup", message)]).collect(),
+        (_, message) => {
+            let warning = recovery.backup.warning.clone().map(|warning| ("Warning", warning));
+            restored.chain([("Backup", message)]).chain(warning).collect()
+        }
     }
 }
 
@@ -108,6 +119,7 @@ pub fn to_json(recovery: &Recovery) -> Value {
             "downloadedBytes": it.downloaded_bytes,
             "reason": it.problem.as_ref().map(|problem| &problem.reason),
             "warning": it.warning,
+            "heldTopics": it.held_topic_count,
         })
     };
     json!({
@@ -118,15 +130,38 @@ pub fn to_json(recovery: &Recovery) -> Value {
         "pointTimeMs": backup.point.as_ref().map(|point| point.time.0),
         "ageSeconds": backup.point.as_ref().and(backup.age).map(|age| age.as_secs()),
         "intervalSeconds": backup.interval.as_secs(),
+        "immutable": backup.is_immutable,
+        "verifiedPoint": backup.verified_point.as_ref().map(|point| &point.name),
+        "verifiedPointTimeMs": backup.verified_point.as_ref().map(|point| point.time.0),
+        "verifiedAgeSeconds": backup.verified_point.as_ref().and(backup.verified_age).map(|age| age.as_secs()),
+        "lackingPartitions": backup.point.as_ref().map(|_| backup.lacking_partition_count),
+        "warning": backup.warning,
         "restore": recovery.restore.as_ref().map(restore),
     })
 }
 
 #[cfg(test)]
 mod tests {
-    use client::{BackupState, NamedPoint};
+    use client::NamedPoint;
 
     use super::*;
+
+    #[test]
+    fn a_recent_point_is_not_enough_if_none_was_verified_for_long() {
+        let point = Some(NamedPoint { name: "p".to_owned(), time: model::TimestampMs(1) });
+        let backup = BackupState {
+            is_enabled: true,
+            point: point.clone(),
+            age: Some(Duration::from_secs(10)),
+            verified_point: point,
+            verified_age: Some(Duration::from_hours(4)),
+            verify_interval: Some(Duration::from_hours(1)),
+            ..Default::default()
+        };
+
+        let message = "the newest recovery point is 10s old, and the newest verified one 4h".to_owned();
+        assert_eq!(state(&Recovery { backup, ..Default::default() }), (State::Failing, message));
+    }
 
     #[test]
     fn only_a_recent_point_is_ready() {

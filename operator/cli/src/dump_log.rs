@@ -235,7 +235,7 @@ impl Dump<'_> {
 }
 
 /// The names of the text files in a log directory.
-const TEXT_FILES: [&str; 9] = [
+const TEXT_FILES: [&str; 10] = [
     ".kafka_cleanshutdown",
     "cleaner-offset-checkpoint",
     "leader-epoch-checkpoint",
@@ -245,4 +245,5 @@ const TEXT_FILES: [&str; 9] = [
     "quorum-state",
     "recovery-point-offset-checkpoint",
     "replication-offset-checkpoint",
+    "segment-list",
 ];

@@ -1,184 +1,277 @@
-//! Writes a recovery point: the metadata and group offsets of one moment, once all records before it are uploaded.
+//! Writes a recovery point.
+//!
+//! 1. Read its *predecessor*, the newest complete point. Unchanged and unavailable partitions keep that one's manifests.
+//! 2. Write its name to the metadata log, and wait to read it. Then this broker knows every topic and leader of that time.
+//! 3. Save the metadata. This creates the point's folder, which from then on protects the manifests written for it.
+//! 4. Save the group offsets. Whatever a group has produced before it committed is then before the partitions' ends.
+//! 5. Wait until each leader has uploaded what was committed, and has saved its head as a manifest.
+//! 6. Save the topics with those manifests, and then `complete`, which has the checksums of all parts.
+//!
+//! At level 1 of the feature a point has no predecessor and no manifests, and waits for every partition.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use env::Env;
 use image::{BackupKey, MetadataImage};
-use model::{LeaderEpoch, Offset};
-use remote::{GroupOffset, PointEnd, PointItem, PointTopic, RecoveryPoint, SavedRecord, keys, point_name};
-use wire::CopyGroupOffsetsRequest;
+use model::{Instant, Uuid};
+use remote::{
+    PartitionId, PointDetails, PointPartition, PointTopic, RecoveryPoint, SavedRecord, keys, point_name,
+};
 
-use super::partitions::Tracked;
-use super::{Backup, Problem, RETRY_BACKOFF, ROLE_INTERVAL};
+use super::parts::SectionWriter;
+use super::{Backup, Problem};
 use crate::coordinators::OFFSETS_TOPIC;
 
 const INTERVAL_MIN: Duration = Duration::from_secs(1);
-/// The longest pause after a point that failed.
+/// The longest pause after a point that has failed.
 const FAILURE_BACKOFF: Duration = Duration::from_secs(15);
-const POLL_INTERVAL_MAX: Duration = Duration::from_secs(1);
-/// A part ends at this size, so that a restore can write it as one batch.
-const PART_BYTES: usize = 256 << 10;
+/// A point waits for an unavailable partition for one interval, within these limits. An election takes less time.
+const PATIENCE_MIN: Duration = Duration::from_secs(15);
+const PATIENCE_MAX: Duration = Duration::from_secs(60);
+/// How long it waits for one that its predecessor has lacked too.
+pub(super) const RENEWED_PATIENCE: Duration = Duration::from_secs(2);
 
-/// The items for the next part of a section, and their size.
-struct Part<T>(Vec<T>, usize);
+/// A point in progress.
+pub(super) struct Draft {
+    pub(super) point: RecoveryPoint,
+    pub(super) predecessor: Option<Predecessor>,
+    /// Whether it has manifests, and so may do without a partition.
+    pub(super) is_immutable: bool,
+    pub(super) lacks: Lacks,
+}
+
+pub(super) struct Predecessor {
+    pub(super) point: RecoveryPoint,
+    pub(super) topics: BTreeMap<Uuid, PointTopic>,
+}
+
+/// The partitions that a point has stopped waiting for.
+#[derive(Default)]
+pub(super) struct Lacks {
+    partition_count: u32,
+    offsets_partitions: Vec<i32>,
+    /// Why it lacks one of them.
+    example: String,
+}
+
+impl Lacks {
+    pub(super) fn add(&mut self, topic: &str, index: i32, cause: &str) {
+        if topic == OFFSETS_TOPIC {
+            self.offsets_partitions.push(index);
+        } else {
+            self.partition_count += 1;
+        }
+        self.example = format!("{topic}-{index}: {cause}");
+    }
+}
+
+impl Draft {
+    /// What the predecessor has of a partition.
+    pub(super) fn previous(&self, (topic, index): PartitionId) -> Option<&PointPartition> {
+        self.predecessor.as_ref()?.topics.get(&topic)?.partitions.get(index as usize)
+    }
+}
 
 impl<E: Env> Backup<E> {
     pub(super) fn interval(&self) -> Duration {
         INTERVAL_MIN.max(Duration::from_millis(self.remote.setting("ottla.remote.upload.interval.ms")))
     }
 
-    pub(super) async fn write_points(&self) {
-        let env = &self.node.env;
+    /// How long a point waits for a partition that has become unavailable.
+    pub(super) fn patience(&self) -> Duration {
+        self.interval().clamp(PATIENCE_MIN, PATIENCE_MAX)
+    }
+
+    pub(super) async fn point_loop(&self) {
         loop {
-            let (started, generation) = (env.now(), self.remote.owned_generation());
-            let is_owned = || self.remote.owned_generation() == generation;
-            let lost = async {
-                while is_owned() {
-                    env.sleep(ROLE_INTERVAL).await;
-                }
+            // With another owner or level, a new point begins at once.
+            let generation = self.remote.owned_generation();
+            let is_immutable = self.has_immutable_points();
+            let has_changed = || {
+                self.remote.owned_generation() != generation || self.has_immutable_points() != is_immutable
             };
-            let written = tokio::select! {
+
+            tokio::select! {
                 biased;
-                () = lost => continue,
-                written = self.write_point(generation) => written,
-            };
-            let pause_max = if written.is_ok() { Duration::MAX } else { FAILURE_BACKOFF };
-            match written {
-                Ok(()) => *self.report.lock() = Default::default(),
-                Err(problem) => self.report(problem),
-            }
-            while is_owned() && env.now().saturating_since(started) < self.interval().min(pause_max) {
-                env.sleep(ROLE_INTERVAL).await;
+                () = self.wait_until(has_changed) => {}
+                () = self.write_and_pause(generation) => {}
             }
         }
     }
 
-    async fn write_point(&self, generation: Option<u32>) -> Result<(), Problem> {
-        let (env, phase) = (&self.node.env, self.metadata.image().restore_phase());
-        if !self.remote.is_drill() && self.metadata.image().backup_value::<i64>(BackupKey::Since).is_none() {
-            self.store(phase, &[(BackupKey::Since, env.wall_clock().0.to_string())]).await?;
+    async fn write_and_pause(&self, generation: Option<u32>) {
+        let started = self.node.env.now();
+        let has_passed = |pause| self.node.env.now().saturating_since(started) >= pause;
+
+        match self.write_point(generation, started).await {
+            Ok(()) => {
+                self.report.lock().clear_problem();
+                self.wait_until(|| {
+                    has_passed(if self.is_requested() { INTERVAL_MIN } else { self.interval() })
+                })
+                .await;
+            }
+            Err(problem) => {
+                self.report(problem);
+                self.wait_until(|| has_passed(self.interval().min(FAILURE_BACKOFF))).await;
+            }
         }
-        let Some(generation) = generation else {
-            return Err(self
-                .remote
-                .status()
-                .problem
-                .map_or(Problem::waiting("the bucket is not checked yet"), Into::into));
-        };
-        let newest = self.attempt(|| self.remote.point_names()).await?.pop();
-        let time = env.wall_clock();
-        let name = point_name(time, newest.as_deref(), env.random_u64());
-        // Afterwards this broker knows every topic and leader of that time.
-        self.store(phase, &[(BackupKey::StartedPoint, name.clone())]).await?;
-        let (image, mut point) = (
-            self.metadata.image(),
-            RecoveryPoint::new(name, time, generation, self.node.cluster_id().to_owned()),
-        );
-        self.save_metadata(&mut point, &image).await?;
-        // Whatever a group has produced before it committed is then before the ends of the partitions.
-        let saves_offsets_first = true;
-        mistakes::inject!(OffsetsAreSavedLast => let saves_offsets_first = false);
-        if saves_offsets_first {
-            self.save_offsets(&mut point, &image).await?;
-        }
-        let topics = self.await_uploads(&image).await;
-        mistakes::inject!(OffsetsAreSavedLast => self.save_offsets(&mut point, &image).await?);
-        point.topic_count = topics.len() as u32;
-        point.partition_count = topics.iter().map(|it| it.ends.len() as u32).sum();
-        let mut part = Part(Vec::new(), 0);
-        for topic in topics {
-            self.add(&mut point, &mut part, topic).await?;
-        }
-        self.save(&mut point, &mut part).await?;
-        let key = keys::point_complete(&point.name);
-        self.attempt(|| self.remote.write_for_point(generation, &key, point.encode())).await?;
-        tracing::debug!(point = point.name, "wrote a recovery point");
-        self.store(phase, &[(BackupKey::Point, point.name), (BackupKey::PointTime, time.0.to_string())]).await
     }
 
-    async fn add<T: PointItem>(
+    /// Whether a client waits for a point after the newest.
+    fn is_requested(&self) -> bool {
+        let after = self.value::<String>(BackupKey::RequestedAfter);
+        after.is_some() && after >= self.value(BackupKey::Point)
+    }
+
+    async fn write_point(&self, generation: Option<u32>, started: Instant) -> Result<(), Problem> {
+        if !self.remote.is_drill() && self.value::<i64>(BackupKey::Since).is_none() {
+            self.store(&[(BackupKey::Since, self.node.env.wall_clock().0.to_string())]).await?;
+        }
+        let generation = generation.ok_or_else(|| self.remote.not_owned())?;
+
+        let mut draft = self.begin(generation).await?;
+        let image = self.metadata.image();
+        // The point would have no topics.
+        if !self.node.configs(&image).has_backup() {
+            return Err(Problem::waiting("the backup was turned off"));
+        }
+
+        self.save_metadata(&mut draft.point, &image).await?;
+        self.save_offsets(&mut draft, &image).await?;
+        let topics = self.await_uploads(&mut draft, &image).await;
+        mistakes::inject!(OffsetsAreSavedLast => self.save_offsets(&mut draft, &image).await?);
+        self.save_topics(&mut draft.point, topics).await?;
+
+        self.complete(&mut draft, &image).await?;
+        tracing::debug!(point = draft.point.name, duration = ?self.node.env.now().saturating_since(started), "wrote a recovery point");
+        self.announce(draft).await
+    }
+
+    /// Steps 1 and 2.
+    async fn begin(&self, generation: u32) -> Result<Draft, Problem> {
+        let is_immutable = self.has_immutable_points();
+        let mut names = self.attempt(|| self.remote.point_names()).await?;
+        let predecessor = if is_immutable { self.read_predecessor(&names, generation).await? } else { None };
+
+        let time = self.node.env.wall_clock();
+        let newest = names.pop().max(self.value(BackupKey::StartedPoint));
+        let name = point_name(time, newest.as_deref(), self.node.env.random_u64());
+        self.store(&[(BackupKey::StartedPoint, name.clone())]).await?;
+
+        let point = RecoveryPoint::new(name, time, generation, self.node.cluster_id().to_owned());
+        Ok(Draft { point, predecessor, is_immutable, lacks: Lacks::default() })
+    }
+
+    /// Without a predecessor, every partition writes a manifest and its head. That also shows whether the head still exists.
+    async fn read_predecessor(
         &self,
-        point: &mut RecoveryPoint,
-        part: &mut Part<T>,
-        item: T,
-    ) -> Result<(), Problem> {
-        part.1 += item.size_bytes();
-        part.0.push(item);
-        if part.1 < PART_BYTES { Ok(()) } else { self.save(point, part).await }
-    }
+        names: &[String],
+        generation: u32,
+    ) -> Result<Option<Predecessor>, Problem> {
+        let reading = async {
+            // The points of an earlier owner may have another history.
+            let Some(point) = self.newest_complete(names).await?.filter(|it| it.generation == generation)
+            else {
+                return Ok(None);
+            };
+            let topics = self.topics_in(&point).await?.into_iter().map(|topic| (topic.id, topic)).collect();
+            Ok::<_, crate::remote::RemoteError>(Some(Predecessor { point, topics }))
+        };
 
-    async fn save<T: PointItem>(&self, point: &mut RecoveryPoint, part: &mut Part<T>) -> Result<(), Problem> {
-        if std::mem::take(&mut part.1) == 0 {
-            return Ok(());
+        match reading.await {
+            Err(error) if error.is_damage() => {
+                tracing::warn!(%error, "failed to read the newest recovery point; writing the next one without it");
+                Ok(None)
+            }
+            read => Ok(read?),
         }
-        let (key, bytes) = point.add_part(&std::mem::take(&mut part.0));
-        self.attempt(|| self.remote.write_for_point(point.generation, &key, bytes.clone())).await
     }
 
     async fn save_metadata(&self, point: &mut RecoveryPoint, image: &MetadataImage) -> Result<(), Problem> {
-        let mut part = Part(Vec::new(), 0);
-        for (record, version) in Vec::from_iter(controller::saved_records(&self.node.configs(image))) {
+        let records = Vec::from_iter(controller::saved_records(&self.node.configs(image)));
+        assert!(!records.is_empty(), "a point without metadata would have no folder");
+
+        let mut section = SectionWriter::new(self, point);
+        for (record, version) in records {
             let bytes = record
                 .encode(version)
                 .map_err(|error| Problem::waiting(format!("failed to encode metadata: {error}")))?;
-            self.add(point, &mut part, SavedRecord(bytes)).await?;
+            section.add(SavedRecord(bytes)).await?;
         }
-        self.save(point, &mut part).await
+        Ok(section.finish().await?)
     }
 
-    async fn save_offsets(&self, point: &mut RecoveryPoint, image: &MetadataImage) -> Result<(), Problem> {
-        let mut part = Part(Vec::new(), 0);
-        for partition in 0..image.topic(OFFSETS_TOPIC).map_or(0, |topic| topic.partitions.len() as i32) {
-            let mut request = CopyGroupOffsetsRequest { partition, ..Default::default() };
-            loop {
-                let page = self.copy_offsets(request.clone()).await;
-                let Some(GroupOffset { group, topic, partition, .. }) = page.last().cloned() else { break };
-                let continues = page[0].group == request.after_group && !request.after_topic.is_empty();
-                point.group_count +=
-                    page.chunk_by(|a, b| a.group == b.group).count() as u32 - u32::from(continues);
-                (request.after_group, request.after_topic, request.after_partition) =
-                    (group, topic, partition);
-                for offset in page {
-                    self.add(point, &mut part, offset).await?;
-                }
+    async fn save_topics(&self, point: &mut RecoveryPoint, topics: Vec<PointTopic>) -> Result<(), Problem> {
+        point.topic_count = topics.len() as u32;
+        point.partition_count = topics.iter().map(|topic| topic.partitions.len() as u32).sum();
+
+        let mut section = SectionWriter::new(self, point);
+        for topic in topics {
+            section.add(topic).await?;
+        }
+        Ok(section.finish().await?)
+    }
+
+    /// Writes `complete`, if the point's manifests have been protected all the time.
+    async fn complete(&self, draft: &mut Draft, image: &MetadataImage) -> Result<(), Problem> {
+        if draft.is_immutable {
+            draft.point.details = Some(PointDetails {
+                finished: self.node.env.wall_clock(),
+                lacking_partition_count: draft.lacks.partition_count,
+                lacking_offsets_partitions: draft.lacks.offsets_partitions.clone(),
+                excluded_topics: self.node.configs(image).backup_exclusions(),
+                delete_delay_ms: self.remote.delete_delay().as_millis() as u64,
+            });
+        }
+        let point = &draft.point;
+        let _catalog = self.catalog.lock().await;
+
+        // Another coordinator may have given this point up, or the bucket may have been emptied.
+        self.part::<SavedRecord>(point, 0).await?;
+        if let Some(Predecessor { point: predecessor, .. }) = &draft.predecessor
+            && self.attempt(|| self.remote.read_point(&predecessor.name)).await?.is_none()
+        {
+            return Err(Problem::waiting(format!(
+                "the previous recovery point {} has disappeared",
+                predecessor.name
+            )));
+        }
+
+        let key = keys::point_complete(&point.name);
+        self.attempt(|| async {
+            if self.remote.current_started_point().as_ref() != Some(&point.name) {
+                return Err(Problem::waiting(
+                    "another broker has begun a point, or the metadata is not current",
+                ));
             }
-        }
-        self.save(point, &mut part).await
+            Ok(self.remote.write_for_point(point.generation, &key, point.encode()).await?)
+        })
+        .await
     }
 
-    /// The topics of `image` by name, without those that were deleted before their upload.
-    async fn await_uploads(&self, image: &MetadataImage) -> Vec<PointTopic> {
-        let mut topics = self.topics_of(image);
-        let (mut tracked, mut pause) = (Tracked::all(&topics), RETRY_BACKOFF);
-        while let Some(problem) = self.poll(&self.metadata.image(), &topics, &mut tracked, false).await {
-            self.report(problem);
-            self.node.env.sleep(pause).await;
-            pause = POLL_INTERVAL_MAX.min(pause + RETRY_BACKOFF);
+    /// Stores the new point in the metadata, from which every broker reports it.
+    async fn announce(&self, Draft { point, lacks, .. }: Draft) -> Result<(), Problem> {
+        let lacking_count = point.details.as_ref().map_or(0, PointDetails::lacking_count);
+        let was_lacking = self.value::<String>(BackupKey::LackingCount).is_some();
+        if lacking_count > 0 && !was_lacking {
+            tracing::warn!(
+                point = point.name,
+                partition_count = lacking_count,
+                example = lacks.example,
+                "recovery points lack the newest records of unavailable partitions, until those are back"
+            );
         }
-        for it in tracked.iter().filter(|it| it.is_done) {
-            topics[it.topic].ends[it.index] = PointEnd { offset: it.end, epoch: it.epoch };
-        }
-        topics.retain(|topic| topic.ends.iter().all(|end| end.offset != Offset::UNKNOWN));
-        topics
-    }
 
-    fn topics_of(&self, image: &MetadataImage) -> Vec<PointTopic> {
-        let names = image.topics.by_name.keys().filter(|name| !model::is_internal_topic(name));
-        let topics = names.filter_map(|name| {
-            let topic = image.topic(name)?;
-            let factor =
-                topic.partitions.values().map(|it| it.replicas.len() - it.removing_replicas.len()).max()?;
-            Some(PointTopic {
-                name: name.to_string(),
-                id: topic.id,
-                replication_factor: factor.max(1) as i16,
-                is_tiered: self.node.configs(image).is_tiered(name),
-                ends: vec![
-                    PointEnd { offset: Offset::UNKNOWN, epoch: LeaderEpoch::NONE };
-                    topic.partitions.len()
-                ],
-            })
-        });
-        topics.collect()
+        let mut values =
+            vec![(BackupKey::Point, point.name), (BackupKey::PointTime, point.time.0.to_string())];
+        if lacking_count > 0 {
+            values.push((BackupKey::LackingCount, format!("{lacking_count} {}", lacks.example)));
+        } else if was_lacking {
+            tracing::info!("recovery points have all partitions again");
+            values.push((BackupKey::LackingCount, String::new()));
+        }
+        self.store(&values).await
     }
 }

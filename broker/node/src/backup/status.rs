@@ -1,13 +1,18 @@
-//! What a broker reports of the backup and of a restore. Only the one that drives them knows problems and progress.
+//! What a broker reports of the backup and of a restore. Results are in the metadata, so every broker has them. Only the
+//! coordinator knows the progress, and what the work waits for.
 
 use std::time::Duration;
 
+use controller::ENABLE_REMOTE_COMMAND;
 use env::Env;
-use image::BackupKey;
+use image::{BackupKey, MetadataImage};
 use model::Instant;
+use wire::check_backup_partitions_response::CheckedBackupPartition;
 use wire::describe_remote_storage_response::{DescribedBackup, DescribedRestore};
 
 use super::Backup;
+use super::shortfall::{listed, truncation_warning};
+use super::verification::Finding;
 use crate::remote::{RemoteError, RemoteErrorKind};
 
 /// A point that takes less time is not delayed.
@@ -31,14 +36,32 @@ impl Problem {
         Self::new("", detail)
     }
 
-    pub(super) fn of_partition(self, topic: &str, index: usize) -> Self {
+    pub(super) fn for_partition(self, topic: &str, index: i32) -> Self {
         Self { detail: format!("partition {topic}-{index}: {}", self.detail), ..self }
     }
 
+    /// Keeps the first problem of some partitions, or else the first that does not pass by itself.
+    pub(super) fn keep_graver(
+        gravest: &mut Option<Self>,
+        topic: &str,
+        index: i32,
+        result: CheckedBackupPartition,
+    ) {
+        if gravest.as_ref().is_none_or(|known| known.reason.is_empty() && !result.reason.is_empty()) {
+            *gravest = Some(Self::new(&result.reason, result.detail).for_partition(topic, index));
+        }
+    }
+
+    /// The reason and the message. `waiting` is the reason if it may pass by itself.
     fn fields(&self, waiting: &str) -> (String, String) {
         let reason = if self.reason.is_empty() { waiting } else { &self.reason };
-        (reason.to_owned(), self.detail[..self.detail.floor_char_boundary(DETAIL_BYTES_MAX)].to_owned())
+        (reason.to_owned(), shortened(&self.detail))
     }
+}
+
+/// A text of a size that fits into a status or the metadata.
+pub(super) fn shortened(text: &str) -> String {
+    text[..text.floor_char_boundary(DETAIL_BYTES_MAX)].to_owned()
 }
 
 impl From<RemoteError> for Problem {
@@ -56,6 +79,13 @@ pub(super) struct Report {
     pub(super) progress: DescribedRestore,
 }
 
+impl Report {
+    pub(super) fn clear_problem(&mut self) {
+        self.problem = None;
+        self.logged_reason = None;
+    }
+}
+
 impl<E: Env> Backup<E> {
     fn is_lasting(&self, problem: &Problem, since: Instant) -> bool {
         let tolerated = self.interval().clamp(*DELAY_TOLERATED.start(), *DELAY_TOLERATED.end());
@@ -65,71 +95,145 @@ impl<E: Env> Backup<E> {
     pub(super) fn report(&self, problem: Problem) {
         let mut report = self.report.lock();
         let since = report.problem.as_ref().map_or(self.node.env.now(), |(_, since)| *since);
-        if self.is_lasting(&problem, since)
-            && report.logged_reason.replace(problem.reason.clone()).as_ref() != Some(&problem.reason)
-        {
-            let error = &problem.detail;
-            match (self.metadata.image().is_restoring(), &*problem.reason) {
-                (true, "") => tracing::info!(detail = error, "the restore is still running"),
-                (true, _) => tracing::error!(error, "the restore cannot continue; retrying"),
-                // The check of the bucket has logged it.
-                _ if self.remote.owned_generation().is_none() => {}
-                _ => tracing::warn!(error, "the next recovery point is delayed; retrying"),
-            }
+
+        if self.is_lasting(&problem, since) && report.logged_reason.as_ref() != Some(&problem.reason) {
+            report.logged_reason = Some(problem.reason.clone());
+            self.log(&problem);
         }
         report.problem = Some((problem, since));
+    }
+
+    fn log(&self, Problem { reason, detail }: &Problem) {
+        let is_restoring = self.metadata.image().is_restoring();
+        if is_restoring && reason.is_empty() {
+            tracing::info!(detail, "the restore is still running");
+        } else if is_restoring {
+            tracing::error!(error = detail, "the restore cannot continue; retrying");
+        } else if self.remote.owned_generation().is_some() {
+            // Otherwise the check of the bucket has logged the cause.
+            tracing::warn!(error = detail, "the next recovery point is delayed; retrying");
+        }
     }
 
     pub(crate) fn backup_status(&self) -> DescribedBackup {
         let image = self.metadata.image();
         let configs = self.node.configs(&image);
-        let (is_enabled, interval_ms) = (configs.requests_backup(), self.interval().as_millis() as i64);
-        let mut status = DescribedBackup { is_enabled, interval_ms, ..Default::default() };
-        if is_enabled && !configs.is_tiering_enabled() {
+        let mut status = DescribedBackup {
+            is_enabled: configs.requests_backup(),
+            interval_ms: self.interval().as_millis() as i64,
+            is_immutable: configs.has_immutable_points(),
+            ..Default::default()
+        };
+
+        if !status.is_enabled || image.is_restoring() {
+            return status;
+        }
+        if !configs.is_tiering_enabled() {
             status.reason = "RemoteStorageNotEnabled".to_owned();
-            status.detail =
-                format!("once every node has the bucket, run: {}", controller::ENABLE_REMOTE_COMMAND);
-        } else if is_enabled && !image.is_restoring() {
-            let time: Option<i64> = image.backup_value(BackupKey::PointTime);
-            (status.point, status.point_time_ms) =
-                (image.backup_value(BackupKey::Point).unwrap_or_default(), time.unwrap_or(-1));
-            let since = time.or(image.backup_value(BackupKey::Since));
-            status.age_ms =
-                since.map_or(-1, |since| self.node.env.wall_clock().0.saturating_sub(since).max(0));
-            if let Some((problem, _)) =
-                self.report.lock().problem.as_ref().filter(|(it, since)| self.is_lasting(it, *since))
-            {
-                (status.reason, status.detail) = problem.fields("RecoveryPointDelayed");
-            }
+            status.detail = format!("once every node has the bucket, run: {ENABLE_REMOTE_COMMAND}");
+            return status;
+        }
+
+        let point_time = image.backup_value(BackupKey::PointTime);
+        status.point = image.backup_value(BackupKey::Point).unwrap_or_default();
+        status.point_time_ms = point_time.unwrap_or(-1);
+        status.age_ms = self.age_ms(point_time.or(image.backup_value(BackupKey::Since)));
+        status.lacking_partition_count = lack(&image).map_or(0, |(count, _)| count);
+
+        if status.is_immutable {
+            self.add_verification(&image, &mut status);
+        } else {
+            status.warning = format!(
+                "recovery points are not immutable yet, so what retention or compaction deletes also leaves the backup; \
+                 once every node runs Ottla 0.4.0 or later, set {}: 2 in spec.features, or run: {ENABLE_REMOTE_COMMAND}",
+                controller::REMOTE_FEATURE
+            );
+        }
+
+        if let Some(problem) = self.gravest_problem(&image) {
+            (status.reason, status.detail) = problem.fields("RecoveryPointDelayed");
         }
         status
     }
 
+    /// -1 if the time is unknown.
+    fn age_ms(&self, time_ms: Option<i64>) -> i64 {
+        time_ms.map_or(-1, |time_ms| self.node.env.wall_clock().0.saturating_sub(time_ms).max(0))
+    }
+
+    fn add_verification(&self, image: &MetadataImage, status: &mut DescribedBackup) {
+        let time = image.backup_value(BackupKey::VerifiedTime);
+        status.verify_interval_ms = self.verification_interval().as_millis() as i64;
+        status.verified_age_ms = self.age_ms(time);
+
+        if let Some(point) = image.backup_value(BackupKey::VerifiedPoint) {
+            status.verified_point = point;
+            status.verified_point_time_ms = time.unwrap_or(-1);
+        }
+    }
+
+    /// A failure of the next point, or else what is wrong with the newest, or else a delay.
+    fn gravest_problem(&self, image: &MetadataImage) -> Option<Problem> {
+        let reported = self.report.lock().problem.clone();
+        let of_next =
+            reported.filter(|(problem, since)| self.is_lasting(problem, *since)).map(|(problem, _)| problem);
+        if of_next.as_ref().is_some_and(|problem| !problem.reason.is_empty()) {
+            return of_next;
+        }
+
+        let damage = image.backup_value::<Finding>(BackupKey::Damage).map(|finding| finding.problem);
+        let incomplete = lack(image).map(|(count, example)| {
+            let detail = format!("the newest point lacks the last records of {count} unavailable partition(s), such as {example}");
+            Problem::new("RecoveryPointIncomplete", detail)
+        });
+        damage.or(incomplete).or(of_next)
+    }
+
     /// `None` unless the cluster was created by a restore.
     pub(crate) fn restore_status(&self) -> Option<DescribedRestore> {
-        let (image, report) = (self.metadata.image(), self.report.lock());
-        let report = image.is_restoring().then_some(&*report);
-        let (reason, detail) =
-            report.and_then(|it| Some(it.problem.as_ref()?.0.fields("RestoreWaiting"))).unwrap_or_default();
+        let image = self.metadata.image();
+        let phase = image.restore_phase()?;
+
+        let mut status = DescribedRestore::default();
+        if image.is_restoring() {
+            let report = self.report.lock();
+            status = report.progress.clone();
+            if let Some((problem, _)) = &report.problem {
+                (status.reason, status.detail) = problem.fields("RestoreWaiting");
+            }
+        }
+
+        let held = Vec::from_iter(self.held_topics(&image).into_iter().map(|(name, _)| name));
         Some(DescribedRestore {
-            phase: image.restore_phase()?.name().to_owned(),
+            phase: phase.name().to_owned(),
             is_drill: self.remote.is_drill(),
             point: image.backup_value(BackupKey::RestorePoint).unwrap_or_default(),
             point_time_ms: image.backup_value(BackupKey::RestorePointTime).unwrap_or(-1),
-            reason,
-            detail,
-            warning: image
-                .backup_value(BackupKey::RestoreTruncated)
-                .map(truncation_warning)
-                .unwrap_or_default(),
-            ..report.map(|it| it.progress.clone()).unwrap_or_default()
+            warning: restore_warning(&image, &held),
+            held_topic_count: held.len() as i32,
+            ..status
         })
     }
 }
 
-fn truncation_warning(partition_count: usize) -> String {
-    format!(
-        "records of the recovery point are missing in {partition_count} partition(s) that the original cluster truncated \
-         afterwards; `ottla backups verify` names them"
-    )
+/// How many partitions the newest point lacks, and one of them with its cause.
+fn lack(image: &MetadataImage) -> Option<(i32, &str)> {
+    let (count, example) = image.backup_text(BackupKey::LackingCount.name())?.split_once(' ')?;
+    Some((count.parse().ok()?, example))
+}
+
+fn restore_warning(image: &MetadataImage, held_topics: &[String]) -> String {
+    let mut sentences = Vec::new();
+    if !held_topics.is_empty() {
+        sentences.push(format!(
+            "retention is held for {}, because it would delete restored records at once. These topics grow until you \
+             change their retention or run `ottla backups release`",
+            listed(held_topics)
+        ));
+    }
+
+    sentences.extend(image.backup_value(BackupKey::RestoreWarning));
+    // A restore by 0.3.0 has stored only this number.
+    sentences.extend(image.backup_value(BackupKey::RestoreTruncated).map(truncation_warning));
+    sentences.join("; ")
 }

@@ -15,7 +15,7 @@ pub struct RemoteConfig {
     pub owner: String,
     /// `ottla.remote.takeover.generation`: the cluster takes over a bucket whose generation is lower.
     pub takeover_generation: u32,
-    /// `ottla.remote.delete.delay.ms`: how long the objects of a deleted topic or a truncated head are kept.
+    /// `ottla.remote.delete.delay.ms`: how long recovery points, deleted topics and truncated objects are kept.
     pub delete_delay: Duration,
     /// `ottla.remote.memory.bytes`, for downloads, uploads and cached indexes together.
     pub memory_bytes: usize,
@@ -23,7 +23,7 @@ pub struct RemoteConfig {
     pub object_bytes_max: usize,
     /// How many entries move from a head to a page at once.
     pub page_entry_count: usize,
-    /// The time limit of one request.
+    /// How long a request may be silent.
     pub request_timeout: Duration,
     /// How often the owner is read, and deleted topics are looked for.
     pub check_interval: Duration,
@@ -40,6 +40,8 @@ pub struct RestoreConfig {
     pub point: remote::PointChoice,
     /// `ottla.restore.takeover`.
     pub takes_over: bool,
+    /// `ottla.restore.exact`: whether the records after the point are left out.
+    pub is_exact: bool,
     /// `ottla.restore.topics`; empty for all.
     pub topics: BTreeSet<String>,
     /// `ottla.restore.exclude.topics`.
@@ -51,8 +53,14 @@ pub struct RestoreConfig {
 impl RestoreConfig {
     /// A drill with all topics.
     pub fn new(point: remote::PointChoice) -> Self {
-        let (takes_over, topics, excluded_topics, broker_count) = Default::default();
-        Self { point, takes_over, topics, excluded_topics, broker_count }
+        Self {
+            point,
+            takes_over: false,
+            is_exact: false,
+            topics: BTreeSet::new(),
+            excluded_topics: BTreeSet::new(),
+            broker_count: 0,
+        }
     }
 
     pub(crate) fn selects(&self, topic: &str) -> bool {

@@ -1,4 +1,4 @@
-//! The requests between nodes for a backup or restore, and an operator's resource owners.
+//! The requests for a backup or restore, and an operator's resource owners.
 
 use env::Env;
 use model::ErrorCode;
@@ -6,7 +6,7 @@ use wire::{
     AlterBackupStateRequest, AlterBackupStateResponse, AlterResourceOwnersRequest,
     AlterResourceOwnersResponse, ApiKey, CheckBackupPartitionsRequest, CheckBackupPartitionsResponse,
     CopyGroupOffsetsRequest, CopyGroupOffsetsResponse, DescribeResourceOwnersRequest,
-    DescribeResourceOwnersResponse,
+    DescribeResourceOwnersResponse, ManageBackupRequest, ManageBackupResponse,
 };
 
 use super::{BrokerParts, Call};
@@ -83,6 +83,21 @@ pub(crate) async fn check_partitions<E: Env>(
     match parts.backup {
         Some(backup) => backup.check_partitions(&request),
         None => failed!(CheckBackupPartitionsResponse, ErrorCode::InvalidRequest, NO_BUCKET),
+    }
+}
+
+pub(crate) async fn manage<E: Env>(
+    parts: BrokerParts<E>,
+    request: ManageBackupRequest,
+) -> ManageBackupResponse {
+    let Some(backup) = parts.backup else {
+        let message = format!("{NO_BUCKET}; set spec.remoteStorage, or {}", controller::REMOTE_URL_KEY);
+        return failed!(ManageBackupResponse, ErrorCode::InvalidRequest, message);
+    };
+
+    match Box::pin(backup.manage(&request)).await {
+        Ok(names) => ManageBackupResponse { names, ..Default::default() },
+        Err(error) => failed!(ManageBackupResponse, error.code, error.message),
     }
 }
 

@@ -172,6 +172,9 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::CheckBackupPartitions => {
                 respond(call, body, |call, request| h::backup::check_partitions(self.clone(), call, request))
             }
+            ApiKey::ManageBackup => {
+                respond(call, body, |_, request| h::backup::manage(self.clone(), request))
+            }
             ApiKey::CopyGroupOffsets => {
                 respond(call, body, |call, request| h::backup::copy_offsets(self.clone(), call, request))
             }

@@ -38,6 +38,11 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             let limit = if topic == SCHEMAS_TOPIC { SCHEMAS_INTERVAL_MAX } else { Duration::MAX };
             config.backup_interval = Some(tiering(&effective).upload_interval.min(limit));
         }
+        // Retention must not delete what a restore brings back.
+        if image.is_restoring() || configs.is_retention_held(topic) {
+            config.retention_ms = None;
+            config.retention_bytes = None;
+        }
         self.has_timed_flushes.fetch_or(config.flush_ms < i64::MAX, Ordering::Relaxed);
         Arc::new(config)
     }

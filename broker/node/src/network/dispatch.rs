@@ -228,6 +228,7 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::DescribeResourceOwners,
     ApiKey::AlterResourceOwners,
     ApiKey::DescribeTraffic,
+    ApiKey::ManageBackup,
 ];
 
 /// Whether ApiVersions names this API on such a listener.

@@ -8,6 +8,7 @@ use remote::{Head, shows_compaction};
 use storage::{LeaderEpochs, Uploaded};
 
 use super::ownership::Role;
+use super::recopy::is_all_local;
 use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage, with_log};
 
 /// A log at one moment.
@@ -19,7 +20,7 @@ pub(super) struct LogShape {
 }
 
 impl LogShape {
-    pub(super) fn of<E: Env>(partition: &impl RemoteOwner<E>) -> Result<Self, RemoteError> {
+    pub(super) fn from_partition<E: Env>(partition: &impl RemoteOwner<E>) -> Result<Self, RemoteError> {
         with_log(partition, |log| Self {
             offsets: log.log_start_offset()..log.log_end_offset(),
             local_start: log.local_start_offset(),
@@ -37,17 +38,26 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     /// Learns how much is uploaded, on a replica that does not upload.
     pub(super) async fn follow(&self, partition: &P) -> Result<(), RemoteError> {
         let generation = with_log(partition, |log| log.generation())?;
-        let Some(stored) = self.store.read_head(&partition.folder()).await? else { return Ok(()) };
-        let log = LogShape { generation, ..LogShape::of(partition)? };
-        match self.agreed_end(partition, &stored.head, &log).await? {
-            Some(end) => {
-                // A drill's log starts within an object once the bucket's owner has extended that.
-                let remote_end = log.divergence(&stored.head).map(|offset| offset.min(log.local_start));
-                self.set_uploaded(partition, &stored.head, end.max(remote_end.unwrap_or(end)), generation)
-                    .await
-            }
-            None => with_log(partition, |log| log.set_uploaded(None)),
+        let Some(stored) = self.read_head(partition).await? else { return Ok(()) };
+        let head = &stored.head;
+        let log = LogShape { generation, ..LogShape::from_partition(partition)? };
+
+        let Some(mut end) = self.agreed_end(partition, head, &log).await? else {
+            return with_log(partition, |log| log.set_uploaded(None));
+        };
+        // The leader is about to replace this copy, so the head must be read again.
+        if head.was_compacted
+            && !self.only_reads()
+            && with_log(partition, |log| log.config().tiering.is_some() && is_all_local(log))?
+        {
+            return with_log(partition, |log| log.set_uploaded(None));
         }
+
+        // A drill's log starts within an object once the bucket's owner has extended that.
+        if let Some(divergence) = log.divergence(head) {
+            end = end.max(divergence.min(log.local_start));
+        }
+        self.set_uploaded(partition, head, end, generation).await
     }
 
     /// The end of the last object that the log has too. `None` if its batch there differs although the epochs are equal,
@@ -64,16 +74,20 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let Some(last) = last else {
             return Ok(Some(divergence.map_or(head.log_start, |_| head.log_start.min(log.offsets.start))));
         };
-        let (offset, failed) = (last.end.plus(-1), |error| self.read_failed(partition, &error));
+
+        let failed = |error| self.read_failed(partition, &error);
+        let offset = last.end.plus(-1);
         let (_, header) = storage::locate(partition, offset).await.map_err(failed)?;
-        if offset < log.local_start
-            || last.last_crc == 0
-            || header.is_none_or(|it| {
-                (it.next_offset(), it.crc) == (last.end, last.last_crc) || shows_compaction(&it, offset)
-            })
-        {
+
+        let is_comparable = offset >= log.local_start && last.last_crc != 0;
+        let differs = header.is_some_and(|batch| {
+            let is_same = batch.next_offset() == last.end && batch.crc == last.last_crc;
+            !is_same && !shows_compaction(&batch, offset)
+        });
+        if !is_comparable || !differs {
             return Ok(Some(last.end));
         }
+
         // A corrupt batch is repaired instead.
         storage::verify_again(partition, offset, 0).await.map_err(failed)?;
         Ok(None)
@@ -92,11 +106,17 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let retained_from =
             head.entries().map(|entry| entry.retained_from).max().unwrap_or(TimestampMs::NONE);
         let is_owned = self.role() == Role::Owner(head.writer.generation);
+        let has_erased_records = head.was_compacted || partition.remote().progress.lock().has_erased_records;
+
         with_log(partition, |log| {
             if log.generation() != generation {
                 return Err(RemoteError::retry("the log was truncated"));
             }
-            log.set_uploaded(Some(Uploaded { end, position, retained_from, is_owned }));
+
+            let may_differ = is_all_local(log) && (has_erased_records || log.config().cleanup_policy.compact);
+            let replaces_segments = is_owned && !may_differ;
+            log.set_uploaded(Some(Uploaded { end, position, retained_from, replaces_segments }));
+
             // The checkpoint of the log start offset may be older than the head.
             let limit = if is_owned { log.high_watermark() } else { log.local_start_offset() };
             let _ = log.delete_records(Some(head.log_start.min(end).min(limit)));

@@ -14,6 +14,8 @@ use parking_lot::Mutex;
 use storage::AbortedTransaction;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use super::RemoteErrorKind;
+
 /// How long a downloaded block is safe from eviction.
 const HOLD_MIN: Duration = Duration::from_secs(1);
 const EVICTION_INTERVAL: Duration = Duration::from_millis(50);
@@ -57,8 +59,7 @@ pub(super) enum Content {
         since: Instant,
         _memory: OwnedSemaphorePermit,
     },
-    /// Whether the cause is a missing or corrupt object.
-    Failed(bool),
+    Failed(RemoteErrorKind),
 }
 
 impl Table {
@@ -99,7 +100,9 @@ impl Blocks {
         bytes: u64,
         is_needed: impl Fn() -> bool,
     ) -> Option<OwnedSemaphorePermit> {
-        let (_turn, bytes) = (self.turn.lock().await, bytes.min(self.bytes_max as u64) as usize);
+        let _turn = self.turn.lock().await;
+        let bytes = bytes.min(self.bytes_max as u64) as usize;
+
         while is_needed() {
             while self.memory.available_permits() < bytes && self.evict(env.now()) {}
             let acquiring = Arc::clone(&self.memory).acquire_many_owned(bytes as u32);

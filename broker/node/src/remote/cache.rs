@@ -63,8 +63,10 @@ impl Cache {
 
     /// A decoded value counts twice its `stored_bytes`.
     pub(super) fn insert<T: Any + Send + Sync>(&self, key: &str, value: T, stored_bytes: usize) -> Arc<T> {
-        let (value, size_bytes, mut state) =
-            (Arc::new(value), 2 * stored_bytes + OVERHEAD_BYTES, self.state.lock());
+        let value = Arc::new(value);
+        let size_bytes = 2 * stored_bytes + OVERHEAD_BYTES;
+
+        let mut state = self.state.lock();
         state.remove(key);
         if size_bytes <= self.bytes_max {
             state.add(key.into(), Cached { value: value.clone(), size_bytes, last_use: 0 });

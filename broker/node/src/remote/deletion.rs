@@ -1,92 +1,109 @@
-//! Deletes the objects that no head names any more, at a bounded rate. A sweep finds those that a restart drops.
+//! The only code that deletes from the bucket. It deletes nothing but [`Garbage`], at a bounded rate, and confirms before
+//! each batch that this cluster still owns the bucket. A sweep finds again what a restart or a full queue drops.
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
+use image::BackupKey;
 use model::TimestampMs;
 use parking_lot::Mutex;
+use remote::Garbage;
 use tokio::sync::Notify;
 
-use super::ownership::Role;
 use super::{RemoteError, RemoteOwner, RemoteStorage};
 
+const DELETE_DELAY_KEY: &str = "ottla.remote.delete.delay.ms";
 const DELETIONS_PER_SECOND: u64 = 100;
 /// How many deletions follow one check of the owner.
 const BATCH_COUNT: usize = 100;
-/// Beyond this many keys, retention and sweeps wait. Beyond twice as many, keys are left to a sweep.
+/// Beyond this many objects, retention and sweeps wait. The queue holds twice as many.
 const QUEUED_COUNT_MAX: usize = 2048;
 /// Lets running reads end, and deletions share a check.
 const DELAY: Duration = Duration::from_secs(1);
 
+/// The garbage of the partitions that this broker leads.
 #[derive(Default)]
-pub(super) struct Garbage {
-    keys: Mutex<VecDeque<String>>,
+pub(super) struct DeletionQueue {
+    garbage: Mutex<Vec<Garbage>>,
     added: Notify,
 }
 
-impl Garbage {
+impl DeletionQueue {
     pub(super) fn has_space(&self) -> bool {
-        self.keys.lock().len() < QUEUED_COUNT_MAX
+        self.garbage.lock().len() < QUEUED_COUNT_MAX
     }
 
-    pub(super) fn add(&self, keys: impl Iterator<Item = String>) {
-        let mut queue = self.keys.lock();
-        queue.extend(keys);
-        queue.truncate(2 * QUEUED_COUNT_MAX);
+    /// Returns how many of the objects did not fit.
+    pub(super) fn add(&self, mut garbage: Vec<Garbage>) -> usize {
+        let mut queue = self.garbage.lock();
+        let fitting_count = garbage.len().min(2 * QUEUED_COUNT_MAX - queue.len());
+        queue.extend(garbage.drain(..fitting_count));
+
         self.added.notify_one();
+        garbage.len()
     }
 }
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     pub(super) async fn delete_loop(self: Arc<Self>) {
         loop {
-            self.garbage.added.notified().await;
+            self.deletions.added.notified().await;
             self.node.env.sleep(DELAY).await;
-            let mut keys = Vec::from_iter(std::mem::take(&mut *self.garbage.keys.lock()));
-            if let Err(error) = self.delete_all(&mut keys).await {
-                tracing::debug!(%error, "failed to delete unused objects; retrying");
-                self.garbage.add(keys.into_iter().filter(|_| matches!(self.role(), Role::Owner(_))));
+
+            let mut garbage = std::mem::take(&mut *self.deletions.garbage.lock());
+            let Err(error) = self.delete_all(&mut garbage).await else { continue };
+
+            tracing::debug!(%error, "failed to delete unused objects; retrying");
+            if self.owned_generation().is_some() {
+                self.deletions.add(garbage);
             }
         }
     }
 
-    /// Whether `ottla.remote.delete.delay.ms` has passed since then.
-    pub(super) fn has_delay_passed(&self, since: TimestampMs) -> bool {
-        let age_ms = self.node.env.wall_clock().0.saturating_sub(since.0).max(0);
-        Duration::from_millis(age_ms as u64) >= self.config.delete_delay
-    }
-
-    /// Deletes the object that names the others of a folder, and then those.
-    pub(super) async fn delete_folder(&self, folder: &str, first: String) -> Result<(), RemoteError> {
-        self.delete_all(&mut vec![first]).await?;
-        let mut page = None;
-        loop {
-            let listing = self.store.list(folder, page.as_deref()).await?;
-            self.delete_all(&mut listing.objects.iter().map(|name| format!("{folder}{name}")).collect())
-                .await?;
-            page = listing.next_page;
-            if page.is_none() {
-                return Ok(());
-            }
-        }
-    }
-
-    /// Deletes objects while this cluster owns the bucket. After an error, `keys` has those that may remain.
-    pub(super) async fn delete_all(&self, keys: &mut Vec<String>) -> Result<(), RemoteError> {
-        while !keys.is_empty() {
-            let count = keys.len().min(BATCH_COUNT);
+    /// Deletes objects while this cluster owns the bucket. After an error, `garbage` has those that may remain.
+    pub(super) async fn delete_all(&self, garbage: &mut Vec<Garbage>) -> Result<(), RemoteError> {
+        while !garbage.is_empty() {
+            let mut count = garbage.len().min(BATCH_COUNT);
             self.store.deletions.pace(&self.node.env, count as u64, || DELETIONS_PER_SECOND).await;
-            self.check(false).await?;
-            let count = if self.store.deletions.is_failing() { 1 } else { count };
-            let batch: Vec<String> = keys.drain(..count).collect();
-            let results = futures::future::join_all(batch.iter().map(|key| self.store.delete(key))).await;
-            keys.extend(
-                batch.into_iter().zip(&results).filter(|(_, result)| result.is_err()).map(|(key, _)| key),
-            );
+            self.confirm_ownership().await?;
+            if self.store.deletions.is_failing() {
+                count = 1;
+            }
+
+            let batch: Vec<Garbage> = garbage.drain(..count).collect();
+            let results = futures::future::join_all(batch.iter().map(|it| self.store.delete(it))).await;
+
+            let failed = batch.into_iter().zip(&results).filter(|(_, result)| result.is_err());
+            garbage.extend(failed.map(|(object, _)| object));
             results.into_iter().collect::<Result<(), _>>()?;
         }
         Ok(())
+    }
+
+    /// Deletes one of this broker's probes, which it writes before it claims the bucket.
+    pub(super) async fn delete_probe(&self, name: &str) -> Result<(), RemoteError> {
+        self.store.delete(&Garbage::probe(name)).await
+    }
+
+    /// `ottla.remote.delete.delay.ms`. A restored cluster that does not set it has the original's, or it would expire the
+    /// original's recovery points early.
+    pub(crate) fn delete_delay(&self) -> Duration {
+        if self.node.config.static_config.contains_key(DELETE_DELAY_KEY) {
+            return self.config.delete_delay;
+        }
+        let original_ms = self.metadata.image().backup_value(BackupKey::RestoreDeleteDelay);
+        original_ms.map_or(self.config.delete_delay, Duration::from_millis)
+    }
+
+    /// When the deletion delay that begins at `start` ends.
+    pub(super) fn end_of_delay(&self, start: TimestampMs) -> TimestampMs {
+        let delay_ms = i64::try_from(self.delete_delay().as_millis()).unwrap_or(i64::MAX);
+        TimestampMs(start.0.saturating_add(delay_ms))
+    }
+
+    /// Whether the deletion delay has passed since then.
+    pub(super) fn has_delay_passed(&self, since: TimestampMs) -> bool {
+        self.node.env.wall_clock().max(since) >= self.end_of_delay(since)
     }
 }

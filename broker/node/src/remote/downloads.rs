@@ -6,6 +6,7 @@ use bytes::Bytes;
 use env::Env;
 use model::Offset;
 use remote::{Block, Entry, Footer};
+use storage::AbortedTransaction;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::agreement::LogShape;
@@ -15,6 +16,14 @@ use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage, with_log};
 
 /// Bounds the tasks. Further partitions wait for a later fetch.
 const DOWNLOAD_COUNT_MAX: usize = 1024;
+
+/// Where a read takes the head from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum HeadSource {
+    /// The cached head may be too old for the offset, or name a deleted object.
+    Cache,
+    Bucket,
+}
 
 /// A head that agrees with the log before `end`.
 pub(super) struct Readable {
@@ -27,6 +36,17 @@ pub(super) struct Located {
     pub(super) entry: Entry,
     pub(super) footer: Arc<Footer>,
     pub(super) agreed_end: Offset,
+}
+
+/// A block that is downloaded into the slot with this key and end.
+struct Download {
+    key: Position,
+    end: Offset,
+    entry: Entry,
+    block: Block,
+    aborted: Arc<[AbortedTransaction]>,
+    /// Without it, the download waits for its memory.
+    spare_memory: Option<OwnedSemaphorePermit>,
 }
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
@@ -42,36 +62,38 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             return;
         }
         drop(table);
-        let (this, partition) = (Arc::clone(self), Arc::clone(partition));
-        self.node.spawn("remote-lookup", async move {
-            let mut next_object = None;
-            let started_count = match this.locate(&partition, position.1).await {
-                Ok(located) => {
-                    let count = this.start_downloads(&partition, position, &located, ahead);
-                    let (next, left) =
-                        (located.entry.end, ahead.filter(|ahead| *ahead > count).map(|ahead| ahead - count));
-                    let is_remote = partition.try_with(|log| next < log.local_start_offset()) == Some(true);
-                    if left.is_some() && is_remote && count == located.footer.blocks_from(position.1).len() {
-                        this.start_lookup(&partition, (position.0, next), left);
-                    } else if ahead.is_some() && is_remote && position.1 == located.entry.start {
-                        next_object = Some(next);
-                    }
-                    count
-                }
-                Err(error) => {
-                    this.fail(&partition, position, position.1.plus(1), error);
-                    0
-                }
-            };
-            this.blocks.table.lock().lookups.remove(&position);
-            if started_count == 0 {
-                partition.wake_consumers();
+
+        self.node.spawn("remote-lookup", Arc::clone(self).lookup(Arc::clone(partition), position, ahead));
+    }
+
+    async fn lookup(self: Arc<Self>, partition: Arc<P>, position: Position, ahead: Option<usize>) {
+        let (lineage, offset) = position;
+        let located = self.locate(&partition, offset).await;
+        let started_count = match &located {
+            Ok(located) => self.start_downloads(&partition, position, located, ahead),
+            Err(error) => {
+                self.fail(&partition, position, offset.plus(1), error.clone());
+                0
             }
+        };
+
+        self.blocks.table.lock().lookups.remove(&position);
+        if started_count == 0 {
+            partition.wake_consumers();
+            return;
+        }
+
+        // A read ahead continues into the next object.
+        let (Ok(Located { entry, footer, .. }), Some(ahead)) = (located, ahead) else { return };
+        if partition.try_with(|log| entry.end < log.local_start_offset()) != Some(true) {
+            return;
+        }
+        if started_count < ahead && started_count == footer.blocks_from(offset).len() {
+            self.start_lookup(&partition, (lineage, entry.end), Some(ahead - started_count));
+        } else if offset == entry.start {
             // Caches its index, so that the downloads do not pause there. The lookup for a fetch reports a failure.
-            if let Some(offset) = next_object.filter(|_| started_count > 0) {
-                let _ = this.locate(&partition, offset).await;
-            }
-        });
+            let _ = self.locate(&partition, entry.end).await;
+        }
     }
 
     /// Returns how many blocks from `offset` on it has begun to download.
@@ -85,42 +107,49 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let blocks = located.footer.blocks_from(offset).iter().take(ahead.unwrap_or(1));
         let mut count = 0;
         for block in blocks.take_while(|block| block.offsets.start < located.agreed_end) {
-            let (key, end) = ((lineage, block.offsets.start), block.offsets.end.min(located.agreed_end));
-            let (mut table, memory) =
-                (self.blocks.table.lock(), self.blocks.reserve_spare(block.size_bytes()));
-            let exists = table.slots.get(&key).is_some_and(|slot| slot.end > offset.max(key.1));
-            if exists || ahead.is_some() && memory.is_none() {
+            let key = (lineage, block.offsets.start);
+            let end = block.offsets.end.min(located.agreed_end);
+
+            let mut table = self.blocks.table.lock();
+            let spare_memory = self.blocks.reserve_spare(block.size_bytes());
+            let exists = table.slots.get(&key).is_some_and(|slot| slot.end > offset.max(block.offsets.start));
+            if exists || ahead.is_some() && spare_memory.is_none() {
                 break;
             }
             table
                 .slots
                 .insert(key, Slot { end, used_at: self.node.env.now(), content: Content::Downloading });
             drop(table);
+
             let aborted = located.footer.aborted_in(block.offsets.clone()).into();
-            let (this, partition, entry, block) =
-                (Arc::clone(self), Arc::clone(partition), located.entry, block.clone());
-            self.node.spawn("remote-download", async move {
-                // Boxed, because most of the tasks only wait for memory.
-                let outcome = match this.reserve_for(key, &block, memory).await {
-                    Some(memory) => Box::pin(this.download(&partition, &entry, &block))
-                        .await
-                        .map(|it| it.zip(Some(memory))),
-                    None => Ok(None),
-                };
-                match outcome {
-                    Ok(Some((batches, _memory))) => {
-                        let since = this.node.env.now();
-                        let content = Content::Ready { batches, aborted, since, _memory };
-                        this.blocks.table.lock().slots.insert(key, Slot { end, used_at: since, content });
-                    }
-                    Ok(None) => drop(this.blocks.table.lock().slots.remove(&key)),
-                    Err(error) => this.fail(&partition, key, end, error),
-                }
-                partition.wake_consumers();
-            });
+            let download =
+                Download { key, end, entry: located.entry, block: block.clone(), aborted, spare_memory };
+            self.node.spawn("remote-download", Arc::clone(self).fill_slot(Arc::clone(partition), download));
             count += 1;
         }
         count
+    }
+
+    async fn fill_slot(self: Arc<Self>, partition: Arc<P>, download: Download) {
+        let Download { key, end, entry, block, aborted, spare_memory } = download;
+        let memory = self.reserve_for(key, &block, spare_memory).await;
+        // Boxed, because most of the tasks only wait for memory.
+        let downloaded = if memory.is_some() {
+            Box::pin(self.download(&partition, &entry, &block)).await
+        } else {
+            Ok(None)
+        };
+
+        match (downloaded, memory) {
+            (Ok(Some(batches)), Some(_memory)) => {
+                let since = self.node.env.now();
+                let content = Content::Ready { batches, aborted, since, _memory };
+                self.blocks.table.lock().slots.insert(key, Slot { end, used_at: since, content });
+            }
+            (Ok(_), _) => drop(self.blocks.table.lock().slots.remove(&key)),
+            (Err(error), _) => self.fail(&partition, key, end, error),
+        }
+        partition.wake_consumers();
     }
 
     async fn reserve_for(
@@ -146,95 +175,102 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         entry: &Entry,
         block: &Block,
     ) -> Result<Option<Bytes>, RemoteError> {
-        let (store, folder) = (&self.store, partition.folder());
+        let folder = partition.folder();
         let quota = || self.setting("remote.log.manager.fetch.max.bytes.per.second");
-        store.reads.pace(&self.node.env, block.size_bytes(), quota).await;
-        match store.block(&folder, entry, block).await {
+        self.store.reads.pace(&self.node.env, block.size_bytes(), quota).await;
+
+        match self.store.block(&folder, entry, block).await {
             Ok(batches) => {
                 partition
                     .remote()
                     .progress
                     .lock()
                     .unreadable
-                    .take_if(|(offset, _)| block.offsets.contains(offset));
+                    .take_if(|it| block.offsets.contains(&it.offset));
                 Ok(Some(batches))
             }
             Err(error) if error.kind == RemoteErrorKind::Missing => {
-                let Some(stored) = store.read_head(&folder).await? else { return Ok(None) };
-                if store.object_at(&folder, &stored.head, entry.start).await? == Some(*entry) {
-                    Err(error)
-                } else {
-                    Ok(None)
-                }
+                let Some(stored) = self.read_head(partition).await? else { return Ok(None) };
+                let is_named =
+                    self.store.object_at(&folder, &stored.head, entry.start).await? == Some(*entry);
+                if is_named { Err(error) } else { Ok(None) }
             }
             Err(error) => Err(error),
         }
     }
 
     fn fail(&self, partition: &P, key: Position, end: Offset, error: RemoteError) {
-        let content = Content::Failed(error.kind.is_of_partition());
+        let content = Content::Failed(error.kind);
         self.blocks.table.lock().slots.insert(key, Slot { end, used_at: self.node.env.now(), content });
         self.report_unreadable(partition, end.plus(-1), error);
     }
 
-    pub(super) fn report_unreadable(&self, partition: &P, offset: Offset, error: RemoteError) {
-        if !error.kind.is_of_partition() {
-            tracing::debug!(partition = %partition.at(), %error, "failed to read from the bucket; the client retries");
-        } else if partition.remote().progress.lock().unreadable.replace((offset, error.clone())).is_none() {
-            tracing::error!(partition = %partition.at(), offset = offset.0, %error,
-                "failed to read records from the bucket; their consumers wait until they are restored or deleted");
-        }
-    }
-
-    /// The head, if it has what the log has at `offset`. A cached one may be too old for that, or name a deleted object;
-    /// callers then try again with `is_fresh`.
+    /// The head, if it has what the log has at `offset`. After [`RemoteErrorKind::Missing`] with the cached one, callers try
+    /// again with the bucket's.
     pub(super) async fn readable(
         &self,
         partition: &P,
         offset: Offset,
-        is_fresh: bool,
+        source: HeadSource,
     ) -> Result<Readable, RemoteError> {
-        let (folder, generation) = (partition.folder(), with_log(partition, |log| log.generation())?);
-        let stored = match self.store.cached_head(&folder).filter(|_| !is_fresh) {
-            None => self.store.read_head(&folder).await?,
-            cached => cached,
+        let generation = with_log(partition, |log| log.generation())?;
+        let stored = match self.store.cached_head(&partition.folder()) {
+            Some(cached) if source == HeadSource::Cache => Some(cached),
+            _ => self.read_head(partition).await?,
         };
-        let log = LogShape::of(partition)?;
+
+        let log = LogShape::from_partition(partition)?;
+        if offset < log.offsets.start || log.generation != generation {
+            return Err(RemoteError::retry("the log has changed"));
+        }
+
         let end =
             stored.as_ref().map_or(log.offsets.start, |it| log.divergence(&it.head).unwrap_or(it.head.end()));
-        match stored.filter(|_| offset < end) {
-            _ if offset < log.offsets.start || log.generation != generation => {
-                Err(RemoteError::retry("the log has changed"))
+        if let Some(stored) = stored
+            && offset < end
+        {
+            if offset >= stored.head.log_start {
+                return Ok(Readable { stored, end });
             }
-            Some(stored) if offset >= stored.head.log_start => Ok(Readable { stored, end }),
-            Some(stored) if is_fresh => {
+            if source == HeadSource::Bucket {
                 // The checkpoint of the log start offset is older than the head.
                 let start = stored.head.log_start.min(log.local_start).min(end);
                 with_log(partition, |log| {
                     (log.generation() == generation).then(|| log.delete_records(Some(start)))
                 })?;
-                Err(RemoteError::retry("the records are deleted"))
+                return Err(RemoteError::retry("the records are deleted"));
             }
-            _ if is_fresh && offset >= log.local_start => {
-                Err(RemoteError::retry("the records are not uploaded"))
-            }
-            _ => Err(self.gap(partition, end.max(log.offsets.start)..log.local_start)),
         }
+
+        if source == HeadSource::Bucket && offset >= log.local_start {
+            return Err(RemoteError::retry("the records are not uploaded"));
+        }
+        Err(self.gap(partition, end.max(log.offsets.start)..log.local_start))
     }
 
     pub(super) async fn locate(&self, partition: &P, offset: Offset) -> Result<Located, RemoteError> {
-        let attempt = |is_fresh| async move {
-            let (folder, Readable { stored, end }) =
-                (partition.folder(), self.readable(partition, offset, is_fresh).await?);
-            let entry =
-                self.store.object_at(&folder, &stored.head, offset).await?.expect("the head has the offset");
-            Ok(Located { entry, footer: self.store.footer(&folder, &entry).await?, agreed_end: end })
-        };
         let _turn = self.lookups.acquire().await;
+
         // Boxed, because most of the tasks only wait for their turn.
-        match Box::pin(attempt(false)).await {
-            Err(RemoteError { kind: RemoteErrorKind::Missing, .. }) => Box::pin(attempt(true)).await,
+        match Box::pin(self.locate_in(partition, offset, HeadSource::Cache)).await {
+            Err(error) if error.kind == RemoteErrorKind::Missing => {
+                Box::pin(self.locate_in(partition, offset, HeadSource::Bucket)).await
+            }
             located => located,
         }
+    }
+
+    async fn locate_in(
+        &self,
+        partition: &P,
+        offset: Offset,
+        source: HeadSource,
+    ) -> Result<Located, RemoteError> {
+        let folder = partition.folder();
+        let Readable { stored, end } = self.readable(partition, offset, source).await?;
+
+        let entry =
+            self.store.object_at(&folder, &stored.head, offset).await?.expect("the head has the offset");
+        Ok(Located { entry, footer: self.store.footer(&folder, &entry).await?, agreed_end: end })
     }
 }

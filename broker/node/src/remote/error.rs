@@ -81,14 +81,14 @@ impl RemoteError {
         Self::new(RemoteErrorKind::Retry, message)
     }
 
-    pub(super) fn corrupt(key: &str, reason: impl std::fmt::Display) -> Self {
+    pub(crate) fn corrupt(key: &str, reason: impl std::fmt::Display) -> Self {
         Self::new(
             RemoteErrorKind::Missing,
             format!("the object {key} is corrupt: {reason}; {RESTORE_ADVICE}"),
         )
     }
 
-    pub(super) fn missing(key: &str) -> Self {
+    pub(crate) fn missing(key: &str) -> Self {
         Self::new(RemoteErrorKind::Missing, format!("the object {key} is missing; {RESTORE_ADVICE}"))
     }
 

@@ -3,17 +3,22 @@
 use std::sync::Arc;
 
 use env::{Env, ObjectVersion, PutCondition};
-use model::{Offset, TimestampMs};
-use remote::{Entry, Head, Page, Resolution, Writer, containing, keys};
+use model::Offset;
+use remote::keys::{self, ObjectKind, ObjectName};
+use remote::{Entry, Garbage, Head, ManifestName, Page, Writer, containing};
 use tokio::sync::MutexGuard;
 
-use super::agreement::LogShape;
-use super::lookup::{StoredHead, head_key};
-use super::ownership::{Role, takeover_advice};
+use super::lookup::StoredHead;
+use super::ownership::Role;
 use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage, with_log};
 
-/// After this many failed visits, a former leader would have learned of its successor.
-const LASTING_FAILURE_COUNT: u32 = 6;
+/// The state of the metadata for which a head is changed.
+#[derive(Clone, Copy)]
+pub(super) struct Leadership {
+    pub(super) writer: Writer,
+    /// Whether the topic is tiered or backed up.
+    pub(super) is_in_bucket: bool,
+}
 
 pub(super) struct HeadWriter<'a, E: Env, P> {
     pub(super) remote: &'a Arc<RemoteStorage<E, P>>,
@@ -24,12 +29,9 @@ pub(super) struct HeadWriter<'a, E: Env, P> {
     pub(super) head: Head,
     /// `None` if the bucket has no head yet.
     pub(super) version: Option<ObjectVersion>,
-    /// The keys that the changes have made unused.
-    pub(super) unused: Vec<String>,
-    /// Whether they have left more unused objects than that, which a sweep must find.
-    pub(super) has_orphans: bool,
-    /// Whether the topic must be tiered or backed up for the changes to be right.
-    is_in_bucket: bool,
+    /// The objects that the changes have taken out of the head.
+    pub(super) dropped: Vec<ObjectName>,
+    pub(super) is_in_bucket: bool,
     _exclusive: MutexGuard<'a, ()>,
 }
 
@@ -38,175 +40,133 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
     pub(super) async fn open(
         remote: &'a Arc<RemoteStorage<E, P>>,
         partition: &'a P,
-        (writer, is_in_bucket): (Writer, bool),
+        Leadership { writer, is_in_bucket }: Leadership,
         known: Option<u64>,
     ) -> Result<Self, RemoteError> {
-        let (_exclusive, folder) = (partition.remote().writing.lock().await, partition.folder());
-        let stored = match remote.store.cached_head(&folder).filter(|it| Some(it.head.random) == known) {
-            None => remote.store.read_head(&folder).await?,
-            cached => cached,
+        let _exclusive = partition.remote().writing.lock().await;
+        let folder = partition.folder();
+
+        let stored = match remote.store.cached_head(&folder) {
+            Some(cached) if Some(cached.head.random) == known => Some(cached),
+            _ => remote.read_head(partition).await?,
         };
-        let log_start = with_log(partition, |log| log.log_start_offset())?;
-        let (head, version) = stored.map(|it| (it.head.clone(), it.version.clone())).unzip();
-        let head = head.unwrap_or_else(|| Head::empty(&partition.at().topic, writer, log_start));
-        let this = Self {
-            remote,
-            partition,
-            folder,
-            writer,
-            head,
-            version,
-            unused: Vec::new(),
-            has_orphans: false,
-            is_in_bucket,
-            _exclusive,
+        let version = stored.as_ref().and_then(|stored| stored.version.clone());
+        let head = match stored {
+            Some(stored) => stored.head.clone(),
+            None => {
+                Head::empty(&partition.at().topic, writer, with_log(partition, |log| log.log_start_offset())?)
+            }
         };
-        if this.head.writer.generation > writer.generation {
-            remote.check(false).await?;
-        }
-        if this.head.writer > writer {
-            let Writer { generation, epoch } = this.head.writer;
-            let what = format!("was written by a later leader (generation {generation}, epoch {epoch})");
-            let lasts = partition.remote().progress.lock().failures.count >= LASTING_FAILURE_COUNT;
-            return Err(if lasts { this.store_conflict(&what).await } else { this.conflict(&what) });
-        }
+
+        let dropped = Vec::new();
+        let this =
+            Self { remote, partition, folder, writer, head, version, dropped, is_in_bucket, _exclusive };
+        this.refuse_later_writer().await?;
         Ok(this)
     }
 
     /// Fails unless the current metadata has this leadership.
     pub(super) fn check_leadership(&self) -> Result<(), RemoteError> {
-        let (RemoteStorage { node, raft, .. }, at) = (&**self.remote, self.partition.at());
+        let RemoteStorage { node, raft, .. } = &**self.remote;
+        let name = self.partition.at();
+
         let leads = raft.current_image().is_some_and(|image| {
-            let topic = image.topic_by_id(self.partition.key().0);
-            let leadership =
-                topic.and_then(|it| it.partitions.get(&at.partition)).map(|it| (it.leader, it.leader_epoch));
-            leadership == Some((node.config.node_id, self.writer.epoch))
-                && node.configs(&image).is_in_bucket(&at.topic) == self.is_in_bucket
+            let registration = image.partition(self.partition.key().0, name.partition);
+            registration
+                .is_some_and(|it| it.leader == node.config.node_id && it.leader_epoch == self.writer.epoch)
+                && node.configs(&image).is_in_bucket(&name.topic) == self.is_in_bucket
         });
-        match leads && self.remote.role() == Role::Owner(self.writer.generation) {
-            true => Ok(()),
-            false => Err(RemoteError::retry("the leadership has ended, or the metadata is not current")),
+        if !leads || self.remote.role() != Role::Owner(self.writer.generation) {
+            return Err(RemoteError::retry("the leadership has ended, or the metadata is not current"));
         }
+        Ok(())
     }
 
-    fn conflict(&self, what: &str) -> RemoteError {
-        let message = format!(
-            "the copy of {} in {} {what}, as after a restore of older volumes; to keep the brokers' records and discard \
-             the differing ones in the bucket, {}",
-            self.partition.at(),
-            self.remote.config.bucket,
-            takeover_advice(self.head.writer.generation.max(self.writer.generation))
-        );
-        self.check_leadership().err().unwrap_or(RemoteError::new(RemoteErrorKind::Conflict, message))
-    }
-
-    /// Like [`HeadWriter::conflict`], and makes it outlast this leadership.
-    async fn store_conflict(&self, what: &str) -> RemoteError {
-        let (error, key) = (self.conflict(what), keys::conflict(&self.folder, self.head.random));
-        if error.kind != RemoteErrorKind::Conflict {
-            return error;
-        }
-        let stored =
-            self.remote.store.put(&key, vec![error.message.clone().into()], PutCondition::IfAbsent).await;
-        stored.err().filter(|failure| failure.kind != RemoteErrorKind::Retry).unwrap_or(error)
-    }
-
-    /// Makes the head a prefix of the log. With `may_adopt`, returns whether the log must take its records instead.
-    pub(super) async fn reconcile(&mut self, log: &LogShape, may_adopt: bool) -> Result<bool, RemoteError> {
-        let (divergence, is_takeover) =
-            (log.divergence(&self.head), self.head.writer.generation < self.writer.generation);
-        if let Some(offset) = divergence {
-            let own = log.epochs.epoch_of(offset).filter(|_| !may_adopt || offset < log.offsets.end);
-            let key = keys::conflict(&self.folder, self.head.random);
-            // The log has been served since, so a later leader decides no differently.
-            let is_known = self.remote.store.get(&key, |_| Ok::<_, String>(())).await?.is_some();
-            match self.head.resolve(self.writer, own, may_adopt) {
-                Resolution::Adopt if !is_known || log.epochs.latest().is_none() => return Ok(true),
-                Resolution::Truncate if !is_known => {}
-                _ if is_takeover => {}
-                _ => return Err(self.store_conflict(&format!("differs from offset {offset} on")).await),
-            }
-        }
-        let cut = match self.remote.agreed_end(self.partition, &self.head, log).await? {
-            // Equal epochs do not prove the rest, which is uploaded again.
-            Some(agreed) => divergence.map(|offset| offset.min(agreed.max(log.local_start))),
-            None if is_takeover => Some(log.local_start),
-            None => return Err(self.store_conflict("has other records in the same leader epoch").await),
-        };
-        let end = cut.unwrap_or(self.head.end()).max(log.offsets.start);
-        if end < log.local_start {
-            return Err(self.remote.gap(self.partition, end..log.local_start));
-        }
-        if let Some(offset) = cut {
-            tracing::warn!(partition = %self.partition.at(), from = self.head.end().0, to = offset.0,
-                "truncating a partition in the bucket, because its replicas have lost those records; the objects are kept \
-                 for ottla.remote.delete.delay.ms");
-            self.truncate(offset).await?;
-            self.commit().await?;
-        }
-        Ok(false)
+    /// Takes the records of another head in place of the current ones. A sweep finds the former objects.
+    pub(super) fn replace_records(&mut self, new: Head) {
+        let Head { protected_until, has_manifests, .. } = self.head;
+        self.head = Head { protected_until, has_manifests, ..new };
     }
 
     /// Removes the batches that end after `offset`. Their objects stay for the deletion delay.
     pub(super) async fn truncate(&mut self, offset: Offset) -> Result<(), RemoteError> {
-        let (store, folder, head) = (&self.remote.store, &self.folder, &self.head);
-        let last = store.object_before(folder, head, offset).await?;
-        let page = match last.and_then(|last| containing(&head.pages, last.start)) {
-            Some(page) => store.page(folder, page).await?.0.clone(),
-            None => Vec::new(),
-        };
-        let rest = match store
-            .object_at(folder, head, offset)
-            .await?
-            .filter(|it| it.start.max(head.log_start) < offset)
+        let store = &self.remote.store;
+
+        // The objects of the page in which the log now ends return into the head.
+        let mut last_page = Vec::new();
+        if offset > self.head.log_start
+            && let Some(last) = store.object_before(&self.folder, &self.head, offset).await?
+            && let Some(page) = containing(&self.head.pages, last.start)
         {
-            Some(entry) => {
-                let _memory = self.remote.reserve_upload(entry.data_bytes).await;
-                match self.remote.shortened(folder, head, &entry, offset, self.writer).await? {
-                    Some(built) => {
-                        store.put(&built.entry.data_key(folder), built.parts, PutCondition::Always).await?;
-                        Some(built.entry)
-                    }
-                    None => None,
-                }
-            }
-            None => None,
-        };
-        let (epochs, now) = (head.epochs.clone(), self.remote.node.env.wall_clock());
-        self.head.truncate(offset, &page);
-        if let Some(entry) = rest {
+            last_page = store.page(&self.folder, page).await?.0.clone();
+        }
+        let shortened = self.put_shortened(offset).await?;
+
+        let epochs = self.head.epochs.clone();
+        self.head.truncate(offset, &last_page);
+        if let Some(entry) = shortened {
             self.head.push(entry, &epochs);
         }
-        let delay_ms = i64::try_from(self.remote.config.delete_delay.as_millis()).unwrap_or(i64::MAX);
-        self.head.protected_until = TimestampMs(now.0.saturating_add(delay_ms));
+        self.head.protected_until = self.remote.end_of_delay(self.remote.node.env.wall_clock());
         Ok(())
     }
 
+    /// If `offset` is within an object, writes a new one with the batches before it.
+    async fn put_shortened(&self, offset: Offset) -> Result<Option<Entry>, RemoteError> {
+        let Self { remote, folder, head, .. } = self;
+        // The page that begins there may be the reason for the truncation.
+        if offset <= head.log_start || head.entries().any(|entry| entry.start == offset) {
+            return Ok(None);
+        }
+        let Some(entry) = remote.store.object_at(folder, head, offset).await?.filter(|it| it.start < offset)
+        else {
+            return Ok(None);
+        };
+
+        let _memory = remote.reserve_upload(entry.data_bytes).await;
+        let Some(built) = remote.shortened(folder, head, &entry, offset, self.writer).await? else {
+            return Ok(None);
+        };
+        remote.store.put(&built.entry.data_key(folder), built.parts, PutCondition::Always).await?;
+        Ok(Some(built.entry))
+    }
+
     /// Raises the head's log start offset towards `start`, by at most one page.
-    pub(super) async fn expire(&mut self, mut start: Offset) -> Result<(), RemoteError> {
-        let ends_page = self.head.pages.first().is_some_and(|page| page.end <= start);
-        let mut kept =
-            match self.remote.store.objects_around(&self.folder, &self.head, self.head.log_start).await {
-                // A sweep finds its objects.
-                Err(error) if error.kind == RemoteErrorKind::Missing && ends_page => Vec::new(),
-                objects => objects?,
-            };
-        let expired: Vec<Entry> = kept.drain(..kept.partition_point(|entry| entry.end <= start)).collect();
-        self.unused.extend(expired.iter().map(|entry| entry.data_key(&self.folder)));
-        match self.head.pages.first().copied() {
-            None => self.head.objects = kept,
-            Some(_) if expired.is_empty() && !ends_page => {}
-            Some(page) => {
-                self.unused.push(page.page_key(&self.folder));
-                start = start.min(page.end);
-                match kept.is_empty() {
-                    true => _ = self.head.pages.remove(0),
-                    false => self.head.pages[0] = self.put_page(Page(kept)).await?,
-                }
-            }
+    pub(super) async fn expire(&mut self, start: Offset) -> Result<(), RemoteError> {
+        assert!(start > self.head.log_start, "the log start offset of {} does not advance", self.folder);
+
+        let Some(page) = self.head.pages.first().copied() else {
+            let objects = std::mem::take(&mut self.head.objects);
+            self.head.objects = self.drop_before(start, objects);
+            self.head.start_at(start);
+            return Ok(());
+        };
+
+        let start = start.min(page.end);
+        let objects = match self.remote.store.page(&self.folder, &page).await {
+            Ok(page) => page.0.clone(),
+            // The whole page expires, and a sweep finds its objects.
+            Err(error) if error.kind == RemoteErrorKind::Missing && start == page.end => Vec::new(),
+            Err(error) => return Err(error),
+        };
+
+        let kept = self.drop_before(start, objects);
+        if kept.is_empty() {
+            self.head.pages.remove(0);
+            self.dropped.push(page.name(ObjectKind::Page));
+        } else if kept[0].start > page.start {
+            self.head.pages[0] = self.put_page(Page(kept)).await?;
+            self.dropped.push(page.name(ObjectKind::Page));
         }
         self.head.start_at(start);
         Ok(())
+    }
+
+    /// Drops the objects that end by `start`, and returns the others.
+    fn drop_before(&mut self, start: Offset, mut objects: Vec<Entry>) -> Vec<Entry> {
+        let kept = objects.split_off(objects.partition_point(|object| object.end <= start));
+        self.dropped.extend(objects.iter().map(|object| object.name(ObjectKind::Data)));
+        kept
     }
 
     async fn put_page(&self, page: Page) -> Result<Entry, RemoteError> {
@@ -218,25 +178,48 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
         Ok(entry)
     }
 
-    /// Writes the head if nobody else has. After an error it must be read again, because the write may have happened.
+    /// Writes the head if no other leader has. After an error it must be read again, because the write may have happened.
     pub(super) async fn commit(&mut self) -> Result<(), RemoteError> {
-        let (remote, key) = (self.remote, head_key(&self.folder));
+        self.commit_for(None).await
+    }
+
+    /// Like [`HeadWriter::commit`], and saves the head as a manifest for a recovery point.
+    ///
+    /// The manifest is written first, and counts only if the head's write succeeds. So whoever sweeps with this head or a
+    /// later one finds the manifest in the listing.
+    pub(super) async fn commit_for(&mut self, point: Option<String>) -> Result<(), RemoteError> {
+        let remote = self.remote;
         while self.head.objects.len() > remote.config.page_entry_count {
             let page = Page(self.head.objects.drain(..remote.config.page_entry_count).collect());
             let entry = self.put_page(page).await?;
             self.head.pages.push(entry);
         }
+
         self.check_leadership()?;
-        (self.head.writer, self.head.random) = (self.writer, remote.node.env.random_u64());
+        self.head.writer = self.writer;
+        self.head.random = remote.node.env.random_u64();
+        self.head.has_manifests |= point.is_some();
+        mistakes::inject!(HeadForgetsItsManifests => self.head.has_manifests = false);
         let bytes = self.head.encode().expect("a changed head is consistent");
-        let (size_bytes, condition) =
-            (bytes.len(), self.version.clone().map_or(PutCondition::IfAbsent, PutCondition::IfMatch));
+        let garbage = Garbage::dropped(&self.folder, &self.head, &std::mem::take(&mut self.dropped));
+        mistakes::inject!(ObjectsAreDeletedBeforeTheHeadWrite => remote.deletions.add(garbage.clone()));
+
+        if let Some(point) = &point {
+            let key = ManifestName { point: point.clone(), random: self.head.random }.key(&self.folder);
+            remote.store.put(&key, vec![bytes.clone()], PutCondition::Always).await?;
+        }
+
+        let condition = self.version.clone().map_or(PutCondition::IfAbsent, PutCondition::IfMatch);
         mistakes::inject!(HeadIsWrittenUnconditionally => let condition = PutCondition::Always);
-        mistakes::inject!(ObjectsAreDeletedBeforeTheHeadWrite => remote.garbage.add(self.unused.drain(..)));
-        let version = remote.store.put(&key, vec![bytes], condition).await?;
-        self.version = Some(version.clone());
-        remote.store.cache.insert(&key, StoredHead { head: self.head.clone(), version }, size_bytes);
-        remote.garbage.add(self.unused.drain(..));
+        self.version = Some(remote.store.put(&keys::head(&self.folder), vec![bytes], condition).await?);
+        remote
+            .store
+            .cache_head(&self.folder, StoredHead { head: self.head.clone(), version: self.version.clone() });
+
+        if let Some(point) = &point {
+            self.confirm_manifest(point);
+        }
+        remote.deletions.add(garbage);
         Ok(())
     }
 }

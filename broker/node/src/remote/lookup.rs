@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use env::{Env, ObjectVersion};
 use model::Offset;
-use remote::{Block, EndState, Entry, Footer, Head, Page, containing, keys};
+use remote::{Block, EndState, Entry, FolderListing, Footer, Head, Page, containing, keys};
 use storage::ProducerState;
 
 use super::store::Store;
@@ -14,31 +14,55 @@ use super::{RemoteError, RemoteErrorKind};
 /// A head as it was read or written.
 pub(super) struct StoredHead {
     pub(super) head: Head,
-    pub(super) version: ObjectVersion,
-}
-
-pub(super) fn head_key(folder: &str) -> String {
-    format!("{folder}{}", keys::HEAD)
+    /// That of the object `head`. `None` if only a recovery point has the partition.
+    pub(super) version: Option<ObjectVersion>,
 }
 
 impl<E: Env> Store<E> {
-    /// It may be outdated.
+    /// The head as it was last read or written, which may be outdated.
     pub(super) fn cached_head(&self, folder: &str) -> Option<Arc<StoredHead>> {
-        self.cache.get(&head_key(folder))
+        self.cache.get(&keys::head(folder))
     }
 
-    pub(super) async fn read_head(&self, folder: &str) -> Result<Option<Arc<StoredHead>>, RemoteError> {
-        let key = head_key(folder);
-        let found = self.get(&key, Head::decode).await.map_err(|mut error| {
+    pub(super) fn cache_head(&self, folder: &str, stored: StoredHead) -> Arc<StoredHead> {
+        let size_bytes = size_of::<Entry>() * (1 + stored.head.entries().count());
+        self.cache.insert(&keys::head(folder), stored, size_bytes)
+    }
+
+    /// Reads the object `head`, past the cache.
+    pub(super) async fn get_head(&self, folder: &str) -> Result<Option<StoredHead>, RemoteError> {
+        let found = self.get(&keys::head(folder), Head::decode).await.map_err(|mut error| {
             if error.kind == RemoteErrorKind::Missing {
                 error.message += "; or delete it, which gives up the partition's records in the bucket";
             }
             error
         })?;
-        self.cache.remove(&key);
-        Ok(found.map(|(head, version, size_bytes)| {
-            self.cache.insert(&key, StoredHead { head, version }, size_bytes)
-        }))
+        Ok(found.map(|(head, version, _)| StoredHead { head, version: Some(version) }))
+    }
+
+    /// Calls `visit` with the name of each object in a folder.
+    pub(super) async fn for_each_object(
+        &self,
+        folder: &str,
+        mut visit: impl FnMut(&str),
+    ) -> Result<(), RemoteError> {
+        let mut page = None;
+        loop {
+            let listing = self.list(folder, page.as_deref()).await?;
+            listing.objects.iter().for_each(|name| visit(name));
+
+            page = listing.next_page;
+            if page.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// All objects in a partition's folder.
+    pub(super) async fn list_partition(&self, folder: &str) -> Result<FolderListing, RemoteError> {
+        let mut listing = FolderListing::default();
+        self.for_each_object(folder, |name| listing.add(name)).await?;
+        Ok(listing)
     }
 
     pub(super) async fn page(&self, folder: &str, entry: &Entry) -> Result<Arc<Page>, RemoteError> {
@@ -112,15 +136,22 @@ impl<E: Env> Store<E> {
 
     /// The producers and aborted transactions at an object's end.
     pub(super) async fn end_state(&self, folder: &str, entry: &Entry) -> Result<EndState, RemoteError> {
-        if let Some(cached) =
-            self.cache.get::<(u64, EndState)>(folder).filter(|cached| cached.0 == entry.random)
+        if let Some(cached) = self.cache.get::<(u64, EndState)>(folder)
+            && let (random, state) = &*cached
+            && *random == entry.random
         {
-            return Ok(cached.1.clone());
+            return Ok(state.clone());
         }
+
         let aborted = self.footer(folder, entry).await?.aborted.clone();
-        let (key, range) = (entry.data_key(folder), entry.snapshot_range());
-        let producers = self.get_range(&key, range, |bytes| ProducerState::from_snapshot(bytes)).await?;
+        let producers = self.producers(folder, entry).await?;
         Ok(EndState { offset: entry.end, producers, aborted })
+    }
+
+    /// The producer snapshot with which an object ends.
+    pub(super) async fn producers(&self, folder: &str, entry: &Entry) -> Result<ProducerState, RemoteError> {
+        let key = entry.data_key(folder);
+        self.get_range(&key, entry.snapshot_range(), |bytes| ProducerState::from_snapshot(bytes)).await
     }
 
     /// Spares the partition's next upload two requests.

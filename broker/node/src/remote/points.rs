@@ -1,14 +1,16 @@
-//! Reads, writes and expires the objects of recovery points, and checks a partition against one.
-
-use std::collections::BTreeSet;
+//! Reads, writes and deletes the objects of recovery points. `backup` decides what they contain and how long they stay.
 
 use bytes::Bytes;
-use env::{Env, PutCondition};
-use model::{Offset, TimestampMs};
-use remote::{Entry, Head, PointEnd, PointItem, RecoveryPoint, is_point_name, keys};
+use env::{Env, ObjectVersion, PutCondition};
+use remote::{
+    Garbage, Head, KeptPoints, LaterPoints, PartitionId, Pins, PointItem, PointPartition, PointTopic,
+    RecoveryPoint, Section, is_point_name, keys,
+};
 
-use super::lookup::head_key;
-use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage};
+use super::{RemoteError, RemoteOwner, RemoteStorage};
+
+/// How often one point is tried before the reading of all starts over.
+const POINT_ATTEMPT_COUNT: u32 = 4;
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     /// From the oldest, including unfinished ones.
@@ -16,6 +18,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let mut names = self.store.folders(keys::POINTS).await?;
         names.retain(|name| is_point_name(name));
         names.sort();
+        names.dedup();
         Ok(names)
     }
 
@@ -36,6 +39,71 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         found.map(|(items, ..)| items).ok_or_else(|| RemoteError::missing(&key))
     }
 
+    /// A point's topics, by name.
+    pub(crate) async fn read_topics(&self, point: &RecoveryPoint) -> Result<Vec<PointTopic>, RemoteError> {
+        let mut topics: Vec<PointTopic> = Vec::new();
+        for index in 0..point.part_count(Section::Topics) {
+            topics.extend(self.read_part(point, index).await?);
+        }
+        topics.sort_by(|one, other| one.name.cmp(&other.name));
+        Ok(topics)
+    }
+
+    /// `None` if the point names no objects of the partition.
+    pub(crate) async fn read_manifest(
+        &self,
+        folder: &str,
+        partition: &PointPartition,
+    ) -> Result<Option<Head>, RemoteError> {
+        let Some(name) = partition.manifest() else { return Ok(None) };
+
+        let key = name.key(folder);
+        let found = self.store.get(&key, |bytes| partition.decode_manifest(bytes)).await?;
+        found.map(|(manifest, ..)| Some(manifest)).ok_or_else(|| RemoteError::missing(&key))
+    }
+
+    /// What the points with these `names`, which are all of the bucket, say about some partitions.
+    pub(super) async fn read_kept_points(
+        &self,
+        names: &[String],
+        partitions: Vec<PartitionId>,
+    ) -> Result<KeptPoints, RemoteError> {
+        let mut points = KeptPoints::new(partitions);
+        for name in names {
+            let mut attempt_count = 1;
+            while let Err(error) = self.add_kept_point(&mut points, name).await {
+                if attempt_count < POINT_ATTEMPT_COUNT {
+                    attempt_count += 1;
+                } else if error.is_damage() {
+                    points.add_unreadable(name);
+                    break;
+                } else {
+                    return Err(error);
+                }
+            }
+        }
+        Ok(points)
+    }
+
+    async fn add_kept_point(&self, points: &mut KeptPoints, name: &str) -> Result<(), RemoteError> {
+        match self.read_point(name).await? {
+            Some(point) => points.add_complete(name, &self.read_topics(&point).await?),
+            None => points.add_unfinished(name),
+        }
+        Ok(())
+    }
+
+    /// Lists the points again. The caller has already listed the folder that it sweeps.
+    pub(super) async fn later_points(&self, known: &KeptPoints) -> Result<LaterPoints, RemoteError> {
+        let is_unchanged = self.point_names().await? == known.names();
+        Ok(if is_unchanged { LaterPoints::None } else { LaterPoints::Possible })
+    }
+
+    /// The point that was begun last; `None` while this broker's metadata is not current.
+    pub(crate) fn current_started_point(&self) -> Option<String> {
+        self.raft.current_image()?.backup_value(image::BackupKey::StartedPoint)
+    }
+
     /// Writes an object of a point, if this cluster still owns the bucket in that generation.
     pub(crate) async fn write_for_point(
         &self,
@@ -43,95 +111,42 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         key: &str,
         bytes: Bytes,
     ) -> Result<(), RemoteError> {
-        self.check(false).await?;
-        if self.owned_generation() != Some(generation) {
+        if self.confirm_ownership().await? != generation {
             return Err(RemoteError::retry("the bucket's generation has changed"));
         }
         self.store.put(key, vec![bytes], PutCondition::Always).await.map(drop)
     }
 
-    /// Deletes the points whose successor is older than the deletion delay; without a backup, the last one too. Returns the
-    /// time before which no remaining or unfinished point was begun.
-    pub(super) async fn remove_old_points(&self) -> Result<Option<TimestampMs>, RemoteError> {
-        let names = self.point_names().await?;
-        let (mut oldest, mut keeps_any) = (None, self.node.configs(&self.metadata.image()).has_backup());
-        for (index, name) in names.iter().enumerate() {
-            match self.read_point(name).await {
-                Ok(Some(point)) if self.has_delay_passed(point.time) => oldest = Some((index, point.time)),
-                Ok(Some(point)) => {
-                    (oldest, keeps_any) = (oldest.or(Some((0, point.time))), true);
-                    break;
-                }
-                Err(error) if error.kind != RemoteErrorKind::Missing => return Err(error),
-                _ => {}
-            }
-        }
-        let kept = keeps_any.then(|| oldest.unwrap_or((0, TimestampMs::NONE)));
-        for name in &names[..kept.map_or(names.len(), |(index, _)| index)] {
-            self.delete_folder(&keys::point(name), keys::point_complete(name)).await?;
-        }
-        Ok(kept.map(|(_, time)| time))
+    /// Ends these points by deleting their `complete`. Sweeps then find the objects that only they have named.
+    pub(crate) async fn revoke_points(&self, names: &[&str], pins: &Pins) -> Result<(), RemoteError> {
+        let complete = names.iter().map(|name| Garbage::in_point(name, keys::point_complete(name), pins));
+        self.delete_all(&mut complete.collect()).await
     }
 
-    /// A partition's head, and up to where that has the records of a point.
-    pub(crate) async fn head_at_point(
+    /// Deletes the folder of a point that is revoked.
+    pub(crate) async fn delete_parts(&self, name: &str, pins: &Pins) -> Result<(), RemoteError> {
+        let folder = keys::point(name);
+        let mut parts = Vec::new();
+        let add = |part: &str| parts.push(Garbage::in_point(name, format!("{folder}{part}"), pins));
+        self.store.for_each_object(&folder, add).await?;
+
+        self.delete_all(&mut parts).await
+    }
+
+    /// The pins, with their version if the bucket has any.
+    pub(crate) async fn read_pins(&self) -> Result<(Pins, Option<ObjectVersion>), RemoteError> {
+        let found = self.store.get(keys::PINS, Pins::decode).await?;
+        Ok(found.map(|(pins, version, _)| (pins, Some(version))).unwrap_or_default())
+    }
+
+    /// Replaces the pins that were read in this `version`.
+    pub(crate) async fn write_pins(
         &self,
-        folder: &str,
-        generation: u32,
-        end: PointEnd,
-        may_have_taken_over: bool,
-    ) -> Result<(Option<Head>, Offset), RemoteError> {
-        let key = head_key(folder);
-        let head = self.store.get(&key, Head::decode).await?.map(|(head, ..)| head);
-        let generation = head
-            .as_ref()
-            .filter(|_| may_have_taken_over)
-            .map_or(generation, |it| it.writer.generation.max(generation));
-        match end.within(generation, head.as_ref()) {
-            Ok(offset) => Ok((head, offset)),
-            Err(_) if head.is_none() => Err(RemoteError::missing(&key)),
-            Err(reason) => Err(RemoteError::corrupt(&key, reason)),
-        }
-    }
-
-    /// Fails if an object of the head does not exist.
-    pub(crate) async fn require_objects(&self, folder: &str, head: &Head) -> Result<(), RemoteError> {
-        self.first_missing(folder, head)
-            .await?
-            .map_or(Ok(()), |it| Err(RemoteError::missing(&it.data_key(folder))))
-    }
-
-    /// The first object that does not exist, unless its writer has replaced or expired it meanwhile.
-    pub(super) async fn first_missing(
-        &self,
-        folder: &str,
-        head: &Head,
-    ) -> Result<Option<Entry>, RemoteError> {
-        // Random numbers take less memory than names.
-        let (mut listed, mut page) = (BTreeSet::new(), None);
-        while !head.objects.is_empty() {
-            let listing = self.store.list(folder, page.as_deref()).await?;
-            listed.extend(listing.objects.iter().filter_map(|name| keys::random_of_data(name)));
-            page = listing.next_page;
-            if page.is_none() {
-                break;
-            }
-        }
-        let mut current = None;
-        for start in Vec::from_iter(head.pages.iter().map(|page| page.start).chain([head.end()])) {
-            for entry in self.store.objects_around(folder, head, start).await? {
-                if listed.contains(&entry.random) {
-                    continue;
-                }
-                if current.is_none() {
-                    current = self.store.read_head(folder).await?;
-                }
-                let current = current.as_ref().map_or(head, |stored| &stored.head);
-                if self.store.object_at(folder, current, entry.start).await? == Some(entry) {
-                    return Ok(Some(entry));
-                }
-            }
-        }
-        Ok(None)
+        pins: &Pins,
+        version: Option<ObjectVersion>,
+    ) -> Result<(), RemoteError> {
+        self.confirm_ownership().await?;
+        let condition = version.map_or(PutCondition::IfAbsent, PutCondition::IfMatch);
+        self.store.put(keys::PINS, vec![pins.encode()], condition).await.map(drop)
     }
 }

@@ -34,19 +34,27 @@ struct ReadyBlock {
 
 /// The batches of a block that a request gets, and the offset after them.
 fn select(block: &Bytes, request: &ReadRequest, block_end: Offset) -> (Bytes, Offset) {
-    let (mut from, mut to, mut end) = (0, 0, request.offset);
+    let mut from = 0;
+    let mut to = 0;
+    let mut end = request.offset;
+
     for batch in Batches::new(block).map_while(Result::ok) {
-        let (last, next) = (batch.header.last_offset(), to + batch.bytes.len());
+        let last = batch.header.last_offset();
+        let next = to + batch.bytes.len();
         if last < request.offset {
-            (from, to) = (next, next);
+            from = next;
+            to = next;
             continue;
         }
+
         let fits = (next - from) as u64 <= request.bytes_max || from == to && request.at_least_one;
         if !fits || last >= request.upper_bound.min(block_end) {
             break;
         }
-        (to, end) = (next, last.plus(1));
+        to = next;
+        end = last.plus(1);
     }
+
     // A small slice would keep the whole block alive.
     let batches = if 2 * (to - from) < block.len() {
         Bytes::copy_from_slice(&block[from..to])
@@ -79,18 +87,25 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 return RemoteRead::Pending;
             }
         };
-        let (mut rest, mut parts, mut aborted, mut exhausted_count) = (*request, Vec::new(), Vec::new(), 0);
+
+        let mut rest = *request;
+        let mut parts = Vec::new();
+        let mut aborted = Vec::new();
+        let mut exhausted_count = 0;
         loop {
             let (batches, end) = select(&block.batches, &rest, block.end);
             if batches.is_empty() {
                 break;
             }
+
             aborted.extend(block.aborted.iter().filter(|it| it.overlaps(&(rest.offset..end))).copied());
-            (rest.offset, rest.bytes_max) = (end, rest.bytes_max.saturating_sub(batches.len() as u64));
+            rest.offset = end;
+            rest.bytes_max = rest.bytes_max.saturating_sub(batches.len() as u64);
             parts.push(batches);
             if end < block.end {
                 break;
             }
+
             self.blocks.table.lock().slots.remove(&block.key);
             exhausted_count += 1;
             match self.ready_block((lineage, end)) {
@@ -98,9 +113,11 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 _ => break,
             }
         }
+
         if exhausted_count > 0 && self.blocks.has_spare(block.batches.len() as u64) {
             self.read_ahead(partition, (lineage, rest.offset), local_start, exhausted_count);
         }
+
         aborted.sort_by_key(|it: &AbortedTransaction| it.last_offset);
         aborted.dedup_by_key(|it| it.last_offset);
         mistakes::inject!(RemoteReadsOmitAborts => let aborted = Vec::new());
@@ -122,6 +139,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             .map(|(key, _)| key);
         let has_advanced = previous.and_then(|key| table.slots.remove(&key)).is_some();
         drop(table);
+
         if has_advanced && self.blocks.has_spare(self.config.block_bytes()) {
             self.read_ahead(partition, (lineage, request.offset), local_start, 1);
         }
@@ -138,7 +156,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         }
     }
 
-    /// The downloaded block with this offset, or what a fetch gets instead; `None` if nobody has requested it.
+    /// The downloaded block with this offset, or what a fetch gets instead; `None` if no fetch has requested it.
     fn ready_block(&self, position: Position) -> Option<Result<ReadyBlock, RemoteRead>> {
         let mut table = self.blocks.table.lock();
         let (key, slot) = table.find(position)?;
@@ -149,7 +167,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             Content::Ready { batches, aborted, .. } => {
                 Ok(ReadyBlock { key, end: slot.end, batches: batches.clone(), aborted: Arc::clone(aborted) })
             }
-            Content::Failed(true) => Err(RemoteRead::Unreadable),
+            Content::Failed(kind) if kind.is_of_partition() => Err(RemoteRead::Unreadable),
             _ => Err(RemoteRead::Pending),
         })
     }
@@ -162,11 +180,14 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         local_start: Offset,
         sent_count: usize,
     ) {
-        let (mut table, mut count) = (self.blocks.table.lock(), 0);
+        let mut table = self.blocks.table.lock();
+        let mut count = 0;
         while let Some((_, slot)) = table.find((lineage, next)) {
-            (next, count) = (slot.end, count + 1);
+            next = slot.end;
+            count += 1;
         }
         drop(table);
+
         if next < local_start && count < BLOCKS_AHEAD {
             self.start_lookup(
                 partition,

@@ -17,12 +17,15 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         end: Offset,
         writer: Writer,
     ) -> Result<Option<BuiltObject>, RemoteError> {
-        let (store, env) = (&self.store, &self.node.env);
+        let store = &self.store;
+        let env = &self.node.env;
         let state = match store.object_before(folder, head, entry.start).await? {
             Some(previous) => store.end_state(folder, &previous).await?,
             None => EndState::default(),
         };
-        let (footer, start) = (store.footer(folder, entry).await?, entry.start.max(head.log_start));
+        let footer = store.footer(folder, entry).await?;
+
+        let start = entry.start.max(head.log_start);
         let mut builder = ObjectBuilder::new(start, state, (writer, env.random_u64()), env.wall_clock());
         for block in footer.blocks_from(start).iter().take_while(|block| block.offsets.start < end) {
             let bytes = store.block(folder, entry, block).await?;
@@ -36,10 +39,11 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 pushed.map_err(|reason| RemoteError::corrupt(&entry.data_key(folder), reason))?;
             }
         }
-        let mut built = builder.finish(i64::MAX);
-        if let Some(built) = built.as_mut().filter(|_| entry.last_crc == 0) {
+
+        let Some(mut built) = builder.finish(i64::MAX) else { return Ok(None) };
+        if entry.last_crc == 0 {
             built.entry.last_crc = 0;
         }
-        Ok(built)
+        Ok(Some(built))
     }
 }

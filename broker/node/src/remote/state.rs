@@ -1,16 +1,23 @@
 //! The few numbers that a broker keeps of each partition in the bucket, and what it reports of them.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use env::Env;
 use model::{Instant, LeaderEpoch, Offset, TimestampMs};
 use parking_lot::Mutex;
-use remote::Entry;
+use remote::{Entry, Head, Writer};
 use storage::Log;
 
+use super::manifests::PendingSave;
 use super::ownership::Role;
 use super::recopy::Recopy;
+use super::sweep::SweepSchedule;
+use super::unreadable::Unreadable;
 use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage};
+
+/// A former leader sees a conflict for a moment, and any store fails now and then.
+const FAILURES_TOLERATED: u32 = 2;
 
 /// The state of a broker's bucket.
 #[derive(Clone, Debug)]
@@ -64,46 +71,86 @@ pub(super) struct Progress {
     /// What the fields below belong to; they start anew when it changes.
     pub(super) term: Term,
     pub(super) head: Option<HeadSummary>,
-    /// No visit starts before this time.
+    /// No pass starts before this time.
     pub(super) paused_until: Instant,
     pub(super) failures: Failures,
     /// Those of a leader's comparison before it serves.
     pub(super) claim_failures: Failures,
-    pub(super) sweep: Sweep,
+    pub(super) sweep: SweepSchedule,
+    /// What the newest recovery point has asked for.
+    pub(super) save: Option<Box<PendingSave>>,
+    /// An offset whose object may be damaged. The next pass checks it.
+    pub(super) suspect: Option<Offset>,
+    /// Whether a tiered topic's head was found to have records that compaction has erased from the log.
+    pub(super) has_erased_records: bool,
     pub(super) lag: Lag,
     /// A new copy of a compacted log, until it replaces the head's.
     pub(super) recopy: Option<Box<Recopy>>,
     /// When the copy was begun from which this process has downloaded the log so far.
     pub(super) refilled_from: Option<TimestampMs>,
-    /// An offset that cannot be read, and why.
-    pub(super) unreadable: Option<(Offset, RemoteError)>,
+    pub(super) unreadable: Option<Unreadable>,
     /// Identifies the downloads of a log's generation.
     pub(super) lineage: Option<(u64, u64)>,
 }
 
+impl Progress {
+    /// The head as the last pass has left it, unless it must be read and compared again.
+    pub(super) fn trusted_head(&self) -> Option<HeadSummary> {
+        if self.failures.count > 0 || self.suspect.is_some() { None } else { self.head }
+    }
+}
+
+/// The circumstances under which a replica works with the bucket.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Term {
     pub(super) role: Role,
+    /// How often the bucket was found emptied.
+    pub(super) loss_count: u32,
     pub(super) led_epoch: Option<LeaderEpoch>,
     pub(super) is_in_bucket: bool,
+    pub(super) is_tiered: bool,
+    pub(super) is_compacted: bool,
 }
 
-/// The head as the leader's last successful visit left it.
+impl Term {
+    /// `None` unless the replica leads, and its cluster owns the bucket.
+    pub(super) fn writer(&self) -> Option<Writer> {
+        let Role::Owner(generation) = self.role else { return None };
+        Some(Writer { generation, epoch: self.led_epoch? })
+    }
+}
+
+/// The head as the leader's last successful pass has left it.
 #[derive(Clone, Copy)]
 pub(super) struct HeadSummary {
     pub(super) random: u64,
+    pub(super) fingerprint: u64,
     pub(super) log_start: Offset,
+    end: Offset,
     pub(super) size_bytes: u64,
+    pub(super) has_manifests: bool,
     pub(super) oldest: Option<Entry>,
     /// When retention may be applied again.
     pub(super) retention_at: Instant,
 }
 
-#[derive(Clone, Default)]
-pub(super) struct Sweep {
-    pub(super) due_at: Instant,
-    /// Where the listing continues.
-    pub(super) page: Option<String>,
+impl HeadSummary {
+    pub(super) fn new(head: &Head, oldest: Option<Entry>, retention_at: Instant) -> Self {
+        Self {
+            random: head.random,
+            fingerprint: head.fingerprint(),
+            log_start: head.log_start,
+            end: head.end(),
+            size_bytes: head.size_bytes(),
+            has_manifests: head.has_manifests,
+            oldest,
+            retention_at,
+        }
+    }
+
+    pub(super) fn offsets(&self) -> Range<Offset> {
+        self.log_start..self.end
+    }
 }
 
 /// For how long committed records have waited. It needs no request, so it grows while the store is down.
@@ -111,23 +158,29 @@ pub(super) struct Sweep {
 pub(super) struct Lag {
     /// No waiting record was committed before this time.
     pub(super) since: Option<Instant>,
-    /// A high watermark and its time, which is the next `since`.
-    mark: (Offset, Instant),
+    /// Once the records before this offset are uploaded, `since` becomes `mark_time`.
+    mark: Offset,
+    mark_time: Instant,
 }
 
 impl Lag {
-    /// `is_upload` says that one begins now.
-    pub(super) fn update<E: Env>(&mut self, log: &Log<E>, now: Instant, is_upload: bool) {
-        let end = log.uploaded().map_or(Offset(0), |it| it.end).max(log.local_start_offset());
-        let mark = (log.high_watermark(), now);
-        match self.since {
-            _ if end >= mark.0 || log.config().upload_interval().is_none() => self.since = None,
-            None => *self = Self { since: Some(now), mark },
-            Some(_) if end >= self.mark.0 => *self = Self { since: Some(self.mark.1), mark },
-            // It will take all of them.
-            Some(_) if is_upload => self.mark = (log.last_stable_offset().max(self.mark.0), now),
-            Some(_) => {}
+    pub(super) fn update<E: Env>(&mut self, log: &Log<E>, now: Instant) {
+        let uploaded_end = log.uploaded().map_or(Offset(0), |it| it.end).max(log.local_start_offset());
+        let mark = log.high_watermark();
+
+        if uploaded_end >= mark || log.config().upload_interval().is_none() {
+            self.since = None;
+        } else if self.since.is_none() {
+            *self = Self { since: Some(now), mark, mark_time: now };
+        } else if uploaded_end >= self.mark {
+            *self = Self { since: Some(self.mark_time), mark, mark_time: now };
         }
+    }
+
+    /// An upload begins that will take all stable records.
+    pub(super) fn begin_full_upload<E: Env>(&mut self, log: &Log<E>, now: Instant) {
+        self.mark = self.mark.max(log.last_stable_offset());
+        self.mark_time = now;
     }
 }
 
@@ -135,23 +188,26 @@ impl Lag {
 #[derive(Default)]
 pub(super) struct Failures {
     pub(super) count: u32,
+    /// The cause that the status shows.
     pub(super) problem: Option<RemoteError>,
+    /// The last cause, even if it usually passes by itself.
+    last: Option<Box<RemoteError>>,
 }
 
 impl Failures {
-    /// Records the outcome of work, and returns a problem that is new.
-    pub(super) fn record(&mut self, outcome: Result<(), RemoteError>) -> Option<RemoteError> {
-        let Err(error) = outcome else {
-            (self.count, self.problem) = (0, None);
-            return None;
-        };
+    /// Records a failure, and returns whether the status shows a new kind of problem now.
+    pub(super) fn add(&mut self, error: &RemoteError) -> bool {
         self.count = self.count.saturating_add(1);
-        // A former leader sees a conflict for a moment, and any store fails now and then.
-        if self.count < 3 || error.kind == RemoteErrorKind::Retry {
-            return None;
+        if self.count <= FAILURES_TOLERATED {
+            return false;
+        }
+
+        self.last = Some(Box::new(error.clone()));
+        if error.kind == RemoteErrorKind::Retry {
+            return false;
         }
         let before = self.problem.replace(error.clone());
-        Some(error).filter(|error| before.is_none_or(|before| before.kind != error.kind))
+        before.is_none_or(|before| before.kind != error.kind)
     }
 }
 
@@ -162,16 +218,29 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         progress.failures.problem.clone().or(progress.claim_failures.problem.clone())
     }
 
+    /// Why a leader's uploads keep failing although the bucket works.
+    pub(crate) fn own_failure(&self, partition: &P) -> Option<RemoteError> {
+        if !self.is_healthy() {
+            return None;
+        }
+        partition.remote().progress.lock().failures.last.as_deref().cloned()
+    }
+
     /// `None` if the partition is neither tiered nor backed up, or is stalled.
     pub(crate) fn view(&self, partition: &P) -> Option<RemoteView> {
         partition.try_with(|log| {
             let is_tiered = log.config().tiering.is_some();
-            (is_tiered || log.config().is_in_bucket() && !self.only_reads()).then_some(())?;
+            let is_uploaded = log.config().is_in_bucket() && !self.only_reads();
+            if !is_tiered && !is_uploaded {
+                return None;
+            }
+
             let problem = self.problem(partition);
-            let (progress, is_leader) = (partition.remote().progress.lock(), partition.led_epoch().is_some());
-            let since = progress.lag.since.filter(|_| is_leader);
-            let unreadable =
-                progress.unreadable.as_ref().filter(|(offset, _)| *offset >= log.log_start_offset());
+            let is_leader = partition.led_epoch().is_some();
+            let progress = partition.remote().progress.lock();
+            let since = if is_leader { progress.lag.since } else { None };
+            let unreadable = progress.unreadable.as_ref().filter(|it| it.offset >= log.log_start_offset());
+
             Some(RemoteView {
                 is_leader: is_leader || progress.claim_failures.count > 0,
                 is_tiered,
@@ -182,7 +251,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 remote_bytes: progress.head.map(|head| head.size_bytes),
                 lag_bytes: since.map_or(0, |_| log.pending_bytes()),
                 lag: since.map_or(Duration::ZERO, |since| self.node.env.now().saturating_since(since)),
-                problem: problem.or(unreadable.map(|(_, error)| error.clone())),
+                problem: problem.or(unreadable.and_then(|it| it.reported.clone())),
             })
         })?
     }

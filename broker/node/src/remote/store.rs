@@ -166,7 +166,8 @@ impl<E: Env> Store<E> {
     }
 
     /// Deletes an object, if it exists.
-    pub(super) async fn delete(&self, key: &str) -> Result<(), RemoteError> {
+    pub(super) async fn delete(&self, garbage: &remote::Garbage) -> Result<(), RemoteError> {
+        let key = garbage.key();
         self.request(Action::Delete, key, || self.bucket.delete(key)).await
     }
 

@@ -8,6 +8,7 @@ use records::Batches;
 use remote::{Block, Entry, containing};
 use storage::TimestampedOffset;
 
+use super::downloads::HeadSource;
 use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage};
 
 type Found = Result<Option<TimestampedOffset>, RemoteError>;
@@ -24,20 +25,27 @@ pub(crate) enum TimeQuery {
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     /// Searches `offsets`, which end at the local start.
     pub(crate) async fn find_time(&self, partition: &P, offsets: Range<Offset>, query: TimeQuery) -> Found {
-        match self.search(partition, offsets.clone(), query, false).await {
+        match self.search(partition, offsets.clone(), query, HeadSource::Cache).await {
             Err(error) if error.kind == RemoteErrorKind::Missing => {
-                self.search(partition, offsets, query, true).await
+                self.search(partition, offsets, query, HeadSource::Bucket).await
             }
             found => found,
         }
     }
 
-    async fn search(&self, partition: &P, offsets: Range<Offset>, query: TimeQuery, is_fresh: bool) -> Found {
-        let (folder, readable) =
-            (partition.folder(), self.readable(partition, offsets.end.plus(-1), is_fresh).await?);
+    async fn search(
+        &self,
+        partition: &P,
+        offsets: Range<Offset>,
+        query: TimeQuery,
+        source: HeadSource,
+    ) -> Found {
+        let folder = partition.folder();
+        let readable = self.readable(partition, offsets.end.plus(-1), source).await?;
         let head = &readable.stored.head;
         let offsets = offsets.start.max(head.log_start)..offsets.end;
         let (TimeQuery::From(mut time) | TimeQuery::Largest(mut time)) = query;
+
         // The largest timestamp is at least that of any entry that is wholly in range, so few others remain.
         let raise = |time: &mut TimestampMs, range: Range<Offset>, largest: TimestampMs| {
             if matches!(query, TimeQuery::Largest(_))
@@ -48,9 +56,12 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             }
         };
         let overlaps = |range: Range<Offset>| range.start < offsets.end && offsets.start < range.end;
-        let (mut entries, mut best) = (Vec::from_iter(head.entries().copied()), None);
+
+        let mut best = None;
+        let mut entries = Vec::from_iter(head.entries().copied());
         entries.iter().for_each(|it| raise(&mut time, it.start..it.end, it.max_timestamp));
         entries.reverse();
+
         while let Some(entry) = entries.pop() {
             if entry.max_timestamp < time || !overlaps(entry.start..entry.end) {
                 continue;
@@ -61,6 +72,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 entries.extend(page.0.iter().rev());
                 continue;
             }
+
             let footer = self.store.footer(&folder, &entry).await?;
             footer.blocks.iter().for_each(|it| raise(&mut time, it.offsets.clone(), it.max_timestamp));
             for block in &footer.blocks {
@@ -75,7 +87,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 if matches!(query, TimeQuery::From(_)) || record.timestamp.0 == i64::MAX {
                     return Ok(Some(record));
                 }
-                (time, best) = (TimestampMs(record.timestamp.0 + 1), Some(record));
+                time = TimestampMs(record.timestamp.0 + 1);
+                best = Some(record);
             }
         }
         Ok(best)
@@ -88,9 +101,10 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         offsets: &Range<Offset>,
         (query, time): (TimeQuery, TimestampMs),
     ) -> Found {
-        let (folder, _memory) =
-            (partition.folder(), self.blocks.reserve(&self.node.env, block.size_bytes(), || true).await);
+        let folder = partition.folder();
+        let _memory = self.blocks.reserve(&self.node.env, block.size_bytes(), || true).await;
         let bytes = self.store.block(&folder, entry, block).await?;
+
         let mut batches: Vec<_> = Batches::new(&bytes).map_while(Result::ok).collect();
         batches.retain(|it| {
             offsets.contains(&it.header.last_offset())
@@ -99,6 +113,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         if matches!(query, TimeQuery::Largest(_)) {
             batches.sort_by_key(|it| std::cmp::Reverse(it.header.indexed_timestamp()));
         }
+
         for batch in batches {
             let time = if matches!(query, TimeQuery::Largest(_)) {
                 time.max(batch.header.indexed_timestamp())

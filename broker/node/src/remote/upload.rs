@@ -1,11 +1,16 @@
 //! Copies a leader's stable batches into objects. One is built while the earlier ones are sent.
+//!
+//! Records wait until they fill an object, until the upload interval ends, or until a recovery point or the local retention
+//! asks for them. The head's last small objects are uploaded again together with them, as [`merge_start`] decides.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use env::{Env, PutCondition};
 use model::Offset;
-use remote::{BuiltObject, EndState, ObjectBuilder};
-use storage::{ReadRequest, StorageError};
+use remote::keys::ObjectKind;
+use remote::{BuiltObject, EndState, Entry, MergePolicy, ObjectBuilder, merge_start};
+use storage::{LogConfig, ReadRequest, StorageError};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::agreement::LogShape;
@@ -15,17 +20,52 @@ use super::{RemoteError, RemoteOwner, RemoteStorage, with_log};
 use crate::raft::read_parts;
 
 /// How many objects share one write of the head.
-const OBJECTS_PER_VISIT: u64 = 8;
-/// A last object below this part of a full one is replaced together with the next records.
+const OBJECTS_PER_PASS: u64 = 8;
+/// Objects below this part of a full one are small.
 const SMALL_OBJECT_DIVISOR: u64 = 16;
 
+/// What an upload continues.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Upload {
+pub(super) enum UploadKind {
+    /// The partition's head.
+    Append,
+    /// A new copy of the whole log, which takes compacted batches too.
+    Recopy,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum UploadOutcome {
     Done,
     /// A full object is still waiting.
     HasMore,
     /// The log cleaner was first, so the next batches may lack tombstones, or values whose successors come later.
     IsCompacted,
+}
+
+/// The log at the start of an upload.
+struct UploadPlan {
+    kind: UploadKind,
+    config: Arc<LogConfig>,
+    /// The last stable offset.
+    end: Offset,
+    /// This replica's cleaner may have removed records before this offset.
+    cleaned_end: Offset,
+    /// Whether it takes all stable records, and not only full objects.
+    flushes: bool,
+}
+
+impl UploadPlan {
+    /// Whether the batches must be as they were written.
+    fn needs_originals(&self) -> bool {
+        mistakes::inject!(CompactedBatchesAreAppendedToTheBackup => return false);
+        self.config.cleanup_policy.compact && self.kind == UploadKind::Append
+    }
+
+    /// Whether a gap in the offsets shows compaction, by the replica from which this one has copied the log. A mirror link
+    /// leaves gaps in any case.
+    fn refuses_gaps(&self) -> bool {
+        self.needs_originals() && self.config.mirror_link.is_none()
+    }
 }
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
@@ -36,125 +76,210 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 }
 
 impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
-    /// Uploads what is due, and adds it to the head. A copy of the whole log takes compacted batches too.
-    pub(super) async fn upload(&mut self, shape: &LogShape, is_recopy: bool) -> Result<Upload, RemoteError> {
-        let (remote, partition, full) = (self.remote, self.partition, self.remote.config.object_bytes());
-        let (env, failed) = (&remote.node.env, |error| remote.read_failed(partition, &error));
-        let (config, end, cleaned_end, flushes) = with_log(partition, |log| {
-            let mut progress = partition.remote().progress.lock();
-            let flushes = is_flush_due(log, &progress, env.now());
-            progress.lag.update(
-                log,
-                env.now(),
-                flushes && log.pending_bytes() < full * OBJECTS_PER_VISIT / 2,
-            );
+    /// Uploads what is due, and adds it to the head.
+    pub(super) async fn upload(
+        &mut self,
+        shape: &LogShape,
+        kind: UploadKind,
+    ) -> Result<UploadOutcome, RemoteError> {
+        let plan = self.plan_upload(kind)?;
+        if plan.config.upload_interval().is_none() || plan.end <= self.head.end() {
+            return Ok(UploadOutcome::Done);
+        }
+        if plan.needs_originals() && self.head.end() < plan.cleaned_end {
+            return Ok(UploadOutcome::IsCompacted);
+        }
+
+        let new_bytes = self.local_bytes(self.head.end()..plan.end).await?;
+        if !plan.flushes && new_bytes < self.remote.config.object_bytes() {
+            return Ok(UploadOutcome::Done);
+        }
+
+        let start = self.merged_start(&plan, shape, new_bytes).unwrap_or(self.head.end());
+        self.send_objects(&plan, shape, start).await
+    }
+
+    fn plan_upload(&self, kind: UploadKind) -> Result<UploadPlan, RemoteError> {
+        let now = self.remote.node.env.now();
+        with_log(self.partition, |log| {
+            let mut progress = self.partition.remote().progress.lock();
+            let is_due = is_flush_due(log, &progress, now);
+
+            progress.lag.update(log, now);
+            if is_due && log.pending_bytes() < self.remote.config.object_bytes() * OBJECTS_PER_PASS / 2 {
+                progress.lag.begin_full_upload(log, now);
+            }
+
             let end = log.last_stable_offset();
             mistakes::inject!(UploadPassesTheStableOffset => let end = log.high_watermark());
-            (Arc::clone(log.config()), end, log.cleaned_end(), flushes || is_recopy)
-        })?;
-        if config.upload_interval().is_none() || end <= self.head.end() {
-            return Ok(Upload::Done);
-        }
-        let needs_originals = config.cleanup_policy.compact && !is_recopy;
-        mistakes::inject!(CompactedBatchesAreAppendedToTheBackup => let needs_originals = false);
-        if needs_originals && self.head.end() < cleaned_end {
-            return Ok(Upload::IsCompacted);
-        }
-        // A replica may have copied a compacted log. A mirror link leaves gaps in any case.
-        let refuses_gaps = needs_originals && config.mirror_link.is_none();
-        let small = self.head.objects.last().filter(|last| {
-            last.data_bytes < full / SMALL_OBJECT_DIVISOR
-                && last.start >= shape.local_start.max(self.head.log_start).max(cleaned_end)
-                && (last.last_crc != 0 || !refuses_gaps)
-                && env.wall_clock().0.saturating_sub(last.created.0) < config.segment_ms
-        });
-        let mut start = small.map_or(self.head.end(), |last| last.start);
-        let (from, first) = storage::locate(partition, start).await.map_err(failed)?;
-        let (to, _) = storage::locate(partition, end).await.map_err(failed)?;
-        let mut waiting =
-            with_log(partition, |log| log.bytes_from(start, from).saturating_sub(log.bytes_from(end, to)))?;
-        if !flushes && waiting < full {
-            return Ok(Upload::Done);
-        }
-        let mut state = self.state_at_end(first.map_or(start, |it| it.base_offset.min(start))).await?;
-        let (mut sending, mut has_gap) = (Vec::new(), false);
-        while (sending.len() as u64) < OBJECTS_PER_VISIT && start < end && (flushes || waiting >= full) {
+            UploadPlan {
+                kind,
+                config: Arc::clone(log.config()),
+                end,
+                cleaned_end: log.cleaned_end(),
+                flushes: is_due || kind == UploadKind::Recopy,
+            }
+        })
+    }
+
+    /// The size of the log's batches with these offsets.
+    pub(super) async fn local_bytes(&self, offsets: Range<Offset>) -> Result<u64, RemoteError> {
+        let failed = |error| self.remote.read_failed(self.partition, &error);
+        let (start_position, _) = storage::locate(self.partition, offsets.start).await.map_err(failed)?;
+        let (end_position, _) = storage::locate(self.partition, offsets.end).await.map_err(failed)?;
+
+        with_log(self.partition, |log| {
+            log.bytes_from(offsets.start, start_position)
+                .saturating_sub(log.bytes_from(offsets.end, end_position))
+        })
+    }
+
+    /// The first offset of the small objects that this upload replaces. The log must still have them unchanged.
+    fn merged_start(&self, plan: &UploadPlan, shape: &LogShape, new_bytes: u64) -> Option<Offset> {
+        let now = self.remote.node.env.wall_clock();
+        let unchanged_from = shape.local_start.max(self.head.log_start).max(plan.cleaned_end);
+        let is_replaceable = |object: &Entry| {
+            object.start >= unchanged_from
+                && (object.last_crc != 0 || !plan.refuses_gaps())
+                && now.0.saturating_sub(object.created.0) < plan.config.segment_ms
+        };
+
+        let policy = if self.head.has_manifests { MergePolicy::Geometric } else { MergePolicy::Always };
+        let small_bytes = self.remote.config.object_bytes() / SMALL_OBJECT_DIVISOR;
+        merge_start(&self.head.objects, new_bytes, policy, small_bytes, is_replaceable)
+    }
+
+    /// Builds and sends the objects from `start` on, and adds them to the head.
+    async fn send_objects(
+        &mut self,
+        plan: &UploadPlan,
+        shape: &LogShape,
+        mut start: Offset,
+    ) -> Result<UploadOutcome, RemoteError> {
+        let remote = self.remote;
+        let full_bytes = remote.config.object_bytes();
+        let mut waiting_bytes = self.local_bytes(start..plan.end).await?;
+        let mut state = self.state_at_end().await?;
+
+        let mut sending = Vec::new();
+        let mut outcome = UploadOutcome::Done;
+        while (sending.len() as u64) < OBJECTS_PER_PASS
+            && start < plan.end
+            && (plan.flushes || waiting_bytes >= full_bytes)
+        {
             let quota = || remote.setting("remote.log.manager.copy.max.bytes.per.second");
-            remote.store.writes.pace(env, waiting.min(full), quota).await;
-            let memory = remote.reserve_upload(waiting.min(full)).await;
-            let builder = self.build(start..end, std::mem::take(&mut state), shape).await?;
+            remote.store.writes.pace(&remote.node.env, waiting_bytes.min(full_bytes), quota).await;
+            let memory = remote.reserve_upload(waiting_bytes.min(full_bytes)).await;
+
+            let builder = self.build(start..plan.end, std::mem::take(&mut state), shape).await?;
             let is_compacted = builder.is_compacted();
-            has_gap = is_compacted && refuses_gaps;
-            let Some(BuiltObject { mut entry, parts, state: next }) =
-                builder.finish(config.producer_id_expiration_ms).filter(|_| !has_gap)
-            else {
+            if is_compacted && plan.refuses_gaps() {
+                outcome = UploadOutcome::IsCompacted;
                 break;
-            };
-            if is_compacted && config.tiering.is_none() {
+            }
+            let Some(built) = builder.finish(plan.config.producer_id_expiration_ms) else { break };
+
+            let BuiltObject { mut entry, parts, state: end_state } = built;
+            if is_compacted && (plan.config.tiering.is_none() || plan.kind == UploadKind::Recopy) {
                 entry.last_crc = 0;
             }
-            (start, waiting, state) = (entry.end, waiting.saturating_sub(entry.data_bytes), next);
-            let (this, key) = (Arc::clone(remote), entry.data_key(&self.folder));
+            start = entry.end;
+            state = end_state;
+            waiting_bytes = waiting_bytes.saturating_sub(entry.data_bytes);
+            outcome = if waiting_bytes >= full_bytes { UploadOutcome::HasMore } else { UploadOutcome::Done };
+
+            let sender = Arc::clone(remote);
+            let key = entry.data_key(&self.folder);
             sending.push(remote.node.spawn_with_output("remote-upload", async move {
                 let _memory = memory;
-                this.store.put(&key, parts, PutCondition::Always).await.map(|_| entry)
+                sender.store.put(&key, parts, PutCondition::Always).await.map(|_| entry)
             }));
             if remote.store.writes.is_failing() {
                 break;
             }
         }
+
         let sent = futures::future::join_all(sending).await;
-        if with_log(partition, |log| log.generation())? != shape.generation {
-            return Err(RemoteError::retry("the log was truncated, compacted or repaired"));
-        }
-        // Those before a failure count, so that an unreliable store still makes progress.
-        let has_sent = sent.first().cloned().transpose()?.is_some();
-        for entry in sent.into_iter().map_while(Result::ok) {
-            let replaced = self.head.push(entry, &shape.epochs);
-            self.unused.extend(replaced.map(|it| it.data_key(&self.folder)));
-            if entry.end == state.offset {
-                remote.store.remember_end_state(&self.folder, &entry, std::mem::take(&mut state));
-            }
-        }
-        Ok(match has_sent && waiting >= full {
-            _ if has_gap => Upload::IsCompacted,
-            true => Upload::HasMore,
-            false => Upload::Done,
-        })
+        self.add_sent(sent, state, shape)?;
+        Ok(outcome)
     }
 
-    /// The state at the head's end. Without an object, the log's first batch starts at `first_offset`.
-    async fn state_at_end(&self, first_offset: Offset) -> Result<EndState, RemoteError> {
+    /// Adds the objects before the first failure, so that an unreliable store still makes progress. `state` is that after
+    /// the last object that was built.
+    fn add_sent(
+        &mut self,
+        sent: Vec<Result<Entry, RemoteError>>,
+        state: EndState,
+        shape: &LogShape,
+    ) -> Result<(), RemoteError> {
+        if with_log(self.partition, |log| log.generation())? != shape.generation {
+            return Err(RemoteError::retry("the log was truncated, compacted or repaired"));
+        }
+        if let Some(Err(error)) = sent.first() {
+            return Err(error.clone());
+        }
+
+        for entry in sent.into_iter().map_while(Result::ok) {
+            let replaced = self.head.push(entry, &shape.epochs);
+            self.dropped.extend(replaced.iter().map(|object| object.name(ObjectKind::Data)));
+        }
+
+        if let Some(last) = self.head.objects.last().filter(|last| last.end == state.offset) {
+            self.remote.store.remember_end_state(&self.folder, last, state);
+        }
+        Ok(())
+    }
+
+    /// The producers and aborted transactions at the head's end.
+    async fn state_at_end(&self) -> Result<EndState, RemoteError> {
         if let Some(last) = self.head.objects.last() {
             return self.remote.store.end_state(&self.folder, last).await;
         }
-        let producers = storage::producers_at(self.partition, first_offset).await;
-        let producers = producers.map_err(|error| self.remote.read_failed(self.partition, &error))?;
-        Ok(EndState { offset: first_offset, producers, aborted: Vec::new() })
+
+        // The log start offset may be within a batch.
+        let failed = |error| self.remote.read_failed(self.partition, &error);
+        let start = self.head.log_start;
+        let (_, first_batch) = storage::locate(self.partition, start).await.map_err(failed)?;
+        let offset = first_batch.map_or(start, |batch| batch.base_offset.min(start));
+
+        let producers = storage::producers_at(self.partition, offset).await.map_err(failed)?;
+        Ok(EndState { offset, producers, aborted: Vec::new() })
     }
 
-    /// Reads the batches of one object.
+    /// Reads the batches of one object: at least one new batch, and then as many as fit.
     async fn build(
         &self,
-        offsets: std::ops::Range<Offset>,
+        offsets: Range<Offset>,
         state: EndState,
         shape: &LogShape,
     ) -> Result<ObjectBuilder, RemoteError> {
-        let (partition, env, config) = (self.partition, &self.remote.node.env, &self.remote.config);
-        let (failed, known_end) =
-            (|error| self.remote.read_failed(partition, &error), state.offset.max(offsets.start));
-        let mut builder =
-            ObjectBuilder::new(offsets.start, state, (self.writer, env.random_u64()), env.wall_clock());
+        let partition = self.partition;
+        let RemoteStorage { node, config, .. } = &**self.remote;
+        let failed = |error| self.remote.read_failed(partition, &error);
+
+        let known_end = state.offset.max(offsets.start);
+        let mut builder = ObjectBuilder::new(
+            offsets.start,
+            state,
+            (self.writer, node.env.random_u64()),
+            node.env.wall_clock(),
+        );
+
         while builder.end() <= known_end
             || builder.size_bytes() + config.block_bytes() <= config.object_bytes()
         {
-            let (offset, bytes_max) = (builder.end(), config.block_bytes());
-            let request = ReadRequest { offset, bytes_max, upper_bound: offsets.end, at_least_one: true };
+            let request = ReadRequest {
+                offset: builder.end(),
+                bytes_max: config.block_bytes(),
+                upper_bound: offsets.end,
+                at_least_one: true,
+            };
             let (slice, aborted) = storage::read_committed(partition, &request).await.map_err(failed)?;
             mistakes::inject!(UploadPassesTheStableOffset if slice.size_bytes == 0 => let slice = storage::read(partition, &request).await.map_err(failed)?);
             if slice.size_bytes == 0 {
                 break;
             }
+
             let pushed = match read_parts(&slice.parts).await {
                 Ok(batches) => {
                     builder.push(batches, slice.end_offset, &aborted, &shape.epochs).map_err(|it| it.0)
@@ -164,7 +289,8 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
                 }
             };
             if let Err(reason) = pushed {
-                storage::verify_again(partition, offset, slice.size_bytes).await.map_err(failed)?;
+                // This starts the repair of a corrupt segment.
+                storage::verify_again(partition, request.offset, slice.size_bytes).await.map_err(failed)?;
                 return Err(RemoteError::retry(reason));
             }
         }

@@ -307,6 +307,8 @@ impl<E: Env> Assigner<E> {
         let table = &self.replicas.logs.table;
         let level = |image: &MetadataImage| image.features.level(controller::REMOTE_FEATURE);
         if level(before) != level(image)
+            || before.is_restoring() != image.is_restoring()
+            || !before.retention_holds().eq(image.retention_holds())
             || delta.configs.iter().any(|resource| resource.kind == ConfigResourceType::Broker)
         {
             return table.all();

@@ -17,7 +17,7 @@ use super::{Logs, Partition, Remote};
 use crate::context::{NodeContext, spawn_detached};
 use crate::logs::LogOwner;
 use crate::raft::MetadataCache;
-use crate::remote::{Adoption, Recovery};
+use crate::remote::{Adoption, LogExtent, Recovery};
 
 const RETRY_BACKOFF: Duration = Duration::from_millis(300);
 const CONCURRENT_RECOVERIES: usize = 32;
@@ -166,10 +166,8 @@ impl<E: Env> RemoteRecovery<E> {
                 return Err(Failure::from("the replica still has a role, or is being truncated"));
             }
             let is_partial = election.is_restore || partition.with(|log| is_downloading(log));
-            Ok((
-                turn,
-                Box::pin(self.remote.claim(partition, election.epoch, election.cut, is_partial)).await?,
-            ))
+            let extent = if is_partial { LogExtent::Partial } else { LogExtent::Whole };
+            Ok((turn, Box::pin(self.remote.claim(partition, election.epoch, election.cut, extent)).await?))
         };
         let (_turn, recovery) = match election.deadline.map(|deadline| deadline.saturating_since(env.now())) {
             Some(left) => env::timeout(env, left, claiming).await.ok_or("the store does not respond")??,

@@ -1,13 +1,18 @@
 //! Tiered storage and backups, on a cluster with a dedicated controller and a simulated bucket. Record `n` has offset `n`.
 
 mod backup;
+mod costs;
 mod losses;
 mod lost_segments;
+mod mishaps;
 mod ownership;
+mod points;
 mod reads;
 mod restore;
 mod retention;
 mod stores;
+mod upgrade;
+mod verification;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -70,8 +75,18 @@ impl Cluster {
         bucket: &SimBucket,
         restore: Option<RestoreConfig>,
     ) -> Self {
-        let remote = RemoteConfig {
-            restore,
+        Self::start_at_level(world, name, bucket, 2, |remote| remote.restore = restore).await
+    }
+
+    /// Formats the nodes with this level of `ottla.remote.version`.
+    async fn start_at_level(
+        world: &World,
+        name: &'static str,
+        bucket: &SimBucket,
+        level: i16,
+        change: impl FnOnce(&mut RemoteConfig),
+    ) -> Self {
+        let mut remote = RemoteConfig {
             owner: name.to_owned(),
             delete_delay: 30 * SECOND,
             memory_bytes: 64 << 10,
@@ -82,6 +97,8 @@ impl Cluster {
             sweep_interval: 20 * SECOND,
             ..RemoteConfig::new(Arc::new(bucket.clone()))
         };
+        change(&mut remote);
+
         let (env, bootstrap) = (world.host("client").boot(), vec![format!("{name}-1:9092,{name}-2:9092")]);
         let client = Client::new(env.clone(), ClientConfig { bootstrap, ..Default::default() }).unwrap();
         let cluster = Self {
@@ -99,7 +116,7 @@ impl Cluster {
             let levels = [
                 ("eligible.leader.replicas.version", 1),
                 ("metadata.version", 30),
-                ("ottla.remote.version", 1),
+                ("ottla.remote.version", level),
             ];
             let format = Format {
                 cluster_id: "MkU3OEVBNTcwNTJENDM2Qg".to_owned(),

@@ -20,6 +20,7 @@ pub(super) const REMOTE_TAKEOVER: &str = "ottla.remote.takeover.generation";
 pub(super) const REMOTE_DELETE_DELAY: &str = "ottla.remote.delete.delay.ms";
 pub(super) const RESTORE_POINT: &str = "ottla.restore.point";
 pub(super) const RESTORE_TAKEOVER: &str = "ottla.restore.takeover";
+pub(super) const RESTORE_EXACT: &str = "ottla.restore.exact";
 pub(super) const RESTORE_TOPICS: &str = "ottla.restore.topics";
 pub(super) const RESTORE_EXCLUDED: &str = "ottla.restore.exclude.topics";
 pub(super) const RESTORE_BROKERS: &str = "ottla.restore.brokers";
@@ -202,7 +203,7 @@ pub const OWN_KEYS: &[OwnKey] = &[
         name: REMOTE_DELETE_DELAY,
         is_per_listener: false,
         default: "86400000",
-        doc: "How long the objects of a deleted topic or a truncated partition stay in the bucket.",
+        doc: "How long every recovery point, and the objects of a deleted topic or a truncated partition, stay in the bucket. A restored cluster that does not set it has the original's value.",
     },
     OwnKey {
         name: REMOTE_MEMORY,
@@ -216,7 +217,13 @@ pub const OWN_KEYS: &[OwnKey] = &[
         is_per_listener: false,
         default: "",
         doc: "Set on all nodes of a new cluster, [restores](../concepts/backup.md) it from the bucket: `latest`, a \
-              recovery point's name, or the newest before a time such as `2027-01-31T12:00:00Z`.",
+              recovery point's name, `pin:NAME`, or the newest before a time such as `2027-01-31T12:00:00Z`.",
+    },
+    OwnKey {
+        name: RESTORE_EXACT,
+        is_per_listener: false,
+        default: "false",
+        doc: "Whether the restore ends exactly at its recovery point. Otherwise it includes the intact records that were uploaded later.",
     },
     OwnKey {
         name: RESTORE_TAKEOVER,

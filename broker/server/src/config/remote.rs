@@ -8,7 +8,7 @@ use node::{RemoteConfig, RestoreConfig};
 use super::entries::Entries;
 use super::keys::{
     OWN_KEYS, REMOTE_DELETE_DELAY, REMOTE_MEMORY, REMOTE_OWNER, REMOTE_TAKEOVER, RESTORE_BROKERS,
-    RESTORE_EXCLUDED, RESTORE_POINT, RESTORE_TAKEOVER, RESTORE_TOPICS,
+    RESTORE_EXACT, RESTORE_EXCLUDED, RESTORE_POINT, RESTORE_TAKEOVER, RESTORE_TOPICS,
 };
 use super::{ConfigError, MemoryBudget, Remark};
 
@@ -52,6 +52,7 @@ pub(super) fn read(
                 .parse()
                 .map_err(|error| entries.error(RESTORE_POINT, format!("{RESTORE_POINT}: {error}")))?,
             takes_over: entries.own_boolean(RESTORE_TAKEOVER)?,
+            is_exact: entries.own_boolean(RESTORE_EXACT)?,
             topics: names(RESTORE_TOPICS),
             excluded_topics: names(RESTORE_EXCLUDED),
             broker_count: number(RESTORE_BROKERS, 0..=10_000)? as usize,

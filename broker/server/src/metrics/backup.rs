@@ -14,6 +14,12 @@ pub(super) fn write(text: &mut Text, view: &NodeView) {
             text.gauge(name, help).sample(&[], value);
         }
     };
+
+    if let Some(restore) = &view.restore {
+        let help = "Restored topics whose retention is held, because it would delete records at once.";
+        gauge("ottla_restore_held_topics", help, restore.held_topic_count.into());
+    }
+
     if let Some(restore) = view.restore.as_ref().filter(|it| it.phase != "Complete") {
         gauge("ottla_restore_partitions", "Partitions to restore.", restore.partition_count.into());
         gauge(
@@ -38,8 +44,25 @@ pub(super) fn write(text: &mut Text, view: &NodeView) {
                 "Time of the newest recovery point.",
                 backup.point_time_ms,
             ),
+            (
+                "ottla_backup_verified_age_seconds",
+                "Age of the newest verified recovery point, or of the first attempt.",
+                backup.verified_age_ms,
+            ),
+            (
+                "ottla_backup_verify_interval_seconds",
+                "How often a verification is begun.",
+                backup.verify_interval_ms,
+            ),
         ] {
             gauge(name, help, ms.div_euclid(1000));
+        }
+
+        let help = "1 if new recovery points are immutable, which needs ottla.remote.version 2.";
+        gauge("ottla_backup_immutable", help, backup.is_immutable.into());
+        if !backup.point.is_empty() {
+            let help = "Partitions that were unavailable for the newest recovery point.";
+            gauge("ottla_backup_lacking_partitions", help, backup.lacking_partition_count.into());
         }
     }
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use bytes::Bytes;
 use model::{NodeId, Offset, ProducerId};
-use remote::{Head, Page, keys};
+use remote::{Entry, Head, Page, keys};
 use storage::Log;
 
 use crate::SimEnv;
@@ -28,12 +28,17 @@ pub(crate) fn decode(bytes: &Bytes) -> Head {
     Head::decode(bytes).unwrap_or_else(|error| panic!("bucket: a head is corrupt: {error}"))
 }
 
-/// The keys of the pages and data objects of a head.
-pub(crate) fn named_keys(objects: &Objects, folder: &str, head: &Head) -> BTreeSet<String> {
+/// A head's data objects, without those of missing pages.
+pub(crate) fn data_entries(objects: &Objects, folder: &str, head: &Head) -> Vec<Entry> {
     let pages = head.pages.iter().filter_map(|it| Some(Page::decode(objects.get(&it.page_key(folder))?, it)));
     let paged =
         pages.flat_map(|page| page.unwrap_or_else(|error| panic!("bucket: a page is corrupt: {error}")).0);
-    let data = paged.chain(head.objects.iter().copied()).map(|entry| entry.data_key(folder));
+    paged.chain(head.objects.iter().copied()).collect()
+}
+
+/// The keys of the pages and data objects of a head.
+pub(crate) fn named_keys(objects: &Objects, folder: &str, head: &Head) -> BTreeSet<String> {
+    let data = data_entries(objects, folder, head).into_iter().map(|entry| entry.data_key(folder));
     data.chain(head.pages.iter().map(|entry| entry.page_key(folder))).collect()
 }
 

@@ -22,8 +22,14 @@ pub(crate) struct Promise {
     pub(crate) ends: Offsets,
     /// Those of the basic workload's group.
     pub(crate) commits: Offsets,
-    /// The ends of the heads, up to which a restore has later records too.
+    /// The log start offsets that the point has saved, whatever was deleted later.
+    pub(crate) starts: Offsets,
+    /// Up to where the restore has later records too.
     pub(crate) uploaded: Offsets,
+    /// Whether it must have no record after those.
+    pub(crate) is_exact: bool,
+    /// Whether the point names unavailable partitions, which may have a group's output.
+    pub(crate) lacks_partitions: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -153,7 +159,7 @@ impl Original {
             self.outputs.iter().filter(|(_, (at, offset))| Some(offset) < restored.get(at))
         {
             assert!(
-                values.contains(output),
+                values.contains(output) || promise.lacks_partitions,
                 "restore: the group skips {at}@{offset}, whose output {output} is lost"
             );
         }
@@ -171,6 +177,19 @@ impl Promise {
             "restore: {at} ends at {}, its head at {uploaded}, and it was committed up to {promised} before the point",
             offsets.end
         );
+
+        let saved_start = self.starts.get(at).copied().unwrap_or(offsets.start);
+        assert!(
+            offsets.start == saved_start,
+            "restore: {at} starts at {}, and its point at {saved_start}",
+            offsets.start
+        );
+        let later = records.range(uploaded..).next();
+        assert!(
+            !self.is_exact || later.is_none(),
+            "restore: {at} has {later:?}, after its point's end at {uploaded}"
+        );
+
         (offsets.start..uploaded, records)
     }
 }

@@ -23,8 +23,8 @@ pub struct Uploaded {
     pub position: u64,
     /// From when the retention of the newest of them counts.
     pub retained_from: TimestampMs,
-    /// Whether the bucket is this cluster's, so that local segments may be deleted early.
-    pub is_owned: bool,
+    /// Whether local segments may be deleted early: the bucket is this cluster's, and has exactly their records.
+    pub replaces_segments: bool,
 }
 
 /// The state with which a log continues after records that are only in a bucket.
@@ -90,7 +90,7 @@ impl<E: Env> Log<E> {
     }
 
     fn count_uploaded(&self) -> usize {
-        let end = self.uploaded().filter(|it| it.is_owned).map(|it| it.end);
+        let end = self.uploaded().filter(|it| it.replaces_segments).map(|it| it.end);
         mistakes::inject!(LocalRetentionIgnoresTheBucket => let end = Some(self.high_watermark));
         let is_uploaded = |index: &usize| self.is_removable(*index) && Some(self.end_of(*index)) <= end;
         (0..self.segments.len()).take_while(is_uploaded).count()

@@ -36,7 +36,7 @@ pub(super) fn new_replica(lab: &mut Lab<'_>) -> Result<()> {
 pub(super) fn feature(lab: &mut Lab<'_>) -> Result<()> {
     const NO_BUCKET: &[(&str, &str)] = &[("ottla.remote.url", "")];
     const ENABLE: &str = "configs set topic orders remote.storage.enable=true";
-    const RAISE: &str = "features upgrade ottla.remote.version=1";
+    const RAISE: &str = "features upgrade ottla.remote.version=2";
     const LOWER: &str = "features downgrade ottla.remote.version=0";
     let broker = lab.start(NO_BUCKET)?;
     broker.create_topic(TOPIC, 1, &[])?;

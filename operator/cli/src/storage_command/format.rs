@@ -83,7 +83,9 @@ pub async fn apply(env: &Machine, args: FormatArgs) -> Result<(Format, Vec<PathB
     let directories = config.directories(&args.log_dir)?;
     let cluster_id = cluster_id(env, args.cluster_id, &directories.all).await?;
     // A level that was typed comes later, and wins.
-    let tiering = config.has_bucket().then(|| (controller::REMOTE_FEATURE.to_owned(), 1));
+    let tiering = config
+        .has_bucket()
+        .then(|| (controller::REMOTE_FEATURE.to_owned(), controller::IMMUTABLE_POINTS_LEVEL));
     let features: Vec<_> = tiering.into_iter().chain(args.feature).collect();
     let format = Format {
         cluster_id,

@@ -1,10 +1,11 @@
 //! `ottla remote verify`: reads every byte that the heads name.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use clap::Args;
 use futures::{StreamExt, TryStreamExt};
-use remote::{Owner, keys};
+use remote::{Head, ManifestName, Owner, Page, keys};
 use serde_json::json;
 
 use super::source::{Damage, Source, SourceArgs, StoredTopic};
@@ -21,8 +22,8 @@ const HEAD_WAIT: Duration = Duration::from_secs(2);
 /// Download a bucket's records and verify their checksums, without a broker. Exits with 3 if an object is missing or corrupt.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "The cluster may be running. Orphans are objects that no head names, such as uploads in progress; the brokers
-delete the others.
+    after_help = "The cluster may be running. Orphans are objects that neither a head nor a recovery point's manifest names, such as
+uploads in progress; the brokers delete the others.
 
 Examples:
   ottla remote verify --config server.properties
@@ -113,10 +114,32 @@ async fn check(source: &Source, folder: String) -> Result<Findings, Failure> {
         found.object_count += 1;
         found.damage.extend(outcome.err());
     }
-    let orphans =
-        listed.iter().filter(|name| *name != keys::HEAD && !walk.named.contains(&format!("{folder}{name}")));
+
+    let saved = saved_keys(source, &folder, &listed).await?;
+    let listed_keys = listed.iter().filter(|name| *name != keys::HEAD).map(|name| format!("{folder}{name}"));
+    let orphans = listed_keys.filter(|key| !walk.named.contains(key) && !saved.contains(key));
     found.orphan_count = found.damage.iter().all(|it| walk.named.contains(&it.key)).then(|| orphans.count());
     Ok(found)
+}
+
+/// The keys of the `listed` manifests, and of what they name. `ottla backups verify` reports damage among those.
+async fn saved_keys(source: &Source, folder: &str, listed: &[String]) -> Result<BTreeSet<String>, Failure> {
+    let mut saved = BTreeSet::new();
+    for name in listed.iter().filter_map(|name| ManifestName::parse(name)) {
+        saved.insert(name.key(folder));
+        let Ok(manifest) = source.get(&name.key(folder), Head::decode).await? else { continue };
+        saved.extend(manifest.objects.iter().map(|object| object.data_key(folder)));
+
+        for entry in &manifest.pages {
+            let key = entry.page_key(folder);
+            if saved.insert(key.clone())
+                && let Ok(page) = source.get(&key, |bytes| Page::decode(bytes, entry)).await?
+            {
+                saved.extend(page.0.iter().map(|object| object.data_key(folder)));
+            }
+        }
+    }
+    Ok(saved)
 }
 
 fn row(topic: &StoredTopic, index: i32, found: &Findings) -> Row {

@@ -30,6 +30,8 @@ pub(super) struct Walk<'a> {
     pub(super) next: Offset,
     /// Later uploads are left out, so that the walk ends.
     pub(super) until: Offset,
+    /// Whether a leader may replace the head. A manifest never changes.
+    is_live: bool,
 }
 
 impl<'a> Walk<'a> {
@@ -42,7 +44,13 @@ impl<'a> Walk<'a> {
             next: head.log_start,
             until: head.end(),
             head,
+            is_live: true,
         }
+    }
+
+    /// Walks the objects that a recovery point names.
+    pub(super) fn for_manifest(source: &'a Source, folder: &'a str, manifest: Head) -> Self {
+        Self { is_live: false, ..Self::new(source, folder, manifest) }
     }
 
     /// The next object. It may overlap the one before, or skip what retention has deleted meanwhile. Damage counts once it
@@ -67,7 +75,9 @@ impl<'a> Walk<'a> {
                     return Ok(Some(outcome));
                 }
             }
-            if let Ok(head) = self.source.head(self.folder).await? {
+            if self.is_live
+                && let Ok(head) = self.source.head(self.folder).await?
+            {
                 self.head = head;
             }
         }

@@ -216,7 +216,10 @@ impl<E: Env> PartitionQuery<'_, E> {
         offset < locked.log().local_start_offset()
             || self.fetch.last_fetched_epoch < 0
                 && locked.log().config().tiering.is_some()
-                && locked.log().uploaded().is_some_and(|uploaded| uploaded.is_owned && offset < uploaded.end)
+                && locked
+                    .log()
+                    .uploaded()
+                    .is_some_and(|uploaded| uploaded.replaces_segments && offset < uploaded.end)
                 && !locked.is_in_sync(follower)
                 && remote.is_healthy()
     }

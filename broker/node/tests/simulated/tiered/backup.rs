@@ -8,20 +8,47 @@ use super::*;
 
 /// Runs `test` with a backup, and a topic on the first broker.
 pub(super) fn with_backup(test: impl AsyncFnOnce(&mut Cluster)) {
-    let world = World::new(1);
-    world.limit_time(900 * SECOND);
+    with_backup_in(World::new(1), 2, test);
+}
+
+/// Like [`with_backup`], at this level of `ottla.remote.version`.
+pub(super) fn with_backup_in(world: World, level: i16, test: impl AsyncFnOnce(&mut Cluster)) {
+    // The stage `sim-mutations` runs single tests with a deliberate mistake, and expects them to fail.
+    if let Ok(name) = std::env::var("OTTLA_MISTAKE") {
+        mistakes::choose(name.parse().unwrap());
+    }
+
+    world.limit_time(1800 * SECOND);
     world.block_on(async {
-        let mut cluster = Cluster::start_empty(&world, "a", &SimBucket::new(&world), None).await;
-        let topic =
-            CreateTopic { name: TOPIC.into(), assignments: vec![vec![NodeId(1)]], ..Default::default() };
-        cluster.client.create_topics(&[topic], false).await;
-        cluster.configure(&[("internal.segment.bytes", "3000")]).await;
+        let mut cluster = Cluster::start_at_level(&world, "a", &SimBucket::new(&world), level, |_| {}).await;
+        cluster.create_untiered().await;
         cluster.back_up("true").await;
         test(&mut cluster).await;
     });
 }
 
 impl Cluster {
+    pub(super) async fn create_untiered(&self) {
+        self.create_on(TOPIC, 1).await;
+        self.configure(&[("internal.segment.bytes", "3000")]).await;
+    }
+
+    /// Creates a topic with one partition and one replica.
+    pub(super) async fn create_on(&self, name: &str, broker: i32) {
+        let topic =
+            CreateTopic { name: name.into(), assignments: vec![vec![NodeId(broker)]], ..Default::default() };
+        self.client.create_topics(&[topic], false).await.into_iter().for_each(|(_, it)| drop(it.unwrap()));
+    }
+
+    /// Flips a bit near the start of an object.
+    pub(super) fn corrupt(&self, key: &str) {
+        self.bucket.with_objects(|objects| {
+            let mut bytes = objects[key].to_vec();
+            bytes[30] ^= 1;
+            objects.insert(key.to_owned(), bytes.into());
+        });
+    }
+
     pub(super) async fn back_up(&self, value: &str) {
         let configs = [("ottla.remote.backup.enable", value), ("ottla.remote.upload.interval.ms", "2000")];
         self.set_configs(ConfigResource::broker(None), &configs).await;
@@ -36,6 +63,30 @@ impl Cluster {
         let now = self.env.wall_clock().0;
         self.until(async || self.status().await.backup.unwrap().point_time_ms > now).await;
         self.status().await.backup.unwrap().point
+    }
+
+    /// Like [`Cluster::point`], and keeps the point.
+    pub(super) async fn pinned_point(&self, pin: &str) -> String {
+        self.client.pin_recovery_point(&self.point().await, pin).await.unwrap()
+    }
+
+    /// The names of the complete points.
+    pub(super) fn points(&self) -> Vec<String> {
+        self.bucket.with_objects(|objects| {
+            let names =
+                objects.keys().filter_map(|key| key.strip_prefix("points/")?.strip_suffix("/complete"));
+            names.map(str::to_owned).collect()
+        })
+    }
+
+    /// The key of one of the data objects that the head names.
+    pub(super) fn live_object(&self, index: usize) -> String {
+        let folder = self.objects("/head")[0].0.replace("/head", "/");
+        let head = self.head().unwrap();
+        let paged = head.pages.iter().flat_map(|entry| {
+            remote::Page::decode(&self.objects(&entry.page_key(&folder))[0].1, entry).unwrap().0
+        });
+        paged.chain(head.objects.clone()).nth(index).unwrap().data_key(&folder)
     }
 
     pub(super) async fn put(&self, key: i64, value: Option<i64>) {

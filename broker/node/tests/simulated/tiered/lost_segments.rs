@@ -6,7 +6,7 @@ use super::backup::{COMPACTED, with_backup};
 use super::*;
 
 #[derive(Clone, Copy, Debug)]
-enum Lost {
+pub(super) enum Lost {
     Oldest,
     Middle,
     Newest,
@@ -14,7 +14,7 @@ enum Lost {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Moment {
+pub(super) enum Moment {
     Running,
     AfterShutdown,
     AfterCrash,
@@ -40,7 +40,7 @@ impl Cluster {
         self.segment_files().iter().flat_map(|path| self.host(1).file_contents(path).unwrap()).collect()
     }
 
-    async fn lose_segments(&self, lost: Lost, moment: Moment) {
+    pub(super) async fn lose_segments(&self, lost: Lost, moment: Moment) {
         match moment {
             Moment::Running => {}
             Moment::AfterShutdown => self.stop.notify_one(),

@@ -87,14 +87,19 @@ fn a_head_with_other_records_in_the_same_epoch_stops_uploads_until_a_takeover() 
 }
 
 #[test]
-fn clusters_with_one_identity_keep_each_others_topics() {
-    with_cluster(async |first| {
+fn clusters_of_level_1_with_the_same_names_keep_each_others_topics() {
+    let world = World::new(1);
+    world.block_on(async {
+        let bucket = SimBucket::new(&world);
+        let first = Cluster::start_at_level(&world, "a", &bucket, 1, |_| {}).await;
+        first.create(TOPIC, 1).await;
         first.write_remote(0..50).await;
-        let mut second = Cluster::start(&first.world, "b", &first.bucket).await;
-        second.remote.owner = "a".into();
-        second.restart().await;
+
+        let second = Cluster::start_at_level(&world, "b", &bucket, 1, |it| it.owner = "a".into()).await;
+        second.create(TOPIC, 1).await;
         second.write_remote(0..20).await;
-        first.world.sleep(60 * SECOND).await;
+
+        world.sleep(60 * SECOND).await;
         assert_eq!((first.read().await.len(), second.read().await.len()), (50, 20));
     });
 }

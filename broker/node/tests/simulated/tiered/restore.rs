@@ -3,11 +3,15 @@
 use client::OffsetCommit;
 use remote::PointChoice;
 
-use super::backup::with_backup;
+use super::backup::{with_backup, with_backup_in};
 use super::*;
 
 impl Cluster {
-    async fn restoring(&self, name: &'static str, change: impl FnOnce(&mut RestoreConfig)) -> Cluster {
+    pub(super) async fn restoring(
+        &self,
+        name: &'static str,
+        change: impl FnOnce(&mut RestoreConfig),
+    ) -> Cluster {
         let mut config = RestoreConfig { broker_count: 2, ..RestoreConfig::new(PointChoice::Latest) };
         change(&mut config);
         Cluster::start_empty(&self.world, name, &self.bucket, Some(config)).await
@@ -23,17 +27,30 @@ impl Cluster {
         cluster
     }
 
+    /// A drill that ends exactly at a point.
+    pub(super) async fn restored_exactly(&self, name: &'static str, point: &str) -> Cluster {
+        let exactly = |config: &mut RestoreConfig| {
+            config.point = point.parse().unwrap();
+            config.is_exact = true;
+        };
+        self.restored(name, exactly).await
+    }
+
+    pub(super) async fn restore_warning(&self) -> String {
+        self.status().await.restore.unwrap().warning
+    }
+
     async fn await_restore(&self) {
         self.until(async || self.status().await.restore.unwrap().phase == "Complete").await;
         self.world.sleep(SECOND).await;
     }
 
-    async fn destroy(&self) {
+    pub(super) async fn destroy(&self) {
         (0..3).for_each(|node| self.host(node).kill());
         self.world.sleep(SECOND).await;
     }
 
-    async fn commit(&self, group: &str, offset: i64, metadata: &str) {
+    pub(super) async fn commit(&self, group: &str, offset: i64, metadata: &str) {
         let commit = OffsetCommit {
             topic_id: Default::default(),
             offset: Offset(offset),
@@ -136,8 +153,8 @@ fn a_deleted_topic_comes_back_from_an_older_point_until_the_delay_ends() {
 }
 
 #[test]
-fn a_point_from_before_a_truncation_is_restored_with_a_lasting_warning() {
-    with_backup(async |first| {
+fn a_point_of_level_1_from_before_a_truncation_is_restored_with_a_lasting_warning() {
+    with_backup_in(World::new(1), 1, async |first| {
         first.write(0..50).await;
         let point = first.point().await;
         first.truncate_for_link(20).await;
@@ -154,10 +171,14 @@ fn a_point_from_before_a_truncation_is_restored_with_a_lasting_warning() {
 
 #[test]
 fn each_missing_or_corrupt_object_is_named_and_nothing_is_served_until_it_is_back() {
-    for suffix in [".data", ".page", "/head", "/topics-0", "/metadata-0", "/offsets-0", "/complete"] {
+    for suffix in
+        [".data", ".page", "/head", ".manifest", "/topics-0", "/metadata-0", "/offsets-0", "/complete"]
+    {
         // Without `complete`, a point is unfinished.
         for is_missing in [false, suffix != "/complete"] {
-            with_backup(async |first| {
+            // Only a point of level 1 depends on the head.
+            let level = if suffix == "/head" { 1 } else { 2 };
+            with_backup_in(World::new(1), level, async |first| {
                 first.write(0..80).await;
                 first.commit("group", 3, "").await;
                 first.point().await;
@@ -188,8 +209,8 @@ fn each_missing_or_corrupt_object_is_named_and_nothing_is_served_until_it_is_bac
 }
 
 #[test]
-fn an_older_version_of_a_head_is_refused_unless_its_topic_is_excluded() {
-    with_backup(async |first| {
+fn at_level_1_an_older_version_of_a_head_is_refused_unless_its_topic_is_excluded() {
+    with_backup_in(World::new(1), 1, async |first| {
         first.write(0..20).await;
         first.point().await;
         let older = first.objects("");

@@ -6,7 +6,7 @@ use clap::Args;
 use env::{Env, machine::Machine};
 use futures::{StreamExt, TryStreamExt};
 use model::TimestampMs;
-use remote::{PointChoice, PointTopic};
+use remote::{Pins, PointChoice, PointDetails, PointTopic};
 use serde_json::json;
 
 use super::points::{self, PointArgs, Stored};
@@ -47,7 +47,13 @@ pub(super) async fn list(env: Machine, args: List) -> Outcome {
     let names = points::names(source).await?;
     let reads: Vec<_> = names.iter().map(|name| selected(source, name, args.topic.as_deref())).collect();
     let found: Vec<_> = futures::stream::iter(reads).buffered(CONCURRENT_POINT_COUNT).try_collect().await?;
-    let rows: Vec<_> = found.iter().flatten().map(|stored| point_row(stored, env.wall_clock())).collect();
+    let pins = points::pins(source).await?;
+
+    let rows: Vec<_> = found
+        .iter()
+        .flatten()
+        .map(|stored| point_row(stored, pins.as_ref().ok(), env.wall_clock()))
+        .collect();
     if rows.is_empty() {
         return Err(match args.topic.filter(|_| !names.is_empty()) {
             Some(topic) => {
@@ -56,12 +62,24 @@ pub(super) async fn list(env: Machine, args: List) -> Outcome {
             None => points::not_found(source, &PointChoice::Latest),
         });
     }
-    let columns = &["POINT", "STATE", "TIME", "AGE", "TOPICS", "PARTITIONS", "GROUPS"];
+    let columns = &["POINT", "STATE", "TIME", "AGE", "TOPICS", "PARTITIONS", "GROUPS", "PINS"];
     output::print(
-        &View { kind: "RecoveryPoint", columns, wide_columns: &["GENERATION", "CLUSTER-ID"], rows },
+        &View {
+            kind: "RecoveryPoint",
+            columns,
+            wide_columns: &["GENERATION", "CLUSTER-ID", "IMMUTABLE"],
+            rows,
+        },
         args.output,
     )?;
-    Ok(report(&found.into_iter().flatten().filter_map(|(_, point)| point.err()).collect::<Vec<_>>()))
+    Ok(report(
+        &found
+            .into_iter()
+            .flatten()
+            .filter_map(|(_, point)| point.err())
+            .chain(pins.err())
+            .collect::<Vec<_>>(),
+    ))
 }
 
 /// A point whose topics cannot be read may have the topic, so it is shown with its damage.
@@ -80,8 +98,19 @@ fn report(damage: &[Damage]) -> u8 {
     if damage.is_empty() { 0 } else { DIFFERENT }
 }
 
-fn point_row((name, stored): &Stored, now: TimestampMs) -> Row {
-    let (point, state) = (stored.as_ref().ok(), if stored.is_ok() { "Complete" } else { "Corrupt" });
+/// `pins` is `None` if they cannot be read.
+fn point_row((name, stored): &Stored, pins: Option<&Pins>, now: TimestampMs) -> Row {
+    let point = stored.as_ref().ok();
+    let details = point.and_then(|point| point.details.as_ref());
+    let lacking_count = point.map(|_| details.map_or(0, PointDetails::lacking_count));
+    let state = match lacking_count {
+        None => "Corrupt",
+        Some(0) => "Complete",
+        Some(_) => "Incomplete",
+    };
+
+    let pins = pins.map(|pins| Vec::from_iter(pins.for_point(name)));
+    let is_immutable = point.map(|point| point.is_immutable());
     let age = point.map(|it| Duration::from_millis(now.0.saturating_sub(it.time.0).max(0).unsigned_abs()));
     let (time, generation) = point.map(|it| (format_time(it.time), it.generation)).unzip();
     let (topics, partitions) = point.map(|it| (it.topic_count, it.partition_count)).unzip();
@@ -98,6 +127,11 @@ fn point_row((name, stored): &Stored, now: TimestampMs) -> Row {
             "groups": groups,
             "generation": generation,
             "clusterId": cluster_id,
+            "pins": pins,
+            "immutable": is_immutable,
+            "finishedMs": details.map(|it| it.finished.0),
+            "lackingPartitions": lacking_count,
+            "excludedTopics": details.map(|it| &it.excluded_topics),
             "problem": stored.as_ref().err().map(Damage::to_json),
         }),
         cells: vec![
@@ -108,8 +142,10 @@ fn point_row((name, stored): &Stored, now: TimestampMs) -> Row {
             join(topics),
             join(partitions),
             join(groups),
+            pins.map_or("?".to_owned(), join),
             join(generation),
             join(cluster_id.map(|id| id.escape_debug())),
+            join(is_immutable),
         ],
     }
 }
@@ -126,30 +162,48 @@ pub(super) async fn describe(Describe { args }: Describe) -> Outcome {
     }
     topics.sort_by(|one, other| one.name.cmp(&other.name));
     note(&format!("recovery point {}, of {}", point.name, format_time(point.time)));
+    for (partition, lack) in points::lacks(&point, &topics) {
+        note(&format!("warning: partition {partition}: {lack}"));
+    }
+    if let Some(details) = point.details.as_ref().filter(|details| !details.excluded_topics.is_empty()) {
+        note(&format!(
+            "the backup left out these topics: {}",
+            details.excluded_topics.join(", ").escape_debug()
+        ));
+    }
+
+    let starts =
+        |topic: &PointTopic| Vec::from_iter(topic.partitions.iter().map(|it| Some(it.saved()?.start.0)));
+    let lacking = |topic: &PointTopic| {
+        Vec::from_iter((0..topic.partitions.len()).filter(|index| topic.partitions[*index].is_lacking()))
+    };
     let row = |it: &PointTopic| Row {
         name: it.name.clone(),
         cells: vec![
             it.name.clone(),
-            it.ends.len().to_string(),
+            it.partitions.len().to_string(),
             it.replication_factor.to_string(),
             it.is_tiered.to_string(),
             it.id.to_string(),
-            join(it.ends.iter().map(|end| end.offset.0)),
+            join(it.partitions.iter().map(|partition| partition.end.0)),
+            join(starts(it).into_iter().map(join)),
         ],
         json: json!({
             "point": point.name,
             "topic": it.name,
             "topicId": it.id.to_string(),
-            "partitions": it.ends.len(),
+            "partitions": it.partitions.len(),
             "replicationFactor": it.replication_factor,
             "tiered": it.is_tiered,
-            "endOffsets": it.ends.iter().map(|end| end.offset.0).collect::<Vec<_>>(),
+            "startOffsets": starts(it),
+            "lackingPartitions": lacking(it),
+            "endOffsets": it.partitions.iter().map(|partition| partition.end.0).collect::<Vec<_>>(),
         }),
     };
     let (columns, rows) =
         (&["TOPIC", "PARTITIONS", "REPLICAS", "TIERED", "TOPIC-ID"], topics.iter().map(row).collect());
     output::print(
-        &View { kind: "RecoveryPointTopic", columns, wide_columns: &["END-OFFSETS"], rows },
+        &View { kind: "RecoveryPointTopic", columns, wide_columns: &["END-OFFSETS", "START-OFFSETS"], rows },
         args.output,
     )?;
     Ok(report(&damage))

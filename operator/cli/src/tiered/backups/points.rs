@@ -1,11 +1,12 @@
 //! Reads the recovery points of a bucket, while a cluster may add and delete them.
 
 use clap::Args;
-use remote::{PointChoice, PointItem, RecoveryPoint, is_point_name, keys};
+use remote::{Pins, PointChoice, PointContent, PointItem, PointTopic, RecoveryPoint, is_point_name, keys};
 
 use crate::failure::Failure;
 use crate::output::OutputArgs;
-use crate::tiered::source::{Damage, Source, SourceArgs};
+use crate::tiered::source::{Checked, Damage, Source, SourceArgs};
+use crate::time::format_time;
 
 /// The options of a command about one point.
 #[derive(Debug, Args)]
@@ -14,7 +15,7 @@ pub(super) struct PointArgs {
     pub(super) source: SourceArgs,
     #[command(flatten)]
     pub(super) output: OutputArgs,
-    /// A point's name, or a time such as 2027-01-31T12:00:00Z for the newest point before it
+    /// A point's name, pin:NAME, or a time such as 2027-01-31T12:00:00Z for the newest point before it
     #[arg(default_value = "latest")]
     pub(super) point: PointChoice,
 }
@@ -40,6 +41,13 @@ pub(super) async fn read(source: &Source, name: &str) -> Result<Option<Stored>, 
 
 /// The point that a restore would choose.
 pub(super) async fn choose(source: &Source, choice: &PointChoice) -> Result<Stored, Failure> {
+    let choice = &match choice {
+        PointChoice::Pinned(_) => {
+            pins(source).await?.map_err(|damage| Failure::new(damage.to_string(), ""))?.resolve(choice)
+        }
+        _ => choice.clone(),
+    };
+
     // A new point may replace all those of the first listing.
     for _ in 0..2 {
         for name in names(source).await?.iter().rev().filter(|name| choice.allows(name)) {
@@ -81,4 +89,35 @@ pub(super) async fn require_kept(source: &Source, name: &str) -> Result<(), Fail
     let expired =
         || Failure::new(format!("recovery point {name} expired while it was read; choose a newer one"), "");
     read(source, name).await?.map(drop).ok_or_else(expired)
+}
+
+/// A bucket without the object has no pins.
+pub(super) async fn pins(source: &Source) -> Checked<Pins> {
+    Ok(match source.get(keys::PINS, Pins::decode).await? {
+        Err(Damage { corruption: None, .. }) => Ok(Pins::default()),
+        read => read,
+    })
+}
+
+/// Each partition that was unavailable at a point, with a sentence about what the point has of it.
+pub(super) fn lacks(point: &RecoveryPoint, topics: &[PointTopic]) -> Vec<(String, String)> {
+    let mut lacks = Vec::new();
+    for topic in topics {
+        for (index, partition) in topic.partitions.iter().enumerate() {
+            let content = match &partition.content {
+                PointContent::Stale(_, time) => {
+                    format!("the point has its records of {}", format_time(*time))
+                }
+                PointContent::Absent => "a restore takes whatever the bucket has of it then".to_owned(),
+                PointContent::Saved(_) | PointContent::LowerBound => continue,
+            };
+            lacks.push((format!("{}-{index}", topic.name), format!("it was unavailable, so {content}")));
+        }
+    }
+
+    for index in point.details.iter().flat_map(|details| &details.lacking_offsets_partitions) {
+        let sentence = "it was unavailable, so its groups have the offsets of an earlier point, or none";
+        lacks.push((format!("__consumer_offsets-{index}"), sentence.to_owned()));
+    }
+    lacks
 }

@@ -44,14 +44,15 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
         join(backup.point.and(backup.age).map(backup::format_age)),
         join(restore.as_ref().map(|restore| &restore.phase)),
         join(restore.and_then(|restore| restore.point).map(|point| point.name)),
+        join(backup.verified_point.and(backup.verified_age).map(backup::format_age)),
     ];
     let (columns, rows) = (
-        &["STATE", "POINT", "AGE", "RESTORE", "RESTORED-FROM"],
+        &["STATE", "POINT", "AGE", "RESTORE", "RESTORED-FROM", "VERIFIED-AGE"],
         vec![Row { name: state.clone(), cells, json }],
     );
     output::print(&View { kind: "BackupStatus", columns, wide_columns: &[], rows }, args.output)?;
     note(&message);
-    if let Some(warning) = warning {
+    for warning in warning.into_iter().chain(backup.warning) {
         note(&format!("warning: {warning}"));
     }
     Ok(if [State::Ready, State::Drill].iter().any(|it| it.name() == state) { 0 } else { DIFFERENT })

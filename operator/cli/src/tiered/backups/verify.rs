@@ -3,7 +3,7 @@
 use clap::Args;
 use futures::{StreamExt, TryStreamExt};
 use model::Offset;
-use remote::{GroupOffset, Owner, PointEnd, PointTopic, RecoveryPoint, SavedRecord, keys};
+use remote::{GroupOffset, Owner, PointContent, PointTopic, RecoveryPoint, SavedRecord, keys};
 use serde_json::{Value, json};
 
 use super::points::{self, PointArgs};
@@ -14,7 +14,7 @@ use crate::tiered::source::{Damage, Source};
 use crate::tiered::verify::CONCURRENT_PARTITION_COUNT;
 use crate::tiered::walk::Walk;
 
-/// Download and verify all that a restore of a recovery point needs, without a broker. Exits with 3 if an object is missing or corrupt.
+/// Download and verify all that a restore of a recovery point needs, without a broker. Exits with 3 if an object is missing or corrupt, or the point lacks partitions.
 #[derive(Debug, Args)]
 #[command(after_help = "The cluster may be running.
 
@@ -35,16 +35,31 @@ struct Findings {
     /// Where a later leader has truncated records of the point.
     truncated_at: Option<Offset>,
     damage: Vec<Damage>,
+    /// That of objects after the point, which a restore leaves out.
+    later_damage: Vec<Damage>,
 }
 
 pub(super) async fn run(Verify { args }: Verify) -> Outcome {
     let source = &args.source.open()?;
     let (name, point) = points::choose(source, &args.point).await?;
     let mut damage = Vec::from_iter(source.get(keys::OWNER, Owner::decode).await?.err());
-    let (point, mut findings) = (point.map_err(|it| damage.push(it)).ok(), Vec::new());
+    let point = point.map_err(|it| damage.push(it)).ok();
+
+    let mut findings = Vec::new();
+    let mut lacks = Vec::new();
     if let Some(point) = &point {
-        findings = check_point(source, point, &mut damage).await?;
+        points::items::<SavedRecord>(source, point, &mut damage).await?;
+        points::items::<GroupOffset>(source, point, &mut damage).await?;
+        let topics = points::items::<PointTopic>(source, point, &mut damage).await?;
+        findings = check_topics(source, point, &topics).await?;
+        lacks = points::lacks(point, &topics);
     }
+
+    let later_problems = Vec::from_iter(
+        findings
+            .iter()
+            .flat_map(|found| found.later_damage.iter().map(move |it| (Some(&found.partition), it))),
+    );
     let of_partitions =
         findings.iter().flat_map(|found| found.damage.iter().map(move |it| (Some(&found.partition), it)));
     let problems: Vec<_> = damage.iter().map(|it| (None, it)).chain(of_partitions).collect();
@@ -53,7 +68,15 @@ pub(super) async fn run(Verify { args }: Verify) -> Outcome {
     }
     let truncated: Vec<_> =
         findings.iter().filter_map(|it| Some((&it.partition, it.truncated_at?.0))).collect();
-    let state = if problems.is_empty() { "Intact" } else { "Corrupt" };
+
+    let state = if !problems.is_empty() {
+        "Corrupt"
+    } else if !lacks.is_empty() {
+        "Incomplete"
+    } else {
+        "Intact"
+    };
+    let is_immutable = point.as_ref().map(RecoveryPoint::is_immutable);
     let (topics, partitions) = point.map(|it| (it.topic_count, it.partition_count)).unzip();
     let size_bytes: u64 = findings.iter().map(|it| it.size_bytes).sum();
     let problem = |(partition, damage): &(Option<&String>, &Damage)| {
@@ -77,6 +100,9 @@ pub(super) async fn run(Verify { args }: Verify) -> Outcome {
             "partitions": partitions,
             "verifiedBytes": size_bytes,
             "problems": problems.iter().map(problem).collect::<Value>(),
+            "laterProblems": later_problems.iter().map(problem).collect::<Value>(),
+            "lacking": lacks.iter().map(|(partition, lack)| json!({"partition": partition, "message": lack})).collect::<Value>(),
+            "immutable": is_immutable,
             "truncated": truncated.iter().map(|it| json!({"partition": it.0, "offset": it.1})).collect::<Value>(),
         }),
         name,
@@ -86,6 +112,18 @@ pub(super) async fn run(Verify { args }: Verify) -> Outcome {
         &View { kind: "BackupVerification", columns, wide_columns: &[], rows: vec![row] },
         args.output,
     )?;
+
+    if is_immutable == Some(false) {
+        note(
+            "warning: this point is not immutable, so it lacks what retention or compaction has deleted since",
+        );
+    }
+    for (_, damage) in &later_problems {
+        note(&format!("warning: {damage}; it was written after the point, so a restore ends before it"));
+    }
+    for (partition, lack) in &lacks {
+        note(&format!("partition {partition}: {lack}"));
+    }
     for (partition, offset) in truncated {
         note(&format!(
             "warning: partition {partition}: a later leader truncated the point's records from offset {offset} on"
@@ -94,53 +132,76 @@ pub(super) async fn run(Verify { args }: Verify) -> Outcome {
     for (partition, damage) in &problems {
         note(&partition.map_or(damage.to_string(), |partition| format!("partition {partition}: {damage}")));
     }
-    Ok(if problems.is_empty() { 0 } else { DIFFERENT })
+    Ok(if problems.is_empty() && lacks.is_empty() { 0 } else { DIFFERENT })
 }
 
-/// The point's own corrupt parts are added to `damage`.
-async fn check_point(
+async fn check_topics(
     source: &Source,
     point: &RecoveryPoint,
-    damage: &mut Vec<Damage>,
+    topics: &[PointTopic],
 ) -> Result<Vec<Findings>, Failure> {
-    points::items::<SavedRecord>(source, point, damage).await?;
-    points::items::<GroupOffset>(source, point, damage).await?;
-    let (topics, mut checks) = (points::items::<PointTopic>(source, point, damage).await?, Vec::new());
-    for topic in &topics {
-        checks.extend(
-            (0..).zip(&topic.ends).map(|(index, end)| check(source, point.generation, topic, index, *end)),
-        );
+    let mut checks = Vec::new();
+    for topic in topics {
+        checks.extend((0..topic.partitions.len()).map(|index| check(source, point.generation, topic, index)));
     }
     futures::stream::iter(checks).buffered(CONCURRENT_PARTITION_COUNT).try_collect().await
 }
 
-/// A restore takes the whole head, so the objects after the point count too.
 async fn check(
     source: &Source,
     generation: u32,
     topic: &PointTopic,
-    index: i32,
-    end: PointEnd,
+    index: usize,
 ) -> Result<Findings, Failure> {
-    let folder = keys::partition(topic.id, index);
+    let folder = keys::partition(topic.id, index as i32);
+    let partition = &topic.partitions[index];
     let mut found = Findings { partition: format!("{}-{index}", topic.name), ..Findings::default() };
-    let head = match source.head(&folder).await? {
-        Ok(head) => head,
-        Err(Damage { corruption: None, .. }) if end.within(generation, None).is_ok() => return Ok(found),
-        Err(damage) => return Ok(Findings { damage: vec![damage], ..found }),
-    };
-    match end.within(generation, Some(&head)) {
-        Ok(offset) => found.truncated_at = Some(offset).filter(|offset| *offset < end.offset),
-        Err(error) => {
-            found.damage.push(Damage { key: format!("{folder}{}", keys::HEAD), corruption: Some(error) })
-        }
-    }
-    let mut walk = Walk::new(source, &folder, head);
-    while let Some(outcome) = walk.next().await? {
-        match outcome {
-            Ok(object) => found.size_bytes += object.entry.data_bytes,
+
+    if let Some(name) = partition.manifest() {
+        match source.get(&name.key(&folder), |bytes| partition.decode_manifest(bytes)).await? {
+            Ok(manifest) => {
+                let walk = Walk::for_manifest(source, &folder, manifest);
+                found.size_bytes = download(walk, &mut found.damage).await?;
+            }
             Err(damage) => found.damage.push(damage),
         }
     }
+
+    // A point of level 1 has only the head. For any other, the head only adds later records.
+    let needs_head = partition.content == PointContent::LowerBound;
+    let damage = if needs_head { &mut found.damage } else { &mut found.later_damage };
+    let head = match source.head(&folder).await? {
+        Ok(head) => head,
+        Err(Damage { corruption: None, .. }) if partition.end.0 == 0 => return Ok(found),
+        Err(of_head) => {
+            damage.push(of_head);
+            return Ok(found);
+        }
+    };
+
+    let mut walk = Walk::new(source, &folder, head);
+    if !needs_head {
+        walk.next = partition.end;
+        download(walk, damage).await?;
+        return Ok(found);
+    }
+
+    match partition.within(generation, Some(&walk.head)) {
+        Ok(offset) => found.truncated_at = Some(offset).filter(|offset| *offset < partition.end),
+        Err(error) => damage.push(Damage { key: keys::head(&folder), corruption: Some(error) }),
+    }
+    found.size_bytes = download(walk, damage).await?;
     Ok(found)
+}
+
+/// Returns the size of the intact objects' batches.
+async fn download(mut walk: Walk<'_>, damage: &mut Vec<Damage>) -> Result<u64, Failure> {
+    let mut size_bytes = 0;
+    while let Some(outcome) = walk.next().await? {
+        match outcome {
+            Ok(object) => size_bytes += object.entry.data_bytes,
+            Err(found) => damage.push(found),
+        }
+    }
+    Ok(size_bytes)
 }

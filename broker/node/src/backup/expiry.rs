@@ -1,0 +1,182 @@
+//! Deletes the recovery points that [`PointRetention`] no longer keeps, and those that an administrator has deleted.
+//!
+//! A point is first revoked, by deleting its `complete`, and then loses its parts. The leaders' sweeps find its objects.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use env::Env;
+use image::BackupKey;
+use model::{Instant, TimestampMs};
+use remote::{ListedPoint, Pins, PointRetention, PointState};
+
+use super::{Backup, Problem};
+use crate::remote::RemoteError;
+
+/// After this many request timeouts, the last write for a point that was given up has landed or failed.
+const ABANDONED_TIMEOUTS: u32 = 20;
+/// After this many failed rounds in a row, a warning is logged.
+const LASTING_FAILURE_COUNT: u32 = 5;
+
+/// What the coordinator remembers of the bucket's points.
+#[derive(Default)]
+pub(super) struct Catalog {
+    /// The times of the complete ones, so that each is read once.
+    times: BTreeMap<String, TimestampMs>,
+    /// When each unfinished one was found to be given up.
+    given_up_at: BTreeMap<String, Instant>,
+    /// Those that are being deleted.
+    condemned: BTreeSet<String>,
+    /// Whether an administrator waits for their objects to go.
+    has_erasure: bool,
+}
+
+impl Catalog {
+    /// Makes the next round delete these points, even if the request for it has ended by then.
+    pub(super) fn erase(&mut self, names: &[String]) {
+        self.condemned.extend(names.iter().cloned());
+        self.has_erasure = true;
+    }
+
+    pub(super) fn is_condemned(&self, name: &str) -> bool {
+        self.condemned.contains(name)
+    }
+}
+
+impl<E: Env> Backup<E> {
+    pub(super) async fn expiry_loop(&self) {
+        // Another coordinator may have deleted or pinned points since this broker last was one.
+        *self.catalog.lock().await = Catalog::default();
+
+        let mut failure_count = 0;
+        loop {
+            env::timeout(&self.node.env, self.remote.config().check_interval, self.has_deletions.notified())
+                .await;
+            self.remove_ended_holds().await;
+            if self.remote.owned_generation().is_none() {
+                continue;
+            }
+
+            let Err(problem) = self.expire_points().await else {
+                failure_count = 0;
+                continue;
+            };
+            failure_count += 1;
+            if failure_count == LASTING_FAILURE_COUNT {
+                tracing::warn!(
+                    error = problem.detail,
+                    "failed to delete old recovery points, so the bucket grows; retrying"
+                );
+            }
+        }
+    }
+
+    async fn expire_points(&self) -> Result<(), Problem> {
+        let mut catalog = self.catalog.lock().await;
+        let points = self.list_points(&mut catalog).await?;
+        if points.is_empty() && !catalog.has_erasure {
+            return Ok(());
+        }
+
+        let (pins, _) = self.remote.read_pins().await?;
+        let retention = self.point_retention(&points, pins, &catalog);
+        let expired = retention.expired(&points, self.node.env.wall_clock());
+
+        catalog.condemned.extend(expired.iter().map(|name| name.to_string()));
+        self.remote.revoke_points(&expired, &retention.pins).await?;
+        drop(catalog);
+
+        for name in &expired {
+            self.attempt(|| self.remote.delete_parts(name, &retention.pins)).await?;
+        }
+        self.end_erasure(&expired).await
+    }
+
+    /// Once the folders of an administrator's points are gone, tells the leaders to sweep.
+    async fn end_erasure(&self, deleted: &[&str]) -> Result<(), Problem> {
+        let mut catalog = self.catalog.lock().await;
+        for name in deleted {
+            catalog.condemned.remove(*name);
+        }
+
+        if catalog.has_erasure && catalog.condemned.is_empty() {
+            self.store(&[(BackupKey::ErasedTime, self.node.env.wall_clock().0.to_string())]).await?;
+            catalog.has_erasure = false;
+        }
+        Ok(())
+    }
+
+    fn point_retention(&self, points: &[ListedPoint], pins: Pins, catalog: &Catalog) -> PointRetention {
+        let has_backup = self.node.configs(&self.metadata.image()).has_backup();
+
+        // If the newer points are damaged, the verified one is what a restore needs.
+        let mut protected = BTreeSet::new();
+        if has_backup {
+            protected.extend(self.value(BackupKey::VerifiedPoint));
+            protected.extend(self.verification_cursor().map(|cursor| cursor.point));
+            protected.extend(self.remote.origin_point());
+        } else if self.value::<i64>(BackupKey::Since).is_none() {
+            // This cluster has taken the bucket over, and its backup was not turned off but perhaps forgotten.
+            protected.extend(points.iter().map(|point| point.name.clone()));
+        }
+        protected.retain(|name: &String| !catalog.is_condemned(name));
+
+        let count = |period: &str| self.remote.setting(&format!("ottla.remote.backup.keep.{period}")) as u32;
+        PointRetention {
+            delay: self.remote.delete_delay(),
+            hourly_count: count("hourly"),
+            daily_count: count("daily"),
+            weekly_count: count("weekly"),
+            keeps_newest: has_backup,
+            pins,
+            protected,
+        }
+    }
+
+    async fn list_points(&self, catalog: &mut Catalog) -> Result<Vec<ListedPoint>, RemoteError> {
+        let names = self.remote.point_names().await?;
+        let is_listed = |name: &String| names.binary_search(name).is_ok();
+        catalog.times.retain(|name, _| is_listed(name));
+        catalog.given_up_at.retain(|name, _| is_listed(name));
+        catalog.condemned.retain(is_listed);
+
+        let mut points = Vec::new();
+        for name in names {
+            let state = self.point_state(&name, catalog).await?;
+            points.push(ListedPoint { name, state });
+        }
+        Ok(points)
+    }
+
+    async fn point_state(&self, name: &str, catalog: &mut Catalog) -> Result<PointState, RemoteError> {
+        if catalog.is_condemned(name) {
+            return Ok(PointState::Abandoned);
+        }
+        if let Some(time) = catalog.times.get(name) {
+            return Ok(PointState::Complete(*time));
+        }
+
+        let read_at = self.node.env.now();
+        let may_be_in_progress = self.may_be_in_progress(name);
+        match self.remote.read_point(name).await {
+            Ok(Some(point)) => {
+                catalog.times.insert(point.name, point.time);
+                Ok(PointState::Complete(point.time))
+            }
+            Ok(None) if may_be_in_progress => Ok(PointState::Unfinished),
+            Ok(None) => {
+                let given_up_at = *catalog.given_up_at.entry(name.to_owned()).or_insert(read_at);
+                let is_over =
+                    read_at >= given_up_at + self.remote.config().request_timeout * ABANDONED_TIMEOUTS;
+                Ok(if is_over { PointState::Abandoned } else { PointState::Unfinished })
+            }
+            Err(error) if error.is_damage() => Ok(PointState::Unreadable),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Only the point that was begun last can be completed, and only while the backup is on.
+    fn may_be_in_progress(&self, name: &str) -> bool {
+        let has_backup = self.node.configs(&self.metadata.image()).has_backup();
+        has_backup && Some(name) >= self.value::<String>(BackupKey::StartedPoint).as_deref()
+    }
+}

@@ -1,0 +1,191 @@
+//! CheckBackupPartitions on a leader: whether its partitions are saved for a recovery point, or restored. The response
+//! never waits; the coordinator polls.
+
+use env::Env;
+use model::{LeaderEpoch, Offset};
+use storage::Log;
+use wire::check_backup_partitions_request::BackupPartition;
+use wire::check_backup_partitions_response::CheckedBackupPartition;
+use wire::{CheckBackupPartitionsRequest, CheckBackupPartitionsResponse};
+
+use super::{Backup, Problem};
+use crate::logs::LogOwner;
+use crate::remote::{RemoteErrorKind, SaveRequest, SavedHead};
+use crate::replicas::Partition;
+
+pub(super) const COPYING: &str = "its followers are copying it";
+
+/// Why a partition is not done, which decides how long a point waits for it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Obstacle {
+    /// It makes progress, or the whole bucket is down.
+    Transfer = 0,
+    /// It is offline, or its uploads fail.
+    Unavailable = 1,
+    OpenTransaction = 2,
+}
+
+impl Obstacle {
+    pub(super) fn from_code(code: i8) -> Self {
+        match code {
+            1 => Self::Unavailable,
+            2 => Self::OpenTransaction,
+            _ => Self::Transfer,
+        }
+    }
+
+    /// The result for a partition that must reach `end`.
+    pub(super) fn result(self, end: Offset, problem: Problem) -> CheckedBackupPartition {
+        CheckedBackupPartition {
+            end_offset: end.0,
+            obstacle: self as i8,
+            reason: problem.reason,
+            detail: problem.detail,
+            ..Default::default()
+        }
+    }
+}
+
+fn done(end: Offset) -> CheckedBackupPartition {
+    CheckedBackupPartition { is_done: true, end_offset: end.0, ..Default::default() }
+}
+
+pub(super) fn unavailable(requested: &BackupPartition, detail: &str) -> CheckedBackupPartition {
+    Obstacle::Unavailable.result(Offset(requested.end_offset), Problem::waiting(detail))
+}
+
+impl<E: Env> Backup<E> {
+    pub(crate) fn check_partitions(
+        &self,
+        request: &CheckBackupPartitionsRequest,
+    ) -> CheckBackupPartitionsResponse {
+        let partitions = request.partitions.iter().map(|requested| self.check_partition(request, requested));
+        CheckBackupPartitionsResponse { partitions: partitions.collect(), ..Default::default() }
+    }
+
+    fn check_partition(
+        &self,
+        request: &CheckBackupPartitionsRequest,
+        requested: &BackupPartition,
+    ) -> CheckedBackupPartition {
+        let Some(partition) = self.logs.table.by_id(requested.topic_id, requested.partition) else {
+            return unavailable(requested, "its leader has not opened its log");
+        };
+
+        let checked = partition.try_with(|log| {
+            let result = if request.is_restore {
+                self.check_restored(&partition, log, requested)
+            } else {
+                self.check_saved(&partition, log, requested, &request.point)
+            };
+            CheckedBackupPartition { size_bytes: log.size_bytes() as i64, ..result }
+        });
+        let Some(mut result) = checked else {
+            return unavailable(requested, "its leader's disk does not respond");
+        };
+        if result.is_done {
+            return result;
+        }
+
+        let own_failure = self.remote.own_failure(&partition);
+        if own_failure.is_some() {
+            result.obstacle = Obstacle::Unavailable as i8;
+        }
+        if let Some(problem) = self.remote.problem(&partition).or(own_failure).map(Problem::from) {
+            result.reason = problem.reason;
+            result.detail = problem.detail;
+        }
+        result
+    }
+
+    /// `point` is empty for a point of level 1, which has no manifests.
+    fn check_saved(
+        &self,
+        partition: &Partition<E>,
+        log: &mut Log<E>,
+        requested: &BackupPartition,
+        point: &str,
+    ) -> CheckedBackupPartition {
+        if !point.is_empty() && !remote::is_point_name(point) {
+            return unavailable(requested, "the name of the recovery point is invalid");
+        }
+        if partition.leader_epoch() != Some(LeaderEpoch(requested.leader_epoch)) {
+            return unavailable(requested, "its leader does not serve yet");
+        }
+        if log.config().backup_interval.is_none() {
+            return unavailable(
+                requested,
+                "its leader does not back it up; compare the brokers' ottla.remote.backup.* configs",
+            );
+        }
+        // An earlier leader may have committed more.
+        if log.leader_epochs().entries().last().is_some_and(|(_, start)| log.high_watermark() < *start) {
+            return unavailable(requested, "its new leader has too few replicas in sync");
+        }
+
+        // The first poll fixes the end, so that a busy partition gets done too.
+        let end = if requested.end_offset < 0 { log.high_watermark() } else { Offset(requested.end_offset) };
+        log.request_upload(end);
+        mistakes::inject!(PointDoesNotAwaitUploads => let end = log.uploaded().map_or(end, |it| it.end));
+
+        let saved = if point.is_empty() {
+            self.remote.uploaded_up_to(partition, log, end).map(done)
+        } else {
+            let request = SaveRequest {
+                point,
+                end,
+                known_fingerprint: requested.known_fingerprint as u64,
+                damaged_offset: (requested.damaged_offset >= 0).then_some(Offset(requested.damaged_offset)),
+            };
+            self.remote.save_head(partition, log, &request).map(saved_result)
+        };
+
+        if let Some(result) = saved {
+            result
+        } else if log.last_stable_offset() < end {
+            Obstacle::OpenTransaction
+                .result(end, Problem::waiting("a transaction is open; see `ottla transactions list`"))
+        } else {
+            Obstacle::Transfer.result(end, Problem::waiting("its records are still being uploaded"))
+        }
+    }
+
+    fn check_restored(
+        &self,
+        partition: &Partition<E>,
+        log: &Log<E>,
+        requested: &BackupPartition,
+    ) -> CheckedBackupPartition {
+        let end = Offset(requested.end_offset);
+        let serves = partition.leader_epoch() == Some(LeaderEpoch(requested.leader_epoch));
+
+        let problem = if !serves && log.space().is_low() {
+            let detail =
+                format!("the disk of broker {} is full; enlarge its volume", self.node.config.node_id);
+            Problem::new("RestoreDiskFull", detail)
+        } else if !serves {
+            Problem::waiting("its leader is reading the bucket")
+        } else if log.log_end_offset() < end {
+            let detail = format!(
+                "it ends at offset {}, and the recovery point at {end}, because its head has changed during the restore; \
+                 check the bucket with `ottla backups verify`, and restore into a new cluster",
+                log.log_end_offset()
+            );
+            Problem::new(RemoteErrorKind::Missing.name(), detail)
+        } else if log.last_stable_offset() != log.log_end_offset() {
+            Problem::waiting(COPYING)
+        } else {
+            return done(end);
+        };
+        Obstacle::Transfer.result(end, problem)
+    }
+}
+
+fn saved_result(saved: SavedHead) -> CheckedBackupPartition {
+    CheckedBackupPartition {
+        start_offset: saved.offsets.start.0,
+        fingerprint: saved.fingerprint as i64,
+        manifest_id: saved.manifest.unwrap_or(0) as i64,
+        ..done(saved.offsets.end)
+    }
+}

@@ -1,0 +1,189 @@
+//! ManageBackup: an administrator requests, pins and deletes recovery points, and releases retention holds. Only the
+//! coordinator serves it, so that a point does not expire while it is pinned.
+
+use controller::{ApiError, ENABLE_REMOTE_COMMAND};
+use env::Env;
+use image::BackupKey;
+use model::ErrorCode;
+use remote::{Pins, PointChoice};
+use wire::ManageBackupRequest;
+
+use super::{Backup, Duty, Problem};
+use crate::remote::{RemoteError, RemoteErrorKind};
+
+/// Sorts before the name of every point.
+const BEFORE_ALL_POINTS: &str = "0";
+
+impl From<Problem> for ApiError {
+    fn from(problem: Problem) -> Self {
+        // Clients retry what may pass by itself.
+        let is_passing = problem.reason.is_empty() || problem.reason == RemoteErrorKind::Unreachable.name();
+        let code = if is_passing { ErrorCode::CoordinatorNotAvailable } else { ErrorCode::InvalidRequest };
+        Self::new(code, problem.detail)
+    }
+}
+
+impl From<RemoteError> for ApiError {
+    fn from(error: RemoteError) -> Self {
+        Problem::from(error).into()
+    }
+}
+
+fn refused(message: impl Into<String>) -> ApiError {
+    ApiError::new(ErrorCode::InvalidRequest, message.into())
+}
+
+impl<E: Env> Backup<E> {
+    /// Returns the names of the points or topics that the request concerns.
+    pub(crate) async fn manage(&self, request: &ManageBackupRequest) -> Result<Vec<String>, ApiError> {
+        match self.duty() {
+            None => {
+                let message = "only the unfenced broker with the lowest id manages the backup";
+                return Err(ApiError::new(ErrorCode::NotCoordinator, message));
+            }
+            Some(Duty::Restore) => return Err(refused(controller::RESTORING)),
+            Some(Duty::BackUp | Duty::CleanUp) => {}
+        }
+
+        match request.action.as_str() {
+            "Create" => Ok(vec![self.request_point().await?]),
+            "Pin" => Ok(vec![self.pin(&request.point, &request.pin).await?]),
+            "Unpin" => Ok(Vec::from_iter(self.unpin(&request.pin).await?)),
+            "CheckDelete" => Ok(self.deletable_points(&request.point).await?.0),
+            "Delete" => self.delete_points(&request.point).await,
+            "ReleaseRetention" => self.release_retention(&request.topics).await,
+            _ => Err(refused("this broker does not know the action; upgrade it")),
+        }
+    }
+
+    fn require_ownership(&self) -> Result<(), ApiError> {
+        if !self.node.configs(&self.metadata.image()).is_tiering_enabled() {
+            return Err(refused(format!(
+                "the cluster does not use its bucket yet; run: {ENABLE_REMOTE_COMMAND}"
+            )));
+        }
+        match self.remote.owned_generation() {
+            Some(_) => Ok(()),
+            None => Err(self.remote.not_owned().into()),
+        }
+    }
+
+    /// Returns the name after which the requested point's sorts.
+    async fn request_point(&self) -> Result<String, ApiError> {
+        self.require_ownership()?;
+        if self.duty() != Some(Duty::BackUp) {
+            return Err(refused(
+                "the backup is off; set spec.remoteStorage.backup, or ottla.remote.backup.enable",
+            ));
+        }
+
+        let after = self.value(BackupKey::StartedPoint).unwrap_or_else(|| BEFORE_ALL_POINTS.to_owned());
+        self.store(&[(BackupKey::RequestedAfter, after.clone())]).await?;
+        Ok(after)
+    }
+
+    async fn pin(&self, choice: &str, pin: &str) -> Result<String, ApiError> {
+        self.require_ownership()?;
+        let choice: PointChoice = choice.parse().map_err(refused)?;
+
+        let catalog = self.catalog.lock().await;
+        let point = self.choose(&choice).await?;
+        if catalog.is_condemned(&point.name) {
+            return Err(refused(format!(
+                "recovery point {} is being deleted; choose a newer one",
+                point.name
+            )));
+        }
+        if !point.is_immutable() {
+            return Err(refused(format!(
+                "recovery point {} is not immutable, so a pin cannot keep its records; pin one that is written after: \
+                 {ENABLE_REMOTE_COMMAND}",
+                point.name
+            )));
+        }
+
+        let (mut pins, version) = self.remote.read_pins().await?;
+        pins.add(pin, &point.name).map_err(|error| refused(error.to_string()))?;
+        self.remote.write_pins(&pins, version).await?;
+
+        tracing::info!(point = point.name, pin, "pinned a recovery point");
+        Ok(point.name)
+    }
+
+    async fn unpin(&self, pin: &str) -> Result<Option<String>, ApiError> {
+        self.require_ownership()?;
+        let _catalog = self.catalog.lock().await;
+
+        let (mut pins, version) = self.remote.read_pins().await?;
+        let Some(point) = pins.remove(pin) else { return Ok(None) };
+        self.remote.write_pins(&pins, version).await?;
+
+        tracing::info!(point, pin, "removed the pin of a recovery point");
+        Ok(Some(point))
+    }
+
+    async fn delete_points(&self, selection: &str) -> Result<Vec<String>, ApiError> {
+        let mut catalog = self.catalog.lock().await;
+        let (names, pins) = self.deletable_points(selection).await?;
+        names.iter().try_for_each(|name| self.require_successor(name))?;
+
+        tracing::info!(
+            count = names.len(),
+            first = names.first(),
+            last = names.last(),
+            "deleting recovery points on request"
+        );
+        catalog.erase(&names);
+        self.has_deletions.notify_one();
+        self.remote.revoke_points(&Vec::from_iter(names.iter().map(String::as_str)), &pins).await?;
+
+        if self.value(BackupKey::VerifiedPoint).is_some_and(|verified| names.contains(&verified)) {
+            self.store(&[(BackupKey::VerifiedPoint, String::new())]).await?;
+        }
+        Ok(names)
+    }
+
+    /// The newest point of a running backup must stay, because the next one takes its manifests.
+    fn require_successor(&self, name: &str) -> Result<(), ApiError> {
+        let newest = self.value::<String>(BackupKey::Point);
+        if self.duty() == Some(Duty::BackUp) && Some(name) >= newest.as_deref() {
+            return Err(refused(format!(
+                "recovery point {name} has no complete successor, so nothing was deleted; first write one with \
+                 `ottla backups create`"
+            )));
+        }
+        Ok(())
+    }
+
+    /// The point with a name, or all before a time, and the pins, which keep none of them.
+    async fn deletable_points(&self, selection: &str) -> Result<(Vec<String>, Pins), ApiError> {
+        self.require_ownership()?;
+        let choice: PointChoice = selection.parse().map_err(refused)?;
+        if matches!(choice, PointChoice::Latest | PointChoice::Pinned(_)) {
+            return Err(refused(
+                "give the name of the recovery point to delete, or a time for all points before it",
+            ));
+        }
+
+        let mut names = self.remote.point_names().await?;
+        names.retain(|name| choice.allows(name));
+        if names.is_empty() && matches!(choice, PointChoice::Named(_)) {
+            return Err(self.point_not_found(&choice).into());
+        }
+
+        // With a time, the client writes a new point first if it needs one.
+        if let PointChoice::Named(name) = &choice {
+            self.require_successor(name)?;
+        }
+
+        let (pins, _) = self.remote.read_pins().await?;
+        for name in &names {
+            if let Some(pin) = pins.for_point(name).next() {
+                return Err(refused(format!(
+                    "recovery point {name} is pinned, so nothing was deleted; first run: ottla backups unpin {pin}"
+                )));
+            }
+        }
+        Ok((names, pins))
+    }
+}

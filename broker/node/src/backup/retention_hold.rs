@@ -1,0 +1,109 @@
+//! Keeps a restored topic's retention from deleting what the restore has just brought back.
+//!
+//! A point's records may be older than their retention by now, and with later records a log may exceed a size limit that
+//! had been lifted. No retention applies during a restore. At its end, each topic that would lose records at once gets a
+//! *hold*, which suspends its retention until that is changed or an administrator releases it.
+
+use controller::ApiError;
+use controller::config::EffectiveConfig;
+use env::Env;
+use image::{MetadataImage, RestorePhase, retention_hold_key};
+use model::{ErrorCode, TimestampMs, Uuid};
+use remote::Retention;
+
+use super::source::{Source, SourceTopic};
+use super::{Backup, Problem};
+
+impl<E: Env> Backup<E> {
+    pub(super) async fn hold_retention(&self, source: &Source) -> Result<(), Problem> {
+        let image = self.metadata.image();
+        let configs = self.node.configs(&image);
+
+        let mut holds = Vec::new();
+        for topic in &source.topics {
+            let name = &topic.saved.name;
+            if would_lose_records(topic, &configs.topic(name), self.node.env.wall_clock()) {
+                tracing::warn!(
+                    topic = name,
+                    "holding a restored topic's retention, because it would delete records of the recovery point at once; \
+                     change the retention, or let it apply with `ottla backups release`"
+                );
+                holds.push((retention_hold_key(topic.saved.id), configs.retention_text(name)));
+            }
+        }
+        self.send_values(Some(RestorePhase::Records), holds).await
+    }
+
+    /// The names and ids of the topics whose retention is held, in order.
+    pub(super) fn held_topics(&self, image: &MetadataImage) -> Vec<(String, Uuid)> {
+        let topics =
+            image.retention_holds().filter_map(|id| Some((image.topic_by_id(id)?.name.to_string(), id)));
+        let mut held =
+            Vec::from_iter(topics.filter(|(name, _)| self.node.configs(image).is_retention_held(name)));
+        held.sort();
+        held
+    }
+
+    /// Releases these topics, or all if there are none. Returns those that were held.
+    pub(super) async fn release_retention(&self, topics: &[String]) -> Result<Vec<String>, ApiError> {
+        let image = self.metadata.image();
+        if let Some(unknown) = topics.iter().find(|name| image.topic(name).is_none()) {
+            let message = format!("topic {unknown:?} does not exist, so nothing was released");
+            return Err(ApiError::new(ErrorCode::InvalidRequest, message));
+        }
+
+        let selected = self
+            .held_topics(&image)
+            .into_iter()
+            .filter(|(name, _)| topics.is_empty() || topics.contains(name));
+        let (names, ids): (Vec<String>, Vec<Uuid>) = selected.unzip();
+        self.remove_holds(&ids).await?;
+
+        for name in &names {
+            tracing::info!(topic = name, "released the retention of a restored topic");
+        }
+        Ok(names)
+    }
+
+    /// Removes the holds without an effect, so that none returns if its retention is set again later.
+    pub(super) async fn remove_ended_holds(&self) {
+        let image = self.metadata.image();
+        let is_held = |id| {
+            image
+                .topic_by_id(id)
+                .is_some_and(|topic| self.node.configs(&image).is_retention_held(&topic.name))
+        };
+        let ended = Vec::from_iter(image.retention_holds().filter(|id| !is_held(*id)));
+
+        if let Err(problem) = self.remove_holds(&ended).await {
+            tracing::debug!(error = problem.detail, "failed to remove retention holds; retrying");
+        }
+    }
+
+    async fn remove_holds(&self, topics: &[Uuid]) -> Result<(), Problem> {
+        let Some(last) = topics.last() else { return Ok(()) };
+
+        let removals = topics.iter().map(|id| (retention_hold_key(*id), String::new()));
+        self.send_values(Some(RestorePhase::Complete), removals.collect()).await?;
+        self.await_metadata(|image| image.backup_text(&retention_hold_key(*last)).is_none()).await
+    }
+}
+
+fn would_lose_records(topic: &SourceTopic, config: &EffectiveConfig, now: TimestampMs) -> bool {
+    if !config.list("cleanup.policy").iter().any(|policy| policy == "delete") {
+        return false;
+    }
+    let limit_ms = Some(config.long("retention.ms")).filter(|limit| *limit >= 0);
+    let limit_bytes = u64::try_from(config.long("retention.bytes")).ok();
+
+    topic.partitions.iter().any(|partition| {
+        let Some(oldest) = partition.oldest else { return false };
+
+        let retention = Retention::new(limit_ms, limit_bytes, partition.size_bytes, now);
+        if topic.saved.is_tiered {
+            retention.log_start(&[oldest]).is_some()
+        } else {
+            retention.may_delete_segment(&oldest, config.int("segment.bytes").unsigned_abs().into())
+        }
+    })
+}

@@ -1,0 +1,131 @@
+//! Which recovery points have expired.
+//!
+//! A complete point is kept for any of these reasons:
+//!
+//! - It was the newest one at some time within the deletion delay.
+//! - It is the first of one of the last hours, days or weeks. Only those with points count, so an outage expires none.
+//! - It is pinned, or the caller protects it.
+//! - An unfinished point follows it, which may take its manifests.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use model::TimestampMs;
+
+use crate::Pins;
+
+const HOUR_MS: i64 = 3_600_000;
+const DAY_MS: i64 = 24 * HOUR_MS;
+const WEEK_MS: i64 = 7 * DAY_MS;
+/// Periods are counted in UTC from Monday, 5 January 1970.
+const FIRST_MONDAY_MS: i64 = 4 * DAY_MS;
+
+/// A folder of `points/`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ListedPoint {
+    /// The point's name.
+    pub name: String,
+    /// What its `complete` says.
+    pub state: PointState,
+}
+
+/// How far a point is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PointState {
+    /// It is complete, and has this time.
+    Complete(TimestampMs),
+    /// It may still become complete.
+    Unfinished,
+    /// It will never be complete.
+    Abandoned,
+    /// Its `complete` is corrupt. An administrator may put it back.
+    Unreadable,
+}
+
+/// How long points are kept.
+#[derive(Clone, Debug, Default)]
+pub struct PointRetention {
+    /// `ottla.remote.delete.delay.ms`.
+    pub delay: Duration,
+    /// `ottla.remote.backup.keep.hourly`.
+    pub hourly_count: u32,
+    /// `ottla.remote.backup.keep.daily`.
+    pub daily_count: u32,
+    /// `ottla.remote.backup.keep.weekly`.
+    pub weekly_count: u32,
+    /// Whether the backup is on. Otherwise the newest point expires too.
+    pub keeps_newest: bool,
+    /// The bucket's pins.
+    pub pins: Pins,
+    /// Further points to keep.
+    pub protected: BTreeSet<String>,
+}
+
+impl PointRetention {
+    /// The names of the points that are no longer kept. `points` are all of a bucket, from the oldest.
+    pub fn expired<'a>(&self, points: &'a [ListedPoint], now: TimestampMs) -> Vec<&'a str> {
+        assert!(points.is_sorted_by(|one, next| one.name < next.name), "the points are not in order");
+
+        let delay_ms = i64::try_from(self.delay.as_millis()).unwrap_or(i64::MAX);
+        let is_older = |time: TimestampMs, age_ms: i64| now.0.saturating_sub(time.0).max(0) >= age_ms;
+        let periodic = self.periodic(points);
+
+        let mut expired = Vec::new();
+        let mut successor_time = None;
+        let mut precedes_unfinished = false;
+        for ListedPoint { name, state } in points.iter().rev() {
+            let has_expired = match *state {
+                PointState::Abandoned => true,
+                PointState::Unfinished => {
+                    precedes_unfinished = true;
+                    false
+                }
+                // Its time is unknown, so it may be the first of any period.
+                PointState::Unreadable => match successor_time {
+                    Some(time) => is_older(time, delay_ms.max(self.periods_span_ms())),
+                    None => !self.keeps_newest,
+                },
+                PointState::Complete(time) => {
+                    let is_past_delay = match successor_time.replace(time) {
+                        Some(successor) => is_older(successor, delay_ms),
+                        None => !self.keeps_newest && is_older(time, delay_ms),
+                    };
+                    let is_predecessor = std::mem::take(&mut precedes_unfinished);
+                    is_past_delay && !is_predecessor && !periodic.contains(name.as_str())
+                }
+            };
+
+            if has_expired && !self.pins.keeps(name) && !self.protected.contains(name) {
+                expired.push(name.as_str());
+            }
+        }
+
+        expired.reverse();
+        expired
+    }
+
+    /// The length of each period, and how many of them keep a point.
+    fn periods(&self) -> [(i64, u32); 3] {
+        [(HOUR_MS, self.hourly_count), (DAY_MS, self.daily_count), (WEEK_MS, self.weekly_count)]
+    }
+
+    fn periods_span_ms(&self) -> i64 {
+        self.periods().into_iter().map(|(period_ms, count)| period_ms * i64::from(count)).fold(0, i64::max)
+    }
+
+    /// The points that are the first of a kept period.
+    fn periodic<'a>(&self, points: &'a [ListedPoint]) -> BTreeSet<&'a str> {
+        let complete = Vec::from_iter(points.iter().filter_map(|point| match point.state {
+            PointState::Complete(time) => Some((point.name.as_str(), time)),
+            _ => None,
+        }));
+
+        let mut kept = BTreeSet::new();
+        for (period_ms, count) in self.periods() {
+            let period = |time: TimestampMs| time.0.saturating_sub(FIRST_MONDAY_MS).div_euclid(period_ms);
+            let by_period = complete.chunk_by(|(_, one), (_, next)| period(*one) == period(*next));
+            kept.extend(by_period.rev().take(count as usize).map(|points| points[0].0));
+        }
+        kept
+    }
+}

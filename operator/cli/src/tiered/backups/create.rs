@@ -1,0 +1,109 @@
+//! `ottla backups create`: requests a recovery point, and waits for it.
+
+use std::time::Duration;
+
+use clap::Args;
+use client::{BackupState, Client, NamedPoint, Recovery, RemoteSelection};
+use env::{Env, machine::Machine};
+use serde_json::json;
+
+use super::manage::{failure, parse_pin};
+use crate::connect::Connect;
+use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::output::{self, OutputArgs, Row, View, join};
+use crate::time::{format_time, parse_duration};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Write a recovery point now, with everything that is committed so far. Exits with 3 if it lacks unavailable partitions.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla backups create
+  ottla backups create --pin before-upgrade")]
+pub struct Create {
+    #[command(flatten)]
+    connect: Connect,
+    #[command(flatten)]
+    output: OutputArgs,
+    /// Keep the point under this name, until it is unpinned
+    #[arg(long, value_name = "NAME", value_parser = parse_pin)]
+    pin: Option<String>,
+    /// How long to wait for the point
+    #[arg(long, default_value = "10m", value_parser = parse_duration, value_name = "DURATION")]
+    timeout: Duration,
+}
+
+pub(super) async fn run(env: Machine, args: Create) -> Outcome {
+    let client = args.connect.client(env)?;
+    let (point, backup) = write_point(&client, args.timeout).await?;
+
+    if let Some(pin) = &args.pin {
+        client.pin_recovery_point(&point.name, pin).await.map_err(|error| {
+            let failure = failure(error);
+            let message =
+                format!("wrote recovery point {}, but failed to pin it: {}", point.name, failure.message);
+            Failure { message, ..failure }
+        })?;
+    }
+
+    let is_whole = backup.lacking_partition_count == 0;
+    let state = if is_whole { "Complete" } else { "Incomplete" };
+    let row = Row {
+        cells: vec![point.name.clone(), state.to_owned(), format_time(point.time), join(&args.pin)],
+        json: json!({
+            "point": point.name,
+            "state": state,
+            "time": format_time(point.time),
+            "timeMs": point.time.0,
+            "pins": args.pin.as_slice(),
+            "lackingPartitions": backup.lacking_partition_count,
+        }),
+        name: point.name,
+    };
+    let columns = &["POINT", "STATE", "TIME", "PINS"];
+    output::print(&View { kind: "RecoveryPoint", columns, wide_columns: &[], rows: vec![row] }, args.output)?;
+
+    for warning in backup.problem.map(|problem| problem.message).into_iter().chain(backup.warning) {
+        note(&format!("warning: {warning}"));
+    }
+    Ok(if is_whole { 0 } else { DIFFERENT })
+}
+
+/// Returns a point that was begun after this call, and the backup's state with it.
+pub(super) async fn write_point(
+    client: &Client<Machine>,
+    timeout: Duration,
+) -> Result<(NamedPoint, BackupState), Failure> {
+    let env = client.env();
+    let started = env.now();
+    let request = client.request_recovery_point().await.map_err(failure)?;
+
+    let mut shown = None;
+    loop {
+        let backup = backup_state(client).await?;
+        if let Some(point) = request.point_in(&backup) {
+            return Ok((point.clone(), backup));
+        }
+
+        if let Some(problem) = backup.problem
+            && shown.as_ref() != Some(&problem.reason)
+        {
+            note(&format!("waiting for the point; {}: {}", problem.reason, problem.message));
+            shown = Some(problem.reason);
+        }
+        if env.now().saturating_since(started) >= timeout {
+            let message =
+                format!("no recovery point was completed within {timeout:?}; the brokers keep trying");
+            return Err(Failure::timeout(message, "ottla backups status"));
+        }
+        env.sleep(POLL_INTERVAL).await;
+    }
+}
+
+pub(super) async fn backup_state(client: &Client<Machine>) -> Result<BackupState, Failure> {
+    let responses = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
+    let recovery = Recovery::of(responses.iter().flat_map(|(_, response)| response));
+    recovery
+        .map(|it| it.backup)
+        .ok_or_else(|| Failure::new("no broker describes the backup", "ottla backups status"))
+}

@@ -1,0 +1,130 @@
+//! `ottla backups pin`, `unpin` and `release`, and what all commands share that change a running cluster's backup.
+
+use clap::Args;
+use client::ClientError;
+use env::machine::Machine;
+use remote::{PinError, PointChoice};
+use serde_json::json;
+
+use crate::connect::Connect;
+use crate::failure::{Failure, Outcome, note};
+use crate::output::{self, OutputArgs, Row, View};
+
+/// Keep a recovery point under a name, until it is unpinned. A restore accepts pin:NAME as its point.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla backups pin before-upgrade
+  ottla backups pin end-of-january --point 2027-02-01T00:00:00Z")]
+pub struct Pin {
+    #[command(flatten)]
+    connect: Connect,
+    #[command(flatten)]
+    output: OutputArgs,
+    /// The name of the pin
+    #[arg(value_parser = parse_pin)]
+    name: String,
+    /// A point's name, or a time such as 2027-01-31T12:00:00Z for the newest point before it
+    #[arg(long, default_value = "latest", value_parser = parse_point)]
+    point: String,
+}
+
+/// Remove a pin. Its recovery point then expires like any other, which may be at once.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla backups unpin before-upgrade")]
+pub struct Unpin {
+    #[command(flatten)]
+    connect: Connect,
+    #[command(flatten)]
+    output: OutputArgs,
+    /// The name of the pin
+    name: String,
+}
+
+/// Let retention delete restored records. A restore holds the retention of each topic that would lose records at once.
+#[derive(Debug, Args)]
+#[command(after_help = "Changing a topic's retention.ms or retention.bytes also ends its hold.
+
+Examples:
+  ottla backups release clicks
+  ottla backups release --all")]
+pub struct Release {
+    #[command(flatten)]
+    connect: Connect,
+    #[command(flatten)]
+    output: OutputArgs,
+    /// The topics to release
+    #[arg(value_name = "TOPIC", required_unless_present = "all")]
+    topics: Vec<String>,
+    /// Release all topics
+    #[arg(long, conflicts_with = "topics")]
+    all: bool,
+}
+
+pub(super) fn parse_pin(text: &str) -> Result<String, PinError> {
+    // That is a point in the wrong place, and the newest would be pinned under its name.
+    if remote::is_point_name(text) {
+        return Err(PinError::NameOfPoint);
+    }
+    if remote::is_pin_name(text) { Ok(text.to_owned()) } else { Err(PinError::InvalidName) }
+}
+
+pub(super) fn parse_point(text: &str) -> Result<String, String> {
+    text.parse::<PointChoice>().map(|_| text.to_owned())
+}
+
+/// The failure of a ManageBackup request.
+pub(super) fn failure(error: ClientError) -> Failure {
+    if matches!(error, ClientError::Unsupported { .. }) {
+        return Failure::new("this command needs brokers of Ottla 0.4.0 or later", "ottla status");
+    }
+    Failure::from(error).with_needed_right("this needs Alter on the cluster", "--operation Alter --cluster")
+}
+
+pub(super) async fn pin(env: Machine, args: Pin) -> Outcome {
+    let client = args.connect.client(env)?;
+    let point = client.pin_recovery_point(&args.point, &args.name).await.map_err(failure)?;
+    print_pin(&args.name, &point, "Pinned", args.output)
+}
+
+pub(super) async fn unpin(env: Machine, args: Unpin) -> Outcome {
+    let client = args.connect.client(env)?;
+    let Some(point) = client.unpin_recovery_point(&args.name).await.map_err(failure)? else {
+        let message = format!("the bucket has no pin {:?}; 'ottla backups list' shows the pins", args.name);
+        return Err(Failure::new(message, ""));
+    };
+    print_pin(&args.name, &point, "Unpinned", args.output)
+}
+
+fn print_pin(pin: &str, point: &str, state: &str, output: OutputArgs) -> Outcome {
+    let row = Row {
+        name: pin.to_owned(),
+        cells: [pin, point, state].map(str::to_owned).into(),
+        json: json!({"pin": pin, "point": point, "state": state}),
+    };
+    let columns = &["PIN", "POINT", "STATE"];
+    output::print(&View { kind: "RecoveryPointPin", columns, wide_columns: &[], rows: vec![row] }, output)?;
+    Ok(0)
+}
+
+pub(super) async fn release(env: Machine, args: Release) -> Outcome {
+    let client = args.connect.client(env)?;
+    let released = client.release_retention(&args.topics).await.map_err(failure)?;
+
+    for topic in args.topics.iter().filter(|topic| !released.contains(topic)) {
+        note(&format!("the retention of {topic} was not held"));
+    }
+    if args.all && released.is_empty() {
+        note("no topic's retention is held");
+    }
+
+    let rows = released.into_iter().map(|topic| Row {
+        cells: vec![topic.clone(), "Released".to_owned()],
+        json: json!({"topic": topic, "state": "Released"}),
+        name: topic,
+    });
+    let view =
+        View { kind: "RetentionHold", columns: &["TOPIC", "STATE"], wide_columns: &[], rows: rows.collect() };
+    output::print(&view, args.output)?;
+    Ok(0)
+}
