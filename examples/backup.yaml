@@ -30,6 +30,7 @@ spec:
     backup: true
   config:
     ottla.remote.upload.interval.ms: 5000   # 5 minutes by default
+    ottla.remote.backup.keep.daily: 7       # one point a day for a week, beside all of the last day
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic

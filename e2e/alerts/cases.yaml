@@ -303,6 +303,46 @@ KafkaBackupOverdue:
     'ottla_backup_interval_seconds{$broker0}': 5x10
     'ottla_backup_age_seconds{$broker0}': 60x10
 
+KafkaBackupNotVerified:
+- name: no point passes for three hours
+  at: 7m
+  fires: '$cluster'
+  series:
+    'ottla_backup_verify_interval_seconds{$broker0}': 3600x7
+    'ottla_backup_verified_age_seconds{$broker0}': 10800+60x7
+- name: a verification takes many short intervals
+  at: 10m
+  series:
+    'ottla_backup_verify_interval_seconds{$broker0}': 60x10
+    'ottla_backup_verified_age_seconds{$broker0}': 7200+60x10
+- name: a verification every day
+  at: 10m
+  series:
+    'ottla_backup_verify_interval_seconds{$broker0}': 86400x10
+    'ottla_backup_verified_age_seconds{$broker0}': 100000+60x10
+
+KafkaBackupIncomplete:
+- name: a partition stays offline
+  at: 16m
+  fires: '$cluster'
+  series:
+    'ottla_backup_lacking_partitions{$broker0}': 1x16
+- name: the next point is complete
+  at: 20m
+  series:
+    'ottla_backup_lacking_partitions{$broker0}': 1x5 0x15
+
+KafkaRestoreRetentionHeld:
+- name: a hold is forgotten
+  at: 61m
+  fires: '$cluster'
+  series:
+    'ottla_restore_held_topics{$broker0}': 2x61
+- name: a hold is released
+  at: 70m
+  series:
+    'ottla_restore_held_topics{$broker0}': 2x30 0x40
+
 KafkaRestoreStuck:
 - name: an object is missing
   at: 16m

@@ -15,6 +15,7 @@ test("the overview has the newest point's age, and no topic looks tiered", async
   assert.equal((await call(url, "topic", { cluster: "shop", topic: "orders" })).body.tiered, null);
   const page = await visit(context, url);
   await shows(page, "Newest recovery point");
+  await shows(page, "Newest verified point");
   await inspect(page, "backup");
 });
 

@@ -31,3 +31,14 @@ spec:
   - {name: internal, port: 9092, type: internal}
   remoteStorage: {url: "s3://records/main", credentials: {secretName: keys}, backup: true}
   restore: {point: 2027-01-31T12:00:00Z, topics: [shop.orders, _schemas]}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: pinned}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  remoteStorage: {url: "s3://records/main", credentials: {secretName: keys}, backup: true}
+  restore: {point: "pin:A_pin.with-63-characters-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx", exact: true}

@@ -191,6 +191,32 @@ groups:
       summary: The backup has no recent recovery point.
       description: '{{ $labels.namespace }}/{{ $labels.kafka_cluster }} has no recent recovery point, although one is due every {{ $value | humanizeDuration }}.'
       runbook_url: docs/runbooks/alerts.md#kafkabackupoverdue
+  - alert: KafkaBackupNotVerified
+    expr: |-
+      min by (namespace, kafka_cluster) (ottla_backup_verified_age_seconds{ottla_component="broker"})
+      > clamp_min(3 * max by (namespace, kafka_cluster) (ottla_backup_verify_interval_seconds{ottla_component="broker"}), 10800)
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: The backup has no recent verified recovery point.
+      description: '{{ $labels.namespace }}/{{ $labels.kafka_cluster }} has no verified recovery point from the last {{ $value | humanizeDuration }}.'
+      runbook_url: docs/runbooks/alerts.md#kafkabackupnotverified
+  - alert: KafkaBackupIncomplete
+    expr: max by (namespace, kafka_cluster) (ottla_backup_lacking_partitions{ottla_component="broker"}) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: The newest recovery point lacks records.
+      description: 'The newest recovery point of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} lacks the last records of {{ $value }} partitions.'
+      runbook_url: docs/runbooks/alerts.md#kafkabackupincomplete
+  - alert: KafkaRestoreRetentionHeld
+    expr: max by (namespace, kafka_cluster) (ottla_restore_held_topics{ottla_component="broker"}) > 0
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: Restored topics grow without retention.
+      description: 'The retention of {{ $value }} restored topics of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} is held.'
+      runbook_url: docs/runbooks/alerts.md#kafkarestoreretentionheld
   - alert: KafkaRestoreStuck
     expr: |-
       max by (namespace, kafka_cluster, phase) (ottla_restore_in_progress{ottla_component="broker"})

@@ -1700,7 +1700,7 @@ spec:
               remoteStorage:
                 description: |-
                   Enables tiered storage: the bucket for the records of topics with `remote.storage.enable`. A change triggers a
-                  rolling restart. An existing cluster also needs `ottla.remote.version: 1` in `features`.
+                  rolling restart. An existing cluster also needs `ottla.remote.version: 2` in `features`.
                 properties:
                   account:
                     description: 'For `azure://`: the storage account.'
@@ -1866,6 +1866,11 @@ spec:
                   Fills a new cluster from the backup in the bucket of `remoteStorage`. `{}` restores everything from the newest
                   recovery point, as a drill. It has no effect on a cluster that was created without it.
                 properties:
+                  exact:
+                    description: |-
+                      If true, the restore ends exactly at the recovery point, so that later tombstones stay out. If false, it includes
+                      the intact records that were uploaded later.
+                    type: boolean
                   excludeTopics:
                     description: The exact names of topics that are not restored.
                     items:
@@ -1877,9 +1882,9 @@ spec:
                     x-kubernetes-list-type: set
                   point:
                     description: |-
-                      The recovery point: `latest`, a name from `ottla backups list`, or a time in UTC such as
+                      The recovery point: `latest`, a name from `ottla backups list`, `pin:NAME`, or a time in UTC such as
                       `2027-01-31T12:00:00Z` for the newest point before it. Defaults to `latest`.
-                    maxLength: 64
+                    maxLength: 67
                     minLength: 1
                     type: string
                   takeOver:
@@ -1899,9 +1904,9 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .point
-                  message: use latest, a name from 'ottla backups list', or a time in UTC such as 2027-01-31T12:00:00Z
+                  message: use latest, a name from 'ottla backups list', pin:NAME, or a time in UTC such as 2027-01-31T12:00:00Z
                   reason: FieldValueForbidden
-                  rule: '!has(self.point) || self.point.matches(''^(latest|[0-9]{8}T[0-9]{6}Z-[0-9a-f]{12}|[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z)$'')'
+                  rule: '!has(self.point) || self.point.matches(''^(latest|pin:[A-Za-z0-9._-]{1,63}|[0-9]{8}T[0-9]{6}Z-[0-9a-f]{12}|[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z)$'')'
                 - fieldPath: .topics
                   message: use exact topic names, with letters, digits, '.', '_' and '-'; patterns are not expanded
                   reason: FieldValueForbidden
@@ -2372,7 +2377,7 @@ spec:
                   Whether the cluster is running or stopped.
                   Running: All pods run.
                   Stopped: All pods are shut down once every replica is in sync. The PVCs are kept, and the cluster resumes with
-                  its data when the state is set back to `Running`.
+                  its data when the state is set back to `Running`. A cluster with a backup first writes a recovery point.
                 enum:
                 - Running
                 - Stopped
@@ -2494,15 +2499,98 @@ spec:
               backup:
                 description: The newest recovery point of the backup. The condition `BackupReady` says whether it is too old.
                 properties:
+                  lackingPartitions:
+                    description: Number of partitions that were unavailable, so that the point lacks their last records. Absent if none was.
+                    minimum: 0
+                    type: integer
                   point:
                     description: Its name, for `spec.restore.point`.
                     type: string
                   pointTime:
                     description: A restore has everything that was committed before this time, in RFC 3339 format.
                     type: string
+                  verifiedPoint:
+                    description: Name of the newest recovery point that the brokers have verified.
+                    type: string
+                  verifiedPointTime:
+                    description: Time of that point, in RFC 3339 format.
+                    type: string
+                  warning:
+                    description: What should be changed, although the backup works.
+                    type: string
                 required:
                 - point
                 - pointTime
+                type: object
+              backupBeforeStop:
+                description: 'The last recovery point before `state: Stopped`.'
+                properties:
+                  after:
+                    description: Set once the brokers have accepted the request. A point fulfils it if its name sorts after this text.
+                    type: string
+                  message:
+                    description: Why there is no point, or what the point lacks.
+                    type: string
+                  point:
+                    description: Name of the point that has fulfilled the request.
+                    type: string
+                  requestTime:
+                    description: Time of the request, in RFC 3339 format.
+                    type: string
+                  state:
+                    description: |-
+                      State of the request.
+                      Pending: The point is not written yet.
+                      Complete: The point has everything that was committed before the request.
+                      Incomplete: The point lacks the last records of unavailable partitions.
+                      Failed: No point was written.
+                    enum:
+                    - Pending
+                    - Complete
+                    - Incomplete
+                    - Failed
+                    type: string
+                  value:
+                    description: Value of the annotation, if that made the request.
+                    type: string
+                required:
+                - requestTime
+                - state
+                type: object
+              backupRequest:
+                description: The recovery point that the annotation `ottla.dev/backup` has last requested.
+                properties:
+                  after:
+                    description: Set once the brokers have accepted the request. A point fulfils it if its name sorts after this text.
+                    type: string
+                  message:
+                    description: Why there is no point, or what the point lacks.
+                    type: string
+                  point:
+                    description: Name of the point that has fulfilled the request.
+                    type: string
+                  requestTime:
+                    description: Time of the request, in RFC 3339 format.
+                    type: string
+                  state:
+                    description: |-
+                      State of the request.
+                      Pending: The point is not written yet.
+                      Complete: The point has everything that was committed before the request.
+                      Incomplete: The point lacks the last records of unavailable partitions.
+                      Failed: No point was written.
+                    enum:
+                    - Pending
+                    - Complete
+                    - Incomplete
+                    - Failed
+                    type: string
+                  value:
+                    description: Value of the annotation, if that made the request.
+                    type: string
+                required:
+                - requestTime
+                - state
                 type: object
               balancedBrokers:
                 description: |-
@@ -3168,6 +3256,16 @@ spec:
                   drill:
                     description: Whether the cluster only reads the bucket.
                     type: boolean
+                  heldTopics:
+                    description: Number of topics whose retention is held, because it would delete restored records at once. Absent if none is.
+                    minimum: 0
+                    type: integer
+                  inheritedConfig:
+                    description: The broker config keys that have the original's values, until `spec.config` sets them.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   partitions:
                     description: Number of partitions to restore.
                     minimum: 0
@@ -3186,7 +3284,7 @@ spec:
                     minimum: 0
                     type: integer
                   warning:
-                    description: What the restore lacks of its recovery point.
+                    description: What the restore lacks of its recovery point, and which topics' retention is held.
                     type: string
                 required:
                 - phase

@@ -1,6 +1,7 @@
 //! The stage `backup-kubernetes`: `docs/runbooks/restore-from-a-bucket.md`, with MinIO on this host.
 
 mod manifests;
+mod planned_move;
 mod workload;
 
 use std::process::Command;
@@ -57,6 +58,13 @@ pub fn run(context: &Context) -> Result<Tally> {
         check(
             "a drill takes over later, and a surviving user keeps its password",
             late_takeover(rescue, team, minio),
+        );
+
+        let moving = &namespace(lab, "moving")?;
+        check("an annotation requests a point", planned_move::requested_point(moving, minio));
+        check(
+            "a stopped cluster is restored with all records",
+            planned_move::stop_and_restore(moving, minio),
         );
         Ok(())
     })

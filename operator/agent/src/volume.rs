@@ -204,7 +204,13 @@ impl Volume {
             [] => format.arg("--no-initial-controllers"),
             _ => format.arg(format!("--initial-controllers={}", initial_controllers.join(","))),
         };
-        format.args(has_bucket.then(|| format!("--feature={}=1", api::RemoteStorage::FEATURE)));
+        if has_bucket {
+            format.arg(format!(
+                "--feature={}={}",
+                api::RemoteStorage::FEATURE,
+                api::RemoteStorage::IMMUTABLE_LEVEL
+            ));
+        }
         self.run(format, &[0]).await?;
         // The rename can replace only an empty directory.
         fs::rename(&staging_dir, &self.dir)

@@ -68,7 +68,7 @@ pub struct KafkaClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schema_registry: Option<SchemaRegistry>,
     /// Enables tiered storage: the bucket for the records of topics with `remote.storage.enable`. A change triggers a
-    /// rolling restart. An existing cluster also needs `ottla.remote.version: 1` in `features`.
+    /// rolling restart. An existing cluster also needs `ottla.remote.version: 2` in `features`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remote_storage: Option<Box<RemoteStorage>>,
     /// Fills a new cluster from the backup in the bucket of `remoteStorage`. `{}` restores everything from the newest
@@ -174,7 +174,7 @@ pub enum ClusterState {
     #[default]
     Running,
     /// All pods are shut down once every replica is in sync. The PVCs are kept, and the cluster resumes with
-    /// its data when the state is set back to `Running`.
+    /// its data when the state is set back to `Running`. A cluster with a backup first writes a recovery point.
     Stopped,
 }
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{BalancingStatus, BrokerLoadStatus, MoveReasonStatus};
 
-pub use recovery::{BackupStatus, RestoreStatus};
+pub use recovery::{BackupStatus, PointRequestState, PointRequestStatus, RestoreStatus};
 
 /// A standard Kubernetes status condition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -78,6 +78,12 @@ pub struct KafkaClusterStatus {
     /// The newest recovery point of the backup. The condition `BackupReady` says whether it is too old.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<BackupStatus>,
+    /// The recovery point that the annotation `ottla.dev/backup` has last requested.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_request: Option<PointRequestStatus>,
+    /// The last recovery point before `state: Stopped`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_before_stop: Option<PointRequestStatus>,
     /// The restore that created the cluster. The condition `Restored` names its problem.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<RestoreStatus>,

@@ -26,7 +26,7 @@ pub(crate) async fn reconcile(
         from: current.get(name).map_or(0, |feature| feature.finalized),
         to: (*level).into(),
     });
-    let changes: Vec<_> = changes.filter(|change| change.from != change.to).collect();
+    let changes: Vec<_> = changes.filter(FeatureChange::is_needed).collect();
     if changes.is_empty() {
         return Ok(());
     }

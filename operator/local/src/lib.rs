@@ -16,6 +16,7 @@ mod console;
 mod data_dir;
 mod error;
 mod features;
+mod last_point;
 mod layout;
 mod links;
 mod network;

@@ -174,12 +174,29 @@ pub(crate) async fn check(
                 "the backup is inside the data directory, and is deleted with it; use file:///DIRECTORY for one that lasts",
             );
         }
+        if let Some(bucket) = &bucket {
+            // The broker may not know of a raised level yet.
+            let desired_level =
+                cluster.spec.features.get(RemoteStorage::FEATURE).map(|level| i16::from(*level));
+            if desired_level != Some(RemoteStorage::IMMUTABLE_LEVEL)
+                && let Some(warning) = &bucket.backup.warning
+            {
+                warn(warning);
+            }
+
+            // The first start has noted this at the end of the restore.
+            let is_restarted = data_dir.state.restore.as_ref().is_some_and(|restored| restored.is_applied);
+            let holding = bucket.restore.as_ref().filter(|restore| restore.held_topic_count > 0);
+            if is_restarted && let Some(warning) = holding.and_then(|restore| restore.warning.as_ref()) {
+                note(format!("warning: {warning}"));
+            }
+        }
         match bucket.map(|it| it.problem.or(it.first_partition_problem)) {
             None => warn("the store has not responded yet; 'ottla remote status' shows its state"),
             Some(Some(problem)) => warn(&format!("{}: {}", problem.reason, problem.message)),
             Some(None) if is_enabled => data_dir.record_remote_location(Some(storage.location()))?,
             Some(None) => warn(&format!(
-                "no topic can be tiered or backed up without {}: 1 in spec.features",
+                "no topic can be tiered or backed up without {}: 2 in spec.features",
                 RemoteStorage::FEATURE
             )),
         }

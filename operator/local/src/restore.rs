@@ -1,15 +1,16 @@
 //! Restores a cluster from its bucket. The brokers do the work; `up` gives them the same request at every start, and waits.
 
+mod defaults;
 mod request;
 #[cfg(test)]
 mod tests;
 
 use std::time::Duration;
 
-use client::{AlterConfig, AlterConfigOp, Client, ConfigResource, Recovery, RemoteSelection, RestoreState};
+use client::{Recovery, RemoteSelection, RestoreState};
 use env::{Env, machine::Machine};
 use model::Instant;
-use plan::recovery::{ALLOW_WORKERS, RETENTION_KEYS};
+use plan::recovery::ALLOW_WORKERS;
 
 use crate::UpError;
 use crate::cluster::LocalCluster;
@@ -47,21 +48,6 @@ pub(crate) fn hold_workers(clusters: &mut [Resources], links: &mut [Link], note:
     }
 }
 
-/// The original's retention is a dynamic default, which would override what the manifest sets later.
-async fn remove_replaced_defaults(client: &Client<Machine>, cluster: &LocalCluster) -> Result<(), UpError> {
-    let config = &cluster.resources.cluster.spec.config;
-    for keys in RETENTION_KEYS.iter().filter(|keys| keys.iter().any(|key| config.contains_key(*key))) {
-        let change = AlterConfig { name: keys[0].to_owned(), op: AlterConfigOp::Delete, value: None };
-        let changes = [(ConfigResource::broker(None), vec![change])].into();
-        client
-            .incremental_alter_configs(&changes, false)
-            .await
-            .into_iter()
-            .try_for_each(|(_, outcome)| outcome)?;
-    }
-    Ok(())
-}
-
 /// Waits until every broker reports the restore as complete. That may take any time, but a problem may last only for `limit`.
 pub(crate) async fn wait(
     env: &Machine,
@@ -82,7 +68,7 @@ pub(crate) async fn wait(
                 "this drill now takes the bucket over, so the original can no longer write to it".to_owned(),
             );
         }
-        return remove_replaced_defaults(&client, cluster).await;
+        return defaults::reconcile(&client, &cluster.resources, data_dir, note).await;
     }
     let (mut deadline, mut shown) = (env.now() + limit, None::<(RestoreState, Instant)>);
     loop {
@@ -106,7 +92,7 @@ pub(crate) async fn wait(
             if let Some(warning) = state.warning {
                 note(format!("warning: {warning}"));
             }
-            return remove_replaced_defaults(&client, cluster).await;
+            return defaults::reconcile(&client, &cluster.resources, data_dir, note).await;
         }
         match state.fault() {
             None => deadline = env.now() + limit,

@@ -23,7 +23,7 @@ use crate::schemas::ReadySchema;
 use crate::signals::Signals;
 use crate::users::ReadyUser;
 use crate::worker::Worker;
-use crate::{UpError, layout, restore};
+use crate::{UpError, last_point, layout, restore};
 
 /// The delay before a process that exited by itself is restarted.
 const RESTART_DELAY: Duration = Duration::from_secs(1);
@@ -257,18 +257,33 @@ pub async fn up(
             emit(Event::Stopping);
         }
         let force = signals.next_distinct(&env).shared();
-        // The workers stop first, because they store their progress in the target.
-        let workers = workers.into_iter().map(|worker| worker.process).collect();
-        for (kind, processes) in
-            [("Connect workers", connect_workers), ("workers", workers), ("brokers", brokers)]
-        {
+        let is_clean = outcome.is_ok();
+        let stop_all = |kind: &'static str, processes: Vec<ChildProcess>| {
             let count = processes.len();
-            let stops = processes.into_iter().map(|process| process.stop(&env, force.clone()));
-            let killed = join_all(stops).await.into_iter().filter(|stopped_cleanly| !stopped_cleanly).count();
-            if killed > 0 && outcome.is_ok() {
-                emit(Event::Note(format!("{killed} of {count} {kind} did not stop and were killed")));
+            let stops = join_all(processes.into_iter().map(|process| process.stop(&env, force.clone())));
+            async move {
+                let killed = stops.await.into_iter().filter(|stopped_cleanly| !stopped_cleanly).count();
+                if killed > 0 && is_clean {
+                    emit(Event::Note(format!("{killed} of {count} {kind} did not stop and were killed")));
+                }
+            }
+        };
+
+        // The workers stop first, because they store their progress in the target.
+        stop_all("Connect workers", connect_workers).await;
+        stop_all("workers", workers.into_iter().map(|worker| worker.process).collect()).await;
+
+        if is_ready && is_clean {
+            let notes =
+                join_all(clusters.iter().map(|cluster| last_point::write(&env, cluster, force.clone())))
+                    .await;
+            for (cluster, text) in clusters.iter().zip(notes) {
+                let Some(text) = text else { continue };
+                with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit)(Event::Note(text));
             }
         }
+
+        stop_all("brokers", brokers).await;
         outcome
     };
     if !options.verbose {

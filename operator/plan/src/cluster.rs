@@ -48,6 +48,7 @@ pub use live::pods::{
     Broker, are_all_ready, are_all_serving, brokers, internal_addresses, ready_brokers, were_all_nodes_ready,
 };
 pub(crate) use live::pods::{PodState, state as pod_state};
+pub use live::point_requests::{PointResponse, check_last_point, needs_point_request};
 pub use live::pools::is_reassigning;
 pub use live::registry::{REGISTRY, registry_ids};
 pub use live::restart_request::{CANCEL_RESTART, cancelled_restart};

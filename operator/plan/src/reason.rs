@@ -315,7 +315,7 @@ reasons! {
         RemoteRecordsMissing,
         /// The spec would [strand the records in the bucket](../operations/manage-a-bucket.md), so no pod gets it.
         RemoteStorageInUse,
-        /// The cluster lacks `spec.remoteStorage`, or `ottla.remote.version: 1` in `spec.features`. A `KafkaTopic`
+        /// The cluster lacks `spec.remoteStorage`, or `ottla.remote.version: 2` in `spec.features`. A `KafkaTopic`
         /// with `remote.storage.enable` waits with this reason.
         RemoteStorageNotEnabled,
     }
@@ -326,8 +326,14 @@ reasons! {
         /// No recovery point was completed for three intervals, and at least five minutes. The message has the cause,
         /// such as an open transaction.
         RecoveryPointDelayed,
+        /// The newest recovery point [lacks the last records](../runbooks/alerts.md#kafkabackupincomplete) of unavailable
+        /// partitions.
+        RecoveryPointIncomplete,
         /// The bucket has no such point, or the point has no such topic. Correct `spec.restore` or `spec.remoteStorage`.
         RecoveryPointNotFound,
+        /// No recovery point [was verified](../runbooks/alerts.md#kafkabackupnotverified) for three intervals of the
+        /// verification, and at least three hours.
+        RecoveryPointNotVerified,
         /// The cluster was restored from a backup, and is no drill.
         RestoreComplete,
         /// A volume is too small for the restored topics. Raise `storage.size`.
@@ -341,6 +347,11 @@ reasons! {
         RestoreNotConfigured,
         /// The cluster [is being restored](../runbooks/restore-from-a-bucket.md). Its other resources wait with this reason.
         Restoring,
+        /// The cluster [stopped without a last recovery point](../operations/stop-and-start.md#with-a-backup). Keep its
+        /// PVCs.
+        StoppedWithoutBackup,
+        /// `spec.state` is `Stopped`, and the pods run until a last recovery point is written, for at most five minutes.
+        WaitingForBackup,
     }
 
     "Topics" {

@@ -14,12 +14,19 @@ use crate::{FIELD_MANAGER_FLAG, Reason};
 /// On a `KafkaCluster` that is a drill: `true` starts the workers of its links and of Connect.
 pub const ALLOW_WORKERS: &str = "ottla.dev/allow-workers";
 
-/// The cluster-wide defaults that decide which records are deleted, each with the keys that it overrides.
-pub const RETENTION_KEYS: [&[&str]; 3] = [
-    &["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
-    &["log.retention.bytes"],
-    &["log.cleanup.policy"],
+/// The static broker keys that a dynamic default with another name overrides, each with that name.
+const SYNONYMS: [(&str, &str); 5] = [
+    ("log.flush.scheduler.interval.ms", "log.flush.interval.ms"),
+    ("log.retention.hours", "log.retention.ms"),
+    ("log.retention.minutes", "log.retention.ms"),
+    ("log.roll.hours", "log.roll.ms"),
+    ("log.roll.jitter.hours", "log.roll.jitter.ms"),
 ];
+
+/// The name of the dynamic default that overrides a key of a broker's file. A restore brings back such defaults.
+pub fn overriding_key(key: &str) -> &str {
+    SYNONYMS.iter().find(|(synonym, _)| *synonym == key).map_or(key, |(_, dynamic)| dynamic)
+}
 
 /// The backup and restore of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -5,6 +5,7 @@
 //! statuses.
 
 mod act;
+mod backup;
 mod brokers;
 mod certificates;
 pub(crate) mod diagnosis;

@@ -100,6 +100,8 @@ pub(crate) fn restore_entries(spec: &NodeSpec) -> Vec<(String, String)> {
             ("ottla.restore.exclude.topics", restore.exclude_topics.join(",")),
             ("ottla.restore.brokers", spec.broker_count.to_string()),
         ]);
+        // Older brokers do not know this key.
+        entries.extend(restore.exact.then(|| ("ottla.restore.exact", "true".to_owned())));
     }
     entries
         .into_iter()

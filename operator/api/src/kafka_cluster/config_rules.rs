@@ -57,6 +57,7 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("ottla.remote.takeover.generation", "use spec.remoteStorage.takeoverGeneration"),
     ("ottla.remote.backup.enable", "use spec.remoteStorage.backup"),
     ("ottla.restore.point", "use spec.restore.point"),
+    ("ottla.restore.exact", "use spec.restore.exact"),
     ("ottla.restore.takeover", "use spec.restore.takeOver"),
     ("ottla.restore.topics", "use spec.restore.topics"),
     ("ottla.restore.exclude.topics", "use spec.restore.excludeTopics"),

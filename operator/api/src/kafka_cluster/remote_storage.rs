@@ -103,6 +103,8 @@ pub struct BucketProxy {
 impl RemoteStorage {
     /// The feature whose level 1 allows tiered topics.
     pub const FEATURE: &str = "ottla.remote.version";
+    /// The level of [`Self::FEATURE`] that makes recovery points immutable. New clusters begin with it.
+    pub const IMMUTABLE_LEVEL: i16 = 2;
 
     /// The path of a `file:` URL: an absolute one, or a name.
     pub fn directory(&self) -> Option<&str> {

@@ -4,13 +4,61 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The newest complete recovery point.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct BackupStatus {
     /// Its name, for `spec.restore.point`.
     pub point: String,
     /// A restore has everything that was committed before this time, in RFC 3339 format.
     pub point_time: String,
+    /// Number of partitions that were unavailable, so that the point lacks their last records. Absent if none was.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lacking_partitions: Option<u32>,
+    /// Name of the newest recovery point that the brokers have verified.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verified_point: Option<String>,
+    /// Time of that point, in RFC 3339 format.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verified_point_time: Option<String>,
+    /// What should be changed, although the backup works.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
+}
+
+/// A request for a recovery point.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct PointRequestStatus {
+    /// Value of the annotation, if that made the request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub value: Option<String>,
+    /// Time of the request, in RFC 3339 format.
+    pub request_time: String,
+    /// State of the request.
+    pub state: PointRequestState,
+    /// Set once the brokers have accepted the request. A point fulfils it if its name sorts after this text.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<String>,
+    /// Name of the point that has fulfilled the request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub point: Option<String>,
+    /// Why there is no point, or what the point lacks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
+}
+
+/// The state of a request for a recovery point.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum PointRequestState {
+    /// The point is not written yet.
+    #[default]
+    Pending,
+    /// The point has everything that was committed before the request.
+    Complete,
+    /// The point lacks the last records of unavailable partitions.
+    Incomplete,
+    /// No point was written.
+    Failed,
 }
 
 /// The restore that created a cluster. Figures that are not known are absent.
@@ -39,9 +87,16 @@ pub struct RestoreStatus {
     /// Number of bytes that are downloaded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub downloaded_bytes: Option<u64>,
-    /// What the restore lacks of its recovery point.
+    /// What the restore lacks of its recovery point, and which topics' retention is held.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
+    /// Number of topics whose retention is held, because it would delete restored records at once. Absent if none is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub held_topics: Option<u32>,
+    /// The broker config keys that have the original's values, until `spec.config` sets them.
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inherited_config: Option<Vec<String>>,
 }
 
 impl RestoreStatus {

@@ -117,9 +117,19 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
     {
         screen.entry("Backup", line, 2);
     } else if let Some(time) = backup["pointTime"].as_str() {
-        screen.entry("Backup", &format!("the newest recovery point is of {time}"), 1);
+        let verified = backup["verifiedPointTime"]
+            .as_str()
+            .map(|time| format!(", and the newest verified one of {time}"));
+        screen.entry(
+            "Backup",
+            &format!("the newest recovery point is of {time}{}", verified.unwrap_or_default()),
+            2,
+        );
     } else if cluster["restore"]["drill"] == true {
         screen.entry("Backup", "none: this cluster is a drill, and only reads the bucket", 1);
+    }
+    if let Some(warning) = backup["warning"].as_str() {
+        screen.entry("Backup", warning, 4);
     }
     if let Some(warning) = [cluster, backup].iter().find_map(|owner| owner["restore"]["warning"].as_str()) {
         screen.entry("Restore", warning, 2);

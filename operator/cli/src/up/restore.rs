@@ -12,9 +12,12 @@ pub(super) struct RestoreArgs {
     /// one broker named restored, with the bucket's credentials from the environment
     #[arg(long, value_name = "BUCKET")]
     restore: Option<Option<String>>,
-    /// A name from 'ottla backups list', or a time such as 2027-01-31T12:00:00Z for the newest point before it [default: latest]
+    /// A name from 'ottla backups list', pin:NAME, or a time such as 2027-01-31T12:00:00Z for the newest point before it [default: latest]
     #[arg(long, requires = "restore")]
     point: Option<String>,
+    /// End exactly at the point; otherwise the intact records that were uploaded later are included
+    #[arg(long, requires = "restore")]
+    exact: bool,
     /// Become the bucket's owner, which ends the original cluster's uploads; otherwise the bucket is only read
     #[arg(long, requires = "restore")]
     take_over: bool,
@@ -62,6 +65,7 @@ impl RestoreArgs {
     pub(super) fn options(self) -> Result<Option<RestoreOptions>, Failure> {
         let Self {
             point,
+            exact,
             take_over,
             topic: topics,
             exclude_topic: exclude_topics,
@@ -85,6 +89,9 @@ impl RestoreArgs {
                 ));
             }
         };
-        Ok(Some(RestoreOptions { bucket, spec: api::Restore { point, take_over, topics, exclude_topics } }))
+        Ok(Some(RestoreOptions {
+            bucket,
+            spec: api::Restore { point, exact, take_over, topics, exclude_topics },
+        }))
     }
 }

@@ -22,7 +22,17 @@ import { card, code, empty, facts, heading, missingGroups, muted, notice, progre
  * @property {Figure} downloadedBytes
  * @property {string | null} warning
  */
-/** @typedef {{state: string, message: string, reason: string | null, ageSeconds: Figure, restore: Restore | null}} Backup */
+/**
+ * @typedef {object} Backup
+ * @property {string} state
+ * @property {string} message
+ * @property {string | null} reason
+ * @property {Figure} ageSeconds
+ * @property {boolean} immutable
+ * @property {Figure} verifiedAgeSeconds
+ * @property {string | null} warning
+ * @property {Restore | null} restore
+ */
 /**
  * @typedef {object} Overview
  * @property {{level: Tone, message: string}} health
@@ -77,7 +87,13 @@ function recovery({ state, message, reason, restore }) {
  */
 function newestPoint(backup) {
   if (!backup || !["Pending", "Ready", "Failing"].includes(backup.state)) return [];
-  return [["Newest recovery point", typeof backup.ageSeconds === "number" ? `${duration(backup.ageSeconds)} ago` : "None yet"]];
+
+  /** @type {(seconds: Figure) => string} */
+  const age = (seconds) => (typeof seconds === "number" ? `${duration(seconds)} ago` : "None yet");
+  return [
+    ["Newest recovery point", age(backup.ageSeconds)],
+    ["Newest verified point", backup.immutable ? age(backup.verifiedAgeSeconds) : "Not verified"],
+  ];
 }
 
 /**
@@ -143,6 +159,7 @@ function render(view, overview) {
   return [
     notice(overview.health.level, h("strong", {}, overview.health.message)),
     overview.backup && recovery(overview.backup),
+    overview.backup?.warning && notice("warning", `Backup: ${overview.backup.warning}.`),
     overview.backup?.restore?.warning && notice("warning", `Restore: ${overview.backup.restore.warning}.`),
     inProgress(view, overview),
     overview.operatorFailure && notice("warning", `The operator's state is unknown. ${overview.operatorFailure.message}`),

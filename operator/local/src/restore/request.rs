@@ -1,5 +1,6 @@
 //! What to restore: the command line's options over `spec.restore`, and both over what the data directory has recorded.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use api::{BucketCredentials, BucketCredentialsType, BucketProxy, RemoteStorage, Restore};
@@ -63,6 +64,9 @@ pub(crate) struct Restored {
     has_taken_over: bool,
     /// Whether the restore is complete, and the manifest's users own their accounts again.
     pub(crate) is_applied: bool,
+    /// `spec.config` at the last start after the restore.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) config: Option<BTreeMap<String, String>>,
 }
 
 /// The cluster of a restore without a manifest, if one is requested or `data_dir` has one.
@@ -102,6 +106,7 @@ fn overlaid(top: &Restore, base: &Restore) -> Restore {
     let list = |of: fn(&Restore) -> &Vec<String>| of(if of(top).is_empty() { base } else { top }).clone();
     Restore {
         point: top.point.clone().or(base.point.clone()),
+        exact: top.exact || base.exact,
         take_over: top.take_over || base.take_over,
         topics: list(|it| &it.topics),
         exclude_topics: list(|it| &it.exclude_topics),
@@ -146,7 +151,7 @@ pub(super) fn resolve(
             && storage_of(&recorded).map(|it| it.location()) != Some(storage.location());
         if is_moved || !recorded.selects_like(&next) {
             let message = format!(
-                "{} has the restore of recovery point {point}, whose bucket, point and topics cannot be changed any more: name another --data-dir",
+                "{} has the restore of recovery point {point}, whose bucket, point, --exact and topics cannot be changed any more: name another --data-dir",
                 path.display()
             );
             return Err(UpError::other(message, ""));
@@ -191,7 +196,7 @@ fn check_directory(name: &str, data_dir: &Path) -> Result<(), UpError> {
 }
 
 impl Restored {
-    pub(super) fn is_drill(&self) -> bool {
+    pub(crate) fn is_drill(&self) -> bool {
         !self.has_taken_over && !self.spec().take_over
     }
 
@@ -208,6 +213,7 @@ impl Restored {
         let [own, other] = [self, other].map(Self::spec);
         let choice = |it: &Restore| it.point.clone().filter(|point| point != "latest");
         (choice(&own) == choice(&other) || other.point == self.point)
+            && own.exact == other.exact
             && (own.topics, own.exclude_topics) == (other.topics, other.exclude_topics)
     }
 }

@@ -2,6 +2,7 @@ use std::path::Path;
 
 use api::{KafkaClusterSpec, Restore};
 
+use super::defaults::is_edited;
 use super::request::{BARE_MANIFEST, resolve};
 use super::{RestoreBucket, RestoreOptions, Restored};
 use crate::resources::{Declared, Resources};
@@ -71,4 +72,32 @@ fn a_drill_runs_its_links_only_with_the_annotation() {
         super::hold_workers(&mut clusters, &mut links, drop);
         assert_eq!(links[0].has_workers().to_string(), value);
     }
+}
+
+#[test]
+fn an_exact_restore_of_a_pin_is_remembered_and_no_other_becomes_exact() {
+    let mut exact = options("s3://a", "t");
+    exact.spec.point = Some("pin:before-upgrade".to_owned());
+    let (_, mut inexact) = start(Some(exact.clone()), &Restored::default()).unwrap();
+
+    exact.spec.exact = true;
+    let (_, recorded) = start(Some(exact.clone()), &Restored::default()).unwrap();
+    assert_eq!(*start(None, &recorded).unwrap().0.restore.unwrap(), exact.spec);
+
+    inexact.point = Some("20270131T120000Z-0123456789ab".to_owned());
+    assert!(start(Some(exact), &inexact).unwrap_err().contains("cannot be changed"));
+}
+
+#[test]
+fn only_an_edit_after_the_restore_replaces_a_restored_default() {
+    let mut restored = Restored::default();
+    assert!(!is_edited(&restored, "log.retention.hours", "1"));
+
+    restored.is_applied = true;
+    assert!(is_edited(&restored, "log.retention.hours", "1"), "as in 0.3.0, which recorded no values");
+
+    restored.config = Some([("log.retention.hours".to_owned(), "1".to_owned())].into());
+    assert!(!is_edited(&restored, "log.retention.hours", "1"));
+    assert!(is_edited(&restored, "log.retention.hours", "2"));
+    assert!(is_edited(&restored, "ottla.remote.backup.keep.daily", "7"));
 }

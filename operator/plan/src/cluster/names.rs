@@ -24,6 +24,8 @@ pub const BROKER: &str = "ottla.dev/broker";
 pub const RESTART: &str = "ottla.dev/restart";
 /// On a `KafkaCluster`: a new value requests new node and listener certificates. On their Secret: the last value.
 pub const RENEW_CERTIFICATES: &str = "ottla.dev/renew-certificates";
+/// On a `KafkaCluster`: a new value requests a recovery point.
+pub const BACKUP: &str = "ottla.dev/backup";
 /// On the Secret of the node certificates: the expiry of the current and of the next certificate.
 pub const VALID_UNTIL: &str = "ottla.dev/valid-until";
 pub const NEXT_VALID_UNTIL: &str = "ottla.dev/next-valid-until";

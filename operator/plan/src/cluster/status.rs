@@ -5,15 +5,18 @@ pub(super) mod preview;
 pub(super) mod registry;
 pub(super) mod served;
 
-use api::{ClusterState, KafkaClusterStatus, MovesStatus, PoolStatus};
+use api::{ClusterState, KafkaClusterStatus, MovesStatus, PoolStatus, RestoreStatus};
 
 use super::build::listeners;
 use super::compare::Plan;
 use super::live::pods::{PodFailure, PodState, find, state, stuck_terminating};
-use super::live::{corrections, diagnosis, failed_volumes, health, image, remote, restore, rollout};
+use super::live::{
+    corrections, diagnosis, failed_volumes, health, image, inherited_config, point_requests, remote, restore,
+    rollout,
+};
 use super::names::{Names, node_ids};
 use super::validate::configuration;
-use super::{Concern, Facts, Problem, balanced_brokers};
+use super::{Concern, Facts, PointResponse, Problem, balanced_brokers};
 use crate::{Health, Reason, condition, conditions};
 
 /// The outcome of applying a [`Plan`], for the status.
@@ -25,6 +28,8 @@ pub struct Progress {
     pub unavailable: Vec<String>,
     /// The partition reassignments that are not complete.
     pub moves: Option<MovesStatus>,
+    /// The brokers' response, if a recovery point was requested.
+    pub point_response: Option<PointResponse>,
 }
 
 /// The status after a plan has been applied as far as possible.
@@ -96,7 +101,10 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         features: facts.features.as_ref().unwrap_or(&facts.status.features).clone(),
         remote_location: remote::used_location(facts),
         backup: health::backup_status(facts),
-        restore: restore::status(facts),
+        backup_request: point_requests::on_demand(facts, progress.point_response.as_ref()),
+        backup_before_stop: point_requests::before_stop(facts, problems, progress.point_response.as_ref()),
+        restore: restore::status(facts)
+            .map(|restore| RestoreStatus { inherited_config: inherited_config::keys(facts), ..restore }),
         plan: plan::plan_status(facts, plan, progress),
         // The reconciler fills this in, because it needs requests to the brokers.
         preview: None,
@@ -193,11 +201,7 @@ fn verdict(
                 Cause::Own(Reason::Stopping),
                 "spec.state is Stopped; waiting for all pods to terminate".to_owned(),
             ),
-            false => (
-                Health::Ready,
-                Cause::Own(Reason::Stopped),
-                "the cluster is stopped; its PVCs are kept".to_owned(),
-            ),
+            false => (Health::Ready, Cause::Own(Reason::Stopped), stopped_message(facts)),
         };
     }
     if ready == all {
@@ -224,6 +228,19 @@ fn verdict(
         Some(PodState::Ready | PodState::Failing { .. }) => None,
     });
     (Health::Reconciling, Cause::Own(Reason::Starting), details.unwrap_or_default())
+}
+
+fn stopped_message(facts: &Facts) -> String {
+    let stopped = "the cluster is stopped; its PVCs are kept";
+    let last = point_requests::stored_before_stop(facts).unwrap_or_default();
+
+    if let Some(lack) = last.message {
+        format!("{stopped}; {lack}")
+    } else if let Some(point) = last.point {
+        format!("{stopped}; its last recovery point is {point}")
+    } else {
+        stopped.to_owned()
+    }
 }
 
 /// Replaces what is only an effect of an unfinished restore, and names a drill.

@@ -13,6 +13,7 @@ mod json;
 mod kerberos;
 mod listeners;
 mod pod_templates;
+mod point_requests;
 mod registry;
 mod registry_access;
 mod remote;

@@ -22,8 +22,9 @@ responds, enough in-sync replicas and disk space. An outage is reported after 10
 | `RemoteStorageReady` | clusters | Present with a bucket; `True` when every broker can use it. It does not \
 affect `Ready`. |
 | `BackupReady` | clusters | Present with a backup, except in a drill; `True` while the newest recovery point is \
-recent. It does not affect `Ready`. |
-| `Restored` | clusters | Present with a restore; `True` once it is complete. |
+recent, complete and not known to be damaged, and the verification is not overdue. It does not affect `Ready`. |
+| `Restored` | clusters | Present with a restore; `True` once it is complete. Its message says what the restore lacks, and \
+whose retention is held. |
 | `KeytabsComplete` | clusters | Present with a Kerberos listener; `True` when its keytab has a key for \
 every advertised host. |
 | `SchemaRegistryReady` | clusters | Present while the schema registry is enabled; `True` when all its pods \

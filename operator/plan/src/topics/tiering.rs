@@ -47,10 +47,10 @@ impl Tiering {
             _ if !is_tiered(&topic.configs) => None,
             Self::Enabled => None,
             Self::NoBucket => Some(needs("a bucket: set spec.remoteStorage")),
-            Self::Disabled => Some(needs(&format!("its feature: set {feature}: 1 in spec.features"))),
+            Self::Disabled => Some(needs(&format!("its feature: set {feature}: 2 in spec.features"))),
             Self::Pending => Some(Verdict::reconciling(
                 reason,
-                format!("waiting for KafkaCluster '{cluster}' to raise {feature} to 1"),
+                format!("waiting for KafkaCluster '{cluster}' to raise {feature}"),
             )),
         }
     }

@@ -17,7 +17,7 @@ use super::observe::{Observed, Resource};
 use super::reconcile::Next;
 use super::scale::{self, Scaled};
 use super::write::{merge, problem, remove, write, write_problem};
-use super::{Worker, brokers, features, listeners, roll, volumes};
+use super::{Worker, backup, brokers, features, listeners, roll, volumes};
 use crate::catalog::Key;
 use crate::resources::kafka_clusters;
 
@@ -76,6 +76,8 @@ pub(super) async fn act<E: Env>(
         problems.extend(features::change(client, &mut facts, &plan.features).await.err());
     }
 
+    let point_response = backup::request_point(&facts, brokers).await;
+
     let unavailable = match brokers.filter(|_| !plan.restarts.is_empty()) {
         Some(client) => roll::unavailable_partitions(client, &plan).await,
         None => Vec::new(),
@@ -105,7 +107,7 @@ pub(super) async fn act<E: Env>(
     Outcome {
         facts,
         plan,
-        progress: Progress { problems, unavailable, moves: scaled.moves },
+        progress: Progress { problems, unavailable, moves: scaled.moves, point_response },
         client,
         has_upgrade_turn: rolled.upgrades,
         has_restarted: rolled.has_restarted,

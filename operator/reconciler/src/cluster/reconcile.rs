@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use api::KafkaClusterStatus;
+use api::{KafkaClusterStatus, PointRequestState};
 use env::Env;
 use plan::Reason;
 use plan::cluster::were_all_nodes_ready;
@@ -47,7 +47,7 @@ pub(super) async fn reconcile<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Re
 
     // 4. Write the status.
     let status = status::report(worker, key, &resource, &outcome).await?;
-    Ok(Next::after(&outcome, &status))
+    Ok(Next::after(&outcome, &status).min(Next::for_point_requests(&resource.status, &status)))
 }
 
 /// When a cluster is reconciled again, unless a watch event comes first.
@@ -82,6 +82,23 @@ impl Next {
         };
         let is_settled = status::is(status, "Ready") && outcome.next_for_scaling != Next::AtOnce;
         if is_settled { latest } else { outcome.next_for_restarts.min(outcome.next_for_scaling).min(latest) }
+    }
+
+    /// The next step of a request for a recovery point follows once the status has stored the previous one.
+    fn for_point_requests(before: &KafkaClusterStatus, after: &KafkaClusterStatus) -> Self {
+        if before.backup_request != after.backup_request
+            || before.backup_before_stop != after.backup_before_stop
+        {
+            Next::AtOnce
+        } else if after
+            .backup_request
+            .as_ref()
+            .is_some_and(|request| request.state == PointRequestState::Pending)
+        {
+            Next::Polled
+        } else {
+            Next::Late
+        }
     }
 
     pub(super) fn delay(self) -> Option<Duration> {

@@ -202,7 +202,7 @@ fn lost_rack(facts: &Facts, layout: &Layout) -> Option<Problem> {
     plan::cluster::lost_rack(facts, &layout.registered, &placed)
 }
 
-/// Terminates all pods of a stopped cluster, once every replica is in sync.
+/// Terminates all pods of a stopped cluster, once every replica is in sync and the backup has its last point.
 pub(super) async fn stop<E: Env>(
     worker: &Worker<E>,
     key: &Key,
@@ -220,6 +220,12 @@ pub(super) async fn stop<E: Env>(
     let allows_unavailable = facts.cluster.spec.changes.allow_unavailable.unwrap_or(false);
     match gate::may_shut_down(client, &nodes, allows_unavailable).await {
         Ok(proof) => {
+            // After the wait for replicas, so that the point is as late as possible.
+            if let Err(waiting) = plan::cluster::check_last_point(facts) {
+                scaled.problems.push(waiting);
+                return scaled;
+            }
+
             tracing::info!(cluster = key.name, "stopping all pods");
             for (id, object) in ends {
                 scaled.problems.extend(reduce(worker, key, facts, &id, &object, &proof).await);

@@ -2,7 +2,8 @@
 //!
 //! A running broker has the configuration that its pod was created with. If a desired value differs and the key is
 //! dynamic, it is set as a cluster-wide default, which overrides the file. Once every file has the value, the default is
-//! removed. The operator owns these defaults, and removes any that the spec does not have.
+//! removed. The operator owns these defaults, and removes any that the spec does not have, unless a restore
+//! has brought them back.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -10,16 +11,14 @@ use std::fmt;
 use api::LogLevel;
 use render::NodeSpec;
 
-use crate::cluster::live::configuration::{ignores_log_level, is_live, running_spec};
-use crate::cluster::live::restore;
+use crate::cluster::live::configuration::{MIN_ISR, ignores_log_level, is_live, running_spec};
+use crate::cluster::live::inherited_config;
 use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{BrokerConfigs, Facts};
 
 /// Suffixes of the throttle keys, which reassignments manage.
 pub(in crate::cluster) const THROTTLES: [&str; 2] =
     [".replication.throttled.rate", ".log.dirs.io.max.bytes.per.second"];
-/// Once it is a default of the whole cluster, a cluster with eligible leader replicas refuses to remove it (KIP-966).
-const MIN_ISR: &str = "min.insync.replicas";
 
 /// A cluster-wide default to set or remove.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,7 +63,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ConfigChange> {
         .filter(|key| defaults.get(*key) != configs.defaults.get(*key))
         // Keep the throttles of a reassignment in progress.
         .filter(|key| defaults.contains_key(*key) || !THROTTLES.iter().any(|end| key.ends_with(end)))
-        .filter(|key| defaults.contains_key(*key) || !restore::keeps_default(facts, key))
+        .filter(|key| defaults.contains_key(*key) || !inherited_config::must_stay(facts, key))
         .filter(|key| !facts.refused_configs.contains_key(*key))
         .map(|key| ConfigChange { key: key.clone(), value: defaults.get(key).cloned() })
         .collect()

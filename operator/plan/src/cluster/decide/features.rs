@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use api::ClusterState;
+use api::{ClusterState, RemoteStorage};
 
 use crate::Reason;
 use crate::cluster::live::pods;
@@ -48,6 +48,17 @@ pub struct FeatureChange {
     pub to: i16,
 }
 
+impl FeatureChange {
+    /// Whether the current level does not satisfy the desired one. Level 1 of [`RemoteStorage::FEATURE`] means "at least 1":
+    /// new clusters begin at a higher level, which can be lowered only to 0.
+    pub fn is_needed(&self) -> bool {
+        if self.name == RemoteStorage::FEATURE && self.to == 1 {
+            return self.from < self.to;
+        }
+        self.from != self.to
+    }
+}
+
 impl fmt::Display for FeatureChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "feature {} goes from level {} to {}", self.name, self.from, self.to)
@@ -63,7 +74,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<FeatureChange> {
         to: (*level).into(),
     });
     let runs = facts.cluster.spec.state == ClusterState::Running && !known.is_empty();
-    wanted.filter(|change| runs && change.from != change.to).collect()
+    wanted.filter(|change| runs && change.is_needed()).collect()
 }
 
 /// Whether a new image must wait for a feature downgrade, because it may not start at the current level, or for groups

@@ -45,6 +45,8 @@ pub(in crate::cluster) const LATE_KEYS: [&str; 30] = [
     "ssl.truststore.password",
     "ssl.truststore.type",
 ];
+/// Once it is a default of the whole cluster, a cluster with eligible leader replicas refuses to remove it (KIP-966).
+pub(in crate::cluster) const MIN_ISR: &str = "min.insync.replicas";
 /// Prefixes of per-broker keys, which cannot be cluster-wide defaults.
 const PER_BROKER: [&str; 5] = ["principal.builder.class", "sasl.", "ssl.", "ottla.sasl.", "ottla.ssl."];
 /// Prefixes of plug-in keys, which a broker reports only if they are set.

@@ -29,7 +29,7 @@ pub use availability::Outage;
 pub(in crate::cluster) use bucket::bucket_condition;
 pub use bucket::{ProbedBucket, REMOTE_STORAGE_READY};
 pub(in crate::cluster) use recovery::{
-    BACKUP_READY, DRILL, RESTORED, backup_status, recovery_conditions, restore_problem,
+    BACKUP_READY, DRILL, RESTORED, backup_status, makes_backups, recovery_conditions, restore_problem,
 };
 pub use recovery::{ProbedRecovery, RecoveryProblem};
 pub use space::expansions;

@@ -3,14 +3,12 @@
 use api::RestoreStatus;
 use render::{NodeRole, NodeSpec};
 
-use super::configuration::running_spec;
 use super::health::{ProbedRecovery, RESTORED};
 use super::pods;
 use crate::Reason;
 use crate::cluster::Facts;
 use crate::cluster::names::NODE_SPEC;
 use crate::object::{ObjectExt, StatefulSetExt};
-use crate::recovery::RETENTION_KEYS;
 
 /// The phase until a broker reports one.
 pub(in crate::cluster) const PENDING: &str = "Pending";
@@ -19,15 +17,20 @@ pub(in crate::cluster) fn probed(facts: &Facts) -> Option<&ProbedRecovery> {
     facts.health.as_ref()?.recovery.as_ref()
 }
 
-/// For `status.restore`; `None` if no restore created the cluster.
+/// The restore; `None` if no restore created the cluster.
 pub(in crate::cluster) fn status(facts: &Facts) -> Option<RestoreStatus> {
     let spec = &facts.cluster.spec;
     let stored = facts.status.restore.clone().filter(|stored| stored.phase != PENDING);
     match (stored, probed(facts).and_then(|it| it.restore.clone())) {
         // A broker that starts may report an earlier phase.
         (Some(stored), probed) if stored.is_complete() => {
-            let drill = probed.filter(RestoreStatus::is_complete).map_or(stored.drill, |it| it.drill);
-            Some(RestoreStatus { drill: drill && spec.remote_storage.is_some(), ..stored })
+            let newest = probed.filter(RestoreStatus::is_complete).unwrap_or_else(|| stored.clone());
+            Some(RestoreStatus {
+                drill: newest.drill && spec.remote_storage.is_some(),
+                warning: newest.warning,
+                held_topics: newest.held_topics,
+                ..stored
+            })
         }
         (None, None) => is_pending(facts).then(|| RestoreStatus {
             phase: PENDING.to_owned(),
@@ -82,14 +85,4 @@ pub(in crate::cluster) fn needs_restart(facts: &Facts, running: &NodeSpec, wante
             true => takes_over(wanted) && !takes_over(running),
             false => running.restore != wanted.restore || running.broker_count > wanted.broker_count,
         })
-}
-
-/// Whether a cluster-wide default may be the original's retention. Its removal would delete restored records, so it stays
-/// until every pod has a value from the spec.
-pub(in crate::cluster) fn keeps_default(facts: &Facts, key: &str) -> bool {
-    let Some(keys) = RETENTION_KEYS.iter().find(|keys| keys[0] == key) else { return false };
-    let is_unknown = facts.cluster.spec.remote_storage.is_some() && probed(facts).is_none();
-    let mut running = pods::all(facts).filter_map(|(id, _)| running_spec(facts, &id.name));
-    (is_unknown || status(facts).is_some())
-        && running.any(|spec| keys.iter().all(|key| !spec.config.contains_key(*key)))
 }

@@ -8,6 +8,7 @@ use crate::cluster::change::ObjectChange;
 use crate::cluster::compare::Plan;
 use crate::cluster::decide::features;
 use crate::cluster::live::approval::{hash, is_under_way};
+use crate::cluster::live::point_requests::{WAIT_MAX, needs_last_point};
 use crate::cluster::{Facts, RestartReason};
 use crate::object::Patch;
 
@@ -19,7 +20,8 @@ pub(in crate::cluster) fn plan_status(facts: &Facts, plan: &Plan, progress: &Pro
     });
     let restarts: Vec<RestartStatus> = restarts.collect();
     let features = features::changes(facts).into_iter().map(|change| change.to_string());
-    let without_restart: Vec<String> = plan.held.iter().flat_map(without_restart).chain(features).collect();
+    let without_restart: Vec<String> =
+        plan.held.iter().flat_map(|held| without_restart(facts, held)).chain(features).collect();
     let moves = progress.moves.clone();
     if restarts.is_empty() && without_restart.is_empty() && moves.is_none() {
         return None;
@@ -72,11 +74,17 @@ fn client_impact(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String>
     all.into_iter().filter(|(applies, _)| *applies).map(|(_, effect)| effect.to_owned()).collect()
 }
 
-fn without_restart(held: &Held) -> impl Iterator<Item = String> {
+fn without_restart(facts: &Facts, held: &Held) -> impl Iterator<Item = String> {
     let leaving = held
         .leaving
         .iter()
         .map(|id| format!("node {id} is removed once it has no replicas and is not a voter"));
+    let last_point = (held.stops && needs_last_point(facts)).then(|| {
+        format!(
+            "a last recovery point is written; the stop waits at most {} minutes for it",
+            WAIT_MAX.as_mins()
+        )
+    });
     let stops = held.stops.then(|| "all pods are deleted; the PVCs are kept".to_owned());
     held.configs
         .iter()
@@ -84,6 +92,7 @@ fn without_restart(held: &Held) -> impl Iterator<Item = String> {
         .chain(held.volumes.iter().filter_map(volume))
         .chain(held.certificates.iter().chain(&held.addresses).cloned())
         .chain(leaving)
+        .chain(last_point)
         .chain(stops)
 }
 

@@ -6,6 +6,7 @@ use super::remote::{BUCKET, report, running, set, start};
 use super::*;
 
 const RESTART: [&str; 1] = ["demo-nodes-0: restore"];
+const KEEP_DAILY: &str = "ottla.remote.backup.keep.daily";
 const WAITS: &str = "False Restoring Reconciling";
 const READY: &str = "True Ready -";
 
@@ -14,7 +15,7 @@ fn set_restore(world: &mut World, yaml: &str) -> Vec<String> {
     restarts(&world.reconcile())
 }
 
-fn restoring() -> World {
+pub(super) fn restoring() -> World {
     let mut world = World::new(demo());
     world.facts.cluster.spec.restore = Some(Box::default());
     set(&mut world, &format!("{BUCKET}, backup: true"));
@@ -22,7 +23,7 @@ fn restoring() -> World {
     world
 }
 
-fn probe(world: &mut World, recovery: Option<ProbedRecovery>) -> Plan {
+pub(super) fn probe(world: &mut World, recovery: Option<ProbedRecovery>) -> Plan {
     let (voters, partitions, buckets) =
         (Some([0].into()), Some(Vec::new()), [(0, ProbedBucket::default())].into());
     let probe = Probe { responding: [0].into(), voters, partitions, buckets, recovery, ..Probe::default() };
@@ -30,20 +31,21 @@ fn probe(world: &mut World, recovery: Option<ProbedRecovery>) -> Plan {
     world.reconcile()
 }
 
-fn phase(world: &mut World, phase: &str, reason: Option<&str>) -> Plan {
+pub(super) fn phase(world: &mut World, phase: &str, reason: Option<&str>) -> Plan {
     let restore = Some(RestoreStatus { phase: phase.to_owned(), drill: true, ..RestoreStatus::default() });
     let restore_problem = reason.map(|reason| RecoveryProblem::new(reason, "the cause"));
     probe(world, Some(ProbedRecovery { restore, restore_problem, ..ProbedRecovery::default() }))
 }
 
-fn state(world: &World, kind: &str) -> String {
+pub(super) fn state(world: &World, kind: &str) -> String {
     world.condition(kind).map(|it| format!("{} {}", it.status, it.reason)).unwrap_or_default()
 }
 
 #[test]
 fn a_backup_says_when_it_is_too_old_and_why_once() {
     let mut world = running(&format!("{BUCKET}, backup: true"), 1);
-    let point = BackupStatus { point: "a".to_owned(), point_time: "noon".to_owned() };
+    let point =
+        BackupStatus { point: "a".to_owned(), point_time: "noon".to_owned(), ..BackupStatus::default() };
     let observe = |world: &mut World, is_overdue, reason, message| {
         let backup_problem = Some(RecoveryProblem::new(reason, message));
         probe(
@@ -164,6 +166,7 @@ fn only_a_cluster_that_never_owned_its_bucket_is_told_about_restores() {
 #[test]
 fn the_restored_retention_stays_until_the_pods_have_another() {
     let mut world = restoring();
+    world.facts.configs.as_mut().unwrap().defaults = [("log.retention.ms".into(), "-1".into())].into();
     phase(&mut world, "Complete", None);
     let removals = |world: &mut World| {
         world.facts.configs.as_mut().unwrap().defaults = [("log.retention.ms".into(), "-1".into())].into();
@@ -182,4 +185,106 @@ fn the_restored_retention_stays_until_the_pods_have_another() {
     assert_eq!(removals(&mut world), 0);
     start(&mut world, 1);
     assert_eq!(removals(&mut world), 1);
+}
+
+/// Lets the broker report the keys of the backup's policy.
+fn report_policy_keys(world: &mut World) {
+    let configs = world.facts.configs.as_mut().unwrap();
+    for key in ["ottla.remote.backup.keep.hourly", KEEP_DAILY] {
+        configs.known_keys.insert(key.to_owned(), Some(ConfigType::Int));
+        configs.dynamic_keys.insert(key.to_owned());
+    }
+}
+
+fn defaults(world: &mut World) -> &mut BTreeMap<String, String> {
+    &mut world.facts.configs.as_mut().unwrap().defaults
+}
+
+#[test]
+fn a_restored_default_stays_until_the_spec_has_replaced_it() {
+    let mut world = restoring();
+    report_policy_keys(&mut world);
+    defaults(&mut world).insert(KEEP_DAILY.into(), "30".into());
+    phase(&mut world, "Records", None);
+    phase(&mut world, "Complete", None);
+    assert_eq!(world.facts.status.restore.clone().unwrap().inherited_config.unwrap(), [KEEP_DAILY]);
+
+    // Neither a later default nor an edit that never applied changes what is inherited.
+    defaults(&mut world).insert("message.max.bytes".into(), "1".into());
+    world.facts.cluster.spec.paused = true;
+    world.set_config(KEEP_DAILY, Some("1"));
+    world.reconcile();
+    world.set_config(KEEP_DAILY, None);
+    world.facts.cluster.spec.paused = false;
+    world.reconcile();
+    assert_eq!(*defaults(&mut world), [(KEEP_DAILY.into(), "30".into())].into());
+
+    world.set_config(KEEP_DAILY, Some("7"));
+    assert_eq!(world.reconcile().restarts, []);
+    assert_eq!(defaults(&mut world)[KEEP_DAILY], "7");
+
+    world.set_config(KEEP_DAILY, None);
+    world.reconcile();
+    assert!(defaults(&mut world).is_empty());
+}
+
+#[test]
+fn the_settings_of_immutable_points_wait_for_an_image_that_has_them() {
+    for (restore, keep_daily) in [("{exact: true}", None), ("{point: 'pin:a'}", None), ("{}", Some("7"))] {
+        let mut world = restoring();
+        world.facts.configs.as_mut().unwrap().known_keys.insert("ottla.remote.url".to_owned(), None);
+        world.set_config(KEEP_DAILY, keep_daily);
+        assert!(set_restore(&mut world, restore).is_empty());
+        assert_eq!(world.health(), "False ImageTooOld Stalled");
+
+        report_policy_keys(&mut world);
+        let needs_restart = !set_restore(&mut world, restore).is_empty();
+        assert_eq!(needs_restart, keep_daily.is_none());
+
+        let cluster = &world.facts.cluster;
+        let version = render::NodeSpec::of_pool(cluster, &cluster.spec.pools[0]).version;
+        assert_eq!(version, if needs_restart { 7 } else { 6 });
+    }
+}
+
+#[test]
+fn a_recent_point_is_not_ready_if_it_is_incomplete_damaged_or_unverified() {
+    let mut world = running(&format!("{BUCKET}, backup: true"), 1);
+    let point = BackupStatus { warning: Some("raise the level".to_owned()), ..BackupStatus::default() };
+    let recent = ProbedRecovery { point: Some(point), is_overdue: Some(false), ..ProbedRecovery::default() };
+
+    assert_eq!(probe(&mut world, Some(recent.clone())).features, []);
+    assert_eq!(state(&world, "BackupReady"), "True AsWanted");
+    assert!(world.condition("BackupReady").unwrap().message.ends_with("but raise the level"));
+
+    for reason in ["RecoveryPointIncomplete", "RemoteRecordsMissing", "BucketAccessDenied"] {
+        let backup_problem = Some(RecoveryProblem::new(reason, "the cause"));
+        probe(&mut world, Some(ProbedRecovery { backup_problem, ..recent.clone() }));
+        assert_eq!(state(&world, "BackupReady"), format!("False {reason}"));
+    }
+
+    probe(&mut world, Some(ProbedRecovery { is_verification_overdue: true, ..recent }));
+    assert_eq!(state(&world, "BackupReady"), "False RecoveryPointNotVerified");
+
+    let before = world.facts.status.clone();
+    world.reconcile();
+    assert_eq!(world.facts.status, before);
+}
+
+#[test]
+fn a_retention_hold_is_shown_until_it_is_released() {
+    let mut world = restoring();
+    let held = RestoreStatus {
+        phase: "Complete".to_owned(),
+        warning: Some("retention is held".to_owned()),
+        held_topics: Some(1),
+        ..RestoreStatus::default()
+    };
+    probe(&mut world, Some(ProbedRecovery { restore: Some(held), ..ProbedRecovery::default() }));
+    probe(&mut world, None);
+    assert!(world.condition("Restored").unwrap().message.contains("is held"));
+
+    phase(&mut world, "Complete", None);
+    assert!(!world.condition("Restored").unwrap().message.contains("is held"));
+    assert_eq!(world.facts.status.restore.unwrap().held_topics, None);
 }

@@ -175,3 +175,39 @@ fn the_login_of_a_proxy_is_mounted() {
     assert!(pod.contains(r#""secretName":"login""#), "{pod}");
     assert!(pod.contains(r#""mountPath":"/etc/ottla-remote/proxy""#), "{pod}");
 }
+
+#[test]
+fn level_1_in_the_spec_neither_lowers_nor_raises_an_enabled_feature() {
+    for (level, expected) in [(0, Some(1)), (1, None), (2, None)] {
+        let mut world = running(BUCKET, level);
+        world.facts.cluster.spec.features.insert(RemoteStorage::FEATURE.to_owned(), 1);
+        world.reconcile();
+
+        assert_eq!(world.reconcile().features.first().map(|change| change.to), expected);
+        assert_eq!(world.health(), "True Ready -");
+    }
+}
+
+#[test]
+fn level_2_is_raised_after_the_last_restart() {
+    let mut world = running(BUCKET, 1);
+    world.facts.cluster.spec.image = Some("ottla:2".to_owned());
+    world.facts.cluster.spec.features.insert(RemoteStorage::FEATURE.to_owned(), 2);
+    world.reconcile();
+    assert_eq!(world.reconcile().features, []);
+
+    start(&mut world, 1);
+    assert_eq!(world.reconcile().features[0].to, 2);
+}
+
+#[test]
+fn only_level_2_refuses_a_rollback_to_mutable_points() {
+    for (level, restart_count, health) in [(1, 1, "False Restarting Reconciling"), (2, 0, HELD)] {
+        let mut world = running(BUCKET, level);
+        world.facts.cluster.spec.image = Some("ottla:0.3.0".to_owned());
+        world.facts.cluster.spec.features.insert(RemoteStorage::FEATURE.to_owned(), 1);
+
+        assert_eq!(world.reconcile().restarts.len(), restart_count);
+        assert_eq!(world.health(), health);
+    }
+}

@@ -10,6 +10,8 @@ use crate::cluster::{Facts, Problem};
 
 /// The tags of the releases without tiered storage begin like this.
 const OLD_TAGS: [&str; 2] = ["0.1.", "0.2."];
+/// The same for the releases with tiered storage, but without immutable recovery points.
+const MUTABLE_TAGS: [&str; 1] = ["0.3."];
 
 /// A directory is valid only under `ottla up`.
 pub(super) fn violation(facts: &Facts) -> Option<Violation> {
@@ -21,7 +23,7 @@ pub(super) fn violation(facts: &Facts) -> Option<Violation> {
 
 /// Why no pod may get the spec.
 pub(super) fn stranding(facts: &Facts) -> Option<Problem> {
-    level(facts).filter(|level| *level > 0)?;
+    let level = level(facts).filter(|level| *level > 0)?;
     let disable = format!(
         "first disable tiered storage on every topic and set {}: 0 in spec.features",
         RemoteStorage::FEATURE
@@ -30,11 +32,19 @@ pub(super) fn stranding(facts: &Facts) -> Option<Problem> {
         None => format!(
             "spec.remoteStorage is missing, but tiered storage is enabled: restore the field, or {disable}"
         ),
-        Some(_) if is_old_release(facts) => format!(
+        Some(_) if is_old_release(facts, &OLD_TAGS) => format!(
             "spec.image: {} cannot read the records in the bucket: restore the previous image, or {disable}, and \
              remove spec.remoteStorage",
             facts.image()
         ),
+        Some(_) if level >= RemoteStorage::IMMUTABLE_LEVEL && is_old_release(facts, &MUTABLE_TAGS) => {
+            format!(
+                "spec.image: {} does not support level {level} of {}: restore the previous image, or remove \
+             spec.remoteStorage.backup under that image, and {disable}",
+                facts.image(),
+                RemoteStorage::FEATURE
+            )
+        }
         Some(storage) => {
             let used = used_location(facts)?;
             let reason =
@@ -60,11 +70,11 @@ fn still_uploading(facts: &Facts, wanted: &RemoteStorage, used: &str) -> Option<
 }
 
 /// Whether the image is an older release from the repository of the running one. Of any other image that is known only
-/// when the agent of the first pod refuses its settings.
-fn is_old_release(facts: &Facts) -> bool {
+/// when the first pod does not start.
+fn is_old_release(facts: &Facts, old_tags: &[&str]) -> bool {
     let release = |image: &str| {
         let (repository, tag) = image.split('@').next()?.rsplit_once(':')?;
-        let is_old = OLD_TAGS.iter().any(|old| tag.trim_start_matches('v').starts_with(old));
+        let is_old = old_tags.iter().any(|old| tag.trim_start_matches('v').starts_with(old));
         Some((repository.to_owned(), is_old))
     };
     let Some((repository, true)) = release(&facts.image()) else { return false };

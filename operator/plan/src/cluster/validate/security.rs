@@ -23,7 +23,7 @@ struct Feature {
 }
 
 const ENABLED_PROTOCOLS: &str = "ssl.enabled.protocols";
-const FEATURES: [Feature; 9] = [
+const FEATURES: [Feature; 11] = [
     Feature {
         name: "remoteStorage",
         is_used: |spec| spec.remote_storage.is_some(),
@@ -39,8 +39,20 @@ const FEATURES: [Feature; 9] = [
     Feature {
         name: "remoteStorage.proxy and remoteStorage.kmsKey",
         is_used: |spec| spec.remote_storage.as_ref().is_some_and(|storage| storage.has_proxy_or_kms_key()),
-        is_supported: may_support_proxy_and_kms_key,
+        is_supported: may_have_immutable_points,
         refusal: Some(["node spec version 7", "is newer than"]),
+    },
+    Feature {
+        name: "restore.exact and a pin in restore.point",
+        is_used: |spec| spec.restore.as_ref().is_some_and(|restore| restore.is_exact_or_pinned()),
+        is_supported: may_have_immutable_points,
+        refusal: Some(["node spec version 7", "is newer than"]),
+    },
+    Feature {
+        name: "the keys ottla.remote.backup.* in spec.config",
+        is_used: |spec| spec.config.keys().any(|key| key.starts_with("ottla.remote.backup.")),
+        is_supported: may_have_immutable_points,
+        refusal: None,
     },
     Feature {
         name: "tls, authentication and authorization",
@@ -83,9 +95,9 @@ const FEATURES: [Feature; 9] = [
     },
 ];
 
-/// A broker reports these keys only once they are set, so another key of the same release stands for them. A broker
-/// without a bucket reports neither; then the agent's refusal stops the rolling restart.
-fn may_support_proxy_and_kms_key(configs: &BrokerConfigs) -> bool {
+/// A broker reports static keys only once they are set, so a dynamic key stands for all of the same release. A broker
+/// without a bucket reports none; then the agent's refusal stops the rolling restart.
+fn may_have_immutable_points(configs: &BrokerConfigs) -> bool {
     let has_bucket = configs.known_keys.contains_key("ottla.remote.url");
     !has_bucket || configs.known_keys.contains_key("ottla.remote.backup.keep.hourly")
 }

@@ -1,7 +1,7 @@
 //! The brokers' reports on their bucket, as the plan takes them.
 
 use api::{BackupStatus, RestoreStatus};
-use client::{BucketState, NamedPoint, Recovery, RemoteProblem};
+use client::{BackupState, BucketState, NamedPoint, Recovery, RemoteProblem};
 use plan::cluster::{ProbedBucket, ProbedRecovery, RecoveryProblem};
 
 pub(super) fn checked(bucket: BucketState) -> Option<ProbedBucket> {
@@ -17,8 +17,9 @@ pub(super) fn recovery(buckets: &[&BucketState]) -> Option<ProbedRecovery> {
     let of_bucket = buckets.iter().find_map(|it| it.problem.as_ref());
     Some(ProbedRecovery {
         is_overdue: (backup.is_enabled && backup.age.is_some()).then(|| backup.is_overdue()),
+        is_verification_overdue: backup.is_verification_overdue(),
         backup_problem: of_bucket.or(backup.problem.as_ref()).map(problem),
-        point: backup.point.and_then(|it| Some(BackupStatus { point_time: time(&it)?, point: it.name })),
+        point: newest_point(backup),
         restore_problem: restore.as_ref().and_then(|it| it.problem.as_ref()).map(problem),
         restore: restore.map(|it| RestoreStatus {
             phase: it.phase,
@@ -30,8 +31,27 @@ pub(super) fn recovery(buckets: &[&BucketState]) -> Option<ProbedRecovery> {
             download_bytes: it.download_bytes,
             downloaded_bytes: it.downloaded_bytes,
             warning: it.warning,
+            held_topics: unless_zero(it.held_topic_count),
+            inherited_config: None,
         }),
     })
+}
+
+/// It has times and no ages, which would change the status at every probe.
+fn newest_point(backup: BackupState) -> Option<BackupStatus> {
+    let point = backup.point?;
+    Some(BackupStatus {
+        point_time: time(&point)?,
+        point: point.name,
+        lacking_partitions: unless_zero(backup.lacking_partition_count),
+        verified_point_time: backup.verified_point.as_ref().and_then(time),
+        verified_point: backup.verified_point.map(|verified| verified.name),
+        warning: backup.warning,
+    })
+}
+
+fn unless_zero(count: u32) -> Option<u32> {
+    (count > 0).then_some(count)
 }
 
 /// Rounded down, so that it never promises too much.

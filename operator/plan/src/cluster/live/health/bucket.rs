@@ -117,7 +117,7 @@ pub(in crate::cluster) fn bucket_condition(facts: &Facts) -> Option<Condition> {
         let message = match spec.features.get(feature) {
             Some(1..) => format!("{feature} is raised once all nodes run with the bucket"),
             _ => format!(
-                "no topic can be tiered yet: set {feature}: 1 in spec.features; releases without tiered storage \
+                "no topic can be tiered yet: set {feature}: 2 in spec.features; releases before 0.4.0 \
                  cannot run the cluster after that"
             ),
         };

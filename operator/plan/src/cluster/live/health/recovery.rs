@@ -1,14 +1,14 @@
 //! What the brokers report of the backup and of a restore: the conditions `BackupReady` and `Restored`.
 
-use api::{BackupStatus, ClusterState, Condition, RemoteStorage, RestoreStatus};
+use api::{BackupStatus, ClusterState, Condition, PointRequestState, RemoteStorage, RestoreStatus};
 
 use super::Finding;
 use super::bucket::DETAIL_BYTES_MAX;
 use crate::Reason;
-use crate::cluster::live::{remote, restore};
+use crate::cluster::live::{point_requests, remote, restore};
 use crate::cluster::{Facts, Problem};
 
-/// The condition that says whether the newest recovery point is recent.
+/// The condition that says whether the newest recovery point is recent and intact.
 pub(in crate::cluster) const BACKUP_READY: &str = "BackupReady";
 /// The condition that says whether the restore is complete.
 pub(in crate::cluster) const RESTORED: &str = "Restored";
@@ -23,7 +23,9 @@ pub struct ProbedRecovery {
     pub point: Option<BackupStatus>,
     /// Whether the next one is overdue; `None` if that is unknown, or the backup is off.
     pub is_overdue: Option<bool>,
-    /// Why the next one is not complete.
+    /// Whether no point was verified for too long.
+    pub is_verification_overdue: bool,
+    /// Why the next one is not complete, or what is wrong with the newest.
     pub backup_problem: Option<RecoveryProblem>,
     /// `None` unless a restore created the cluster.
     pub restore: Option<RestoreStatus>,
@@ -36,7 +38,7 @@ pub struct ProbedRecovery {
 pub struct RecoveryProblem {
     /// `None` for normal waiting, and for a reason of a newer broker.
     reason: Option<Reason>,
-    message: String,
+    pub(in crate::cluster) message: String,
 }
 
 impl RecoveryProblem {
@@ -92,7 +94,8 @@ fn failure(
     )
 }
 
-fn makes_backups(facts: &Facts) -> bool {
+/// Whether the spec has a backup, and the cluster is no drill.
+pub(in crate::cluster) fn makes_backups(facts: &Facts) -> bool {
     facts.cluster.spec.has_backup() && restore::status(facts).is_none_or(|restore| !restore.drill)
 }
 
@@ -107,26 +110,58 @@ pub(in crate::cluster) fn backup_status(facts: &Facts) -> Option<BackupStatus> {
 fn backup(facts: &Facts) -> Finding {
     if remote::level(facts) == Some(0) {
         let message =
-            format!("nothing is backed up until {} is 1: set it in spec.features", RemoteStorage::FEATURE);
+            format!("nothing is backed up until you set {}: 2 in spec.features", RemoteStorage::FEATURE);
         return Finding::new(false, Reason::RemoteStorageNotEnabled, message);
     }
     if restore::unfinished(facts).is_some() {
         return Finding::new(None, Reason::Restoring, "the backup begins when the restore is complete");
     }
+
     let probed = restore::probed(facts).cloned().unwrap_or_default();
+    if let Some(finding) = lack_at_stop(facts).or_else(|| backup_failure(facts, &probed)) {
+        return finding;
+    }
+
+    if probed.is_overdue.is_none() {
+        return Finding::new(None, Reason::NotProbed, "no broker reports a running backup");
+    }
+    let Some(point) = probed.point else {
+        return Finding::new(None, Reason::NoRecoveryPoint, "the first recovery point is not complete yet");
+    };
+
+    let warning = point.warning.map(|warning| format!(", but {warning}")).unwrap_or_default();
+    Finding::new(true, Reason::AsWanted, format!("the recovery point in status.backup is recent{warning}"))
+}
+
+/// What the backup of a stopped cluster lacks.
+fn lack_at_stop(facts: &Facts) -> Option<Finding> {
+    let request = point_requests::stored_before_stop(facts)?;
+    let reason = match request.state {
+        PointRequestState::Pending | PointRequestState::Complete => return None,
+        PointRequestState::Incomplete => Reason::RecoveryPointIncomplete,
+        PointRequestState::Failed => Reason::StoppedWithoutBackup,
+    };
+    Some(Finding::new(false, reason, format!("{}; keep the PVCs", request.message?)))
+}
+
+fn backup_failure(facts: &Facts, probed: &ProbedRecovery) -> Option<Finding> {
+    let since = |time: Option<&String>| time.map(|time| format!(" since {time}")).unwrap_or_default();
+    let point = probed.point.as_ref();
     let problem = probed.backup_problem.as_ref();
-    if probed.is_overdue == Some(true) || problem.and_then(|it| it.reason).is_some_and(needs_intervention) {
-        let since = probed.point.map(|it| format!(" since {}", it.point_time)).unwrap_or_default();
-        let text = format!("no recovery point has been completed{since}");
-        return failure(facts, BACKUP_READY, Reason::RecoveryPointDelayed, text, problem);
+
+    if probed.is_overdue == Some(true) {
+        let text = format!("no recovery point has been completed{}", since(point.map(|it| &it.point_time)));
+        return Some(failure(facts, BACKUP_READY, Reason::RecoveryPointDelayed, text, problem));
     }
-    match (probed.is_overdue, probed.point) {
-        (None, _) => Finding::new(None, Reason::NotProbed, "no broker reports a running backup"),
-        (_, None) => {
-            Finding::new(None, Reason::NoRecoveryPoint, "the first recovery point is not complete yet")
-        }
-        _ => Finding::new(true, Reason::AsWanted, "the recovery point in status.backup is recent"),
+    if let Some(reason) = problem.and_then(|it| it.reason).filter(|reason| needs_intervention(*reason)) {
+        return Some(failure(facts, BACKUP_READY, reason, "the backup has a problem".to_owned(), problem));
     }
+    if probed.is_verification_overdue {
+        let since = since(point.and_then(|it| it.verified_point_time.as_ref()));
+        let message = format!("no recovery point{since} has been verified; run `ottla backups verify`");
+        return Some(Finding::new(false, Reason::RecoveryPointNotVerified, message));
+    }
+    None
 }
 
 fn progress(facts: &Facts, restore: &RestoreStatus) -> Finding {
