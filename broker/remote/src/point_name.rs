@@ -5,6 +5,8 @@ use std::str::FromStr;
 
 use model::TimestampMs;
 
+use crate::RecoveryPoint;
+
 /// The length of a name's time, such as `20270131T120000Z`.
 const TIME_LEN: usize = 16;
 
@@ -59,6 +61,14 @@ impl PointChoice {
                 Self::Pinned(_) => false,
             }
     }
+
+    /// Whether an allowed point was still being written after the chosen second, so that it may have a later mistake.
+    pub fn is_too_early_for(&self, point: &RecoveryPoint) -> bool {
+        let (Self::Before(_), Some(details)) = (self, &point.details) else { return false };
+
+        let second_before = TimestampMs(details.finished.0.saturating_sub(1000));
+        !self.allows(&point_name(second_before, None, 0))
+    }
 }
 
 impl FromStr for PointChoice {
@@ -112,6 +122,22 @@ mod tests {
             assert!(is_point_name(&next) && next > newest, "{next} after {newest}");
             newest = next;
         }
+    }
+
+    #[test]
+    fn a_time_excludes_a_point_that_was_still_being_written() {
+        let mut point = RecoveryPoint::new(point_name(NOON, None, 0), NOON, 1, String::new());
+        point.details = Some(crate::PointDetails {
+            finished: TimestampMs(NOON.0 + 30_500),
+            lacking_partition_count: 0,
+            lacking_offsets_partitions: Vec::new(),
+            excluded_topics: Vec::new(),
+            delete_delay_ms: 0,
+        });
+
+        let is_too_early = |text: &str| text.parse::<PointChoice>().unwrap().is_too_early_for(&point);
+        assert!(is_too_early("2027-01-31T12:00:29Z"));
+        assert!(!is_too_early("2027-01-31T12:00:30Z") && !is_too_early("latest"));
     }
 
     #[test]

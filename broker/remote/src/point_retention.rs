@@ -3,7 +3,7 @@
 //! A complete point is kept for any of these reasons:
 //!
 //! - It was the newest one at some time within the deletion delay.
-//! - It is the first of one of the last hours, days or weeks. Only those with points count, so an outage expires none.
+//! - It is the first whole point of one of the last hours, days or weeks. Only those with points count, so an outage expires none.
 //! - It is pinned, or the caller protects it.
 //! - An unfinished point follows it, which may take its manifests.
 
@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use model::TimestampMs;
 
-use crate::Pins;
+use crate::{Pins, RecoveryPoint};
 
 const HOUR_MS: i64 = 3_600_000;
 const DAY_MS: i64 = 24 * HOUR_MS;
@@ -32,14 +32,23 @@ pub struct ListedPoint {
 /// How far a point is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PointState {
-    /// It is complete, and has this time.
-    Complete(TimestampMs),
+    /// It is complete and immutable, lacks no partition, and has this time.
+    Whole(TimestampMs),
+    /// It is complete, but not all of that. It stands for its period only if that has no whole point.
+    Limited(TimestampMs),
     /// It may still become complete.
     Unfinished,
     /// It will never be complete.
     Abandoned,
     /// Its `complete` is corrupt. An administrator may put it back.
     Unreadable,
+}
+
+impl From<&RecoveryPoint> for PointState {
+    fn from(point: &RecoveryPoint) -> Self {
+        let is_whole = point.details.as_ref().is_some_and(|details| details.lacking_count() == 0);
+        if is_whole { Self::Whole(point.time) } else { Self::Limited(point.time) }
+    }
 }
 
 /// How long points are kept.
@@ -85,7 +94,7 @@ impl PointRetention {
                     Some(time) => is_older(time, delay_ms.max(self.periods_span_ms())),
                     None => !self.keeps_newest,
                 },
-                PointState::Complete(time) => {
+                PointState::Whole(time) | PointState::Limited(time) => {
                     let is_past_delay = match successor_time.replace(time) {
                         Some(successor) => is_older(successor, delay_ms),
                         None => !self.keeps_newest && is_older(time, delay_ms),
@@ -116,7 +125,7 @@ impl PointRetention {
     /// The points that are the first of a kept period.
     fn periodic<'a>(&self, points: &'a [ListedPoint]) -> BTreeSet<&'a str> {
         let complete = Vec::from_iter(points.iter().filter_map(|point| match point.state {
-            PointState::Complete(time) => Some((point.name.as_str(), time)),
+            PointState::Whole(time) | PointState::Limited(time) => Some((point, time)),
             _ => None,
         }));
 
@@ -124,7 +133,11 @@ impl PointRetention {
         for (period_ms, count) in self.periods() {
             let period = |time: TimestampMs| time.0.saturating_sub(FIRST_MONDAY_MS).div_euclid(period_ms);
             let by_period = complete.chunk_by(|(_, one), (_, next)| period(*one) == period(*next));
-            kept.extend(by_period.rev().take(count as usize).map(|points| points[0].0));
+            for points in by_period.rev().take(count as usize) {
+                let whole = points.iter().find(|(point, _)| matches!(point.state, PointState::Whole(_)));
+                let (chosen, _) = whole.unwrap_or(&points[0]);
+                kept.insert(chosen.name.as_str());
+            }
         }
         kept
     }

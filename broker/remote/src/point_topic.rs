@@ -39,7 +39,8 @@ pub enum PointContent {
     LowerBound,
     /// All that was committed before the point.
     Saved(SavedLog),
-    /// The partition was unavailable, so this is what the earlier point of that time had.
+    /// The partition was unavailable or behind, so this is only known to have what was committed before that earlier time.
+    /// It is [`TimestampMs::NONE`] if no earlier point had all its records.
     Stale(SavedLog, TimestampMs),
     /// The partition was unavailable, and the previous point did not have it either.
     Absent,
@@ -75,6 +76,12 @@ impl PointPartition {
             PointContent::LowerBound | PointContent::Absent => return absent,
         };
         Self { end: previous.end, epoch, content }
+    }
+
+    /// An [unavailable](PointPartition::unavailable) partition with later records, which are still not all.
+    pub fn with_more(self, log: SavedLog, end: Offset) -> Self {
+        let time = if let PointContent::Stale(_, time) = self.content { time } else { TimestampMs::NONE };
+        Self { end, epoch: self.epoch, content: PointContent::Stale(log, time) }
     }
 
     /// Reads its [manifest](PointPartition::manifest).

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use env::Env;
 use image::BackupKey;
-use model::{Instant, TimestampMs};
+use model::Instant;
 use remote::{ListedPoint, Pins, PointRetention, PointState};
 
 use super::{Backup, Problem};
@@ -20,8 +20,8 @@ const LASTING_FAILURE_COUNT: u32 = 5;
 /// What the coordinator remembers of the bucket's points.
 #[derive(Default)]
 pub(super) struct Catalog {
-    /// The times of the complete ones, so that each is read once.
-    times: BTreeMap<String, TimestampMs>,
+    /// The complete ones, so that each is read once.
+    complete: BTreeMap<String, PointState>,
     /// When each unfinished one was found to be given up.
     given_up_at: BTreeMap<String, Instant>,
     /// Those that are being deleted.
@@ -113,9 +113,15 @@ impl<E: Env> Backup<E> {
         if has_backup {
             protected.extend(self.value(BackupKey::VerifiedPoint));
             protected.extend(self.verification_cursor().map(|cursor| cursor.point));
-            protected.extend(self.remote.origin_point());
-        } else if self.value::<i64>(BackupKey::Since).is_none() {
-            // This cluster has taken the bucket over, and its backup was not turned off but perhaps forgotten.
+        }
+
+        // After a takeover, the backup may have been forgotten, or may have the shorter retention of an old point.
+        let is_new_owner = if has_backup {
+            self.remote.origin_point().is_some()
+        } else {
+            self.value::<i64>(BackupKey::Since).is_none()
+        };
+        if is_new_owner {
             protected.extend(points.iter().map(|point| point.name.clone()));
         }
         protected.retain(|name: &String| !catalog.is_condemned(name));
@@ -135,7 +141,7 @@ impl<E: Env> Backup<E> {
     async fn list_points(&self, catalog: &mut Catalog) -> Result<Vec<ListedPoint>, RemoteError> {
         let names = self.remote.point_names().await?;
         let is_listed = |name: &String| names.binary_search(name).is_ok();
-        catalog.times.retain(|name, _| is_listed(name));
+        catalog.complete.retain(|name, _| is_listed(name));
         catalog.given_up_at.retain(|name, _| is_listed(name));
         catalog.condemned.retain(is_listed);
 
@@ -151,16 +157,17 @@ impl<E: Env> Backup<E> {
         if catalog.is_condemned(name) {
             return Ok(PointState::Abandoned);
         }
-        if let Some(time) = catalog.times.get(name) {
-            return Ok(PointState::Complete(*time));
+        if let Some(state) = catalog.complete.get(name) {
+            return Ok(*state);
         }
 
         let read_at = self.node.env.now();
         let may_be_in_progress = self.may_be_in_progress(name);
         match self.remote.read_point(name).await {
             Ok(Some(point)) => {
-                catalog.times.insert(point.name, point.time);
-                Ok(PointState::Complete(point.time))
+                let state = PointState::from(&point);
+                catalog.complete.insert(point.name, state);
+                Ok(state)
             }
             Ok(None) if may_be_in_progress => Ok(PointState::Unfinished),
             Ok(None) => {

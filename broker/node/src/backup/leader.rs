@@ -18,7 +18,7 @@ pub(super) const COPYING: &str = "its followers are copying it";
 /// Why a partition is not done, which decides how long a point waits for it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Obstacle {
-    /// It makes progress, or the whole bucket is down.
+    /// It makes progress.
     Transfer = 0,
     /// It is offline, or its uploads fail.
     Unavailable = 1,
@@ -87,11 +87,11 @@ impl<E: Env> Backup<E> {
             return result;
         }
 
-        let own_failure = self.remote.own_failure(&partition);
-        if own_failure.is_some() {
+        let upload_failure = if request.is_restore { None } else { self.remote.upload_failure(&partition) };
+        if upload_failure.is_some() {
             result.obstacle = Obstacle::Unavailable as i8;
         }
-        if let Some(problem) = self.remote.problem(&partition).or(own_failure).map(Problem::from) {
+        if let Some(problem) = self.remote.problem(&partition).or(upload_failure).map(Problem::from) {
             result.reason = problem.reason;
             result.detail = problem.detail;
         }

@@ -1,7 +1,7 @@
 //! Writes one section of a recovery point, in parts of a bounded size, and reads parts again.
 
 use env::Env;
-use remote::{GroupOffset, PointItem, PointTopic, RecoveryPoint, SavedRecord, Section};
+use remote::{GroupOffset, PointChoice, PointItem, PointTopic, RecoveryPoint, SavedRecord, Section};
 
 use super::Backup;
 use crate::remote::RemoteError;
@@ -72,13 +72,16 @@ impl<E: Env> Backup<E> {
         Ok(())
     }
 
-    /// The newest complete point of these, which are in order. A corrupt one is an error, and is never skipped.
+    /// The newest complete point that a choice allows. `names` are in order. A corrupt one is an error, and is never skipped.
     pub(super) async fn newest_complete(
         &self,
         names: &[String],
+        choice: &PointChoice,
     ) -> Result<Option<RecoveryPoint>, RemoteError> {
-        for name in names.iter().rev() {
-            if let Some(point) = self.attempt(|| self.remote.read_point(name)).await? {
+        for name in names.iter().rev().filter(|name| choice.allows(name)) {
+            if let Some(point) = self.attempt(|| self.remote.read_point(name)).await?
+                && !choice.is_too_early_for(&point)
+            {
                 return Ok(Some(point));
             }
         }

@@ -16,7 +16,8 @@ use env::Env;
 use image::{BackupKey, MetadataImage};
 use model::{Instant, Uuid};
 use remote::{
-    PartitionId, PointDetails, PointPartition, PointTopic, RecoveryPoint, SavedRecord, keys, point_name,
+    PartitionId, PointChoice, PointDetails, PointPartition, PointTopic, RecoveryPoint, SavedRecord, keys,
+    point_name,
 };
 
 use super::parts::SectionWriter;
@@ -172,7 +173,10 @@ impl<E: Env> Backup<E> {
     ) -> Result<Option<Predecessor>, Problem> {
         let reading = async {
             // The points of an earlier owner may have another history.
-            let Some(point) = self.newest_complete(names).await?.filter(|it| it.generation == generation)
+            let Some(point) = self
+                .newest_complete(names, &PointChoice::Latest)
+                .await?
+                .filter(|it| it.generation == generation)
             else {
                 return Ok(None);
             };

@@ -12,7 +12,7 @@ use env::Env;
 use image::RestorePhase::{Complete, Metadata, Records, Verifying};
 use image::{BackupKey, MetadataImage, restore_limit_key};
 use model::{LeaderEpoch, NodeId, PartitionIndex, group_partition};
-use remote::{GroupOffset, SavedRecord, Section, encode_items};
+use remote::{GroupOffset, PointChoice, SavedRecord, Section, encode_items};
 use wire::alter_backup_state_request::{RestoredRecord, RestoredTopic};
 use wire::check_backup_partitions_request::BackupPartition;
 use wire::{AlterBackupStateRequest, CheckBackupPartitionsRequest, CopyGroupOffsetsRequest, MetadataRecord};
@@ -95,9 +95,12 @@ impl<E: Env> Backup<E> {
             (BackupKey::RestoreEndsAtPoint, config.is_exact.to_string()),
             (BackupKey::RestoreWarning, shortfall::log_and_summarize(source)),
         ];
-        if let Some(details) = &point.details {
-            values.push((BackupKey::RestoreDeleteDelay, details.delete_delay_ms.to_string()));
-        }
+
+        // The delay may have been raised since the point. Damage to a later point must not stop this restore.
+        let newest = self.choose(&PointChoice::Latest).await.ok();
+        let delays_ms =
+            newest.iter().chain([point]).filter_map(|point| Some(point.details.as_ref()?.delete_delay_ms));
+        values.extend(delays_ms.max().map(|delay_ms| (BackupKey::RestoreDeleteDelay, delay_ms.to_string())));
         self.store_in(Some(Verifying), &values).await?;
 
         tracing::info!(
@@ -295,7 +298,7 @@ impl<E: Env> Backup<E> {
 
 /// `None` if its partition is not restored.
 fn restored_offset(source: &Source, saved: GroupOffset) -> Option<GroupOffset> {
-    let end = source.topic(&saved.topic)?.partitions.get(saved.partition as usize)?.end;
+    let end = source.topic(&saved.topic)?.partitions.get(saved.partition as usize)?.group_offset_max;
 
     // Beyond the end, the group would skip the records that are written there next.
     if saved.offset > end {

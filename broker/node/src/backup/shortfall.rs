@@ -50,7 +50,7 @@ pub(super) fn log_and_summarize(source: &Source) -> String {
     let mut sentences = Vec::new();
     if !unavailable.is_empty() {
         sentences.push(format!(
-            "these partitions were unavailable at the recovery point, and may lack their newest records: {}",
+            "these partitions were unavailable or behind at the recovery point, so they may end before or after it: {}",
             listed(&unavailable)
         ));
     }

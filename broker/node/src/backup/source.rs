@@ -34,6 +34,8 @@ pub(super) struct SourceTopic {
 pub(super) struct SourcePartition {
     /// The offset that it must reach. It is before the point's only if a point of level 1 was truncated later.
     pub(super) end: Offset,
+    /// No group may be restored beyond this offset.
+    pub(super) group_offset_max: Offset,
     /// Its first leader epoch.
     pub(super) epoch: LeaderEpoch,
     pub(super) size_bytes: u64,
@@ -82,9 +84,8 @@ impl<E: Env> Backup<E> {
             _ => choice.clone(),
         };
 
-        let mut names = self.attempt(|| self.remote.point_names()).await?;
-        names.retain(|name| choice.allows(name));
-        self.newest_complete(&names).await?.ok_or_else(|| self.point_not_found(&choice))
+        let names = self.attempt(|| self.remote.point_names()).await?;
+        self.newest_complete(&names, &choice).await?.ok_or_else(|| self.point_not_found(&choice))
     }
 
     pub(super) fn point_not_found(&self, choice: &PointChoice) -> Problem {
@@ -108,6 +109,10 @@ impl<E: Env> Backup<E> {
         let all_topics = self.topics_in(&point).await?;
         if stage != Stage::Begun {
             check_settings(config, &point, &all_topics)?;
+            tracing::info!(
+                point = point.name,
+                "checking the objects of a recovery point, and those uploaded later"
+            );
             self.check_other_parts(&point).await?;
         }
 
@@ -209,9 +214,15 @@ impl<E: Env> Backup<E> {
             Some(head) => self.remote.oldest_object(&folder, head).await?,
             None => None,
         };
+        // The groups of a lacking partition may be far beyond its saved end, which may be before its restored start.
+        let group_offset_max = match &head {
+            Some(head) if saved.is_lacking() => head.end(),
+            _ => end,
+        };
         let last_epoch = live.map_or(saved.epoch, |live| live.writer.epoch.max(saved.epoch));
         Ok(SourcePartition {
             end,
+            group_offset_max,
             epoch: LeaderEpoch(last_epoch.0.saturating_add(EPOCH_JUMP)),
             size_bytes: head.map_or(0, |head| head.size_bytes()),
             oldest: oldest.filter(|oldest| oldest.start < end || saved.is_lacking()),

@@ -183,7 +183,8 @@ impl<E: Env> Backup<E> {
 
         let damage = image.backup_value::<Finding>(BackupKey::Damage).map(|finding| finding.problem);
         let incomplete = lack(image).map(|(count, example)| {
-            let detail = format!("the newest point lacks the last records of {count} unavailable partition(s), such as {example}");
+            let detail =
+                format!("the newest point lacks the last records of {count} partition(s), such as {example}");
             Problem::new("RecoveryPointIncomplete", detail)
         });
         damage.or(incomplete).or(of_next)

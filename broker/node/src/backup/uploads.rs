@@ -1,4 +1,9 @@
-//! Polls the leaders until each partition of a recovery point is saved, or has been unavailable for too long.
+//! Polls the leaders until each partition of a recovery point is saved. No partition delays the others for ever:
+//!
+//! - Of one that is unavailable for too long, the point keeps what its predecessor had.
+//! - Of one with a long transaction or a large backlog, it *settles* for the records that are uploaded so far.
+//!
+//! Either way it names the partition as lacking. The first point waits for any backlog, because it has nothing to keep.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,14 +23,18 @@ use super::{Backup, Problem, RETRY_BACKOFF};
 const POLL_INTERVAL_MAX: Duration = Duration::from_secs(1);
 /// Longer than the default timeout of a transaction, after which its coordinator aborts it.
 const TRANSACTION_PATIENCE: Duration = Duration::from_secs(90);
+/// A point waits for a backlog for one interval, and for at least this time.
+const BACKLOG_PATIENCE_MIN: Duration = Duration::from_secs(300);
 
 /// A partition that a point waits for.
 struct Awaited {
     /// Its topic's position in the point.
     topic: usize,
     request: BackupPartition,
-    /// Since when it has made no progress.
-    blocked_since: Option<Instant>,
+    awaited_since: Instant,
+    unavailable_since: Option<Instant>,
+    /// Since when the point settles for less than all its records, and why.
+    settling: Option<(Instant, String)>,
 }
 
 impl Awaited {
@@ -118,6 +127,7 @@ impl<E: Env> Backup<E> {
 
     fn awaited_partitions(&self, draft: &Draft, topics: &[PointTopic]) -> Vec<Awaited> {
         let damaged = self.damaged_partitions();
+        let awaited_since = self.node.env.now();
 
         let mut awaited = Vec::new();
         for (position, topic) in topics.iter().enumerate() {
@@ -131,7 +141,13 @@ impl<E: Env> Backup<E> {
                 } else if let Some(log) = draft.previous((topic.id, index)).and_then(PointPartition::saved) {
                     request.known_fingerprint = log.fingerprint as i64;
                 }
-                awaited.push(Awaited { topic: position, request, blocked_since: None });
+                awaited.push(Awaited {
+                    topic: position,
+                    request,
+                    awaited_since,
+                    unavailable_since: None,
+                    settling: None,
+                });
             }
         }
         awaited
@@ -146,36 +162,62 @@ impl<E: Env> Backup<E> {
         result: &CheckedBackupPartition,
     ) -> Option<PointPartition> {
         let epoch = LeaderEpoch(partition.request.leader_epoch);
-        let previous = draft.previous(partition.id());
-        partition.request.end_offset = result.end_offset;
-
-        if result.is_done {
-            let content = if draft.is_immutable {
-                PointContent::Saved(saved_log(&draft.point.name, previous, result)?)
-            } else {
-                PointContent::LowerBound
-            };
-            return Some(PointPartition { end: Offset(result.end_offset), epoch, content });
+        let end = Offset(result.end_offset);
+        partition.request.end_offset = end.0;
+        if !draft.is_immutable {
+            return result.is_done.then_some(PointPartition {
+                end,
+                epoch,
+                content: PointContent::LowerBound,
+            });
         }
 
+        let previous = draft.previous(partition.id());
+        let previous_time = draft.predecessor.as_ref().map(|predecessor| predecessor.point.time);
+        let earlier = || PointPartition::unavailable(epoch, previous.zip(previous_time));
+
+        let lacking = if result.is_done {
+            let log = saved_log(&draft.point.name, previous, result)?;
+            if partition.settling.is_none() {
+                return Some(PointPartition { end, epoch, content: PointContent::Saved(log) });
+            }
+            earlier().with_more(log, end)
+        } else if self.keeps_waiting(draft, partition, result) {
+            return None;
+        } else {
+            earlier()
+        };
+
+        let cause = partition.settling.as_ref().map_or(&result.detail, |(_, cause)| cause);
+        draft.lacks.add(topic, partition.request.partition, cause);
+        Some(lacking)
+    }
+
+    /// Whether the point polls a partition again that is not done. It may settle for less from now on.
+    fn keeps_waiting(&self, draft: &Draft, partition: &mut Awaited, result: &CheckedBackupPartition) -> bool {
+        let now = self.node.env.now();
+        if let Some((since, _)) = &partition.settling {
+            return now < *since + self.patience();
+        }
+
+        let previous = draft.previous(partition.id());
         let patience = match Obstacle::from_code(result.obstacle) {
-            Obstacle::Transfer => {
-                partition.blocked_since = None;
-                return None;
+            Obstacle::Unavailable => {
+                let has_lacked = previous.is_some_and(PointPartition::is_lacking);
+                let patience = if has_lacked { RENEWED_PATIENCE } else { self.patience() };
+                return now < *partition.unavailable_since.get_or_insert(now) + patience;
             }
             Obstacle::OpenTransaction => TRANSACTION_PATIENCE,
-            Obstacle::Unavailable if previous.is_some_and(PointPartition::is_lacking) => RENEWED_PATIENCE,
-            Obstacle::Unavailable => self.patience(),
+            Obstacle::Transfer if draft.predecessor.is_none() => Duration::MAX,
+            Obstacle::Transfer => self.interval().max(BACKLOG_PATIENCE_MIN),
         };
-        let now = self.node.env.now();
-        if !draft.is_immutable || now < *partition.blocked_since.get_or_insert(now) + patience {
-            return None;
-        }
+        partition.unavailable_since = None;
 
-        let previous_time = draft.predecessor.as_ref().map(|predecessor| predecessor.point.time);
-        let outcome = PointPartition::unavailable(epoch, previous.zip(previous_time));
-        draft.lacks.add(topic, partition.request.partition, &result.detail);
-        Some(outcome)
+        if now.saturating_since(partition.awaited_since) >= patience {
+            partition.settling = Some((now, result.detail.clone()));
+            partition.request.end_offset = previous.map_or(0, |previous| previous.end.0);
+        }
+        true
     }
 }
 

@@ -120,6 +120,9 @@ impl<E: Env> Backup<E> {
         };
         *last_run_at = Some(self.node.env.now());
 
+        // The turns go on after damage too.
+        let count = self.value::<usize>(BackupKey::VerificationCount).unwrap_or(0) + 1;
+        values.push((BackupKey::VerificationCount, count.to_string()));
         values.push((BackupKey::VerificationCursor, String::new()));
         self.store(&values).await
     }
@@ -276,11 +279,9 @@ impl<E: Env> Backup<E> {
         }
         self.damaged.lock().clear();
 
-        let count = self.value::<usize>(BackupKey::VerificationCount).unwrap_or(0) + 1;
         vec![
             (BackupKey::VerifiedPoint, point.name),
             (BackupKey::VerifiedTime, point.time.0.to_string()),
-            (BackupKey::VerificationCount, count.to_string()),
             (BackupKey::Damage, String::new()),
         ]
     }

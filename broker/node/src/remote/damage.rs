@@ -1,12 +1,21 @@
 //! Finds the objects of a head or manifest that are missing, corrupt or refused, and uploads those of a backup again.
 
+use std::time::Duration;
+
 use env::Env;
+use futures::{StreamExt, TryStreamExt};
 use model::Offset;
 use remote::keys::ObjectKind;
 use remote::{Entry, FolderListing, Head};
 
 use super::head_writer::HeadWriter;
 use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage, with_log};
+
+/// How often a read is tried, so that one failed request or corrupt response neither counts nor restarts the search.
+const ATTEMPT_COUNT: u32 = 4;
+const RETRY_BACKOFF: Duration = Duration::from_millis(50);
+/// How many blocks of an object are downloaded at once, if all are.
+const CONCURRENT_BLOCKS: usize = 8;
 
 /// An object that cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,7 +64,7 @@ impl RemoteError {
 }
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
-    /// The first damage among the objects of `head`. It sends one request at a time.
+    /// The first damage among the objects of `head`. With samples, it sends one request at a time.
     pub(crate) async fn find_damage(
         &self,
         folder: &str,
@@ -77,16 +86,25 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         head: &Head,
         reading: Reading<'_>,
     ) -> Result<Option<Damage>, RemoteError> {
-        // The network may have corrupted a response, so damage counts only if it is found twice.
-        let mut suspected = None;
-        loop {
-            match self.check_head(folder, listing, head, reading).await {
-                Ok(()) => return Ok(None),
-                Err(Stop::Failure(error)) => return Err(error),
-                Err(Stop::Damage(damage)) if suspected == Some(damage.offset) => return Ok(Some(damage)),
-                Err(Stop::Damage(damage)) => suspected = Some(damage.offset),
-            }
+        match self.check_head(folder, listing, head, reading).await {
+            Ok(()) => Ok(None),
+            Err(Stop::Damage(damage)) => Ok(Some(damage)),
+            Err(Stop::Failure(error)) => Err(error),
         }
+    }
+
+    /// Repeats a read that fails.
+    pub(super) async fn retrying<T, F: Future<Output = Result<T, RemoteError>>>(
+        &self,
+        read: impl Fn() -> F,
+    ) -> Result<T, RemoteError> {
+        for count in 1..ATTEMPT_COUNT {
+            if let Ok(value) = read().await {
+                return Ok(value);
+            }
+            self.node.env.sleep(RETRY_BACKOFF * count).await;
+        }
+        read().await
     }
 
     async fn check_head(
@@ -98,7 +116,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     ) -> Result<(), Stop> {
         for entry in &head.pages {
             self.store.cache.remove(&entry.page_key(folder));
-            let page = self.store.page(folder, entry).await;
+            let page = self.retrying(|| self.store.page(folder, entry)).await;
             for object in &page.map_err(|error| Stop::at(entry, entry.end.plus(-1), error))?.0 {
                 self.check_object(folder, listing, object, reading).await?;
             }
@@ -131,17 +149,19 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         }
 
         self.store.cache.remove(&entry.data_key(folder));
-        let footer = self.store.footer(folder, entry).await.map_err(stop)?;
-        self.store.producers(folder, entry).await.map_err(stop)?;
+        let footer = self.retrying(|| self.store.footer(folder, entry)).await.map_err(stop)?;
+        self.retrying(|| self.store.producers(folder, entry)).await.map_err(stop)?;
 
-        for block in &footer.blocks {
-            if is_read(block.offsets.clone()) {
-                let _memory = self.blocks.reserve(&self.node.env, block.size_bytes(), || true).await;
-                let read = self.store.block(folder, entry, block).await;
-                read.map_err(|error| Stop::at(entry, block.offsets.end.plus(-1), error))?;
-            }
-        }
-        Ok(())
+        let blocks =
+            Vec::from_iter(footer.blocks.iter().filter(|block| is_read(block.offsets.clone())).cloned());
+        let reads = futures::stream::iter(blocks).map(|block| async move {
+            let _memory = self.blocks.reserve(&self.node.env, block.size_bytes(), || true).await;
+            let read = self.retrying(|| self.store.block(folder, entry, &block)).await;
+            read.map(drop).map_err(|error| Stop::at(entry, block.offsets.end.plus(-1), error))
+        });
+
+        let concurrency = if matches!(reading, Reading::After(_)) { CONCURRENT_BLOCKS } else { 1 };
+        reads.buffered(concurrency).try_collect().await
     }
 }
 
@@ -160,6 +180,12 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         }
         // The store might refuse to read a new object too.
         if damage.error.kind == RemoteErrorKind::Denied {
+            return Ok(());
+        }
+        // The log's own repair may need the objects that a truncation would drop. The verification asks again.
+        if with_log(self.partition, |log| {
+            !log.corrupt_segments().is_empty() || log.lost_segments().next().is_some()
+        })? {
             return Ok(());
         }
 

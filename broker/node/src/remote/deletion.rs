@@ -2,6 +2,7 @@
 //! each batch that this cluster still owns the bucket. A sweep finds again what a restart or a full queue drops.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use env::Env;
@@ -26,12 +27,14 @@ const DELAY: Duration = Duration::from_secs(1);
 #[derive(Default)]
 pub(super) struct DeletionQueue {
     garbage: Mutex<Vec<Garbage>>,
+    /// How many more objects are being deleted.
+    taken_count: AtomicUsize,
     added: Notify,
 }
 
 impl DeletionQueue {
     pub(super) fn has_space(&self) -> bool {
-        self.garbage.lock().len() < QUEUED_COUNT_MAX
+        self.garbage.lock().len() + self.taken_count.load(Ordering::Relaxed) < QUEUED_COUNT_MAX
     }
 
     /// Returns how many of the objects did not fit.
@@ -52,8 +55,11 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             self.node.env.sleep(DELAY).await;
 
             let mut garbage = std::mem::take(&mut *self.deletions.garbage.lock());
-            let Err(error) = self.delete_all(&mut garbage).await else { continue };
+            self.deletions.taken_count.store(garbage.len(), Ordering::Relaxed);
+            let deleted = self.delete_all(&mut garbage).await;
+            self.deletions.taken_count.store(0, Ordering::Relaxed);
 
+            let Err(error) = deleted else { continue };
             tracing::debug!(%error, "failed to delete unused objects; retrying");
             if self.owned_generation().is_some() {
                 self.deletions.add(garbage);

@@ -109,8 +109,11 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             Err(error) if error.kind == RemoteErrorKind::Missing && !image.is_restoring() => return stored,
             Err(error) => return Err(error),
         };
-        // So it does if the original no longer has the objects between the point and the drill's own log.
-        if !image.is_restoring() && head.end() < with_log(partition, |log| log.local_start_offset())? {
+        // Other brokers of the drill may have taken the bucket over, and have uploaded its own records since.
+        if is_replaced
+            && !image.is_restoring()
+            && head.end() < with_log(partition, |log| log.local_start_offset())?
+        {
             return stored;
         }
 
@@ -206,12 +209,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
         let mut objects = Vec::new();
         for entry in head.pages.iter().filter(|page| page.end >= first && page.start < last) {
-            let mut page = self.store.page(folder, entry).await;
-            // A corrupt response must not shorten the restore.
-            if page.is_err() {
-                page = self.store.page(folder, entry).await;
-            }
-            match page {
+            match self.retrying(|| self.store.page(folder, entry)).await {
                 Ok(page) => objects.extend(page.0.iter().filter(is_selected)),
                 Err(error) if error.kind == RemoteErrorKind::Missing => return Ok(objects),
                 Err(error) => return Err(error),

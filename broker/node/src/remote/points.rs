@@ -9,9 +9,6 @@ use remote::{
 
 use super::{RemoteError, RemoteOwner, RemoteStorage};
 
-/// How often one point is tried before the reading of all starts over.
-const POINT_ATTEMPT_COUNT: u32 = 4;
-
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     /// From the oldest, including unfinished ones.
     pub(crate) async fn point_names(&self) -> Result<Vec<String>, RemoteError> {
@@ -68,29 +65,26 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         names: &[String],
         partitions: Vec<PartitionId>,
     ) -> Result<KeptPoints, RemoteError> {
+        let (pins, _) = self.retrying(|| self.read_pins()).await?;
+
         let mut points = KeptPoints::new(partitions);
         for name in names {
-            let mut attempt_count = 1;
-            while let Err(error) = self.add_kept_point(&mut points, name).await {
-                if attempt_count < POINT_ATTEMPT_COUNT {
-                    attempt_count += 1;
-                } else if error.is_damage() {
-                    points.add_unreadable(name);
-                    break;
-                } else {
-                    return Err(error);
-                }
+            match self.retrying(|| self.read_topics_by_name(name)).await {
+                Ok(Some(topics)) => points.add_complete(name, &topics),
+                // Only a complete point is pinned, so its `complete` is lost, and may be put back.
+                Ok(None) if pins.keeps(name) => points.add_unreadable(name),
+                Ok(None) => points.add_unfinished(name),
+                Err(error) if error.is_damage() => points.add_unreadable(name),
+                Err(error) => return Err(error),
             }
         }
         Ok(points)
     }
 
-    async fn add_kept_point(&self, points: &mut KeptPoints, name: &str) -> Result<(), RemoteError> {
-        match self.read_point(name).await? {
-            Some(point) => points.add_complete(name, &self.read_topics(&point).await?),
-            None => points.add_unfinished(name),
-        }
-        Ok(())
+    /// `None` unless the point is complete.
+    async fn read_topics_by_name(&self, name: &str) -> Result<Option<Vec<PointTopic>>, RemoteError> {
+        let Some(point) = self.read_point(name).await? else { return Ok(None) };
+        self.read_topics(&point).await.map(Some)
     }
 
     /// Lists the points again. The caller has already listed the folder that it sweeps.

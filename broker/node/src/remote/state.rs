@@ -218,12 +218,10 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         progress.failures.problem.clone().or(progress.claim_failures.problem.clone())
     }
 
-    /// Why a leader's uploads keep failing although the bucket works.
-    pub(crate) fn own_failure(&self, partition: &P) -> Option<RemoteError> {
-        if !self.is_healthy() {
-            return None;
-        }
-        partition.remote().progress.lock().failures.last.as_deref().cloned()
+    /// Why a leader's uploads keep failing, or do not begin.
+    pub(crate) fn upload_failure(&self, partition: &P) -> Option<RemoteError> {
+        let last = partition.remote().progress.lock().failures.last.as_deref().cloned();
+        last.or_else(|| self.status().problem)
     }
 
     /// `None` if the partition is neither tiered nor backed up, or is stalled.

@@ -136,7 +136,11 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         } else {
             Instant::default()
         };
-        due_at.max(schedule.not_before)
+
+        // A pass that could not sweep would only take the turn of an upload.
+        let is_busy = self.sweeps.turns.available_permits() == 0 || !self.deletions.has_space();
+        let not_before = if is_busy { self.node.env.now() + BUSY_BACKOFF } else { schedule.not_before };
+        due_at.max(not_before)
     }
 
     /// The points as this round has read them. With `names`, they are read again unless they are exactly those.
@@ -220,11 +224,8 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             progress.sweep.not_before = remote.node.env.now() + BUSY_BACKOFF;
         }
 
-        let turn = remote.sweeps.turns.try_acquire();
         let is_large = self.head.has_manifests || !self.head.pages.is_empty();
-        if is_large && turn.is_err() || !remote.deletions.has_space() {
-            return Ok(());
-        }
+        let _turn = if is_large { remote.sweeps.turns.acquire().await.ok() } else { None };
 
         let erased = remote.erased_time();
         let swept = self.sweep().await;

@@ -4,6 +4,7 @@
 //! topic allows data loss (`docs/decisions/0010`).
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -13,6 +14,7 @@ use client::ClientError;
 use controller::config::ConfigValue;
 use env::Env;
 use model::{Instant, NodeId, Offset};
+use parking_lot::Mutex;
 use storage::{LogAccess, RepairError, Unrecoverable};
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::{FetchRequest, Records};
@@ -40,6 +42,15 @@ pub(super) struct Repairer<E: Env> {
     metadata: Arc<MetadataCache>,
     logs: Arc<Logs<E>>,
     remote: Option<Arc<super::Remote<E>>>,
+    /// For each segment, what its last repair found neither at a replica nor in the bucket.
+    gaps: Mutex<BTreeMap<CorruptSegment, Gap>>,
+}
+
+#[derive(Clone)]
+struct Gap {
+    offsets: Range<Offset>,
+    /// That of the log.
+    generation: u64,
 }
 
 impl<E: Env> Repairer<E> {
@@ -49,7 +60,13 @@ impl<E: Env> Repairer<E> {
         logs: &Arc<Logs<E>>,
         remote: Option<Arc<super::Remote<E>>>,
     ) -> Self {
-        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), logs: Arc::clone(logs), remote }
+        Self {
+            node: Arc::clone(node),
+            metadata: Arc::clone(metadata),
+            logs: Arc::clone(logs),
+            remote,
+            gaps: Mutex::default(),
+        }
     }
 
     /// Repairs corrupt segments, one at a time.
@@ -67,6 +84,7 @@ impl<E: Env> Repairer<E> {
                 if self.repair(&corrupt, has_waited).await {
                     self.logs.failures.on_repaired(&corrupt);
                     backoff.remove(&corrupt);
+                    self.gaps.lock().remove(&corrupt);
                 } else {
                     let delay =
                         backoff.get(&corrupt).map_or(RETRY_MIN, |(_, delay)| RETRY_MAX.min(*delay * 2));
@@ -159,6 +177,17 @@ impl<E: Env> Repairer<E> {
             }
         };
 
+        // The bucket often has all of a segment but its end. Each retry would download the rest in vain.
+        let key = CorruptSegment { at: partition.at.clone(), segment };
+        let gap = self.gaps.lock().get(&key).cloned();
+        if let Some(Gap { offsets, generation }) = gap
+            && unrecoverable == Unrecoverable::Keep
+            && partition
+                .with(|log| log.generation() == generation && offsets.start >= log.local_start_offset())
+        {
+            from_either(offsets.start).await.map_err(|reason| RepairError::NoCopy { offsets, reason })?;
+        }
+
         // The bucket keeps records for days after compaction has removed them, so using it takes more work.
         if partition.with(|log| log.config().cleanup_policy.compact) {
             match storage::repair_segment(partition, segment, Unrecoverable::Keep, from_replicas).await {
@@ -173,7 +202,13 @@ impl<E: Env> Repairer<E> {
                 unfinished => return unfinished,
             }
         }
-        storage::repair_segment(partition, segment, unrecoverable, from_either).await
+
+        let repaired = storage::repair_segment(partition, segment, unrecoverable, from_either).await;
+        if let Err(RepairError::NoCopy { offsets, .. }) = &repaired {
+            let gap = Gap { offsets: offsets.clone(), generation: partition.with(|log| log.generation()) };
+            self.gaps.lock().insert(key, gap);
+        }
+        repaired
     }
 
     /// The remote storage, if the partition is tiered or backed up.

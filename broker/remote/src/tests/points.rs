@@ -16,7 +16,7 @@ fn name(minute: i64) -> String {
 }
 
 fn complete(minute: i64) -> ListedPoint {
-    ListedPoint { name: name(minute), state: PointState::Complete(time(minute)) }
+    ListedPoint { name: name(minute), state: PointState::Whole(time(minute)) }
 }
 
 fn for_an_hour() -> PointRetention {
@@ -58,6 +58,16 @@ fn an_outage_expires_neither_the_newest_nor_the_periodic_points() {
 
     let turned_off = PointRetention { keeps_newest: false, ..for_an_hour() };
     assert_eq!(turned_off.expired(&points, time(100 * DAY)).len(), 4);
+}
+
+#[test]
+fn a_period_keeps_a_limited_point_only_if_it_has_no_whole_one() {
+    let mut points = [0, 30, 60, 120].map(complete);
+    points[0].state = PointState::Limited(time(0));
+    points[2].state = PointState::Limited(time(60));
+
+    let retention = PointRetention { hourly_count: 3, ..for_an_hour() };
+    assert_eq!(retention.expired(&points, time(DAY)), [name(0)]);
 }
 
 #[test]

@@ -195,3 +195,26 @@ fn the_repair_of_a_compacted_topic_revives_no_deleted_key() {
         assert_eq!(cluster.restored("b", |_| {}).await.table().await, table);
     });
 }
+
+#[test]
+fn a_segment_that_is_partly_uploaded_is_not_downloaded_for_each_retry() {
+    with_backup(async |cluster| {
+        cluster.write(0..45).await;
+        cluster.point().await;
+        cluster
+            .set_configs(ConfigResource::broker(None), &[("ottla.remote.upload.interval.ms", "3600000")])
+            .await;
+        cluster.write(45..48).await;
+        cluster.lose_segments(Lost::Newest, Moment::AfterShutdown).await;
+        cluster.world.sleep(100 * SECOND).await;
+
+        cluster.bucket.watch_requests(|request, key| {
+            assert!(request != sim::BucketRequest::Get || !key.ends_with(".data"), "{key} is read again");
+        });
+        cluster.world.sleep(130 * SECOND).await;
+        cluster.bucket.watch_requests(|_, _| {});
+
+        cluster.configure(&[("unclean.leader.election.enable", "true")]).await;
+        cluster.await_readable(0..45).await;
+    });
+}

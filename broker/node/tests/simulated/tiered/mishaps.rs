@@ -101,6 +101,26 @@ fn a_drill_serves_a_tiered_topic_from_its_point_and_takes_that_over() {
 }
 
 #[test]
+fn a_drill_keeps_its_point_when_the_original_deletes_the_later_records() {
+    with_backup(async |first| {
+        first.configure(&TIERED).await;
+        first.write_remote(0..30).await;
+        first.pinned_point("good").await;
+        first.write_remote(30..60).await;
+        let second = first.restored("b", |it| it.point = "pin:good".parse().unwrap()).await;
+        second.reassign(&[1]).await;
+
+        first.mistype_retention().await;
+        first.world.sleep(UNTIL_SWEPT).await;
+        second.restart().await;
+
+        assert_eq!(second.offset(OffsetSpec::Earliest).await, Some(0));
+        second.until(async || second.fetch(0).await.1).await;
+        second.until(async || second.fetch(40).await.0 == ErrorCode::KafkaStorageError).await;
+    });
+}
+
+#[test]
 fn later_tombstones_stay_out_of_an_exact_restore_while_its_cleaner_runs() {
     with_backup(async |first| {
         first.configure(&COMPACTED).await;

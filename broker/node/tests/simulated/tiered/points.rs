@@ -29,6 +29,12 @@ impl Cluster {
         assert_eq!(self.request(&request, 9).await.responses[0].partition_responses[0].error_code, 0);
     }
 
+    async fn end_of_other(&self) -> Option<Offset> {
+        let specs = [(other(), OffsetSpec::Latest)].into();
+        let ends = self.client.list_offsets(&specs, IsolationLevel::ReadUncommitted).await;
+        ends.into_iter().next().unwrap().1.unwrap().offset
+    }
+
     fn has_private_record(&self) -> bool {
         self.objects(".data").iter().any(|(_, bytes)| bytes.windows(7).any(|it| it == b"private"))
     }
@@ -84,11 +90,7 @@ fn offline_partitions_keep_their_earlier_state_and_stop_no_other() {
 
         let second = first.restored_exactly("b", "latest").await;
         assert_eq!(second.read().await, Vec::from_iter(0..20));
-        let ends = second
-            .client
-            .list_offsets(&[(other(), OffsetSpec::Latest)].into(), IsolationLevel::ReadUncommitted)
-            .await;
-        assert_eq!(ends.into_iter().next().unwrap().1.unwrap().offset, Some(Offset(1)));
+        assert_eq!(second.end_of_other().await, Some(Offset(1)));
         for group in groups {
             assert_eq!(second.committed(group).await, 7);
         }
@@ -259,5 +261,86 @@ fn a_takeover_without_a_backup_expires_no_point() {
         assert_eq!(second.status().await.generation, 2);
         assert_eq!(second.points(), points);
         assert_eq!(second.restored("c", |_| {}).await.read().await, Vec::from_iter(0..10));
+    });
+}
+
+#[test]
+fn a_broker_without_the_bucket_stops_no_point() {
+    with_backup(async |first| {
+        first.create_on(OTHER, 2).await;
+        first.point().await;
+
+        let unreachable = SimBucket::new(&first.world);
+        unreachable.set_mode(DOWN);
+        first.remote.bucket = Arc::new(unreachable);
+        first.write_other().await;
+        first.host(2).kill();
+        first.boot(2);
+        first.world.sleep(60 * SECOND).await;
+
+        first.write(0..10).await;
+        let point = first.point().await;
+        assert_eq!(first.restored_exactly("b", &point).await.read().await, Vec::from_iter(0..10));
+    });
+}
+
+#[test]
+fn a_point_settles_for_the_records_before_a_long_transaction() {
+    with_backup(async |first| {
+        first.set_default("ottla.remote.upload.interval.ms", "3600000").await;
+        first.create_on(OTHER, 1).await;
+        first.requested_point().await;
+
+        first.write_other().await;
+        first.begin_transaction_in_other().await;
+        first.client.request_recovery_point().await.unwrap();
+        first.world.sleep(120 * SECOND).await;
+        assert!(first.status().await.backup.unwrap().detail.contains("other-0: a transaction is open"));
+
+        assert_eq!(first.restored_exactly("b", "latest").await.end_of_other().await, Some(Offset(1)));
+    });
+}
+
+#[test]
+fn a_group_keeps_its_offset_in_a_partition_that_no_point_has_saved() {
+    with_backup(async |first| {
+        first.reassign(&[2]).await;
+        first.write(0..20).await;
+        for group in ["a", "b", "c"] {
+            first.commit(group, 15, "").await;
+        }
+        first.point().await;
+
+        first.host(2).kill();
+        first.bucket.with_objects(|objects| objects.retain(|key, _| !key.starts_with("points/")));
+        first.world.sleep(120 * SECOND).await;
+
+        // Only the groups of broker 1 were saved.
+        let second = first.restored("b", |_| {}).await;
+        let mut offsets = Vec::new();
+        for group in ["a", "b", "c"] {
+            offsets.extend(
+                second.client.fetch_offsets(group, None).await.unwrap().values().map(|it| it.offset.0),
+            );
+        }
+        offsets.dedup();
+        assert_eq!(offsets, [15]);
+    });
+}
+
+#[test]
+fn a_pinned_point_is_whole_again_once_its_lost_description_is_put_back() {
+    with_backup(async |first| {
+        first.write(0..20).await;
+        first.point().await;
+        let point = first.pinned_point("good").await;
+
+        let key = remote::keys::point_complete(&point);
+        let bytes = first.bucket.with_objects(|objects| objects.remove(&key)).unwrap();
+        first.client.delete_records(&[(partition(), None)].into()).await;
+        first.world.sleep(120 * SECOND).await;
+
+        first.bucket.with_objects(|objects| objects.insert(key, bytes));
+        assert_eq!(first.restored_exactly("b", &point).await.read().await, Vec::from_iter(0..20));
     });
 }

@@ -51,7 +51,9 @@ pub(super) async fn choose(source: &Source, choice: &PointChoice) -> Result<Stor
     // A new point may replace all those of the first listing.
     for _ in 0..2 {
         for name in names(source).await?.iter().rev().filter(|name| choice.allows(name)) {
-            if let Some(stored) = read(source, name).await? {
+            if let Some(stored) = read(source, name).await?
+                && !stored.1.as_ref().is_ok_and(|point| choice.is_too_early_for(point))
+            {
                 return Ok(stored);
             }
         }
@@ -105,13 +107,19 @@ pub(super) fn lacks(point: &RecoveryPoint, topics: &[PointTopic]) -> Vec<(String
     for topic in topics {
         for (index, partition) in topic.partitions.iter().enumerate() {
             let content = match &partition.content {
+                PointContent::Stale(_, time) if time.0 < 0 => {
+                    format!("the point ends at offset {}", partition.end)
+                }
                 PointContent::Stale(_, time) => {
-                    format!("the point has its records of {}", format_time(*time))
+                    format!("the point may lack its records after {}", format_time(*time))
                 }
                 PointContent::Absent => "a restore takes whatever the bucket has of it then".to_owned(),
                 PointContent::Saved(_) | PointContent::LowerBound => continue,
             };
-            lacks.push((format!("{}-{index}", topic.name), format!("it was unavailable, so {content}")));
+            lacks.push((
+                format!("{}-{index}", topic.name),
+                format!("it was unavailable or behind, so {content}"),
+            ));
         }
     }
 
