@@ -2,6 +2,7 @@
 
 mod faults;
 mod lab;
+mod mistakes;
 mod restores;
 
 use anyhow::Result;
@@ -15,10 +16,16 @@ use lab::Lab;
 /// Each has a bucket of its own.
 type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
 
-const STANDARD: &[Scenario] =
-    &[("a drill has all records and offsets, and changes no byte of the bucket", restores::drill)];
+const STANDARD: &[Scenario] = &[
+    ("a drill has all records and offsets, and changes no byte of the bucket", restores::drill),
+    ("points are written, pinned and deleted on request", mistakes::commands),
+];
 
 const ON_EACH_STORE: &[Scenario] = &[
+    (
+        "a point restores whole after a wrong retention, tombstones, a lost segment and all disks",
+        mistakes::all,
+    ),
     ("one broker takes over from three that still run", restores::takeover),
     ("an older point has a deleted topic", restores::deleted_topic),
     ("a restore from three onto five brokers survives SIGKILL", faults::kills),

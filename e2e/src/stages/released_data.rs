@@ -77,8 +77,21 @@ fn read_back(context: &Context, sample: &Path) -> Result<()> {
         compare(output, &actual).context(name)
     };
     expected.iter().filter(|it| it.offline).try_for_each(check)?;
+    let buckets = sample.join("data/clusters/main/buckets");
+    if buckets.exists() {
+        restore(context, &buckets, &expected, &[]).context("the released bucket")?;
+    }
+
     let up = start(context, sample)?;
     expected.iter().filter(|it| !it.offline).try_for_each(check)?;
+    if buckets.exists() {
+        up.ottla(context, &["features", "upgrade", "ottla.remote.version=2"], "")?;
+        eventually("an immutable point", || {
+            up.ottla(context, &["backups", "create", "--pin", "upgraded"], "")
+        })?;
+        restore(context, &buckets, &expected, &["--point", "pin:upgraded", "--exact"])
+            .context("the upgraded bucket")?;
+    }
 
     up.ottla(context, &["produce", "events"], "new\n").context("the cluster takes no new records")?;
     let copy =
@@ -90,6 +103,29 @@ fn read_back(context: &Context, sample: &Path) -> Result<()> {
         );
         Ok(())
     })?;
+    up.stop(Signal::INT)
+}
+
+/// Restores a new cluster from the sample's bucket alone, and compares the records of its topics without compaction.
+fn restore(context: &Context, buckets: &Path, expected: &[Expected], options: &[&str]) -> Result<()> {
+    let bucket = entries(buckets)?.pop().context("the sample has no bucket")?;
+    let mut command = Command::new(context.cli()?);
+    command
+        .current_dir(context.scratch("restored")?)
+        .args(["up", "--free-ports", "--restore"])
+        .arg(bucket)
+        .args(options);
+    let up = Up::spawn(context, &mut command)?;
+
+    for topic in ["events", "ledger", "archive"] {
+        let consume =
+            ["consume", topic, "--from-beginning", "--exit-at-end", "--read-committed", "-o", "jsonl"];
+        let stored = expected.iter().find(|it| it.command.iter().take(2).eq(&consume[..2]));
+        let stored = stored.with_context(|| format!("{EXPECTED} lacks the records of {topic}"))?;
+
+        let actual = records(&up.ottla(context, &consume, "")?.stdout)?;
+        compare(&stored.output, &actual).with_context(|| format!("topic {topic}"))?;
+    }
     up.stop(Signal::INT)
 }
 

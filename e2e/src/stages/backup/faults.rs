@@ -114,6 +114,13 @@ fn data_key(lab: &Lab<'_>, folder: &str) -> Result<String> {
     Ok(largest.strip_prefix(&lab.objects)?.display().to_string())
 }
 
+/// The newest, because their names begin with that of their point.
+fn manifest_key(lab: &Lab<'_>, folder: &str) -> Result<String> {
+    let objects = files(&lab.objects.join(folder))?;
+    let newest = objects.keys().rfind(|path| path.extension().is_some_and(|it| it == "manifest"));
+    Ok(newest.context("no manifest")?.strip_prefix(&lab.objects)?.display().to_string())
+}
+
 pub(super) fn damage(lab: &mut Lab<'_>) -> Result<()> {
     const RESTORE: &str = "up --free-ports --restore BUCKET --ready-timeout 3s --data-dir";
     let folder = lose_cluster(lab)?;
@@ -121,7 +128,7 @@ pub(super) fn damage(lab: &mut Lab<'_>) -> Result<()> {
     let point = points.lines().last().and_then(|it| it.strip_prefix("recoverypoint/")).context("no point")?;
     let parts =
         ["complete", "topics-0", "metadata-0", "offsets-0"].map(|part| format!("points/{point}/{part}"));
-    for key in parts.into_iter().chain([head.clone(), data_key(lab, &folder)?]) {
+    for key in parts.into_iter().chain([manifest_key(lab, &folder)?, data_key(lab, &folder)?]) {
         let path = lab.objects.join(&key);
         let bytes = fs::read(&path)?;
         // A point without its description is only unfinished.
@@ -136,14 +143,15 @@ pub(super) fn damage(lab: &mut Lab<'_>) -> Result<()> {
     ensure!(lab.clients.read(&new, "orders")?.len() == 200, "the repaired restore lacks records");
     restored.stop(Signal::TERM)?;
 
-    // An earlier version of a head is intact in itself.
-    let (earlier, (original, old)) = (files(&lab.objects.join(folder))?, lab.original(1)?);
-    lab.clients.produce(&old, "orders", 2)?;
-    lab.next_point(&original)?;
-    original.stop(Signal::TERM)?;
-    earlier.iter().try_for_each(|(path, bytes)| fs::write(path, bytes))?;
-    lab.exits("backups verify --url BUCKET", 3, "it ends at offset 100")?;
-    lab.exits(&format!("{RESTORE} other"), 1, &head)?;
+    // The point does not depend on the head, but on its own objects.
+    fs::remove_file(lab.objects.join(&head))?;
+    lab.exits("backups verify --url BUCKET", 0, &format!("warning: the object {head} is missing"))?;
+    let (_headless, headless) = lab.up("--restore BUCKET --data-dir headless")?;
+    ensure!(lab.clients.read(&headless, "orders")?.len() == 200, "the restore without a head lacks records");
+
+    let key = data_key(lab, &folder)?;
+    fs::remove_file(lab.objects.join(&key))?;
+    lab.exits(&format!("{RESTORE} other"), 1, &key)?;
     lab.up("--restore --data-dir other --exclude-topic orders").map(drop)
 }
 

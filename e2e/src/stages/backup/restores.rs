@@ -24,7 +24,7 @@ pub(super) fn drill(lab: &mut Lab<'_>) -> Result<()> {
     let expected = lab.read(&old, TOPICS)?;
     lab.next_point(&original)?;
     lab.exits("backups verify --url BUCKET", 0, "Intact")?;
-    lab.has_charted_metrics(&metrics(&original)?, "ottla_backup_")?;
+    eventually("the first verification", || lab.has_charted_metrics(&metrics(&original)?, "ottla_backup_"))?;
     ensure!(
         lab.item(&format!("topics describe orders -b {old}"))?["tiered"].is_null(),
         "orders is shown as tiered"
