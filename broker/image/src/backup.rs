@@ -6,7 +6,8 @@ use model::Uuid;
 
 use crate::{ConfigResource, MetadataImage};
 
-/// How the key of a retention hold begins. The topic's id follows, and the value is the retention that is held.
+/// How the key of a retention hold begins. The topic's id follows, and the value is the least `retention.ms` and
+/// `retention.bytes` that keep its restored records, with a comma between them.
 pub const RETENTION_HOLD_PREFIX: &str = "hold/";
 
 /// The key of a topic's retention hold.
@@ -40,7 +41,7 @@ pub enum BackupKey {
     VerifiedPoint,
     /// Its time or, without one, when the first verification was begun.
     VerifiedTime,
-    /// How many verifications have passed.
+    /// How many verifications have ended.
     VerificationCount,
     /// The point that is being verified, and how many of its partitions have passed.
     VerificationCursor,
@@ -48,6 +49,10 @@ pub enum BackupKey {
     Damage,
     /// When an administrator last deleted points.
     ErasedTime,
+    /// The newest of the points that an administrator is deleting, until their folders are gone.
+    Erasing,
+    /// A pinned point that has failed its verification, and where.
+    DamagedPin,
     /// The [`RestorePhase`] of a cluster that was created by a restore.
     RestorePhase,
     /// The recovery point of that restore.
@@ -85,6 +90,8 @@ impl BackupKey {
             Self::VerificationCursor => "backup/verifying",
             Self::Damage => "backup/damage",
             Self::ErasedTime => "backup/erased",
+            Self::Erasing => "backup/erasing",
+            Self::DamagedPin => "backup/damaged-pin",
             Self::RestorePhase => "restore/phase",
             Self::RestorePoint => "restore/point",
             Self::RestorePointTime => "restore/time",
@@ -149,11 +156,16 @@ impl MetadataImage {
         self.configs.get(&ConfigResource::backup_state())?.get(key).map(String::as_str)
     }
 
-    /// The topics that have a retention hold. A hold has no effect once its topic is deleted or has another retention.
+    /// The topics that have a retention hold. A hold has no effect once its topic is deleted or has enough retention.
     pub fn retention_holds(&self) -> impl Iterator<Item = Uuid> {
-        let keys =
-            self.configs.get(&ConfigResource::backup_state()).into_iter().flat_map(|state| state.keys());
-        keys.filter_map(|key| key.strip_prefix(RETENTION_HOLD_PREFIX)?.parse().ok())
+        self.backup_entries(RETENTION_HOLD_PREFIX).filter_map(|(topic, _)| topic.parse().ok())
+    }
+
+    /// The keys of the backup's state that have a prefix, without it, and their values.
+    pub fn backup_entries(&self, prefix: &'static str) -> impl Iterator<Item = (&str, &str)> {
+        let entries =
+            self.configs.get(&ConfigResource::backup_state()).into_iter().flat_map(|state| state.iter());
+        entries.filter_map(move |(key, value)| Some((key.strip_prefix(prefix)?, value.as_str())))
     }
 
     /// `None` unless the cluster was created by a restore.

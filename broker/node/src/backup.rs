@@ -8,6 +8,7 @@ mod leader;
 mod manage;
 mod offsets;
 mod parts;
+mod pins;
 mod point;
 mod requests;
 mod restore;

@@ -181,13 +181,6 @@ impl Retention {
         }
     }
 
-    /// Whether it may delete records of a log's `oldest` object once that is downloaded into segments. A segment may end
-    /// within the object, so this errs towards yes.
-    pub fn may_delete_segment(self, oldest: &Entry, segment_bytes: u64) -> bool {
-        let is_excess = self.excess_bytes >= oldest.data_bytes.min(segment_bytes / 2).max(1);
-        is_excess || Some(oldest.retained_from.min(oldest.created)) < self.expired_before
-    }
-
     /// The log start offset after it is applied to the log's oldest objects; `None` if it keeps the first.
     pub fn log_start(mut self, oldest: &[Entry]) -> Option<Offset> {
         let expired = oldest.iter().take_while(|entry| {
@@ -196,5 +189,39 @@ impl Retention {
             is_excess || Some(entry.retained_from) < self.expired_before
         });
         expired.last().map(|entry| entry.end)
+    }
+}
+
+/// The least retention that deletes none of a log's records now.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct NeededRetention {
+    /// As `retention.ms`.
+    pub ms: i64,
+    /// As `retention.bytes`.
+    pub bytes: i64,
+}
+
+impl NeededRetention {
+    /// For a tiered log, whose retention deletes whole objects.
+    pub fn for_objects(oldest: &Entry, size_bytes: u64, now: TimestampMs) -> Self {
+        Self {
+            ms: now.0.saturating_sub(oldest.retained_from.0),
+            bytes: size_bytes.saturating_sub(oldest.data_bytes) as i64 + 1,
+        }
+    }
+
+    /// For a log that is downloaded into segments. One may end within the `oldest` object, so this errs on the high side.
+    pub fn for_segments(oldest: &Entry, size_bytes: u64, segment_bytes: u64, now: TimestampMs) -> Self {
+        let first_segment = Entry {
+            retained_from: oldest.retained_from.min(oldest.created),
+            data_bytes: oldest.data_bytes.min(segment_bytes / 2),
+            ..*oldest
+        };
+        Self::for_objects(&first_segment, size_bytes, now)
+    }
+
+    /// What two logs need together.
+    pub fn max(self, other: Self) -> Self {
+        Self { ms: self.ms.max(other.ms), bytes: self.bytes.max(other.bytes) }
     }
 }

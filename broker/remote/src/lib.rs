@@ -39,7 +39,7 @@ mod tests;
 pub use builder::{BuiltObject, EndState, ObjectBuilder, shows_compaction};
 pub use codec::FormatError;
 pub use continuation::continued;
-pub use entry::{Entry, Page, Retention, Writer, containing};
+pub use entry::{Entry, NeededRetention, Page, Retention, Writer, containing};
 pub use footer::{Block, Footer};
 pub use garbage::{FolderListing, FolderSweep, Garbage, SweepOutcome};
 pub use head::{Head, Resolution, Serving};

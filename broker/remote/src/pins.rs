@@ -61,6 +61,11 @@ impl Pins {
         self.0.remove(pin)
     }
 
+    /// Each pin with its point.
+    pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(pin, point)| (pin.as_str(), point.as_str()))
+    }
+
     /// The pins that keep a point.
     pub fn for_point<'a>(&'a self, point: &'a str) -> impl Iterator<Item = &'a str> {
         self.0.iter().filter(move |(_, pinned)| *pinned == point).map(|(pin, _)| pin.as_str())

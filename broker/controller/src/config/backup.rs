@@ -41,19 +41,22 @@ impl NodeConfigs<'_> {
         }
     }
 
-    /// A topic's `retention.ms` and `retention.bytes`, as a retention hold stores them.
-    pub fn retention_text(&self, topic: &str) -> String {
-        let limit = |key| match self.topic_value(topic, key) {
-            Some(ConfigValue::Long(limit)) => limit,
-            _ => -1,
-        };
-        format!("{},{}", limit("retention.ms"), limit("retention.bytes"))
+    /// Whether a topic's retention deletes records that need this `retention.ms` and `retention.bytes`.
+    pub fn retains_less_than(&self, topic: &str, needed_ms: i64, needed_bytes: i64) -> bool {
+        let deletes = matches!(
+            self.topic_value(topic, "cleanup.policy"),
+            Some(ConfigValue::List(policies)) if policies.iter().any(|policy| policy == "delete")
+        );
+        let is_below = |key, needed| matches!(self.topic_value(topic, key), Some(ConfigValue::Long(limit)) if (0..needed).contains(&limit));
+        deletes && (is_below("retention.ms", needed_ms) || is_below("retention.bytes", needed_bytes))
     }
 
-    /// Whether a restore has suspended this topic's retention, and the retention has not been changed since.
+    /// Whether a restore has suspended this topic's retention, which would still delete the restored records.
     pub fn is_retention_held(&self, topic: &str) -> bool {
         let hold = self.image.topic(topic).and_then(|it| self.image.backup_text(&retention_hold_key(it.id)));
-        hold.is_some_and(|held| held == self.retention_text(topic))
+        let Some((ms, bytes)) = hold.and_then(|hold| hold.split_once(',')) else { return false };
+
+        self.retains_less_than(topic, ms.parse().unwrap_or(i64::MAX), bytes.parse().unwrap_or(i64::MAX))
     }
 }
 

@@ -4,13 +4,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use controller::config::{ConfigValue, NodeConfigs};
 use env::Env;
 use image::BackupKey;
 use model::Instant;
 use remote::{ListedPoint, Pins, PointRetention, PointState};
 
 use super::{Backup, Problem};
-use crate::remote::RemoteError;
+use crate::remote::{RemoteError, RemoteErrorKind};
 
 /// After this many request timeouts, the last write for a point that was given up has landed or failed.
 const ABANDONED_TIMEOUTS: u32 = 20;
@@ -26,15 +27,12 @@ pub(super) struct Catalog {
     given_up_at: BTreeMap<String, Instant>,
     /// Those that are being deleted.
     condemned: BTreeSet<String>,
-    /// Whether an administrator waits for their objects to go.
-    has_erasure: bool,
 }
 
 impl Catalog {
     /// Makes the next round delete these points, even if the request for it has ended by then.
-    pub(super) fn erase(&mut self, names: &[String]) {
+    pub(super) fn condemn(&mut self, names: &[String]) {
         self.condemned.extend(names.iter().cloned());
-        self.has_erasure = true;
     }
 
     pub(super) fn is_condemned(&self, name: &str) -> bool {
@@ -58,9 +56,14 @@ impl<E: Env> Backup<E> {
 
             let Err(problem) = self.expire_points().await else {
                 failure_count = 0;
+                self.report.lock().expiry_problem = None;
                 continue;
             };
             failure_count += 1;
+            if problem.reason == RemoteErrorKind::Missing.name() || failure_count >= LASTING_FAILURE_COUNT {
+                let detail = format!("failed to delete old recovery points: {}", problem.detail);
+                self.report.lock().expiry_problem = Some(Problem::new(&problem.reason, detail));
+            }
             if failure_count == LASTING_FAILURE_COUNT {
                 tracing::warn!(
                     error = problem.detail,
@@ -73,11 +76,11 @@ impl<E: Env> Backup<E> {
     async fn expire_points(&self) -> Result<(), Problem> {
         let mut catalog = self.catalog.lock().await;
         let points = self.list_points(&mut catalog).await?;
-        if points.is_empty() && !catalog.has_erasure {
+        if points.is_empty() && self.erasing().is_none() {
             return Ok(());
         }
 
-        let (pins, _) = self.remote.read_pins().await?;
+        let (pins, _) = self.pins().await?;
         let retention = self.point_retention(&points, pins, &catalog);
         let expired = retention.expired(&points, self.node.env.wall_clock());
 
@@ -98,11 +101,30 @@ impl<E: Env> Backup<E> {
             catalog.condemned.remove(*name);
         }
 
-        if catalog.has_erasure && catalog.condemned.is_empty() {
-            self.store(&[(BackupKey::ErasedTime, self.node.env.wall_clock().0.to_string())]).await?;
-            catalog.has_erasure = false;
+        if self.erasing().is_some() && catalog.condemned.is_empty() {
+            let now = self.node.env.wall_clock().0.to_string();
+            self.store(&[(BackupKey::ErasedTime, now), (BackupKey::Erasing, String::new())]).await?;
         }
         Ok(())
+    }
+
+    /// The newest point of an administrator's deletion that has not ended.
+    fn erasing(&self) -> Option<String> {
+        self.value(BackupKey::Erasing)
+    }
+
+    /// For how many of these periods a point is kept. Any broker may become the coordinator, so the highest value counts.
+    fn kept_count(&self, period: &str) -> u32 {
+        let image = self.metadata.image();
+        let key = format!("ottla.remote.backup.keep.{period}");
+
+        let values = image.cluster.brokers.keys().map(|&node| {
+            match (NodeConfigs { node, ..self.node.configs(&image) }).effective_broker(&key) {
+                Some(ConfigValue::Int(count)) => count.unsigned_abs(),
+                _ => 0,
+            }
+        });
+        values.max().unwrap_or(0)
     }
 
     fn point_retention(&self, points: &[ListedPoint], pins: Pins, catalog: &Catalog) -> PointRetention {
@@ -122,16 +144,16 @@ impl<E: Env> Backup<E> {
             self.value::<i64>(BackupKey::Since).is_none()
         };
         if is_new_owner {
-            protected.extend(points.iter().map(|point| point.name.clone()));
+            let existing = points.iter().filter(|point| point.state != PointState::Abandoned);
+            protected.extend(existing.map(|point| point.name.clone()));
         }
         protected.retain(|name: &String| !catalog.is_condemned(name));
 
-        let count = |period: &str| self.remote.setting(&format!("ottla.remote.backup.keep.{period}")) as u32;
         PointRetention {
             delay: self.remote.delete_delay(),
-            hourly_count: count("hourly"),
-            daily_count: count("daily"),
-            weekly_count: count("weekly"),
+            hourly_count: self.kept_count("hourly"),
+            daily_count: self.kept_count("daily"),
+            weekly_count: self.kept_count("weekly"),
             keeps_newest: has_backup,
             pins,
             protected,
@@ -170,6 +192,7 @@ impl<E: Env> Backup<E> {
                 Ok(state)
             }
             Ok(None) if may_be_in_progress => Ok(PointState::Unfinished),
+            Ok(None) if Some(name) <= self.erasing().as_deref() => Ok(PointState::Abandoned),
             Ok(None) => {
                 let given_up_at = *catalog.given_up_at.entry(name.to_owned()).or_insert(read_at);
                 let is_over =

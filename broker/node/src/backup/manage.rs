@@ -8,6 +8,7 @@ use model::ErrorCode;
 use remote::{Pins, PointChoice};
 use wire::ManageBackupRequest;
 
+use super::shortfall::listed;
 use super::{Backup, Duty, Problem};
 use crate::remote::{RemoteError, RemoteErrorKind};
 
@@ -49,7 +50,10 @@ impl<E: Env> Backup<E> {
             "Create" => Ok(vec![self.request_point().await?]),
             "Pin" => Ok(vec![self.pin(&request.point, &request.pin).await?]),
             "Unpin" => Ok(Vec::from_iter(self.unpin(&request.pin).await?)),
-            "CheckDelete" => Ok(self.deletable_points(&request.point).await?.0),
+            "CheckDelete" => {
+                let _catalog = self.catalog.lock().await;
+                Ok(self.deletable_points(&request.point).await?.0)
+            }
             "Delete" => self.delete_points(&request.point).await,
             "ReleaseRetention" => self.release_retention(&request.topics).await,
             _ => Err(refused("this broker does not know the action; upgrade it")),
@@ -102,9 +106,9 @@ impl<E: Env> Backup<E> {
             )));
         }
 
-        let (mut pins, version) = self.remote.read_pins().await?;
+        let (mut pins, version) = self.pins().await?;
         pins.add(pin, &point.name).map_err(|error| refused(error.to_string()))?;
-        self.remote.write_pins(&pins, version).await?;
+        self.write_pins(&pins, version).await?;
 
         tracing::info!(point = point.name, pin, "pinned a recovery point");
         Ok(point.name)
@@ -114,9 +118,9 @@ impl<E: Env> Backup<E> {
         self.require_ownership()?;
         let _catalog = self.catalog.lock().await;
 
-        let (mut pins, version) = self.remote.read_pins().await?;
+        let (mut pins, version) = self.pins().await?;
         let Some(point) = pins.remove(pin) else { return Ok(None) };
-        self.remote.write_pins(&pins, version).await?;
+        self.write_pins(&pins, version).await?;
 
         tracing::info!(point, pin, "removed the pin of a recovery point");
         Ok(Some(point))
@@ -133,7 +137,11 @@ impl<E: Env> Backup<E> {
             last = names.last(),
             "deleting recovery points on request"
         );
-        catalog.erase(&names);
+        // With this, a successor finishes the deletion.
+        let newest = names.last().cloned().max(self.value(BackupKey::Erasing));
+        self.store(&[(BackupKey::Erasing, newest.unwrap_or_else(|| BEFORE_ALL_POINTS.to_owned()))]).await?;
+
+        catalog.condemn(&names);
         self.has_deletions.notify_one();
         self.remote.revoke_points(&Vec::from_iter(names.iter().map(String::as_str)), &pins).await?;
 
@@ -176,13 +184,14 @@ impl<E: Env> Backup<E> {
             self.require_successor(name)?;
         }
 
-        let (pins, _) = self.remote.read_pins().await?;
-        for name in &names {
-            if let Some(pin) = pins.for_point(name).next() {
-                return Err(refused(format!(
-                    "recovery point {name} is pinned, so nothing was deleted; first run: ottla backups unpin {pin}"
-                )));
-            }
+        let (pins, _) = self.pins().await?;
+        let blocking = Vec::from_iter(names.iter().flat_map(|name| pins.for_point(name)));
+        if !blocking.is_empty() {
+            let commands = Vec::from_iter(blocking.iter().map(|pin| format!("ottla backups unpin {pin}")));
+            return Err(refused(format!(
+                "pinned recovery points are selected, so nothing was deleted; first run: {}",
+                listed(&commands)
+            )));
         }
         Ok((names, pins))
     }

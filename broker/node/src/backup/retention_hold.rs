@@ -2,14 +2,14 @@
 //!
 //! A point's records may be older than their retention by now, and with later records a log may exceed a size limit that
 //! had been lifted. No retention applies during a restore. At its end, each topic that would lose records at once gets a
-//! *hold*, which suspends its retention until that is changed or an administrator releases it.
+//! *hold*, which suspends its retention until that is raised enough, or an administrator releases it.
 
 use controller::ApiError;
 use controller::config::EffectiveConfig;
 use env::Env;
 use image::{MetadataImage, RestorePhase, retention_hold_key};
 use model::{ErrorCode, TimestampMs, Uuid};
-use remote::Retention;
+use remote::NeededRetention;
 
 use super::source::{Source, SourceTopic};
 use super::{Backup, Problem};
@@ -22,13 +22,18 @@ impl<E: Env> Backup<E> {
         let mut holds = Vec::new();
         for topic in &source.topics {
             let name = &topic.saved.name;
-            if would_lose_records(topic, &configs.topic(name), self.node.env.wall_clock()) {
+            let NeededRetention { ms, bytes } =
+                needed_retention(topic, &configs.topic(name), self.node.env.wall_clock());
+
+            if configs.retains_less_than(name, ms, bytes) {
                 tracing::warn!(
                     topic = name,
+                    needed_retention_ms = ms,
+                    needed_retention_bytes = bytes,
                     "holding a restored topic's retention, because it would delete records of the recovery point at once; \
-                     change the retention, or let it apply with `ottla backups release`"
+                     raise the retention, or let it apply with `ottla backups release`"
                 );
-                holds.push((retention_hold_key(topic.saved.id), configs.retention_text(name)));
+                holds.push((retention_hold_key(topic.saved.id), format!("{ms},{bytes}")));
             }
         }
         self.send_values(Some(RestorePhase::Records), holds).await
@@ -65,7 +70,7 @@ impl<E: Env> Backup<E> {
         Ok(names)
     }
 
-    /// Removes the holds without an effect, so that none returns if its retention is set again later.
+    /// Removes the holds without an effect, so that none returns if its retention is lowered later.
     pub(super) async fn remove_ended_holds(&self) {
         let image = self.metadata.image();
         let is_held = |id| {
@@ -89,21 +94,16 @@ impl<E: Env> Backup<E> {
     }
 }
 
-fn would_lose_records(topic: &SourceTopic, config: &EffectiveConfig, now: TimestampMs) -> bool {
-    if !config.list("cleanup.policy").iter().any(|policy| policy == "delete") {
-        return false;
-    }
-    let limit_ms = Some(config.long("retention.ms")).filter(|limit| *limit >= 0);
-    let limit_bytes = u64::try_from(config.long("retention.bytes")).ok();
+fn needed_retention(topic: &SourceTopic, config: &EffectiveConfig, now: TimestampMs) -> NeededRetention {
+    let segment_bytes = config.int("segment.bytes").unsigned_abs().into();
 
-    topic.partitions.iter().any(|partition| {
-        let Some(oldest) = partition.oldest else { return false };
-
-        let retention = Retention::new(limit_ms, limit_bytes, partition.size_bytes, now);
-        if topic.saved.is_tiered {
-            retention.log_start(&[oldest]).is_some()
+    let needs = topic.partitions.iter().filter_map(|partition| {
+        let oldest = partition.oldest.as_ref()?;
+        Some(if topic.saved.is_tiered {
+            NeededRetention::for_objects(oldest, partition.size_bytes, now)
         } else {
-            retention.may_delete_segment(&oldest, config.int("segment.bytes").unsigned_abs().into())
-        }
-    })
+            NeededRetention::for_segments(oldest, partition.size_bytes, segment_bytes, now)
+        })
+    });
+    needs.fold(NeededRetention::default(), NeededRetention::max)
 }

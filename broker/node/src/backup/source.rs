@@ -340,7 +340,7 @@ fn select_topics(
         && let Some(name) = config.topics.iter().find(|name| topics.iter().all(|it| it.name != **name))
     {
         let detail = format!(
-            "recovery point {} has no topic {name:?}; correct the name, or choose a point before its deletion",
+            "recovery point {} has no topic {name:?}; correct the name, or choose a point before it was deleted or excluded",
             point.name
         );
         return Err(Problem::new(NOT_FOUND, detail));

@@ -75,6 +75,8 @@ pub(super) struct Report {
     /// The last problem, and since when there has been any.
     problem: Option<(Problem, Instant)>,
     logged_reason: Option<String>,
+    /// Why old points are not deleted.
+    pub(super) expiry_problem: Option<Problem>,
     /// Only the numbers are set.
     pub(super) progress: DescribedRestore,
 }
@@ -166,13 +168,22 @@ impl<E: Env> Backup<E> {
         status.verify_interval_ms = self.verification_interval().as_millis() as i64;
         status.verified_age_ms = self.age_ms(time);
 
+        if let Some((point, finding)) = self.damaged_pin() {
+            let pins = Vec::from_iter(self.copied_pins().for_point(&point).map(str::to_owned));
+            status.warning = format!(
+                "recovery point {point} of the pin {} is damaged: {}",
+                listed(&pins),
+                finding.problem.detail
+            );
+        }
+
         if let Some(point) = image.backup_value(BackupKey::VerifiedPoint) {
             status.verified_point = point;
             status.verified_point_time_ms = time.unwrap_or(-1);
         }
     }
 
-    /// A failure of the next point, or else what is wrong with the newest, or else a delay.
+    /// A failure of the next point, or else what is wrong with the newest or the old ones, or else a delay.
     fn gravest_problem(&self, image: &MetadataImage) -> Option<Problem> {
         let reported = self.report.lock().problem.clone();
         let of_next =
@@ -187,7 +198,8 @@ impl<E: Env> Backup<E> {
                 format!("the newest point lacks the last records of {count} partition(s), such as {example}");
             Problem::new("RecoveryPointIncomplete", detail)
         });
-        damage.or(incomplete).or(of_next)
+        let of_expiry = self.report.lock().expiry_problem.clone();
+        damage.or(incomplete).or(of_expiry).or(of_next)
     }
 
     /// `None` unless the cluster was created by a restore.
@@ -228,7 +240,7 @@ fn restore_warning(image: &MetadataImage, held_topics: &[String]) -> String {
     if !held_topics.is_empty() {
         sentences.push(format!(
             "retention is held for {}, because it would delete restored records at once. These topics grow until you \
-             change their retention or run `ottla backups release`",
+             raise their retention enough to keep those records, or run `ottla backups release`",
             listed(held_topics)
         ));
     }

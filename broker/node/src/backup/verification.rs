@@ -5,9 +5,13 @@
 //! The partitions also take turns, so that each is checked daily even if it is idle; in its turn, some of its blocks are
 //! downloaded and their checksums compared.
 //!
+//! The partitions whose turn it is are also checked in one pinned point, and on the next day in the next.
+//!
 //! Damage stays in the status until a later point passes. The next point asks the partition's leader to repair it.
 //!
 //! The last result and the position within a long verification are in the metadata log, so restarts postpone nothing.
+
+mod pinned;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -25,7 +29,7 @@ use crate::remote::{Reading, RemoteError};
 const POINTS_PER_VERIFICATION: u32 = 12;
 const INTERVAL_MAX: Duration = Duration::from_hours(24);
 /// At least this many partitions have their turn in one verification.
-const TURN_PARTITION_COUNT_MIN: u32 = 8;
+const TURN_PARTITION_COUNT_MIN: usize = 8;
 /// How many blocks are downloaded in a partition's turn, besides its first and last.
 const RANDOM_SAMPLE_COUNT: usize = 2;
 /// The pause after each partition. Within one, requests are sent one at a time.
@@ -118,6 +122,7 @@ impl<E: Env> Backup<E> {
             Verdict::Damaged(findings) => self.failed(&cursor.point, findings),
             Verdict::NotApplicable => Vec::new(),
         };
+        values.push((BackupKey::DamagedPin, self.verify_pinned().await?));
         *last_run_at = Some(self.node.env.now());
 
         // The turns go on after damage too.
@@ -209,15 +214,10 @@ impl<E: Env> Backup<E> {
     ) -> Result<Vec<Finding>, Problem> {
         let env = &self.node.env;
         let scope = self.scope(point);
-        let partitions = Vec::from_iter(
-            topics
-                .iter()
-                .flat_map(|topic| (0..topic.partitions.len() as i32).map(move |index| (topic, index))),
-        );
 
         let mut findings = Vec::new();
         let mut cursor_at = env.now();
-        for (position, (topic, index)) in partitions.into_iter().enumerate().skip(passed_count) {
+        for (position, (topic, index)) in partitions_in(topics).into_iter().enumerate().skip(passed_count) {
             let Some(samples) = scope.samples(position, topic, index, || env.random_u64()) else { continue };
             findings.extend(self.verify_partition(topic, index, &samples).await?);
             env.sleep(PARTITION_PAUSE).await;
@@ -231,11 +231,15 @@ impl<E: Env> Backup<E> {
         Ok(findings)
     }
 
-    fn scope(&self, point: &RecoveryPoint) -> Scope {
+    /// After how many verifications each of these partitions has had its turn.
+    fn turn_count(&self, partition_count: usize) -> usize {
         let per_day =
             self.remote.config().sweep_interval.div_duration_f64(self.verification_interval()) as usize;
-        let turn_count =
-            (point.partition_count.div_ceil(TURN_PARTITION_COUNT_MIN) as usize).min(per_day).max(1);
+        partition_count.div_ceil(TURN_PARTITION_COUNT_MIN).min(per_day).max(1)
+    }
+
+    fn scope(&self, point: &RecoveryPoint) -> Scope {
+        let turn_count = self.turn_count(point.partition_count as usize);
 
         // Damage seldom comes alone, so after it all partitions are checked.
         let has_damage = self.value::<Finding>(BackupKey::Damage).is_some();
@@ -302,6 +306,13 @@ impl<E: Env> Backup<E> {
             format!("recovery point {point} has failed its verification: {}", first.problem.detail);
         vec![(BackupKey::Damage, first.to_string())]
     }
+}
+
+fn partitions_in(topics: &[PointTopic]) -> Vec<(&PointTopic, i32)> {
+    topics
+        .iter()
+        .flat_map(|topic| (0..topic.partitions.len() as i32).map(move |index| (topic, index)))
+        .collect()
 }
 
 enum Verdict {

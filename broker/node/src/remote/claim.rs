@@ -189,7 +189,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let message = format!(
             "{} belongs to {owner}, so this cluster only reads it. To get its records back from a backup, create a new \
              cluster with spec.restore, ottla.restore.point or `ottla up --restore`. Otherwise give each cluster its own \
-             prefix or, if the other one is gone, {}. That discards the bucket's records that these brokers do not know",
+             prefix or, if the other one is gone, {}. That discards the bucket's records that these brokers do not know, and \
+             expires its recovery points by this cluster's settings",
             self.config.bucket,
             takeover_advice(generation)
         );

@@ -133,6 +133,12 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         Ok(found.map(|(pins, version, _)| (pins, Some(version))).unwrap_or_default())
     }
 
+    /// Replaces an object `pins` that is missing or corrupt.
+    pub(crate) async fn rewrite_pins(&self, pins: &Pins) -> Result<(), RemoteError> {
+        let corrupt = self.store.get(keys::PINS, |_| Ok::<_, String>(())).await?;
+        self.write_pins(pins, corrupt.map(|(_, version, _)| version)).await
+    }
+
     /// Replaces the pins that were read in this `version`.
     pub(crate) async fn write_pins(
         &self,

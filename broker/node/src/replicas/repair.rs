@@ -145,6 +145,12 @@ impl<E: Env> Repairer<E> {
                 self.logs.failures.read_failed(&partition.at, &error);
                 false
             }
+            // Just after a start. The next attempt can use the bucket.
+            Err(RepairError::NoCopy { .. })
+                if self.bucket_of(&partition).is_some_and(|it| !it.status().is_checked) =>
+            {
+                false
+            }
             Err(error @ RepairError::NoCopy { .. }) => {
                 let topic = &at.topic;
                 tracing::error!(partition = %at, segment = segment.0, %error,

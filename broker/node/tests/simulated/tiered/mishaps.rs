@@ -243,7 +243,7 @@ fn a_size_limit_that_was_lifted_after_the_point_is_held_until_it_is_released() {
 }
 
 #[test]
-fn records_that_have_expired_since_the_point_are_held_until_the_retention_changes() {
+fn records_that_have_expired_since_the_point_are_held_until_the_retention_is_long_enough() {
     with_backup(async |first| {
         first.configure(&[("retention.ms", "60000")]).await;
         first.write(0..30).await;
@@ -257,6 +257,12 @@ fn records_that_have_expired_since_the_point_are_held_until_the_retention_change
         assert_eq!(late.read().await, Vec::from_iter(0..30));
 
         late.configure(&[("retention.ms", "61000")]).await;
+        late.world.sleep(5 * SECOND).await;
+        assert_eq!(late.read().await, Vec::from_iter(0..30));
+
+        late.configure(&[("retention.ms", "200000")]).await;
+        assert_eq!(late.restore_warning().await, "");
+        assert_eq!(late.read().await, Vec::from_iter(0..30));
         late.until(async || late.offset(OffsetSpec::Earliest).await == Some(30)).await;
     });
 }

@@ -150,6 +150,8 @@ fn deleting_points_erases_the_records_that_only_they_have() {
     with_backup(async |cluster| {
         cluster.remote.delete_delay = Duration::from_hours(24);
         cluster.remote.sweep_interval = Duration::from_hours(24);
+        cluster.remote.request_timeout = 30 * SECOND;
+        cluster.host(2).kill();
         cluster.restart().await;
         cluster.set_default("ottla.remote.upload.interval.ms", "3600000").await;
         cluster.create_on(OTHER, 1).await;
@@ -169,6 +171,9 @@ fn deleting_points_erases_the_records_that_only_they_have() {
 
         cluster.client.unpin_recovery_point("audit").await.unwrap();
         assert_eq!(cluster.client.delete_recovery_points(&old).await.unwrap(), [old]);
+        // The point's parts are still there, and the request has ended.
+        cluster.host(1).kill();
+        cluster.boot(1);
         cluster.until(async || !cluster.has_private_record()).await;
         assert_eq!(cluster.restored_exactly("b", &newest).await.read().await, Vec::from_iter(0..10));
     });
@@ -339,8 +344,39 @@ fn a_pinned_point_is_whole_again_once_its_lost_description_is_put_back() {
         let bytes = first.bucket.with_objects(|objects| objects.remove(&key)).unwrap();
         first.client.delete_records(&[(partition(), None)].into()).await;
         first.world.sleep(120 * SECOND).await;
+        assert!(first.status().await.backup.unwrap().warning.contains("of the pin good is damaged"));
 
         first.bucket.with_objects(|objects| objects.insert(key, bytes));
+        first.until(async || first.status().await.backup.unwrap().warning.is_empty()).await;
         assert_eq!(first.restored_exactly("b", &point).await.read().await, Vec::from_iter(0..20));
+    });
+}
+
+#[test]
+fn lost_or_corrupt_pins_are_written_again() {
+    with_backup(async |cluster| {
+        let point = cluster.pinned_point("good").await;
+        let pins = || cluster.bucket.with_objects(|objects| objects.get("pins").cloned());
+        let intact = pins();
+
+        cluster.corrupt("pins");
+        cluster.until(async || pins() == intact).await;
+        cluster.bucket.with_objects(|objects| objects.remove("pins"));
+        cluster.world.sleep(90 * SECOND).await;
+
+        assert!(pins() == intact && cluster.points().contains(&point));
+    });
+}
+
+#[test]
+fn the_setting_of_any_broker_keeps_a_point() {
+    with_backup(async |cluster| {
+        cluster
+            .set_configs(ConfigResource::broker(Some(NodeId(2))), &[("ottla.remote.backup.keep.weekly", "2")])
+            .await;
+        let first = cluster.points().remove(0);
+
+        cluster.world.sleep(90 * SECOND).await;
+        assert!(cluster.points().contains(&first));
     });
 }

@@ -103,3 +103,20 @@ fn refused_reads_are_reported_until_they_work_again() {
         cluster.verified_point().await;
     });
 }
+
+#[test]
+fn a_pinned_point_that_stays_damaged_after_a_repair_is_named_until_it_is_unpinned() {
+    with_backup(async |cluster| {
+        cluster.write(0..80).await;
+        cluster.pinned_point("good").await;
+
+        let key = cluster.live_object(2);
+        cluster.bucket.with_objects(|objects| objects.remove(&key));
+        cluster.verified_point().await;
+        let warning = cluster.status().await.backup.unwrap().warning;
+        assert!(warning.contains("pin good") && warning.contains(&key), "{warning}");
+
+        cluster.client.unpin_recovery_point("good").await.unwrap();
+        assert_eq!(cluster.status().await.backup.unwrap().warning, "");
+    });
+}

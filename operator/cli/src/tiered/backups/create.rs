@@ -14,8 +14,14 @@ use crate::output::{self, OutputArgs, Row, View, join};
 use crate::time::{format_time, parse_duration};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// A broker that has died does not respond, and is left out of the polls once it is fenced.
+const POLL_TIME_MAX: Duration = Duration::from_secs(5);
+/// How long known damage may stay in the status after a point, which may have repaired it.
+const VERIFICATION_WAIT_MAX: Duration = Duration::from_secs(10);
+/// The reasons of a failed verification.
+const DAMAGE_REASONS: [&str; 2] = ["RemoteRecordsMissing", "BucketAccessDenied"];
 
-/// Write a recovery point now, with everything that is committed so far. Exits with 3 if it lacks unavailable partitions.
+/// Write a recovery point now, with everything that is committed so far. Exits with 3 if it lacks partitions, or the backup is damaged.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla backups create
@@ -46,8 +52,13 @@ pub(super) async fn run(env: Machine, args: Create) -> Outcome {
         })?;
     }
 
-    let is_whole = backup.lacking_partition_count == 0;
-    let state = if is_whole { "Complete" } else { "Incomplete" };
+    let state = if backup.lacking_partition_count > 0 {
+        "Incomplete"
+    } else if is_damaged(&backup) && stays_damaged(&client).await? {
+        "Unverified"
+    } else {
+        "Complete"
+    };
     let row = Row {
         cells: vec![point.name.clone(), state.to_owned(), format_time(point.time), join(&args.pin)],
         json: json!({
@@ -66,7 +77,22 @@ pub(super) async fn run(env: Machine, args: Create) -> Outcome {
     for warning in backup.problem.map(|problem| problem.message).into_iter().chain(backup.warning) {
         note(&format!("warning: {warning}"));
     }
-    Ok(if is_whole { 0 } else { DIFFERENT })
+    Ok(if state == "Complete" { 0 } else { DIFFERENT })
+}
+
+fn is_damaged(backup: &BackupState) -> bool {
+    backup.problem.as_ref().is_some_and(|problem| DAMAGE_REASONS.contains(&problem.reason.as_str()))
+}
+
+async fn stays_damaged(client: &Client<Machine>) -> Result<bool, Failure> {
+    let deadline = client.env().now() + VERIFICATION_WAIT_MAX;
+    while client.env().now() < deadline {
+        client.env().sleep(POLL_INTERVAL).await;
+        if !is_damaged(&backup_state(client).await?) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 /// Returns a point that was begun after this call, and the backup's state with it.
@@ -80,7 +106,8 @@ pub(super) async fn write_point(
 
     let mut shown = None;
     loop {
-        let backup = backup_state(client).await?;
+        let polled = env::timeout(env, POLL_TIME_MAX, backup_state(client)).await;
+        let backup = polled.transpose()?.unwrap_or_default();
         if let Some(point) = request.point_in(&backup) {
             return Ok((point.clone(), backup));
         }

@@ -43,11 +43,13 @@ pub struct Unpin {
 
 /// Let retention delete restored records. A restore holds the retention of each topic that would lose records at once.
 #[derive(Debug, Args)]
-#[command(after_help = "Changing a topic's retention.ms or retention.bytes also ends its hold.
+#[command(
+    after_help = "A hold also ends when the topic's retention is raised enough to keep the restored records.
 
 Examples:
   ottla backups release clicks
-  ottla backups release --all")]
+  ottla backups release --all"
+)]
 pub struct Release {
     #[command(flatten)]
     connect: Connect,
@@ -89,11 +91,15 @@ pub(super) async fn pin(env: Machine, args: Pin) -> Outcome {
 
 pub(super) async fn unpin(env: Machine, args: Unpin) -> Outcome {
     let client = args.connect.client(env)?;
-    let Some(point) = client.unpin_recovery_point(&args.name).await.map_err(failure)? else {
-        let message = format!("the bucket has no pin {:?}; 'ottla backups list' shows the pins", args.name);
+    let pin = args.name.strip_prefix("pin:").unwrap_or(&args.name);
+    let Some(point) = client.unpin_recovery_point(pin).await.map_err(failure)? else {
+        let message = format!(
+            "the bucket has no pin {:?}; 'ottla backups list --url BUCKET' shows the pins",
+            args.name
+        );
         return Err(Failure::new(message, ""));
     };
-    print_pin(&args.name, &point, "Unpinned", args.output)
+    print_pin(pin, &point, "Unpinned", args.output)
 }
 
 fn print_pin(pin: &str, point: &str, state: &str, output: OutputArgs) -> Outcome {
