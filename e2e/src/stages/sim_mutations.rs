@@ -54,7 +54,7 @@ const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
     (Mistake::UploadPassesTheStableOffset, &["aborted read", "atomicity", "replicas differ", "exactly once"]),
     (Mistake::RemoteReadsOmitAborts, &["aborted read", "atomicity", "replicas differ", "exactly once"]),
     (Mistake::NewReplicaForgetsProducers, &["forgotten producer"]),
-    (Mistake::PointDoesNotAwaitUploads, &["restore"]),
+    (Mistake::PointDoesNotAwaitUploads, &["recovery point", "restore"]),
     (Mistake::RevocationIsNotAwaited, &["two owners", "exactly once"]),
     (Mistake::StaleMemberEpochMayCommit, &["exactly once"]),
 ];
