@@ -67,7 +67,7 @@ pub use large_records::{first_record_in, validate_large};
 pub use leader_epochs::LeaderEpochs;
 pub use log::{
     AppendInfo, Dirtiness, FutureLog, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice, Relocation,
-    RemoteHistory, Removal, TransactionCheck, Uploaded, VerificationGuard, locate, producers_at,
+    RemoteHistory, Removal, SegmentList, TransactionCheck, Uploaded, VerificationGuard, locate, producers_at,
     segments_without_files,
 };
 pub use log_dir::{

@@ -8,7 +8,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 use coordinator::GroupRecord;
 use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs, Uuid};
 use records::{Batch, BatchBuilder, Compression};
-use storage::{LeaderEpochs, ProducerState};
+use storage::{LeaderEpochs, ProducerState, SegmentList};
 use wire::alter_mirror_topics_request::{AlterMirrorTopic, AlterMirrorTopicsRequest};
 use wire::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use wire::alter_partition_request::{BrokerState, PartitionData, TopicData};
@@ -479,7 +479,7 @@ fn consumer_group() -> Vec<GroupRecord> {
     records.map(record).into()
 }
 
-/// Producer snapshots and leader epochs.
+/// Producer snapshots, leader epochs and segment lists.
 pub fn storage_files() {
     let Some(dir) = folder() else { return };
     let mut epochs = LeaderEpochs::default();
@@ -494,11 +494,13 @@ pub fn storage_files() {
         let batch = Batch::parse(&batch).expect("a seed can be read");
         producers.apply(&batch.header, batch.body());
     }
+    let segments = SegmentList { bases: [0, 17, 1 << 40].map(Offset).into(), cleaned_end: Offset(17) };
     for (which, name, file) in [
         (0, "no-producers", ProducerState::default().to_snapshot()),
         (0, "producers", producers.to_snapshot()),
         (1, "no-epochs", LeaderEpochs::default().to_file()),
         (1, "epochs", epochs.to_file()),
+        (2, "segments", segments.encode().into()),
     ] {
         write(&dir, name, &[&[which], &file[..]].concat());
     }

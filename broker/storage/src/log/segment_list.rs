@@ -20,9 +20,9 @@ use crate::small_file;
 
 pub(super) const FILE_NAME: &str = "segment-list";
 
-/// The contents of the file.
+/// The contents of the file `segment-list`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct SegmentList {
+pub struct SegmentList {
     /// The base offsets. Everything before the last one is flushed.
     pub bases: BTreeSet<Offset>,
     /// No cleaning pass that maintained the list went beyond this offset.
@@ -146,20 +146,22 @@ impl<E: Env> ListUpdate<E> {
 
 impl SegmentList {
     /// The list in `dir`; `None` if it is missing, unreadable or corrupt.
-    pub async fn read(env: &impl Env, dir: &Path) -> Result<Option<Self>, StorageError> {
+    pub(super) async fn read(env: &impl Env, dir: &Path) -> Result<Option<Self>, StorageError> {
         match small_file::read(env, &dir.join(FILE_NAME)).await {
             Err(error) if error.is_unreadable() => Ok(None),
             contents => Ok(contents?.and_then(|contents| Self::decode(&contents))),
         }
     }
 
-    fn encode(&self) -> String {
+    /// The text of the file.
+    pub fn encode(&self) -> String {
         let mut text = format!("version 0\ncleaned {}\n", self.cleaned_end.0);
         text.extend(self.bases.iter().map(|base| format!("segment {}\n", base.0)));
         format!("{text}crc {:08x}\n", crc32c::crc32c(text.as_bytes()))
     }
 
-    fn decode(contents: &[u8]) -> Option<Self> {
+    /// `None` if the file is corrupt, or of another version.
+    pub fn decode(contents: &[u8]) -> Option<Self> {
         let text = str::from_utf8(contents).ok()?;
         let offsets = |label: &'static str| {
             text.lines().filter_map(move |line| line.strip_prefix(label)?.parse().ok()).map(Offset)
