@@ -22,6 +22,7 @@ mod reassignments;
 mod recovery_points;
 mod remote;
 mod share_offsets;
+mod topic_restores;
 mod topics;
 mod traffic;
 mod transactions;
@@ -44,9 +45,10 @@ pub use privileged_users::PrivilegedUsers;
 pub use quorum::{ControllerListener, Quorum, QuorumReplica};
 pub use quotas::QuotaEntity;
 pub use reassignments::Reassignment;
-pub use recovery_points::PointRequest;
+pub use recovery_points::{ListedPoint, PointPage, PointRequest, PointSummary};
 pub use remote::{BucketState, RemoteProblem, RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage};
 pub use share_offsets::{OffsetKind, ShareOffset, ShareOffsets};
+pub use topic_restores::{TopicRestore, TopicRestoreState};
 pub use topics::{CreateTopic, CreatedTopic, DescribedPartition, DescribedTopic, NewPartitions};
 pub use transactions::{
     ActiveProducer, DescribedTransaction, HangingTransaction, ListedTransaction, TransactionFilter,

@@ -30,12 +30,12 @@ pub use admin::{
     ActiveProducer, AlterConfig, AlterConfigOp, BackupState, BucketState, ConfigEntry, ConfigResource,
     ConfigResourceType, ConfigSource, ControllerListener, CreateTopic, CreatedTopic, DelegationToken,
     DescribedCluster, DescribedGroup, DescribedMember, DescribedPartition, DescribedTopic,
-    DescribedTransaction, ElectionType, Feature, HangingTransaction, ListedGroup, ListedOffset,
+    DescribedTransaction, ElectionType, Feature, HangingTransaction, ListedGroup, ListedOffset, ListedPoint,
     ListedTransaction, LogDir, LogDirReplica, MirrorChange, MirrorMark, MirrorTopic, NamedPoint,
-    NewPartitions, OffsetCommit, OffsetKind, OffsetSpec, PointRequest, PrivilegedUsers, Quorum,
-    QuorumReplica, QuotaEntity, Reassignment, Recovery, RemoteProblem, RemoteReplica, RemoteReport,
-    RemoteSelection, RemoteStorage, RestoreState, ScramChange, ScramCredentials, ShareOffset, ShareOffsets,
-    StreamsTasks, TransactionFilter, UpgradeType,
+    NewPartitions, OffsetCommit, OffsetKind, OffsetSpec, PointPage, PointRequest, PointSummary,
+    PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity, Reassignment, Recovery, RemoteProblem,
+    RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage, RestoreState, ScramChange, ScramCredentials,
+    ShareOffset, ShareOffsets, StreamsTasks, TopicRestore, TopicRestoreState, TransactionFilter, UpgradeType,
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,

@@ -26,6 +26,40 @@ impl TimestampMs {
         let year = era * 400 + year_of_era + i64::from(month < 2);
         (year, month + 1, day)
     }
+
+    /// Reads a time since 1970 such as `2027-01-31T12:00:00Z`. Of a fraction of up to nine digits, three count.
+    pub fn parse_utc(text: &str) -> Option<Self> {
+        let text = text.strip_suffix('Z')?;
+        let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
+        if !(1..=9).contains(&fraction.len()) || !fraction.bytes().all(|byte| byte.is_ascii_digit()) {
+            return None;
+        }
+
+        let canonical = format!("{whole}.{fraction:0<3.3}Z");
+        let field = |start: usize, len: usize| canonical.get(start..start + len)?.parse::<i64>().ok();
+        let days = days_since_1970(field(0, 4)?, field(5, 2)?, field(8, 2)?);
+        let seconds = ((days * 24 + field(11, 2)?) * 60 + field(14, 2)?) * 60 + field(17, 2)?;
+        let time = Self(seconds * 1000 + field(20, 3)?);
+
+        // This refuses other separators, and fields beyond their range.
+        (time.0 >= 0 && time.utc_text() == canonical).then_some(time)
+    }
+
+    /// Such as `2027-01-31T12:00:00.000Z`.
+    pub fn utc_text(self) -> String {
+        let (year, month, day) = self.utc_date();
+        let ms = self.0.rem_euclid(86_400_000);
+        let (hour, minute, second) = (ms / 3_600_000, ms / 60_000 % 60, ms / 1000 % 60);
+        format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{:03}Z", ms % 1000)
+    }
+}
+
+/// The inverse of [`TimestampMs::utc_date`].
+fn days_since_1970(year: i64, month: i64, day: i64) -> i64 {
+    let year_from_march = year - i64::from(month <= 2);
+    let leap_day_count = year_from_march / 4 - year_from_march / 100 + year_from_march / 400;
+    let day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
+    year_from_march * 365 + leap_day_count + day_of_year - 719_468
 }
 
 impl fmt::Display for TimestampMs {
@@ -64,5 +98,36 @@ impl Add<Duration> for Instant {
     fn add(self, duration: Duration) -> Instant {
         let nanos = u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX);
         Instant { nanos: self.nanos.saturating_add(nanos) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_in_utc_is_read_to_the_millisecond() {
+        let noon = 1_801_396_800_000;
+        for (fraction, ms) in [("", 0), (".5", 500), (".007", 7), (".123999999", 123)] {
+            let parsed = TimestampMs::parse_utc(&format!("2027-01-31T12:00:00{fraction}Z"));
+            assert_eq!(parsed, Some(TimestampMs(noon + ms)));
+        }
+        for time in (0..60_000).map(|day| TimestampMs(day * 86_400_001)) {
+            assert_eq!(TimestampMs::parse_utc(&time.utc_text()), Some(time));
+        }
+
+        for text in [
+            "",
+            "Z",
+            "2027-02-29T12:00:00Z",
+            "2027-01-31T24:00:00Z",
+            "2027-01-31 12:00:00Z",
+            "2027-01-31T12:00:00",
+            "2027-01-31T12:00:00.Z",
+            "1969-12-31T23:59:59Z",
+            "2027-01-31T12:00:0éZ",
+        ] {
+            assert_eq!(TimestampMs::parse_utc(text), None, "{text}");
+        }
     }
 }

@@ -116,6 +116,11 @@ impl RecoveryPoint {
         self.details.is_some()
     }
 
+    /// When it had ended. A point of level 1 only has the time at which it began.
+    pub fn finished(&self) -> TimestampMs {
+        self.details.as_ref().map_or(self.time, |details| details.finished)
+    }
+
     /// How many parts a section has.
     pub fn part_count(&self, section: Section) -> usize {
         self.parts[section as usize].len()

@@ -46,7 +46,10 @@ pub enum PointChoice {
     Named(String),
     /// The newest before this time, which has the form `2027-01-31T12:00:00Z`.
     Before(String),
-    /// The one with this pin, written as `pin:NAME`. [`Pins::resolve`](crate::Pins::resolve) finds its name.
+    /// The one with this time, which is written with a fraction as in `ottla backups list`; or else the newest that had
+    /// ended by then.
+    At(TimestampMs),
+    /// The one with this pin, written as `pin:NAME` or `NAME`. [`Pins::resolve`](crate::Pins::resolve) finds its name.
     Pinned(String),
 }
 
@@ -58,12 +61,16 @@ impl PointChoice {
                 Self::Latest => true,
                 Self::Named(named) => named == name,
                 Self::Before(time) => name[..TIME_LEN] < *time.replace(['-', ':'], ""),
+                Self::At(time) => name[..TIME_LEN] <= point_name(*time, None, 0)[..TIME_LEN],
                 Self::Pinned(_) => false,
             }
     }
 
     /// Whether an allowed point was still being written after the chosen second, so that it may have a later mistake.
     pub fn is_too_early_for(&self, point: &RecoveryPoint) -> bool {
+        if let Self::At(time) = self {
+            return point.time != *time && point.finished() > *time;
+        }
         let (Self::Before(_), Some(details)) = (self, &point.details) else { return false };
 
         let second_before = TimestampMs(details.finished.0.saturating_sub(1000));
@@ -79,6 +86,10 @@ impl FromStr for PointChoice {
             return Ok(Self::Pinned(pin.to_owned()));
         }
 
+        if let Some(time) = TimestampMs::parse_utc(text).filter(|_| text.contains('.')) {
+            return Ok(Self::At(time));
+        }
+
         let fields =
             [(5, "01"..="12"), (8, "01"..="31"), (11, "00"..="23"), (14, "00"..="59"), (17, "00"..="59")];
         let is_time = has_shape(text, "9999-99-99T99:99:99Z")
@@ -87,6 +98,7 @@ impl FromStr for PointChoice {
             "latest" => Ok(Self::Latest),
             _ if is_point_name(text) => Ok(Self::Named(text.to_owned())),
             _ if is_time => Ok(Self::Before(text.to_owned())),
+            _ if crate::is_pin_name(text) => Ok(Self::Pinned(text.to_owned())),
             _ => Err(format!(
                 "{text:?} is no recovery point; use latest, a name from `ottla backups list`, pin:NAME, or a time in \
                  UTC such as 2027-01-31T12:00:00Z"
@@ -102,7 +114,8 @@ impl fmt::Display for PointChoice {
             Self::Latest => write!(f, "complete recovery point"),
             Self::Named(name) => write!(f, "complete recovery point {name}"),
             Self::Before(time) => write!(f, "complete recovery point before {time}"),
-            Self::Pinned(pin) => write!(f, "recovery point with the pin {pin}"),
+            Self::At(time) => write!(f, "complete recovery point at or before {}", time.utc_text()),
+            Self::Pinned(pin) => write!(f, "recovery point with the name or pin {pin}"),
         }
     }
 }
@@ -138,13 +151,18 @@ mod tests {
         let is_too_early = |text: &str| text.parse::<PointChoice>().unwrap().is_too_early_for(&point);
         assert!(is_too_early("2027-01-31T12:00:29Z"));
         assert!(!is_too_early("2027-01-31T12:00:30Z") && !is_too_early("latest"));
+
+        assert!(!is_too_early("2027-01-31T12:00:00.000Z"), "its own time names it");
+        assert!(is_too_early("2027-01-31T12:00:30.499Z") && !is_too_early("2027-01-31T12:00:30.500Z"));
     }
 
     #[test]
     fn a_time_allows_only_earlier_points() {
         let allows = |text: &str| text.parse::<PointChoice>().unwrap().allows(&point_name(NOON, None, 0));
         assert!(allows("2027-01-31T12:00:01Z") && allows("latest") && !allows("2027-01-31T12:00:00Z"));
-        for text in ["", "../owner", "2027-31-01T12:00:00Z", "2027-01-31T12:00:00+01:00", "2027-01-31"] {
+        assert!(allows("2027-01-31T12:00:00.000Z") && !allows("2027-01-31T11:59:59.999Z"));
+        assert_eq!("good".parse(), Ok(PointChoice::Pinned("good".to_owned())));
+        for text in ["", "../owner", "2027-31-01T12:00:00Z", "2027-01-31T12:00:00+01:00", "2027-01-31 12"] {
             assert!(text.parse::<PointChoice>().is_err(), "{text}");
         }
     }

@@ -181,6 +181,8 @@ mod list_offsets_request;
 mod list_offsets_response;
 mod list_partition_reassignments_request;
 mod list_partition_reassignments_response;
+mod list_recovery_points_request;
+mod list_recovery_points_response;
 mod list_transactions_request;
 mod list_transactions_response;
 mod manage_backup_request;
@@ -224,6 +226,8 @@ mod renew_delegation_token_request;
 mod renew_delegation_token_response;
 mod request_header;
 mod response_header;
+mod restore_topic_request;
+mod restore_topic_response;
 mod sasl_authenticate_request;
 mod sasl_authenticate_response;
 mod sasl_handshake_request;
@@ -481,6 +485,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::ListOffsetsResponse>(Kind::Response),
     MessageType::of::<wire::ListPartitionReassignmentsRequest>(Kind::Request(46)),
     MessageType::of::<wire::ListPartitionReassignmentsResponse>(Kind::Response),
+    MessageType::of::<wire::ListRecoveryPointsRequest>(Kind::Request(20013)),
+    MessageType::of::<wire::ListRecoveryPointsResponse>(Kind::Response),
     MessageType::of::<wire::ListTransactionsRequest>(Kind::Request(66)),
     MessageType::of::<wire::ListTransactionsResponse>(Kind::Response),
     MessageType::of::<wire::ManageBackupRequest>(Kind::Request(20011)),
@@ -524,6 +530,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::RenewDelegationTokenResponse>(Kind::Response),
     MessageType::of::<wire::RequestHeader>(Kind::Data),
     MessageType::of::<wire::ResponseHeader>(Kind::Data),
+    MessageType::of::<wire::RestoreTopicRequest>(Kind::Request(20012)),
+    MessageType::of::<wire::RestoreTopicResponse>(Kind::Response),
     MessageType::of::<wire::SaslAuthenticateRequest>(Kind::Request(36)),
     MessageType::of::<wire::SaslAuthenticateResponse>(Kind::Response),
     MessageType::of::<wire::SaslHandshakeRequest>(Kind::Request(17)),

@@ -7,7 +7,7 @@ use model::TimestampMs;
 use wire::describe_remote_storage_response::{DescribedBackup, DescribedRestore};
 
 use super::remote::problem;
-use crate::{BucketState, RemoteProblem, RemoteStorage};
+use crate::{BucketState, RemoteProblem, RemoteStorage, TopicRestoreState};
 
 const PHASES: [&str; 4] = ["Verifying", "Metadata", "Records", "Complete"];
 /// The least age at which a point is overdue, however short the interval is.
@@ -58,6 +58,8 @@ pub struct RestoreState {
     pub phase: String,
     /// The point, once it is chosen.
     pub point: Option<NamedPoint>,
+    /// The time at which it ends, if it has one.
+    pub until: Option<TimestampMs>,
     /// How many partitions are to be restored.
     pub partition_count: Option<u32>,
     /// How many of them are restored.
@@ -83,6 +85,10 @@ pub struct Recovery {
     pub restore: Option<RestoreState>,
     /// Whether the cluster was restored and only reads the bucket.
     pub is_drill: bool,
+    /// Whether the cluster would have been restored, but its bucket had no backup.
+    pub has_started_empty: bool,
+    /// The topics that a restore of their own has created, or is creating.
+    pub topic_restores: Vec<TopicRestoreState>,
 }
 
 fn point(name: String, time_ms: i64) -> Option<NamedPoint> {
@@ -123,6 +129,7 @@ impl RestoreState {
         Self {
             phase: described.phase,
             point: point(described.point, described.point_time_ms),
+            until: (described.until_ms >= 0).then_some(TimestampMs(described.until_ms)),
             partition_count: described.partition_count.try_into().ok(),
             restored_partition_count: described.restored_partition_count.try_into().ok(),
             download_bytes: described.download_bytes.try_into().ok(),
@@ -148,6 +155,7 @@ impl RestoreState {
         Self {
             phase: std::cmp::min_by_key(self.phase, other.phase, rank),
             point: self.point.or(other.point),
+            until: self.until.or(other.until),
             partition_count: self.partition_count.or(other.partition_count),
             restored_partition_count: self.restored_partition_count.or(other.restored_partition_count),
             download_bytes: self.download_bytes.or(other.download_bytes),
@@ -189,6 +197,8 @@ impl Recovery {
             backup: BackupState { problem: backups().find_map(|it| it.problem.clone()), ..newest.clone() },
             restore: buckets.iter().filter_map(|it| it.restore.clone()).reduce(RestoreState::merge),
             is_drill: buckets.iter().any(|it| it.is_drill),
+            has_started_empty: buckets.iter().any(|it| it.has_started_empty),
+            topic_restores: TopicRestoreState::from_buckets(&buckets),
         })
     }
 

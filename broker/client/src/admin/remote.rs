@@ -9,7 +9,7 @@ use wire::DescribeRemoteStorageRequest;
 use wire::describe_remote_storage_response::DescribedRemoteReplica;
 
 use crate::client::Route;
-use crate::{BackupState, Client, ClientError, RestoreState};
+use crate::{BackupState, Client, ClientError, RestoreState, TopicRestoreState};
 
 /// A broker returns up to 1,000 replicas on each.
 const PAGE_COUNT_MAX: usize = 1000;
@@ -70,6 +70,10 @@ pub struct BucketState {
     pub restore: Option<RestoreState>,
     /// Whether the cluster was restored and only reads the bucket.
     pub is_drill: bool,
+    /// Whether the cluster would have been restored, but its bucket had no backup.
+    pub has_started_empty: bool,
+    /// The topics that a restore of their own has created, or is creating.
+    pub topic_restores: Vec<TopicRestoreState>,
 }
 
 /// Why records cannot be uploaded or read.
@@ -161,6 +165,12 @@ impl<E: Env> Client<E> {
                 backup: page.backup.map(BackupState::of).unwrap_or_default(),
                 restore: page.restore.map(RestoreState::of),
                 is_drill,
+                has_started_empty: page.has_started_empty,
+                topic_restores: page
+                    .topic_restores
+                    .into_iter()
+                    .map(TopicRestoreState::from_described)
+                    .collect(),
             }));
             let next =
                 page.replicas.last().map(|last| (last.topic.clone(), last.partition.saturating_add(1)));

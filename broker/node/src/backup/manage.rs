@@ -167,9 +167,9 @@ impl<E: Env> Backup<E> {
     async fn deletable_points(&self, selection: &str) -> Result<(Vec<String>, Pins), ApiError> {
         self.require_ownership()?;
         let choice: PointChoice = selection.parse().map_err(refused)?;
-        if matches!(choice, PointChoice::Latest | PointChoice::Pinned(_)) {
+        if matches!(choice, PointChoice::Latest | PointChoice::At(_) | PointChoice::Pinned(_)) {
             return Err(refused(
-                "give the name of the recovery point to delete, or a time for all points before it",
+                "give the name of the recovery point to delete, or a time in whole seconds for all points before it",
             ));
         }
 

@@ -42,6 +42,11 @@ pub struct RestoreConfig {
     pub takes_over: bool,
     /// `ottla.restore.exact`: whether the records after the point are left out.
     pub is_exact: bool,
+    /// `ottla.restore.until`: the time at which the restore ends. It replaces `point` and `is_exact`.
+    pub until: Option<model::TimestampMs>,
+    /// `ottla.restore.if.backup.exists`: without a backup the cluster starts empty, and with one it takes the bucket over
+    /// once its owner is gone.
+    pub is_conditional: bool,
     /// `ottla.restore.topics`; empty for all.
     pub topics: BTreeSet<String>,
     /// `ottla.restore.exclude.topics`.
@@ -57,6 +62,8 @@ impl RestoreConfig {
             point,
             takes_over: false,
             is_exact: false,
+            until: None,
+            is_conditional: false,
             topics: BTreeSet::new(),
             excluded_topics: BTreeSet::new(),
             broker_count: 0,

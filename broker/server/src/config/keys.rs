@@ -21,6 +21,8 @@ pub(super) const REMOTE_DELETE_DELAY: &str = "ottla.remote.delete.delay.ms";
 pub(super) const RESTORE_POINT: &str = "ottla.restore.point";
 pub(super) const RESTORE_TAKEOVER: &str = "ottla.restore.takeover";
 pub(super) const RESTORE_EXACT: &str = "ottla.restore.exact";
+pub(super) const RESTORE_UNTIL: &str = "ottla.restore.until";
+pub(super) const RESTORE_IF_EXISTS: &str = "ottla.restore.if.backup.exists";
 pub(super) const RESTORE_TOPICS: &str = "ottla.restore.topics";
 pub(super) const RESTORE_EXCLUDED: &str = "ottla.restore.exclude.topics";
 pub(super) const RESTORE_BROKERS: &str = "ottla.restore.brokers";
@@ -224,6 +226,20 @@ pub const OWN_KEYS: &[OwnKey] = &[
         is_per_listener: false,
         default: "false",
         doc: "Whether the restore ends exactly at its recovery point. Otherwise it includes the intact records that were uploaded later.",
+    },
+    OwnKey {
+        name: RESTORE_UNTIL,
+        is_per_listener: false,
+        default: "",
+        doc: "The [time](../concepts/restore.md#to-a-time) at which the restore ends, such as `2027-01-31T12:00:00Z`. The \
+              point must be `latest`.",
+    },
+    OwnKey {
+        name: RESTORE_IF_EXISTS,
+        is_per_listener: false,
+        default: "false",
+        doc: "Whether a new cluster starts empty if its bucket has no backup. Otherwise it restores the backup, and takes \
+              the bucket over [once its owner is gone](../concepts/restore.md#one-manifest-for-the-first-day-and-for-a-disaster).",
     },
     OwnKey {
         name: RESTORE_TAKEOVER,

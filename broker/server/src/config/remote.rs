@@ -8,7 +8,8 @@ use node::{RemoteConfig, RestoreConfig};
 use super::entries::Entries;
 use super::keys::{
     OWN_KEYS, REMOTE_DELETE_DELAY, REMOTE_MEMORY, REMOTE_OWNER, REMOTE_TAKEOVER, RESTORE_BROKERS,
-    RESTORE_EXACT, RESTORE_EXCLUDED, RESTORE_POINT, RESTORE_TAKEOVER, RESTORE_TOPICS,
+    RESTORE_EXACT, RESTORE_EXCLUDED, RESTORE_IF_EXISTS, RESTORE_POINT, RESTORE_TAKEOVER, RESTORE_TOPICS,
+    RESTORE_UNTIL,
 };
 use super::{ConfigError, MemoryBudget, Remark};
 
@@ -39,24 +40,14 @@ pub(super) fn read(
             .filter(|number| range.contains(number))
             .ok_or_else(|| entries.error(key, message()))
     };
-    let names = |key| {
-        entries.own_text(key).split(',').map(|it| it.trim().to_owned()).filter(|it| !it.is_empty()).collect()
-    };
-    let restore = match entries.own_text(RESTORE_POINT) {
-        "" => {
+    let restore = match restore(entries)? {
+        Some(restore) => {
+            Some(RestoreConfig { broker_count: number(RESTORE_BROKERS, 0..=10_000)? as usize, ..restore })
+        }
+        None => {
             warn_about_ignored(entries, ("ottla.restore.", RESTORE_POINT), remarks);
             None
         }
-        point => Some(RestoreConfig {
-            point: point
-                .parse()
-                .map_err(|error| entries.error(RESTORE_POINT, format!("{RESTORE_POINT}: {error}")))?,
-            takes_over: entries.own_boolean(RESTORE_TAKEOVER)?,
-            is_exact: entries.own_boolean(RESTORE_EXACT)?,
-            topics: names(RESTORE_TOPICS),
-            excluded_topics: names(RESTORE_EXCLUDED),
-            broker_count: number(RESTORE_BROKERS, 0..=10_000)? as usize,
-        }),
     };
     let defaults = RemoteConfig::new(bucket);
     Ok(Some(RemoteConfig {
@@ -70,6 +61,50 @@ pub(super) fn read(
         restore,
         ..defaults
     }))
+}
+
+/// `None` unless a key asks for a restore.
+fn restore(entries: &Entries<'_>) -> Result<Option<RestoreConfig>, ConfigError> {
+    let invalid = |key, reason: &str| entries.error(key, format!("{key}: {reason}"));
+    let names = |key| {
+        entries.own_text(key).split(',').map(|it| it.trim().to_owned()).filter(|it| !it.is_empty()).collect()
+    };
+
+    let is_conditional = entries.own_boolean(RESTORE_IF_EXISTS)?;
+    let until = match entries.own_text(RESTORE_UNTIL) {
+        "" => None,
+        text => {
+            let reason = format!("{text:?} is no time in UTC such as 2027-01-31T12:00:00Z");
+            Some(model::TimestampMs::parse_utc(text).ok_or_else(|| invalid(RESTORE_UNTIL, &reason))?)
+        }
+    };
+    let point = match entries.own_text(RESTORE_POINT) {
+        "" if is_conditional || until.is_some() => "latest",
+        "" => return Ok(None),
+        point => point,
+    };
+
+    let restore = RestoreConfig {
+        takes_over: entries.own_boolean(RESTORE_TAKEOVER)?,
+        is_conditional,
+        is_exact: entries.own_boolean(RESTORE_EXACT)?,
+        until,
+        topics: names(RESTORE_TOPICS),
+        excluded_topics: names(RESTORE_EXCLUDED),
+        ..RestoreConfig::new(point.parse().map_err(|reason: String| invalid(RESTORE_POINT, &reason))?)
+    };
+
+    if until.is_some() && (restore.is_exact || point != "latest") {
+        let reason =
+            format!("the time chooses the point and the end; remove {RESTORE_POINT} and {RESTORE_EXACT}");
+        return Err(invalid(RESTORE_UNTIL, &reason));
+    }
+    if is_conditional && !restore.topics.is_empty() {
+        let reason =
+            format!("a rebuild would lack every topic that is created later; remove {RESTORE_TOPICS}");
+        return Err(invalid(RESTORE_IF_EXISTS, &reason));
+    }
+    Ok(Some(restore))
 }
 
 fn check_without_bucket(entries: &Entries<'_>, remarks: &mut Vec<Remark>) -> Result<(), ConfigError> {

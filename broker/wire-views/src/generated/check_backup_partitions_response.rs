@@ -45,6 +45,9 @@ impl Json for CheckedBackupPartition {
         if self.manifest_id != 0 {
             object.insert("manifestId".to_owned(), self.manifest_id.json(version));
         }
+        if self.free_bytes != -1 {
+            object.insert("freeBytes".to_owned(), self.free_bytes.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -61,6 +64,7 @@ impl Sample for CheckedBackupPartition {
             start_offset: Sample::sample(random, version),
             fingerprint: Sample::sample(random, version),
             manifest_id: Sample::sample(random, version),
+            free_bytes: Sample::sample(random, version),
         }
     }
 }

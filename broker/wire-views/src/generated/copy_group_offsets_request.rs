@@ -12,6 +12,9 @@ impl Json for CopyGroupOffsetsRequest {
         object.insert("afterGroup".to_owned(), self.after_group.json(version));
         object.insert("afterTopic".to_owned(), self.after_topic.json(version));
         object.insert("afterPartition".to_owned(), self.after_partition.json(version));
+        if !self.checked_groups.is_empty() {
+            object.insert("checkedGroups".to_owned(), self.checked_groups.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -25,6 +28,7 @@ impl Sample for CopyGroupOffsetsRequest {
             after_group: Sample::sample(random, version),
             after_topic: Sample::sample(random, version),
             after_partition: Sample::sample(random, version),
+            checked_groups: Sample::sample(random, version),
         }
     }
 }

@@ -21,6 +21,12 @@ impl Json for DescribeRemoteStorageResponse {
         object.insert("restore".to_owned(), self.restore.json(version));
         object.insert("hasMore".to_owned(), self.has_more.json(version));
         object.insert("replicas".to_owned(), self.replicas.json(version));
+        if self.has_started_empty {
+            object.insert("hasStartedEmpty".to_owned(), self.has_started_empty.json(version));
+        }
+        if !self.topic_restores.is_empty() {
+            object.insert("topicRestores".to_owned(), self.topic_restores.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -43,6 +49,8 @@ impl Sample for DescribeRemoteStorageResponse {
             restore: Sample::sample(random, version),
             has_more: Sample::sample(random, version),
             replicas: Sample::sample(random, version),
+            has_started_empty: Sample::sample(random, version),
+            topic_restores: Sample::sample(random, version),
         }
     }
 }
@@ -120,6 +128,9 @@ impl Json for DescribedRestore {
         if self.held_topic_count != 0 {
             object.insert("heldTopicCount".to_owned(), self.held_topic_count.json(version));
         }
+        if self.until_ms != -1 {
+            object.insert("untilMs".to_owned(), self.until_ms.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -139,6 +150,7 @@ impl Sample for DescribedRestore {
             detail: Sample::sample(random, version),
             warning: Sample::sample(random, version),
             held_topic_count: Sample::sample(random, version),
+            until_ms: Sample::sample(random, version),
         }
     }
 }
@@ -179,6 +191,54 @@ impl Sample for DescribedRemoteReplica {
             lag_ms: Sample::sample(random, version),
             reason: Sample::sample(random, version),
             detail: Sample::sample(random, version),
+        }
+    }
+}
+
+impl Json for DescribedTopicRestore {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("topic".to_owned(), self.topic.json(version));
+        object.insert("topicId".to_owned(), self.topic_id.json(version));
+        object.insert("source".to_owned(), self.source.json(version));
+        object.insert("sourceId".to_owned(), self.source_id.json(version));
+        object.insert("requester".to_owned(), self.requester.json(version));
+        object.insert("phase".to_owned(), self.phase.json(version));
+        object.insert("point".to_owned(), self.point.json(version));
+        object.insert("pointTimeMs".to_owned(), self.point_time_ms.json(version));
+        object.insert("untilMs".to_owned(), self.until_ms.json(version));
+        object.insert("partitionCount".to_owned(), self.partition_count.json(version));
+        object.insert("restoredPartitionCount".to_owned(), self.restored_partition_count.json(version));
+        object.insert("totalBytes".to_owned(), self.total_bytes.json(version));
+        object.insert("restoredBytes".to_owned(), self.restored_bytes.json(version));
+        object.insert("reason".to_owned(), self.reason.json(version));
+        object.insert("detail".to_owned(), self.detail.json(version));
+        object.insert("warning".to_owned(), self.warning.json(version));
+        object.insert("isRetentionHeld".to_owned(), self.is_retention_held.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for DescribedTopicRestore {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            topic: Sample::sample(random, version),
+            topic_id: Sample::sample(random, version),
+            source: Sample::sample(random, version),
+            source_id: Sample::sample(random, version),
+            requester: Sample::sample(random, version),
+            phase: Sample::sample(random, version),
+            point: Sample::sample(random, version),
+            point_time_ms: Sample::sample(random, version),
+            until_ms: Sample::sample(random, version),
+            partition_count: Sample::sample(random, version),
+            restored_partition_count: Sample::sample(random, version),
+            total_bytes: Sample::sample(random, version),
+            restored_bytes: Sample::sample(random, version),
+            reason: Sample::sample(random, version),
+            detail: Sample::sample(random, version),
+            warning: Sample::sample(random, version),
+            is_retention_held: Sample::sample(random, version),
         }
     }
 }

@@ -136,6 +136,8 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::AlterResourceOwners, Some((0, 0)), Some((0, 0))),
     (ApiKey::DescribeTraffic, Some((0, 0)), None),
     (ApiKey::ManageBackup, Some((0, 0)), None),
+    (ApiKey::RestoreTopic, Some((0, 0)), None),
+    (ApiKey::ListRecoveryPoints, Some((0, 0)), None),
 ];
 
 #[cfg(test)]

@@ -104,4 +104,6 @@ crate::api_key::api_keys! {
     20009 AlterResourceOwners 0..=0 Some(0);
     20010 DescribeTraffic 0..=0 Some(0);
     20011 ManageBackup 0..=0 Some(0);
+    20012 RestoreTopic 0..=0 Some(0);
+    20013 ListRecoveryPoints 0..=0 Some(0);
 }

@@ -59,6 +59,7 @@ pub struct CheckedBackupPartition {
     pub start_offset: i64,
     pub fingerprint: i64,
     pub manifest_id: i64,
+    pub free_bytes: i64,
 }
 
 impl Default for CheckedBackupPartition {
@@ -73,6 +74,7 @@ impl Default for CheckedBackupPartition {
             start_offset: 0,
             fingerprint: 0,
             manifest_id: 0,
+            free_bytes: -1,
         }
     }
 }
@@ -88,12 +90,14 @@ impl CheckedBackupPartition {
         let mut start_offset = 0;
         let mut fingerprint = 0;
         let mut manifest_id = 0;
+        let mut free_bytes = -1;
         d.tagged_fields(|d, tag| {
             match tag {
                 0 => obstacle = d.i8()?,
                 1 => start_offset = d.i64()?,
                 2 => fingerprint = d.i64()?,
                 3 => manifest_id = d.i64()?,
+                4 => free_bytes = d.i64()?,
                 _ => return Ok(false),
             }
             Ok(true)
@@ -108,6 +112,7 @@ impl CheckedBackupPartition {
             start_offset,
             fingerprint,
             manifest_id,
+            free_bytes,
         })
     }
 
@@ -121,11 +126,13 @@ impl CheckedBackupPartition {
         let has_start_offset = self.start_offset != 0;
         let has_fingerprint = self.fingerprint != 0;
         let has_manifest_id = self.manifest_id != 0;
+        let has_free_bytes = self.free_bytes != -1;
         e.unsigned_varint(
             u32::from(has_obstacle)
                 + u32::from(has_start_offset)
                 + u32::from(has_fingerprint)
-                + u32::from(has_manifest_id),
+                + u32::from(has_manifest_id)
+                + u32::from(has_free_bytes),
         );
         if has_obstacle {
             e.tagged_field(0, |e| {
@@ -148,6 +155,12 @@ impl CheckedBackupPartition {
         if has_manifest_id {
             e.tagged_field(3, |e| {
                 e.i64(self.manifest_id);
+                Ok(())
+            })?;
+        }
+        if has_free_bytes {
+            e.tagged_field(4, |e| {
+                e.i64(self.free_bytes);
                 Ok(())
             })?;
         }

@@ -10,6 +10,7 @@ pub struct CopyGroupOffsetsRequest {
     pub after_group: String,
     pub after_topic: String,
     pub after_partition: i32,
+    pub checked_groups: Vec<String>,
 }
 
 impl Message for CopyGroupOffsetsRequest {
@@ -25,8 +26,23 @@ impl Message for CopyGroupOffsetsRequest {
         let after_group = d.string(true)?;
         let after_topic = d.string(true)?;
         let after_partition = d.i32()?;
-        d.skip_tagged_fields()?;
-        Ok(Self { partition, leader_epoch, restored, after_group, after_topic, after_partition })
+        let mut checked_groups = Vec::new();
+        d.tagged_fields(|d, tag| {
+            match tag {
+                0 => checked_groups = d.array(true, |d| d.string(true))?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
+        Ok(Self {
+            partition,
+            leader_epoch,
+            restored,
+            after_group,
+            after_topic,
+            after_partition,
+            checked_groups,
+        })
     }
 
     fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError> {
@@ -42,7 +58,18 @@ impl Message for CopyGroupOffsetsRequest {
         e.string(&self.after_group, true)?;
         e.string(&self.after_topic, true)?;
         e.i32(self.after_partition);
-        e.no_tagged_fields();
+        let has_checked_groups = !self.checked_groups.is_empty();
+        e.unsigned_varint(u32::from(has_checked_groups));
+        if has_checked_groups {
+            e.tagged_field(0, |e| {
+                e.array_len(self.checked_groups.len(), true)?;
+                for item in &self.checked_groups {
+                    e.string(item, true)?;
+                }
+                Ok(())
+            })?;
+        }
+
         Ok(())
     }
 }

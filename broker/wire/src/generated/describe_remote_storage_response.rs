@@ -19,6 +19,8 @@ pub struct DescribeRemoteStorageResponse {
     pub restore: Option<DescribedRestore>,
     pub has_more: bool,
     pub replicas: Vec<DescribedRemoteReplica>,
+    pub has_started_empty: bool,
+    pub topic_restores: Vec<DescribedTopicRestore>,
 }
 
 impl Default for DescribeRemoteStorageResponse {
@@ -39,6 +41,8 @@ impl Default for DescribeRemoteStorageResponse {
             restore: None,
             has_more: false,
             replicas: Vec::new(),
+            has_started_empty: false,
+            topic_restores: Vec::new(),
         }
     }
 }
@@ -65,7 +69,16 @@ impl Message for DescribeRemoteStorageResponse {
         let restore = d.nullable_struct(|d| DescribedRestore::decode(d, version))?;
         let has_more = d.bool()?;
         let replicas = d.array(true, |d| DescribedRemoteReplica::decode(d, version))?;
-        d.skip_tagged_fields()?;
+        let mut has_started_empty = false;
+        let mut topic_restores = Vec::new();
+        d.tagged_fields(|d, tag| {
+            match tag {
+                0 => has_started_empty = d.bool()?,
+                1 => topic_restores = d.array(true, |d| DescribedTopicRestore::decode(d, version))?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
         Ok(Self {
             throttle_time_ms,
             has_bucket,
@@ -82,6 +95,8 @@ impl Message for DescribeRemoteStorageResponse {
             restore,
             has_more,
             replicas,
+            has_started_empty,
+            topic_restores,
         })
     }
 
@@ -122,7 +137,25 @@ impl Message for DescribeRemoteStorageResponse {
         for item in &self.replicas {
             item.encode(e, version)?;
         }
-        e.no_tagged_fields();
+        let has_has_started_empty = self.has_started_empty;
+        let has_topic_restores = !self.topic_restores.is_empty();
+        e.unsigned_varint(u32::from(has_has_started_empty) + u32::from(has_topic_restores));
+        if has_has_started_empty {
+            e.tagged_field(0, |e| {
+                e.bool(self.has_started_empty);
+                Ok(())
+            })?;
+        }
+        if has_topic_restores {
+            e.tagged_field(1, |e| {
+                e.array_len(self.topic_restores.len(), true)?;
+                for item in &self.topic_restores {
+                    item.encode(e, version)?;
+                }
+                Ok(())
+            })?;
+        }
+
         Ok(())
     }
 
@@ -302,6 +335,7 @@ pub struct DescribedRestore {
     pub detail: String,
     pub warning: String,
     pub held_topic_count: i32,
+    pub until_ms: i64,
 }
 
 impl Default for DescribedRestore {
@@ -319,6 +353,7 @@ impl Default for DescribedRestore {
             detail: String::new(),
             warning: String::new(),
             held_topic_count: 0,
+            until_ms: -1,
         }
     }
 }
@@ -337,9 +372,11 @@ impl DescribedRestore {
         let detail = d.string(true)?;
         let warning = d.string(true)?;
         let mut held_topic_count = 0;
+        let mut until_ms = -1;
         d.tagged_fields(|d, tag| {
             match tag {
                 0 => held_topic_count = d.i32()?,
+                1 => until_ms = d.i64()?,
                 _ => return Ok(false),
             }
             Ok(true)
@@ -357,6 +394,7 @@ impl DescribedRestore {
             detail,
             warning,
             held_topic_count,
+            until_ms,
         })
     }
 
@@ -373,10 +411,17 @@ impl DescribedRestore {
         e.string(&self.detail, true)?;
         e.string(&self.warning, true)?;
         let has_held_topic_count = self.held_topic_count != 0;
-        e.unsigned_varint(u32::from(has_held_topic_count));
+        let has_until_ms = self.until_ms != -1;
+        e.unsigned_varint(u32::from(has_held_topic_count) + u32::from(has_until_ms));
         if has_held_topic_count {
             e.tagged_field(0, |e| {
                 e.i32(self.held_topic_count);
+                Ok(())
+            })?;
+        }
+        if has_until_ms {
+            e.tagged_field(1, |e| {
+                e.i64(self.until_ms);
                 Ok(())
             })?;
         }
@@ -449,6 +494,115 @@ impl DescribedRemoteReplica {
         e.i64(self.lag_ms);
         e.string(&self.reason, true)?;
         e.string(&self.detail, true)?;
+        e.no_tagged_fields();
+        Ok(())
+    }
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct DescribedTopicRestore {
+    pub topic: String,
+    pub topic_id: Uuid,
+    pub source: String,
+    pub source_id: Uuid,
+    pub requester: String,
+    pub phase: String,
+    pub point: String,
+    pub point_time_ms: i64,
+    pub until_ms: i64,
+    pub partition_count: i32,
+    pub restored_partition_count: i32,
+    pub total_bytes: i64,
+    pub restored_bytes: i64,
+    pub reason: String,
+    pub detail: String,
+    pub warning: String,
+    pub is_retention_held: bool,
+}
+
+impl Default for DescribedTopicRestore {
+    fn default() -> Self {
+        Self {
+            topic: String::new(),
+            topic_id: Uuid::ZERO,
+            source: String::new(),
+            source_id: Uuid::ZERO,
+            requester: String::new(),
+            phase: String::new(),
+            point: String::new(),
+            point_time_ms: -1,
+            until_ms: -1,
+            partition_count: -1,
+            restored_partition_count: -1,
+            total_bytes: -1,
+            restored_bytes: -1,
+            reason: String::new(),
+            detail: String::new(),
+            warning: String::new(),
+            is_retention_held: false,
+        }
+    }
+}
+
+impl DescribedTopicRestore {
+    pub(super) fn decode(d: &mut Decoder, _version: i16) -> Result<Self, DecodeError> {
+        let topic = d.string(true)?;
+        let topic_id = d.uuid()?;
+        let source = d.string(true)?;
+        let source_id = d.uuid()?;
+        let requester = d.string(true)?;
+        let phase = d.string(true)?;
+        let point = d.string(true)?;
+        let point_time_ms = d.i64()?;
+        let until_ms = d.i64()?;
+        let partition_count = d.i32()?;
+        let restored_partition_count = d.i32()?;
+        let total_bytes = d.i64()?;
+        let restored_bytes = d.i64()?;
+        let reason = d.string(true)?;
+        let detail = d.string(true)?;
+        let warning = d.string(true)?;
+        let is_retention_held = d.bool()?;
+        d.skip_tagged_fields()?;
+        Ok(Self {
+            topic,
+            topic_id,
+            source,
+            source_id,
+            requester,
+            phase,
+            point,
+            point_time_ms,
+            until_ms,
+            partition_count,
+            restored_partition_count,
+            total_bytes,
+            restored_bytes,
+            reason,
+            detail,
+            warning,
+            is_retention_held,
+        })
+    }
+
+    pub(super) fn encode(&self, e: &mut Encoder, _version: i16) -> Result<(), EncodeError> {
+        e.string(&self.topic, true)?;
+        e.uuid(self.topic_id);
+        e.string(&self.source, true)?;
+        e.uuid(self.source_id);
+        e.string(&self.requester, true)?;
+        e.string(&self.phase, true)?;
+        e.string(&self.point, true)?;
+        e.i64(self.point_time_ms);
+        e.i64(self.until_ms);
+        e.i32(self.partition_count);
+        e.i32(self.restored_partition_count);
+        e.i64(self.total_bytes);
+        e.i64(self.restored_bytes);
+        e.string(&self.reason, true)?;
+        e.string(&self.detail, true)?;
+        e.string(&self.warning, true)?;
+        e.bool(self.is_retention_held);
         e.no_tagged_fields();
         Ok(())
     }
