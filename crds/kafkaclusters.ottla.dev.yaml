@@ -1876,9 +1876,14 @@ spec:
                     maxItems: 200
                     type: array
                     x-kubernetes-list-type: set
+                  ifBackupExists:
+                    description: |-
+                      If true, a new cluster starts empty if the bucket has no backup. Otherwise it restores the backup and takes the
+                      bucket over, unless the bucket's owner still runs. So one manifest serves the first day and a disaster.
+                    type: boolean
                   point:
                     description: |-
-                      The recovery point: `latest`, a name from `ottla backups list`, `pin:NAME`, or a time in UTC such as
+                      The recovery point: `latest`, a name or a pin from `ottla backups list`, or a time in UTC such as
                       `2027-01-31T12:00:00Z` for the newest point before it. Defaults to `latest`.
                     maxLength: 67
                     minLength: 1
@@ -1897,12 +1902,35 @@ spec:
                     maxItems: 200
                     type: array
                     x-kubernetes-list-type: set
+                  until:
+                    description: |-
+                      Ends the restore at a time in UTC such as `2027-01-31T12:00:00Z`, which may lie between two recovery points. It
+                      excludes `point` and `exact`.
+                    maxLength: 40
+                    minLength: 1
+                    type: string
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .point
-                  message: use latest, a name from 'ottla backups list', pin:NAME, or a time in UTC such as 2027-01-31T12:00:00Z
+                  message: use latest, a name or a pin from 'ottla backups list', or a time in UTC such as 2027-01-31T12:00:00Z
                   reason: FieldValueForbidden
-                  rule: '!has(self.point) || self.point.matches(''^(latest|pin:[A-Za-z0-9._-]{1,63}|[0-9]{8}T[0-9]{6}Z-[0-9a-f]{12}|[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z)$'')'
+                  rule: '!has(self.point) || self.point.matches(''^((pin:)?[A-Za-z0-9._-]{1,63}|[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z)$'')'
+                - fieldPath: .until
+                  message: use a time in UTC such as 2027-01-31T12:00:00Z
+                  reason: FieldValueForbidden
+                  rule: '!has(self.until) || self.until.matches(''^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z$'')'
+                - fieldPath: .until
+                  message: 'the time chooses the recovery point: remove either point or until'
+                  reason: FieldValueForbidden
+                  rule: '!has(self.until) || !has(self.point) || self.point == ''latest'''
+                - fieldPath: .exact
+                  message: 'a restore ends at a recovery point or at a time: remove either exact or until'
+                  reason: FieldValueForbidden
+                  rule: '!has(self.until) || !has(self.exact) || !self.exact'
+                - fieldPath: .topics
+                  message: 'ifBackupExists takes the bucket over, which would end the backup of all other topics: remove either field'
+                  reason: FieldValueForbidden
+                  rule: '!has(self.ifBackupExists) || !self.ifBackupExists || !has(self.topics) || size(self.topics) == 0'
                 - fieldPath: .topics
                   message: use exact topic names, with letters, digits, '.', '_' and '-'; patterns are not expanded
                   reason: FieldValueForbidden
@@ -2396,6 +2424,11 @@ spec:
                 items:
                   description: Allows another namespace to have `KafkaUser` and `KafkaTopic` resources of this cluster.
                   properties:
+                    allowRestores:
+                      description: |-
+                        If true, the namespace's `KafkaTopic` resources may restore topics and group offsets with these prefixes. The
+                        backup also has deleted records, and the topics of whoever used the prefixes before.
+                      type: boolean
                     namespace:
                       description: Name of the namespace.
                       maxLength: 63
@@ -2611,6 +2644,15 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                 type: object
+              bucketWait:
+                description: |-
+                  Present while a new cluster with a backup has not owned its bucket yet. It is not ready until then.
+                  NewVolumes: The operator has created them, so the cluster is empty.
+                  ExistingVolumes: They are older than the status. The wait also ends if they have topics.
+                enum:
+                - NewVolumes
+                - ExistingVolumes
+                type: string
               certificateAuthorities:
                 description: The CAs that the operator manages for listeners and client certificates.
                 items:
@@ -3279,6 +3321,9 @@ spec:
                     description: Number of partitions that are restored.
                     minimum: 0
                     type: integer
+                  until:
+                    description: The time at which the restore ends, if one was requested, in RFC 3339 format.
+                    type: string
                   warning:
                     description: What the restore lacks of its recovery point, and which topics' retention is held.
                     type: string

@@ -42,3 +42,47 @@ spec:
   - {name: internal, port: 9092, type: internal}
   remoteStorage: {url: "s3://records/main", credentials: {secretName: keys}, backup: true}
   restore: {point: "pin:A_pin.with-63-characters-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx", exact: true}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: bare-pin}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  remoteStorage: {url: "s3://records/main", credentials: {secretName: keys}, backup: true}
+  restore: {point: before-upgrade}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: fraction}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  remoteStorage: {url: "s3://records/main", credentials: {secretName: keys}, backup: true}
+  restore: {point: "2027-01-31T12:00:00.123Z"}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: until}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  remoteStorage: {url: "s3://records/main", credentials: {secretName: keys}, backup: true}
+  restore: {point: latest, until: "2027-01-31T12:00:00.123456789Z"}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: conditional}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  remoteStorage: {url: "s3://records/main", credentials: {secretName: keys}, backup: true}
+  restore: {ifBackupExists: true, excludeTopics: [a]}

@@ -139,6 +139,81 @@ spec:
                 maximum: 1000
                 minimum: 1
                 type: integer
+              restore:
+                description: |-
+                  Restores the topic from the cluster's backup instead of creating it empty. `{}` restores the newest state of the
+                  topic with the same name. It has no effect while the resource's topic exists.
+                properties:
+                  groups:
+                    description: The consumer groups that get their offsets in the topic back. They must have no members.
+                    items:
+                      maxLength: 255
+                      minLength: 1
+                      type: string
+                    maxItems: 100
+                    type: array
+                    x-kubernetes-list-type: set
+                  point:
+                    description: |-
+                      The recovery point at which the restore ends: a name or a pin from `ottla backups list`, or a time in UTC for the
+                      newest point before it. Defaults to the newest point that has the topic.
+                    maxLength: 67
+                    minLength: 1
+                    type: string
+                  supersedes:
+                    description: |-
+                      Confirms a restore that stalls with the reason `RecoveryPointSuperseded`: the ID of the newer topic in the backup,
+                      whose records are left out.
+                    maxLength: 40
+                    minLength: 1
+                    type: string
+                  topic:
+                    description: Name of the topic in the backup. Defaults to the name of this resource's topic.
+                    maxLength: 249
+                    minLength: 1
+                    type: string
+                  topicId:
+                    description: ID of the topic in the backup, which tells a recreated topic from its predecessor.
+                    maxLength: 40
+                    minLength: 1
+                    type: string
+                  until:
+                    description: |-
+                      Ends the restore at a time in UTC such as `2027-01-31T12:00:00Z`, which may lie between two recovery points. It
+                      excludes `point`.
+                    maxLength: 40
+                    minLength: 1
+                    type: string
+                type: object
+                x-kubernetes-validations:
+                - fieldPath: .point
+                  message: use latest, a name or a pin from 'ottla backups list', or a time in UTC such as 2027-01-31T12:00:00Z
+                  reason: FieldValueForbidden
+                  rule: '!has(self.point) || self.point.matches(''^((pin:)?[A-Za-z0-9._-]{1,63}|[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z)$'')'
+                - fieldPath: .until
+                  message: use a time in UTC such as 2027-01-31T12:00:00Z
+                  reason: FieldValueForbidden
+                  rule: '!has(self.until) || self.until.matches(''^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z$'')'
+                - fieldPath: .until
+                  message: 'the time chooses the recovery point: remove either point or until'
+                  reason: FieldValueForbidden
+                  rule: '!has(self.until) || !has(self.point) || self.point == ''latest'''
+                - fieldPath: .topic
+                  message: use one exact topic name, with letters, digits, '.', '_' and '-'
+                  reason: FieldValueForbidden
+                  rule: '!has(self.topic) || self.topic.matches(''^[A-Za-z0-9._-]*$'')'
+                - fieldPath: .topic
+                  message: 'an internal topic of Kafka is restored only with its whole cluster: for group offsets, use groups'
+                  reason: FieldValueForbidden
+                  rule: '!has(self.topic) || !(self.topic in [''__consumer_offsets'', ''__transaction_state'', ''__share_group_state''])'
+                - fieldPath: .topicId
+                  message: use a topic ID of 22 characters, as 'ottla backups list --topic NAME' prints it
+                  reason: FieldValueForbidden
+                  rule: '!has(self.topicId) || self.topicId.matches(''^[A-Za-z0-9_-]{22}$'')'
+                - fieldPath: .supersedes
+                  message: use a topic ID of 22 characters, as 'ottla backups list --topic NAME' prints it
+                  reason: FieldValueForbidden
+                  rule: '!has(self.supersedes) || self.supersedes.matches(''^[A-Za-z0-9_-]{22}$'')'
               topicName:
                 description: |-
                   Name of the topic in Kafka. Defaults to `metadata.name`; set it for a name that is valid in Kafka but
@@ -166,6 +241,41 @@ spec:
                 description: The last `metadata.generation` that was applied to the topic in Kafka.
                 format: int64
                 type: integer
+              backupBeforeDeletion:
+                description: The recovery point for which the deletion of the topic waits.
+                properties:
+                  after:
+                    description: Set once the brokers have accepted the request. A point fulfils it if its name sorts after this text.
+                    type: string
+                  message:
+                    description: Why there is no point, or what the point lacks.
+                    type: string
+                  point:
+                    description: Name of the point that has fulfilled the request.
+                    type: string
+                  requestTime:
+                    description: Time of the request, in RFC 3339 format.
+                    type: string
+                  state:
+                    description: |-
+                      State of the request.
+                      Pending: The point is not written yet.
+                      Complete: The point has everything that was committed before the request.
+                      Incomplete: The point lacks the last records of unavailable partitions.
+                      Failed: No point was written.
+                    enum:
+                    - Pending
+                    - Complete
+                    - Incomplete
+                    - Failed
+                    type: string
+                  value:
+                    description: Value of the annotation, if that made the request.
+                    type: string
+                required:
+                - requestTime
+                - state
+                type: object
               conditions:
                 description: |-
                   Status conditions. `Ready` is always present, `Reconciling` while a change is in progress, and
@@ -205,6 +315,12 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              inheritedConfig:
+                description: The config keys that keep their restored values, until `spec.config` sets them.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               observedGeneration:
                 default: -1
                 description: The `metadata.generation` that this status is based on; -1 until the first reconciliation.
@@ -219,6 +335,52 @@ spec:
                 maximum: 32767
                 minimum: -32768
                 type: integer
+              restore:
+                description: The restore that creates or has created the topic. The condition `Ready` names its problem.
+                properties:
+                  partitions:
+                    description: Number of partitions to restore.
+                    minimum: 0
+                    type: integer
+                  phase:
+                    description: '`Pending` until the brokers accept it, then `Verifying`, `Records` and `Complete`.'
+                    type: string
+                  point:
+                    description: Name of the recovery point.
+                    type: string
+                  pointTime:
+                    description: Time of the recovery point, in RFC 3339 format.
+                    type: string
+                  restoredBytes:
+                    description: Number of bytes that are restored.
+                    minimum: 0
+                    type: integer
+                  restoredPartitions:
+                    description: Number of partitions that are restored.
+                    minimum: 0
+                    type: integer
+                  retentionHeld:
+                    description: Whether retention is held, because it would delete restored records at once.
+                    type: boolean
+                  topic:
+                    description: Name of the topic in the backup.
+                    type: string
+                  topicId:
+                    description: ID of the topic in the backup. The restored topic has a new one.
+                    type: string
+                  totalBytes:
+                    description: Size of the records to restore.
+                    minimum: 0
+                    type: integer
+                  until:
+                    description: The time at which the restore ends, if one was requested, in RFC 3339 format.
+                    type: string
+                  warning:
+                    description: What the restore lacks, which transactions may be partial, and whether retention is held.
+                    type: string
+                required:
+                - phase
+                type: object
               topicId:
                 description: Kafka topic ID.
                 type: string

@@ -13,6 +13,7 @@ pub mod risks;
 pub mod state_topics;
 pub mod summary;
 pub mod tiering;
+pub mod topic_restore;
 
 /// `1 partition`, `3 partitions`.
 pub fn counted(count: usize, noun: &str) -> String {

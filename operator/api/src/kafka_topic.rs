@@ -1,5 +1,7 @@
 //! `KafkaTopic`: one topic of a cluster.
 
+mod restore;
+
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
@@ -12,6 +14,8 @@ use crate::config_value::{AnyConfigValue, without_nulls};
 use crate::rule::{Rule, Transition, check, validations};
 use crate::schema::{schema_of, schema_violations};
 use crate::{ConfigValue, DeletionPolicy, KafkaTopic, Violation};
+
+pub use restore::TopicRestore;
 
 /// Desired state of a Kafka topic.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -56,6 +60,10 @@ pub struct KafkaTopicSpec {
     /// manage a retained topic with a new resource, set `adopt: true`.
     #[serde(default = "delete", skip_serializing_if = "is_delete")]
     pub deletion_policy: DeletionPolicy,
+    /// Restores the topic from the cluster's backup instead of creating it empty. `{}` restores the newest state of the
+    /// topic with the same name. It has no effect while the resource's topic exists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restore: Option<Box<TopicRestore>>,
 }
 
 /// How the operator handles drift: changes made to a topic directly in Kafka.
@@ -173,5 +181,8 @@ pub(crate) fn violations(topic: &KafkaTopic) -> Vec<Violation> {
     let mut violations = schema_violations(&SCHEMA, "spec", &topic.spec);
     check(TOPIC, "", topic, &mut violations);
     check(SPEC, "spec", &topic.spec, &mut violations);
+    if let Some(restore) = &topic.spec.restore {
+        check(restore::RULES, "spec.restore", restore, &mut violations);
+    }
     violations
 }

@@ -16,6 +16,7 @@ mod kafka_topic;
 mod kafka_user;
 pub mod mirror_worker;
 mod quantity;
+mod recovery_point;
 mod resource;
 #[cfg(test)]
 mod resources_page;
@@ -38,7 +39,7 @@ pub use kafka_connect::{
 };
 pub use kafka_connector::{ConnectorState, ConnectorTask, KafkaConnectorSpec, KafkaConnectorStatus};
 pub use kafka_schema::{Compatibility, KafkaSchemaSpec, KafkaSchemaStatus, SchemaReference, SchemaType};
-pub use kafka_topic::{Drift, DriftMode, KafkaTopicSpec};
+pub use kafka_topic::{Drift, DriftMode, KafkaTopicSpec, TopicRestore};
 pub use kafka_user::{
     AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, IssuedCertificate,
     KafkaUserSpec, KafkaUserStatus, Password, PasswordSource, Rate, SecretKeyRef, SecretMetadata,

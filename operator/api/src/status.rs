@@ -9,7 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{BalancingStatus, BrokerLoadStatus, MoveReasonStatus};
 
-pub use recovery::{BackupStatus, PointRequestState, PointRequestStatus, RestoreStatus};
+pub use recovery::{
+    BackupStatus, BucketWait, PointRequestState, PointRequestStatus, RestoreStatus, TopicRestoreStatus,
+};
 
 /// A standard Kubernetes status condition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -75,6 +77,9 @@ pub struct KafkaClusterStatus {
     /// Where the objects of tiered topics are, once the cluster has owned a bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remote_location: Option<String>,
+    /// Present while a new cluster with a backup has not owned its bucket yet. It is not ready until then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bucket_wait: Option<BucketWait>,
     /// The newest recovery point of the backup. The condition `BackupReady` says whether it is too old.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<BackupStatus>,
@@ -389,6 +394,16 @@ pub struct KafkaTopicStatus {
     /// Current replication factor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replicas: Option<i16>,
+    /// The restore that creates or has created the topic. The condition `Ready` names its problem.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restore: Option<Box<TopicRestoreStatus>>,
+    /// The config keys that keep their restored values, until `spec.config` sets them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub inherited_config: Vec<String>,
+    /// The recovery point for which the deletion of the topic waits.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_before_deletion: Option<Box<PointRequestStatus>>,
 }
 
 pub(crate) const fn not_observed() -> i64 {

@@ -41,6 +41,14 @@ pub async fn run(args: Plan) -> Outcome {
     dry_run(&args.kubectl, file).await?;
     let (mut exit, mut found) = (0, false);
     for document in documents {
+        if let AnyResource::KafkaTopic(topic) = &document.resource
+            && topic.spec.restore.is_some()
+        {
+            note(&format!(
+                "kafkatopic/{} is restored from the backup unless its topic exists; 'ottla backups restore' previews that",
+                topic.metadata.name
+            ));
+        }
         let AnyResource::KafkaCluster(cluster) = document.resource else { continue };
         found = true;
         let preview = request_preview(&args.kubectl, &cluster).await?;
@@ -104,6 +112,9 @@ fn preview_text(cluster: &KafkaCluster, preview: Option<&PreviewStatus>) -> Stri
     let mut line = |label: &str, detail: &str| text += &format!("  {label:<12}{detail}\n");
     let Some(PreviewStatus { plan, problems, .. }) = preview else {
         line("new", &format!("{} start", counted(cluster.node_count() as usize, "node")));
+        if let Some(restore) = &cluster.spec.restore {
+            line("restore", restore_effect(restore));
+        }
         return text;
     };
     for problem in problems {
@@ -115,4 +126,14 @@ fn preview_text(cluster: &KafkaCluster, preview: Option<&PreviewStatus>) -> Stri
         Some(plan) => plan.lines().iter().for_each(|(label, detail)| line(label, detail)),
     }
     text
+}
+
+fn restore_effect(restore: &api::Restore) -> &'static str {
+    if restore.if_backup_exists {
+        "if the bucket has a backup, the cluster restores it and takes the bucket over"
+    } else if restore.take_over {
+        "the cluster restores the backup and takes the bucket over"
+    } else {
+        "the cluster restores the backup as a drill, which only reads the bucket"
+    }
 }

@@ -101,7 +101,7 @@ pub fn quickstart(ready_timeout: Duration) -> UpOptions {
 
 pub async fn run(env: Machine, args: Up) -> Outcome {
     let quickstart = quickstart(args.ready_timeout);
-    let restore = args.restore.options()?;
+    let restore = args.restore.options(env::Env::wall_clock(&env))?;
     let bare = || local::bare_restore(restore.is_some(), args.data_dir.as_deref());
     let options = UpOptions {
         input: args.file.map(Input::File).or_else(bare).unwrap_or(quickstart.input),

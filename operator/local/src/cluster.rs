@@ -309,14 +309,9 @@ impl LocalCluster {
         }
         let links: Vec<_> = links.iter().filter_map(|link| link.with_target(self.name())).collect();
         let grants = (&self.resources.cluster.spec).into();
-        let topics = topics::reconcile(
-            &client,
-            &self.resources.topics,
-            &data_dir.state.topics,
-            (&links, &grants),
-            note,
-        )
-        .await?;
+        let topics =
+            topics::reconcile(&client, &self.resources.topics, &data_dir.state, (&links, &grants), note)
+                .await?;
         data_dir.record_topics(topics)?;
         if disables_tiering {
             features::reconcile(&client, &self.resources, note).await?;

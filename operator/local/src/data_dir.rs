@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::UpError;
 use crate::restore::Restored;
+use crate::restore::topics::InheritedConfigs;
 
 /// Holds the buckets with a URL `file:NAME`.
 pub(crate) const BUCKETS_DIR: &str = "buckets";
@@ -53,12 +54,20 @@ pub(crate) struct State {
     /// The restore that created the cluster. It is recorded before the first volume is formatted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) restore: Option<Restored>,
+    /// The configs of restored topics that the manifest has not named yet.
+    #[serde(default, skip_serializing_if = "InheritedConfigs::is_empty")]
+    pub(crate) inherited_configs: InheritedConfigs,
 }
 
 impl State {
+    /// Whether the directory has a cluster that was not created by a restore.
+    pub(crate) fn has_started_empty(&self) -> bool {
+        self.restore.is_none() && !self.formatted_nodes.is_empty()
+    }
+
     /// Refuses to restore over a cluster that was not created by a restore.
     pub(crate) fn check_restorable(&self, path: &Path) -> Result<(), UpError> {
-        if self.restore.is_some() || self.formatted_nodes.is_empty() {
+        if !self.has_started_empty() {
             return Ok(());
         }
         let mut message = format!(
@@ -137,6 +146,7 @@ impl DataDir {
                 topics: BTreeSet::new(),
                 remote_location: None,
                 restore: None,
+                inherited_configs: InheritedConfigs::new(),
             },
             Err(error) => return Err(failed("read", &path.join(STATE_FILE), &error)),
         };
@@ -251,6 +261,21 @@ impl DataDir {
     pub(crate) fn record_restore(&mut self, restore: Restored) -> Result<(), UpError> {
         self.state.check_restorable(&self.path)?;
         self.state.restore = Some(restore);
+        self.save()
+    }
+
+    /// Records that a conditional restore has found no backup.
+    pub(crate) fn record_empty_start(&mut self) -> Result<(), UpError> {
+        self.state.restore = None;
+        self.save()
+    }
+
+    /// Records which configs the restored topics keep.
+    pub(crate) fn record_inherited_configs(&mut self, configs: InheritedConfigs) -> Result<(), UpError> {
+        if self.state.inherited_configs == configs {
+            return Ok(());
+        }
+        self.state.inherited_configs = configs;
         self.save()
     }
 

@@ -14,6 +14,7 @@ use render::NodeRemote;
 use crate::UpError;
 use crate::data_dir::{BUCKETS_DIR, DataDir};
 use crate::resources::Resources;
+use crate::restore::Restored;
 use crate::security::{failed, secret, write_private};
 
 /// The directory of the [`Files`], in the data directory.
@@ -122,7 +123,8 @@ pub(crate) fn localize(remote: &mut NodeRemote, data_dir: &DataDir) -> Result<()
     };
     if let Some(dir) = remote.storage.directory().map(|dir| path.join(BUCKETS_DIR).join(dir)) {
         // One that was in use may be on a volume that is not mounted. The brokers report it.
-        if data_dir.state.remote_location.is_none() && data_dir.state.restore.is_none() {
+        let may_be_empty = data_dir.state.restore.as_ref().is_none_or(Restored::may_start_empty);
+        if data_dir.state.remote_location.is_none() && may_be_empty {
             fs::create_dir_all(&dir).map_err(|error| failed("create", &dir, &error))?;
         }
         remote.storage.url = format!("file://{}", dir.display());
@@ -186,10 +188,21 @@ pub(crate) async fn check(
 
             // The first start has noted this at the end of the restore.
             let is_restarted = data_dir.state.restore.as_ref().is_some_and(|restored| restored.is_applied);
-            let holding = bucket.restore.as_ref().filter(|restore| restore.held_topic_count > 0);
+            let holding =
+                bucket.restore.as_ref().filter(|restore| restore.held_topic_count > 0 || bucket.is_drill);
             if is_restarted && let Some(warning) = holding.and_then(|restore| restore.warning.as_ref()) {
                 note(format!("warning: {warning}"));
             }
+        }
+        let has_had_bucket = data_dir.state.remote_location.is_some() || data_dir.state.restore.is_some();
+        let problem = bucket.as_ref().and_then(|bucket| bucket.problem.as_ref());
+        let is_foreign = problem.is_some_and(|problem| problem.reason == "BucketOwnedByOtherCluster");
+        if storage.backup && is_foreign && !has_had_bucket {
+            warn(
+                "NOTHING WAS RESTORED AND NOTHING IS BACKED UP, because the bucket belongs to another cluster: to restore \
+                 its backup, set spec.restore to {ifBackupExists: true} and name a new --data-dir; otherwise use another \
+                 bucket or prefix",
+            );
         }
         match bucket.map(|it| it.problem.or(it.first_partition_problem)) {
             None => warn("the store has not responded yet; 'ottla remote status' shows its state"),

@@ -68,6 +68,8 @@ pub(crate) struct Resources {
 #[derive(Debug)]
 pub(crate) struct Topic {
     pub(crate) desired: plan::topics::Topic,
+    /// What it is restored from if it does not exist.
+    pub(crate) restore: Option<Box<api::TopicRestore>>,
     /// The name of its `KafkaTopic`.
     pub(crate) resource_name: String,
     /// The fields of its spec that apply only on Kubernetes.
@@ -258,8 +260,13 @@ impl Resources {
         ];
         let ignored_fields = ignored_fields.into_iter().filter(|(_, is_set)| *is_set).map(|(field, _)| field);
         let resource_name = topic.metadata.name.clone();
-        let topic =
-            Topic { desired: spec.into(), resource_name, ignored_fields: ignored_fields.collect(), place };
+        let topic = Topic {
+            desired: spec.into(),
+            restore: spec.restore.clone(),
+            resource_name,
+            ignored_fields: ignored_fields.collect(),
+            place,
+        };
         Ok((name, topic))
     }
 

@@ -4,6 +4,7 @@ mod defaults;
 mod request;
 #[cfg(test)]
 mod tests;
+pub(crate) mod topics;
 
 use std::time::Duration;
 
@@ -23,6 +24,9 @@ pub(crate) use request::{Restored, resolve_all};
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The least time between two lines of progress within one phase.
 const NOTE_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The faults that no wait resolves, because they need another request.
+const FINAL_FAULTS: [&str; 3] = ["RecoveryPointNotFound", "RecoveryPointSuperseded", "BucketInUse"];
 
 /// Leaves out the workers of drills, which would repeat the original's writes to other systems.
 pub(crate) fn hold_workers(clusters: &mut [Resources], links: &mut [Link], note: impl Fn(String)) {
@@ -74,7 +78,12 @@ pub(crate) async fn wait(
     loop {
         let responses = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
         let responses: Vec<_> = responses.into_iter().map(|(_, it)| it).collect::<Result<_, _>>()?;
-        let Some(state) = Recovery::of(&responses).and_then(|it| it.restore) else {
+        let recovery = Recovery::of(&responses).unwrap_or_default();
+        if recovery.has_started_empty && recovery.restore.is_none() {
+            note("the bucket has no backup, so the cluster starts empty".to_owned());
+            return data_dir.record_empty_start();
+        }
+        let Some(state) = recovery.restore else {
             if env.now() >= deadline {
                 return Err(UpError::Timeout("no broker reports the state of the restore".to_owned()));
             }
@@ -88,7 +97,12 @@ pub(crate) async fn wait(
             data_dir.record_restore(restored.clone())?;
         }
         if state.is_complete() {
-            note(format!("restore: complete, from recovery point {}", restored.point.unwrap_or_default()));
+            let until = state.until.and_then(admin::topic_restore::rfc3339);
+            let until = until.map(|time| format!(" until {time}")).unwrap_or_default();
+            note(format!(
+                "restore: complete, from recovery point {}{until}",
+                restored.point.unwrap_or_default()
+            ));
             if let Some(warning) = state.warning {
                 note(format!("warning: {warning}"));
             }
@@ -96,7 +110,7 @@ pub(crate) async fn wait(
         }
         match state.fault() {
             None => deadline = env.now() + limit,
-            Some(fault) if fault.reason == "RecoveryPointNotFound" || env.now() >= deadline => {
+            Some(fault) if FINAL_FAULTS.contains(&fault.reason.as_str()) || env.now() >= deadline => {
                 let message = format!(
                     "the restore of {} stopped in phase {}, and continues at the next start: {}: {}",
                     cluster.name(),
@@ -104,7 +118,13 @@ pub(crate) async fn wait(
                     fault.reason,
                     fault.message
                 );
-                return Err(UpError::other(message, "ottla backups --help"));
+                let next = match fault.reason.as_str() {
+                    "RecoveryPointSuperseded" | "BucketInUse" => {
+                        "ottla up --help  # see --takeover-generation"
+                    }
+                    _ => "ottla backups --help",
+                };
+                return Err(UpError::other(message, next));
             }
             Some(_) => {}
         }

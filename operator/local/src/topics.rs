@@ -15,6 +15,7 @@ use plan::managed::Grants;
 use plan::topics::{self, Change, CopyOf, refused_by_kafka};
 
 use crate::UpError;
+use crate::data_dir::State;
 use crate::resources::Topic;
 
 /// The controller refuses a request that causes more metadata records than this, as Kafka's does.
@@ -32,16 +33,25 @@ struct TopicsPlan {
     notes: Vec<String>,
 }
 
-/// Makes the cluster's topics match `desired`, and waits until they have leaders. `recorded` holds the topics that
+/// Makes the cluster's topics match `desired`, and waits until they have leaders. `state` has the topics that
 /// manifests have declared so far. Returns the set to record from now on. `links` have this cluster as their target.
 pub(crate) async fn reconcile(
     client: &Client<Machine>,
     desired: &BTreeMap<String, Topic>,
-    recorded: &BTreeSet<String>,
+    state: &State,
     (links, grants): (&[&KafkaMirrorLink], &Grants),
     mut note: impl FnMut(String),
 ) -> Result<BTreeSet<String>, UpError> {
-    let existing = observe(client, desired).await?;
+    let recorded = &state.topics;
+    let mut existing = observe(client, desired).await?;
+
+    // The plan does not see inherited configs, and so does not reset them.
+    for (name, inherited) in &state.inherited_configs {
+        if let Some(topic) = existing.get_mut(name) {
+            topic.configs.retain(|key, _| !inherited.keys.contains(key));
+        }
+    }
+
     let traces = mirroring::Traces::read(client, &existing.keys().map(String::as_str).collect()).await?;
     let copies = traces.copies(client, links, grants).await;
     if let Some((name, error)) = copies.unknown.first_key_value() {
@@ -102,7 +112,7 @@ pub(crate) async fn partition_counts(
 }
 
 /// The desired topics that exist.
-async fn observe(
+pub(crate) async fn observe(
     client: &Client<Machine>,
     desired: &BTreeMap<String, Topic>,
 ) -> Result<BTreeMap<String, topics::Topic>, UpError> {

@@ -365,6 +365,7 @@ async fn reconcile(
     for (cluster, data_dir) in clusters.iter().zip(&mut *data_dirs) {
         let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
         restore::wait(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text))).await?;
+        restore::topics::run(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text))).await?;
     }
     times.limit += env.now().saturating_since(times.started);
     let (mut all, mut workers, deadline) = (Vec::new(), Vec::new(), times.started + times.limit);

@@ -321,6 +321,15 @@ reasons! {
     }
 
     "Backup and restore" {
+        /// The backup has several topics with this name. Choose one with `spec.restore.topicId` of the `KafkaTopic`.
+        AmbiguousTopic,
+        /// `spec.restore.ifBackupExists` has found a backup whose cluster still runs. Stop that cluster, use another bucket,
+        /// or confirm the takeover with the `spec.remoteStorage.takeoverGeneration` in the message.
+        BucketInUse,
+        /// A group in `spec.restore.groups` of a `KafkaTopic` has members. Stop them.
+        GroupNotEmpty,
+        /// The brokers cannot restore the topic with this spec. The message says why.
+        InvalidRestore,
         /// The backup is on, and its first recovery point is not complete yet.
         NoRecoveryPoint,
         /// No recovery point was completed for three intervals, and at least five minutes. The message has the cause,
@@ -334,7 +343,10 @@ reasons! {
         /// No recovery point [was verified](../runbooks/alerts.md#kafkabackupnotverified) for three intervals of the
         /// verification, and at least three hours.
         RecoveryPointNotVerified,
-        /// The cluster was restored from a backup, and is no drill.
+        /// The backup has newer records, written after an earlier restore or takeover. Remove the old choice from
+        /// `spec.restore`, or confirm it with `spec.remoteStorage.takeoverGeneration`, for a topic with `spec.restore.supersedes`.
+        RecoveryPointSuperseded,
+        /// The cluster was restored from a backup, and is no drill. On a `KafkaTopic`, it is the event of a finished restore.
         RestoreComplete,
         /// A volume is too small for the restored topics. Raise `storage.size`.
         RestoreDiskFull,
@@ -346,12 +358,18 @@ reasons! {
         /// `spec.restore` was removed before the restore was complete. Put it back.
         RestoreNotConfigured,
         /// The cluster [is being restored](../runbooks/restore-from-a-bucket.md). Its other resources wait with this reason.
+        /// A `KafkaTopic` also has it during [its own restore](../operations/restore-a-topic.md), and so does a scale-down
+        /// that waits for one.
         Restoring,
         /// The cluster [stopped without a last recovery point](../operations/stop-and-start.md#with-a-backup). Keep its
         /// PVCs.
         StoppedWithoutBackup,
         /// `spec.state` is `Stopped`, and the pods run until a last recovery point is written, for at most five minutes.
+        /// The deletion of a topic waits with this reason for at most a minute.
         WaitingForBackup,
+        /// A new cluster with a backup [does not own its bucket yet](../start/gitops.md#rebuilding-from-git). Its other
+        /// resources wait with this reason.
+        WaitingForBucket,
     }
 
     "Topics" {

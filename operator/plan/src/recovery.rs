@@ -39,19 +39,26 @@ pub struct Recovery {
     pub is_restored: bool,
     /// Whether that restore is not known to be complete.
     pub is_unfinished: bool,
+    /// Whether the cluster is new, and does not own its bucket yet.
+    pub awaits_bucket: bool,
     /// Whether it is a drill without [`ALLOW_WORKERS`].
     pub holds_workers: bool,
 }
 
 impl Recovery {
-    /// The verdict on every resource of the cluster with this name, until its restore has ended.
+    /// The verdict on every resource of the cluster with this name, until its restore has ended and it has its bucket.
     pub fn wait(&self, cluster: &str) -> Option<Verdict> {
-        self.is_unfinished.then(|| {
-            Verdict::reconciling(
-                Reason::Restoring,
-                format!("waiting for the restore of KafkaCluster '{cluster}' to end"),
-            )
-        })
+        if self.is_unfinished {
+            let message = format!("waiting for the restore of KafkaCluster '{cluster}' to end");
+            return Some(Verdict::reconciling(Reason::Restoring, message));
+        }
+        if self.awaits_bucket {
+            let message = format!(
+                "waiting for the new KafkaCluster '{cluster}' to own its bucket: see its condition Ready"
+            );
+            return Some(Verdict::reconciling(Reason::WaitingForBucket, message));
+        }
+        None
     }
 
     /// Checks that workers may use the cluster. In a drill they would repeat the original's writes to other systems.

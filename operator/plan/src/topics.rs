@@ -5,7 +5,9 @@
 //! may have set.
 
 mod copy;
+pub mod last_point;
 mod resource;
+pub mod restore;
 mod risks;
 mod tiering;
 

@@ -12,7 +12,7 @@ use crate::{NodeRemote, NodeSecurity};
 /// A field that an older reader may ignore is added without a new version. A change that it must not ignore needs one.
 /// Version 2 added [`NodeSpec::security`], version 3 listeners that refuse TLS 1.2 or accept any audience, version 4
 /// Kerberos and delegation tokens, version 5 [`NodeSpec::remote`], version 6 the backup and [`NodeSpec::restore`], and
-/// version 7 the bucket's proxy and KMS key, and a restore that is exact or names a pin.
+/// version 7 the bucket's proxy and KMS key, and a restore that is exact or conditional, ends at a time or names a pin.
 pub const NODE_SPEC_VERSION: u32 = 7;
 
 /// The listener of the metadata quorum; no listener of a cluster has this name.
@@ -91,7 +91,7 @@ impl NodeSpec {
         let remote = NodeRemote::of(spec, pool.roles.contains(&Role::Broker));
         let remote_version = match &remote {
             Some(remote) if remote.storage.has_proxy_or_kms_key() => 7,
-            Some(_) if spec.restore.as_deref().is_some_and(Restore::is_exact_or_pinned) => 7,
+            Some(_) if spec.restore.as_deref().is_some_and(Restore::needs_immutable_points) => 7,
             Some(_) if spec.has_backup() || spec.restore.is_some() => 6,
             Some(_) => 5,
             None => 1,

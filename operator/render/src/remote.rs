@@ -100,8 +100,11 @@ pub(crate) fn restore_entries(spec: &NodeSpec) -> Vec<(String, String)> {
             ("ottla.restore.exclude.topics", restore.exclude_topics.join(",")),
             ("ottla.restore.brokers", spec.broker_count.to_string()),
         ]);
-        // Older brokers do not know this key.
+        // Older brokers do not know these keys.
         entries.extend(restore.exact.then(|| ("ottla.restore.exact", "true".to_owned())));
+        entries.extend(restore.until.clone().map(|until| ("ottla.restore.until", until)));
+        entries
+            .extend(restore.if_backup_exists.then(|| ("ottla.restore.if.backup.exists", "true".to_owned())));
     }
     entries
         .into_iter()

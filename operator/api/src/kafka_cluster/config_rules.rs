@@ -58,6 +58,8 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("ottla.remote.backup.enable", "use spec.remoteStorage.backup"),
     ("ottla.restore.point", "use spec.restore.point"),
     ("ottla.restore.exact", "use spec.restore.exact"),
+    ("ottla.restore.until", "use spec.restore.until"),
+    ("ottla.restore.if.backup.exists", "use spec.restore.ifBackupExists"),
     ("ottla.restore.takeover", "use spec.restore.takeOver"),
     ("ottla.restore.topics", "use spec.restore.topics"),
     ("ottla.restore.exclude.topics", "use spec.restore.excludeTopics"),

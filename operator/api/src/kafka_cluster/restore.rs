@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::KafkaClusterSpec;
 use crate::Violation;
+use crate::recovery_point::{LATEST, PointChoice, has_name_characters, is_known_to_older_brokers};
 use crate::rule::{Rule, check, validations};
 
 /// What a new cluster restores from the backup in its bucket.
@@ -12,11 +13,16 @@ use crate::rule::{Rule, check, validations};
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(RESTORE, &[])))]
 pub struct Restore {
-    /// The recovery point: `latest`, a name from `ottla backups list`, `pin:NAME`, or a time in UTC such as
+    /// The recovery point: `latest`, a name or a pin from `ottla backups list`, or a time in UTC such as
     /// `2027-01-31T12:00:00Z` for the newest point before it. Defaults to `latest`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 67))]
     pub point: Option<String>,
+    /// Ends the restore at a time in UTC such as `2027-01-31T12:00:00Z`, which may lie between two recovery points. It
+    /// excludes `point` and `exact`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 40))]
+    pub until: Option<String>,
     /// If true, the restore ends exactly at the recovery point, so that later tombstones stay out. If false, it includes
     /// the intact records that were uploaded later.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -25,6 +31,10 @@ pub struct Restore {
     /// restore is a drill, which only reads the bucket. Setting it later triggers a rolling restart.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub take_over: bool,
+    /// If true, a new cluster starts empty if the bucket has no backup. Otherwise it restores the backup and takes the
+    /// bucket over, unless the bucket's owner still runs. So one manifest serves the first day and a disaster.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub if_backup_exists: bool,
     /// The exact names of the topics to restore. If empty, all topics are restored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 200), inner(length(min = 1, max = 249)), extend("x-kubernetes-list-type" = "set"))]
@@ -38,12 +48,30 @@ pub struct Restore {
 impl Restore {
     /// `point`, or its default.
     pub fn point(&self) -> &str {
-        self.point.as_deref().unwrap_or("latest")
+        self.point.as_deref().unwrap_or(LATEST)
     }
 
-    /// Whether it needs brokers with immutable recovery points.
-    pub fn is_exact_or_pinned(&self) -> bool {
-        self.exact || is_pin(self.point())
+    /// Whether a cluster that it creates becomes the bucket's owner.
+    pub fn takes_over(&self) -> bool {
+        self.take_over || self.if_backup_exists
+    }
+
+    /// Whether it needs brokers with immutable recovery points, which came with 0.4.0.
+    pub fn needs_immutable_points(&self) -> bool {
+        self.exact
+            || self.until.is_some()
+            || self.if_backup_exists
+            || !is_known_to_older_brokers(self.point())
+    }
+}
+
+impl PointChoice for Restore {
+    fn named_point(&self) -> Option<&str> {
+        self.point.as_deref()
+    }
+
+    fn until(&self) -> Option<&str> {
+        self.until.as_deref()
     }
 }
 
@@ -65,12 +93,20 @@ const NOT_TOPIC_NAMES: &str =
     "use exact topic names, with letters, digits, '.', '_' and '-'; patterns are not expanded";
 
 const RESTORE: &[Rule<Restore>] = &[
+    Restore::POINT_FORMAT,
+    Restore::UNTIL_FORMAT,
+    Restore::POINT_OR_UNTIL,
     Rule {
-        field: "point",
-        message: "use latest, a name from 'ottla backups list', pin:NAME, or a time in UTC such as 2027-01-31T12:00:00Z",
-        cel: "!has(self.point) || self.point.matches('^(latest|pin:[A-Za-z0-9._-]{1,63}|[0-9]{8}T[0-9]{6}Z-[0-9a-f]{12}|\
-              [0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z)$')",
-        holds: |it| is_point(it.point()),
+        field: "exact",
+        message: "a restore ends at a recovery point or at a time: remove either exact or until",
+        cel: "!has(self.until) || !has(self.exact) || !self.exact",
+        holds: |it| it.until.is_none() || !it.exact,
+    },
+    Rule {
+        field: "topics",
+        message: "ifBackupExists takes the bucket over, which would end the backup of all other topics: remove either field",
+        cel: "!has(self.ifBackupExists) || !self.ifBackupExists || !has(self.topics) || size(self.topics) == 0",
+        holds: |it| !it.if_backup_exists || it.topics.is_empty(),
     },
     Rule {
         field: "topics",
@@ -95,30 +131,5 @@ pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation
 }
 
 fn are_topic_names(names: &[String]) -> bool {
-    names.iter().flat_map(|name| name.chars()).all(is_name_character)
-}
-
-fn is_name_character(character: char) -> bool {
-    character.is_ascii_alphanumeric() || "._-".contains(character)
-}
-
-fn is_pin(text: &str) -> bool {
-    let Some(name) = text.strip_prefix("pin:") else { return false };
-    (1..=63).contains(&name.len()) && name.chars().all(is_name_character)
-}
-
-fn is_point(text: &str) -> bool {
-    let has_shape = |shape: &str| {
-        text.len() == shape.len()
-            && text.bytes().zip(shape.bytes()).all(|(byte, expected)| match expected {
-                b'9' => byte.is_ascii_digit(),
-                b'f' => matches!(byte, b'0'..=b'9' | b'a'..=b'f'),
-                _ => byte == expected,
-            })
-    };
-    let fields =
-        [(5, "01"..="12"), (8, "01"..="31"), (11, "00"..="23"), (14, "00"..="59"), (17, "00"..="59")];
-    let is_time = has_shape("9999-99-99T99:99:99Z")
-        && fields.iter().all(|(start, range)| range.contains(&&text[*start..start + 2]));
-    text == "latest" || is_pin(text) || has_shape("99999999T999999Z-ffffffffffff") || is_time
+    names.iter().all(|name| has_name_characters(name))
 }

@@ -218,6 +218,10 @@ pub struct UserNamespace {
     #[schemars(length(min = 1, max = 16), inner(length(min = 1, max = 200)))]
     #[schemars(extend("x-kubernetes-list-type" = "set"))]
     pub prefixes: Vec<String>,
+    /// If true, the namespace's `KafkaTopic` resources may restore topics and group offsets with these prefixes. The
+    /// backup also has deleted records, and the topics of whoever used the prefixes before.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_restores: bool,
 }
 
 /// Allows the `KafkaMirrorLink` resources of another namespace to use this cluster.

@@ -1,4 +1,4 @@
-//! The backup and the restore in a cluster's status.
+//! The backup and the restore in the status of a cluster or a topic.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -75,6 +75,9 @@ pub struct RestoreStatus {
     /// Time of the recovery point, in RFC 3339 format.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub point_time: Option<String>,
+    /// The time at which the restore ends, if one was requested, in RFC 3339 format.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<String>,
     /// Number of partitions to restore.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub partitions: Option<u32>,
@@ -101,6 +104,63 @@ pub struct RestoreStatus {
 
 impl RestoreStatus {
     /// Whether the cluster serves clients.
+    pub fn is_complete(&self) -> bool {
+        self.phase == "Complete"
+    }
+}
+
+/// The volumes of a cluster that waits for its bucket.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum BucketWait {
+    /// The operator has created them, so the cluster is empty.
+    NewVolumes,
+    /// They are older than the status. The wait also ends if they have topics.
+    ExistingVolumes,
+}
+
+/// The restore of one topic. Figures that are not known are absent.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TopicRestoreStatus {
+    /// `Pending` until the brokers accept it, then `Verifying`, `Records` and `Complete`.
+    pub phase: String,
+    /// Name of the topic in the backup.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub topic: Option<String>,
+    /// ID of the topic in the backup. The restored topic has a new one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub topic_id: Option<String>,
+    /// Name of the recovery point.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub point: Option<String>,
+    /// Time of the recovery point, in RFC 3339 format.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub point_time: Option<String>,
+    /// The time at which the restore ends, if one was requested, in RFC 3339 format.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<String>,
+    /// Number of partitions to restore.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partitions: Option<u32>,
+    /// Number of partitions that are restored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restored_partitions: Option<u32>,
+    /// Size of the records to restore.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total_bytes: Option<u64>,
+    /// Number of bytes that are restored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restored_bytes: Option<u64>,
+    /// What the restore lacks, which transactions may be partial, and whether retention is held.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
+    /// Whether retention is held, because it would delete restored records at once.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub retention_held: bool,
+}
+
+impl TopicRestoreStatus {
+    /// Whether clients see the topic.
     pub fn is_complete(&self) -> bool {
         self.phase == "Complete"
     }

@@ -2,8 +2,10 @@
 
 use clap::Args;
 use local::{RestoreBucket, RestoreOptions};
+use model::TimestampMs;
 
 use crate::failure::Failure;
+use crate::time::{format_time, parse_time};
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Restore")]
@@ -12,15 +14,27 @@ pub(super) struct RestoreArgs {
     /// one broker named restored, with the bucket's credentials from the environment
     #[arg(long, value_name = "BUCKET")]
     restore: Option<Option<String>>,
-    /// A name from 'ottla backups list', pin:NAME, or a time such as 2027-01-31T12:00:00Z for the newest point before it [default: latest]
+    /// A name or a pin from 'ottla backups list', or a time such as 2027-01-31T12:00:00Z for the newest point before it [default: latest]
     #[arg(long, requires = "restore")]
     point: Option<String>,
+    /// End at this time, which may lie between two points: 2027-01-31T12:00:00Z, or -1h for an hour before the first start
+    #[arg(
+        long,
+        requires = "restore",
+        conflicts_with = "exact",
+        allow_hyphen_values = true,
+        value_name = "TIME"
+    )]
+    until: Option<String>,
     /// End exactly at the point; otherwise the intact records that were uploaded later are included
     #[arg(long, requires = "restore")]
     exact: bool,
     /// Become the bucket's owner, which ends the original cluster's uploads; otherwise the bucket is only read
     #[arg(long, requires = "restore")]
     take_over: bool,
+    /// Confirm a takeover that has stopped with RecoveryPointSuperseded or BucketInUse; its message has the number
+    #[arg(long, requires = "take_over", value_name = "NUMBER")]
+    takeover_generation: Option<u32>,
     /// Restore only this topic; may be repeated
     #[arg(long, requires = "restore", value_delimiter = ',')]
     topic: Vec<String>,
@@ -62,7 +76,7 @@ pub fn bucket_url(text: &str) -> Result<String, Failure> {
 }
 
 impl RestoreArgs {
-    pub(super) fn options(self) -> Result<Option<RestoreOptions>, Failure> {
+    pub(super) fn options(self, now: TimestampMs) -> Result<Option<RestoreOptions>, Failure> {
         let Self {
             point,
             exact,
@@ -89,9 +103,27 @@ impl RestoreArgs {
                 ));
             }
         };
+        let until = self.until.as_deref().map(|text| utc_time(text, now)).transpose()?;
         Ok(Some(RestoreOptions {
             bucket,
-            spec: api::Restore { point, exact, take_over, topics, exclude_topics },
+            spec: api::Restore {
+                point,
+                until,
+                exact,
+                take_over,
+                if_backup_exists: false,
+                topics,
+                exclude_topics,
+            },
+            until_text: self.until,
+            takeover_generation: self.takeover_generation,
         }))
     }
+}
+
+/// The value of `--until`, as `spec.restore.until` has it.
+fn utc_time(text: &str, now: TimestampMs) -> Result<String, Failure> {
+    let time = parse_time(text, now);
+    time.map(format_time)
+        .map_err(|reason| Failure::usage(format!("--until '{text}': {reason}"), "ottla up --help"))
 }

@@ -7,7 +7,7 @@ use api::{BucketCredentials, BucketCredentialsType, BucketProxy, RemoteStorage, 
 use serde::{Deserialize, Serialize};
 
 use crate::UpError;
-use crate::data_dir::{BUCKETS_DIR, DataDir};
+use crate::data_dir::{BUCKETS_DIR, DataDir, State};
 use crate::resources::{Input, Resources};
 
 const BARE_NAME: &str = "restored";
@@ -27,6 +27,12 @@ pub struct RestoreOptions {
     pub bucket: Option<RestoreBucket>,
     /// The fields that are set replace those of `spec.restore`.
     pub spec: Restore,
+    /// `--until` as it was typed. A relative time such as `-1h` keeps the meaning that it had at the first start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until_text: Option<String>,
+    /// Replaces a lower `spec.remoteStorage.takeoverGeneration`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub takeover_generation: Option<u32>,
 }
 
 /// A bucket on the command line, with the fields of `spec.remoteStorage`.
@@ -54,6 +60,9 @@ pub struct RestoreBucket {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Restored {
     options: RestoreOptions,
+    /// Whether `--restore` has requested it. The manifest's `ifBackupExists` then has no effect.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_explicit: bool,
     /// The last `spec.restore`.
     declared: Restore,
     /// The location of the manifest's bucket. That of `options` replaces it until it changes.
@@ -94,6 +103,9 @@ pub(crate) fn resolve_all(
     for (resources, path) in clusters.iter_mut().zip(paths) {
         let (options, state) = (options.filter(|_| is_meant(resources)), DataDir::peek(path)?);
         let recorded = state.as_ref().and_then(|state| state.restore.clone());
+        if options.is_none() && state.as_ref().is_some_and(State::has_started_empty) {
+            resources.cluster.spec.restore.take_if(|restore| restore.if_backup_exists);
+        }
         if options.is_some() || recorded.is_some() || resources.cluster.spec.restore.is_some() {
             state.map_or(Ok(()), |state| state.check_restorable(path))?;
             resources.restore = Some(resolve(resources, path, options, recorded.unwrap_or_default())?);
@@ -104,9 +116,21 @@ pub(crate) fn resolve_all(
 
 fn overlaid(top: &Restore, base: &Restore) -> Restore {
     let list = |of: fn(&Restore) -> &Vec<String>| of(if of(top).is_empty() { base } else { top }).clone();
+
+    // A time replaces a point, and a point replaces a time.
+    let mut base = base.clone();
+    if top.until.is_some() {
+        base.point = None;
+        base.exact = false;
+    } else if top.point.is_some() || top.exact {
+        base.until = None;
+    }
+
     Restore {
-        point: top.point.clone().or(base.point.clone()),
+        point: top.point.clone().or(base.point),
+        until: top.until.clone().or(base.until),
         exact: top.exact || base.exact,
+        if_backup_exists: base.if_backup_exists,
         take_over: top.take_over || base.take_over,
         topics: list(|it| &it.topics),
         exclude_topics: list(|it| &it.exclude_topics),
@@ -120,24 +144,21 @@ pub(super) fn resolve(
     recorded: Restored,
 ) -> Result<Restored, UpError> {
     let (spec, mut next) = (&mut resources.cluster.spec, recorded.clone());
-    next.has_taken_over |= recorded.point.is_some() && recorded.spec().take_over;
-    next.declared = spec.restore.as_deref().unwrap_or(&recorded.declared).clone();
+    next.has_taken_over |= recorded.point.is_some() && recorded.spec().takes_over();
+    next.is_explicit |= options.is_some() && recorded.point.is_none();
+    next.declare(spec.restore.as_deref());
     next.declared_location = spec.remote_storage.as_ref().map(|storage| storage.location());
     if next.declared_location != recorded.declared_location {
         next.options.bucket = None;
     }
     if let Some(options) = options {
-        next.options.bucket = options.bucket.clone().or(next.options.bucket);
-        next.options.spec = match recorded.point {
-            Some(_) => overlaid(&options.spec, &recorded.options.spec),
-            None => options.spec.clone(),
-        };
+        next.request(options.clone());
     }
     let declared = spec.remote_storage.take().map(|storage| *storage);
     let storage_of = |it: &Restored| {
         it.options.bucket.as_ref().map(|bucket| bucket.over(declared.as_ref())).or(declared.clone())
     };
-    let Some(storage) = storage_of(&next) else {
+    let Some(mut storage) = storage_of(&next) else {
         return match next.is_applied {
             true => Ok(next),
             false => Err(UpError::other(
@@ -151,7 +172,7 @@ pub(super) fn resolve(
             && storage_of(&recorded).map(|it| it.location()) != Some(storage.location());
         if is_moved || !recorded.selects_like(&next) {
             let message = format!(
-                "{} has the restore of recovery point {point}, whose bucket, point, --exact and topics cannot be changed any more: name another --data-dir",
+                "{} has the restore of recovery point {point}, whose bucket, point, --until, --exact and topics cannot be changed any more: name another --data-dir",
                 path.display()
             );
             return Err(UpError::other(message, ""));
@@ -167,6 +188,7 @@ pub(super) fn resolve(
             return Err(UpError::other(message, ""));
         }
     }
+    storage.takeover_generation = storage.takeover_generation.max(next.options.takeover_generation);
     (spec.remote_storage, spec.restore) = (Some(Box::new(storage.clone())), Some(Box::new(next.spec())));
     if let Some(violation) = resources.cluster.violations().first() {
         return Err(UpError::other(
@@ -174,8 +196,24 @@ pub(super) fn resolve(
             "ottla up --help",
         ));
     }
-    storage.directory().filter(|_| next.point.is_none()).map_or(Ok(()), |dir| check_directory(dir, path))?;
+    match storage.directory() {
+        Some(dir) if next.may_start_empty() => check_mounted(dir)?,
+        Some(dir) if next.point.is_none() => check_directory(dir, path)?,
+        _ => {}
+    }
     Ok(next)
+}
+
+/// A missing directory may be on a volume that is not mounted, so it does not count as a bucket without a backup.
+fn check_mounted(dir: &str) -> Result<(), UpError> {
+    let path = Path::new(dir);
+    if path.is_relative() || path.is_dir() {
+        return Ok(());
+    }
+    let message = format!(
+        "cannot tell whether {dir} has a backup, because there is no such directory: mount it, or create it to start empty"
+    );
+    Err(UpError::other(message, format!("mkdir -p {}", crate::shell::path(&path))))
 }
 
 /// A wrong directory is named before a data directory is created.
@@ -197,12 +235,48 @@ fn check_directory(name: &str, data_dir: &Path) -> Result<(), UpError> {
 
 impl Restored {
     pub(crate) fn is_drill(&self) -> bool {
-        !self.has_taken_over && !self.spec().take_over
+        !self.has_taken_over && !self.spec().takes_over()
     }
 
     /// Whether this is the first start that asks for a takeover.
     pub(super) fn is_taking_over(&self) -> bool {
         !self.has_taken_over && self.spec().take_over
+    }
+
+    /// Whether the cluster starts empty if the bucket has no backup.
+    pub(crate) fn may_start_empty(&self) -> bool {
+        self.point.is_none() && self.declared.if_backup_exists
+    }
+
+    /// Takes the manifest's `spec.restore`.
+    fn declare(&mut self, restore: Option<&Restore>) {
+        match restore {
+            // Such a manifest is meant for the next disaster, and so it ends no drill either.
+            Some(restore) if restore.if_backup_exists && self.point.is_some() => {
+                self.declared.take_over |= restore.take_over;
+            }
+            Some(restore) => self.declared = restore.clone(),
+            None => {}
+        }
+        if self.is_explicit {
+            self.declared.if_backup_exists = false;
+        }
+    }
+
+    /// Takes the options of this start. Once the point is chosen, those that are left out keep their values.
+    fn request(&mut self, mut options: RestoreOptions) {
+        let recorded = std::mem::take(&mut self.options);
+        options.bucket = options.bucket.or(recorded.bucket);
+        if options.until_text.is_some() && options.until_text == recorded.until_text {
+            options.spec.until.clone_from(&recorded.spec.until);
+        }
+
+        if self.point.is_some() {
+            options.spec = overlaid(&options.spec, &recorded.spec);
+            options.until_text = options.until_text.or(recorded.until_text);
+            options.takeover_generation = options.takeover_generation.or(recorded.takeover_generation);
+        }
+        self.options = options;
     }
 
     fn spec(&self) -> Restore {
@@ -213,6 +287,7 @@ impl Restored {
         let [own, other] = [self, other].map(Self::spec);
         let choice = |it: &Restore| it.point.clone().filter(|point| point != "latest");
         (choice(&own) == choice(&other) || other.point == self.point)
+            && own.until == other.until
             && own.exact == other.exact
             && (own.topics, own.exclude_topics) == (other.topics, other.exclude_topics)
     }

@@ -11,6 +11,7 @@ fn options(url: &str, topic: &str) -> RestoreOptions {
     RestoreOptions {
         bucket: Some(RestoreBucket { url: url.to_owned(), ..Default::default() }),
         spec: Restore { topics: vec![topic.to_owned()], ..Default::default() },
+        ..Default::default()
     }
 }
 
@@ -100,4 +101,56 @@ fn only_an_edit_after_the_restore_replaces_a_restored_default() {
     assert!(!is_edited(&restored, "log.retention.hours", "1"));
     assert!(is_edited(&restored, "log.retention.hours", "2"));
     assert!(is_edited(&restored, "ottla.remote.backup.keep.daily", "7"));
+}
+
+#[test]
+fn a_relative_time_keeps_its_first_meaning() {
+    let until = |text: &str, time: &str| {
+        let mut options = options("s3://a", "t");
+        options.until_text = Some(text.to_owned());
+        options.spec.until = Some(format!("2027-01-31T{time}.000Z"));
+        Some(options)
+    };
+    let (spec, mut recorded) = start(until("-1h", "11:00:00"), &Restored::default()).unwrap();
+    assert_eq!(start(until("-1h", "11:05:00"), &recorded).unwrap().0, spec);
+    assert_ne!(start(until("-2h", "10:05:00"), &recorded).unwrap().0, spec);
+
+    recorded.point = Some("20270131T120000Z-0123456789ab".to_owned());
+    assert_eq!(start(until("-1h", "11:05:00"), &recorded).unwrap().0, spec);
+    assert!(start(until("-2h", "10:05:00"), &recorded).unwrap_err().contains("cannot be changed"));
+}
+
+fn start_conditional(
+    url: &str,
+    options: Option<&RestoreOptions>,
+    recorded: Restored,
+) -> Result<Restored, String> {
+    let manifest =
+        format!("{BARE_MANIFEST}  remoteStorage: {{url: '{url}'}}\n  restore: {{ifBackupExists: true}}\n");
+    let mut resources = Resources::parse("a.yaml", &manifest).unwrap();
+    resolve(&mut resources, Path::new("data"), options, recorded).map_err(|error| error.to_string())
+}
+
+#[test]
+fn a_conditional_restore_takes_over_unless_it_is_a_drill() {
+    let first_day = start_conditional("file:backup", None, Restored::default()).unwrap();
+    assert!(first_day.may_start_empty() && !first_day.is_drill());
+
+    let explicit =
+        start_conditional("file:backup", Some(&options("s3://a", "t")), Restored::default()).unwrap();
+    assert!(start_conditional("file:backup", None, explicit).unwrap().is_drill());
+
+    let mut drill = Restored::default();
+    drill.point = Some("20270131T120000Z-0123456789ab".to_owned());
+    assert!(start_conditional("file:backup", None, drill).unwrap().is_drill());
+}
+
+#[test]
+fn a_missing_directory_is_not_taken_for_an_empty_bucket() {
+    let dir = tempfile::tempdir().unwrap();
+    let url = format!("file://{}", dir.path().display());
+    assert!(start_conditional(&url, None, Restored::default()).is_ok());
+
+    let error = start_conditional(&format!("{url}/unmounted"), None, Restored::default()).unwrap_err();
+    assert!(error.contains("mount it"), "{error}");
 }

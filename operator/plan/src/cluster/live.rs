@@ -2,6 +2,7 @@
 
 pub(super) mod adoption;
 pub(super) mod approval;
+pub(super) mod bucket_wait;
 pub(super) mod budgets;
 pub(super) mod certificates;
 pub(super) mod configuration;

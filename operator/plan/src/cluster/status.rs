@@ -11,8 +11,8 @@ use super::build::listeners;
 use super::compare::Plan;
 use super::live::pods::{PodFailure, PodState, find, state, stuck_terminating};
 use super::live::{
-    corrections, diagnosis, failed_volumes, health, image, inherited_config, point_requests, remote, restore,
-    rollout,
+    bucket_wait, corrections, diagnosis, failed_volumes, health, image, inherited_config, point_requests,
+    remote, restore, rollout,
 };
 use super::names::{Names, node_ids};
 use super::validate::configuration;
@@ -100,6 +100,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         image: image::last_ready_image(facts),
         features: facts.features.as_ref().unwrap_or(&facts.status.features).clone(),
         remote_location: remote::used_location(facts),
+        bucket_wait: bucket_wait::status(facts),
         backup: health::backup_status(facts),
         backup_request: point_requests::on_demand(facts, progress.point_response.as_ref()),
         backup_before_stop: point_requests::before_stop(facts, problems, progress.point_response.as_ref()),
@@ -205,7 +206,7 @@ fn verdict(
         };
     }
     if ready == all {
-        if let Some(problem) = registry::problem(facts) {
+        if let Some(problem) = bucket_wait::problem(facts).or_else(|| registry::problem(facts)) {
             let health = if problem.is_stalled { Health::Stalled } else { Health::Reconciling };
             return (health, Cause::Own(problem.reason), problem.message);
         }

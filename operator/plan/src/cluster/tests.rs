@@ -14,6 +14,7 @@ mod kerberos;
 mod listeners;
 mod pod_templates;
 mod point_requests;
+mod rebuilds;
 mod registry;
 mod registry_access;
 mod remote;

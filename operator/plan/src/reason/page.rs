@@ -19,11 +19,11 @@ responds, enough in-sync replicas and disk space. An outage is reported after 10
 | `StorageHealthy` | clusters | `False` while a PersistentVolumeClaim (PVC) is nearly full or full. |
 | `ReplicasSpread` | clusters | `False` while replicas or voters share a Kubernetes node. Only a warning. \
 |
-| `RemoteStorageReady` | clusters | Present with a bucket; `True` when every broker can use it. It does not \
-affect `Ready`. |
+| `RemoteStorageReady` | clusters | Present with a bucket; `True` when every broker can use it. It affects \
+`Ready` only in a new cluster with a backup. |
 | `BackupReady` | clusters | Present with a backup, except in a drill; `True` while the newest recovery point is \
 recent, complete and not known to be damaged, and the verification is not overdue. It does not affect `Ready`. |
-| `Restored` | clusters | Present with a restore; `True` once it is complete. Its message says what the restore lacks, and \
+| `Restored` | clusters | Present with a restore, unless `ifBackupExists` has restored nothing; `True` once it is complete. Its message says what the restore lacks, and \
 whose retention is held. |
 | `KeytabsComplete` | clusters | Present with a Kerberos listener; `True` when its keytab has a key for \
 every advertised host. |

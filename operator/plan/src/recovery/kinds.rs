@@ -64,7 +64,8 @@ impl Owning for KafkaTopic {
 
     fn ownership(&self) -> Option<Ownership> {
         let id = self.status.topic_id.clone().filter(|_| self.has_claimed())?;
-        Some(Ownership { topic_id: Some(id), ..self.as_owner() })
+        let inherited_config = self.status.inherited_config.clone();
+        Some(Ownership { topic_id: Some(id), inherited_config, ..self.as_owner() })
     }
 
     fn is_named_by(&self, owner: &Ownership) -> bool {

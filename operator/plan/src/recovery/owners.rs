@@ -26,6 +26,9 @@ pub struct Ownership {
     pub(crate) topic_id: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) parts: Vec<UserPart>,
+    /// The `status.inheritedConfig` of a topic.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) inherited_config: Vec<String>,
 }
 
 #[derive(PartialEq, Serialize, Deserialize)]

@@ -178,6 +178,8 @@ impl KafkaTopic {
         }
         match cluster {
             ClusterAvailability::Unknown => Approach::Skip,
+            // This only cancels the restore. No client has seen its topic, so there is nothing to retain.
+            ClusterAvailability::Reachable if self.is_restoring() => Approach::Delete,
             _ if self.spec.deletion_policy == DeletionPolicy::Retain => {
                 Approach::Release("spec.deletionPolicy is Retain".to_owned())
             }
@@ -243,9 +245,14 @@ impl KafkaTopic {
         Topic { partition_count, ..wanted }
     }
 
-    /// The spec, without what it leaves to a mirror link.
+    /// The spec with the inherited configs, and without what it leaves to a mirror link.
     fn yielded(&self, live: Option<&LiveTopic>) -> Topic {
-        let spec = Topic::from(&self.spec);
+        let mut spec = Topic::from(&self.spec);
+        if let Some(live) = live {
+            spec = spec
+                .with_live_values(&live.topic, |key| self.inherited_keys().any(|inherited| inherited == key));
+        }
+
         match live {
             Some(LiveTopic { topic, copy_of: Some(copy), .. }) => copy.yielded(&spec, topic),
             _ => spec,
@@ -326,12 +333,12 @@ impl KafkaTopic {
     pub fn next(&self, live: Option<&LiveTopic>) -> TopicAction {
         let name = self.topic_name();
         let Some(live) = live else {
-            let existed = self.status.topic_id.is_some();
-            return TopicAction::Create(existed.then(|| ResourceEvent {
+            return TopicAction::Create(self.status.topic_id.as_ref().map(|id| ResourceEvent {
                 is_warning: true,
                 reason: Reason::TopicLost,
                 note: format!(
-                    "topic '{name}' was deleted directly in Kafka and has been recreated; its records are lost"
+                    "topic '{name}' was deleted directly in Kafka and has been recreated; its records are lost, unless a \
+                     backup has the topic ID {id}"
                 ),
             }));
         };
@@ -397,6 +404,12 @@ impl KafkaTopic {
     pub fn status(&self, verdict: &Verdict, live: Option<&LiveTopic>, now: &str) -> KafkaTopicStatus {
         let before = &self.status;
         let seen = live.filter(|_| self.has_finalizer);
+        let inherited_config = if verdict.health == Health::Ready {
+            self.inherited_keys().map(str::to_owned).collect()
+        } else {
+            before.inherited_config.clone()
+        };
+
         KafkaTopicStatus {
             observed_generation: self.generation,
             conditions: verdict.conditions(&before.conditions, self.generation, now),
@@ -412,6 +425,9 @@ impl KafkaTopic {
             topic_id: seen.map(|live| live.id.clone()).or_else(|| before.topic_id.clone()),
             partitions: seen.map(|live| live.topic.partition_count).or(before.partitions),
             replicas: seen.and_then(|live| live.topic.replication_factor).or(before.replicas),
+            restore: before.restore.clone(),
+            inherited_config,
+            backup_before_deletion: before.backup_before_deletion.clone(),
         }
     }
 }

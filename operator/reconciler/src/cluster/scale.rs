@@ -58,6 +58,14 @@ pub(super) async fn retired<E: Env>(
     if retired.is_empty() || facts.cluster.spec.paused {
         return (facts, Vec::new());
     }
+    if let Err(Problem { message, .. }) = check_topic_restores(&facts, client).await {
+        tracing::info!(
+            cluster = facts.cluster.metadata.name,
+            cause = message,
+            "keeping the PVCs of scaled-away nodes for now"
+        );
+        return (facts, Vec::new());
+    }
     let ids = retired.iter().map(|retired| retired.node).collect();
     let (free, held) = match gate::may_remove(client, &ids).await {
         Ok(response) => response,
@@ -260,6 +268,10 @@ async fn reduce<E: Env>(
 
 /// Scales StatefulSets down once the nodes to be removed have no replicas and are not voters.
 async fn shrink<E: Env>(worker: &Worker<E>, key: &Key, facts: &Facts, client: &Client<E>) -> Vec<Problem> {
+    if let Err(problem) = check_topic_restores(facts, client).await {
+        return vec![problem];
+    }
+
     let mut problems = Vec::new();
     for Shrink { id, object, nodes } in plan::cluster::shrinks(facts) {
         let (free, held) = match gate::may_remove(client, &nodes).await {
@@ -279,6 +291,24 @@ async fn shrink<E: Env>(worker: &Worker<E>, key: &Key, facts: &Facts, client: &C
         problems.extend(reduce(worker, key, facts, &id, &object, &free).await);
     }
     problems
+}
+
+/// Fails while a topic is being restored, because the metadata does not show its replicas. Call it before the replicas
+/// are counted, so that a restore which ends in between is not missed.
+async fn check_topic_restores<E: Env>(facts: &Facts, client: &Client<E>) -> Result<(), Problem> {
+    if facts.cluster.spec.remote_storage.is_none() {
+        return Ok(());
+    }
+
+    let recovery = admin::topic_restore::recovery(client).await.map_err(|error| unreachable(&error))?;
+    let Some(restore) = recovery.topic_restores.iter().find(|restore| !restore.is_complete()) else {
+        return Ok(());
+    };
+    let message = format!(
+        "the scale-down waits for the restore of topic {}, which 'ottla backups status' shows",
+        restore.topic
+    );
+    Err(Problem::transient(Reason::Restoring, message))
 }
 
 fn still_in_use(facts: &Facts, held: &BTreeMap<NodeId, usize>) -> Problem {

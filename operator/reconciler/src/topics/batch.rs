@@ -10,7 +10,7 @@ use plan::topics::{self, Change, LiveTopic, Topic, TopicAction};
 use plan::{Health, Reason};
 
 use super::kafka::{self, Failure, Found};
-use super::{Topics, copies};
+use super::{Topics, copies, restore};
 use crate::context::Context;
 use crate::managed::{self, Batch, Requeue, add_finalizer, concurrently};
 
@@ -91,13 +91,16 @@ pub(super) async fn reconcile<E: Env>(
         );
     }
     reports.extend(unknown.into_iter().map(|resource| Report::unchanged(resource, Requeue::Failed)));
-    let mut tasks = Vec::new();
+    for (name, found) in &mut found {
+        found.live.copy_of = copies.found.remove(name);
+    }
+
     let all = resources.clone();
+    let resources = restore::reconcile(batch, resources, &found, reports).await;
+
+    let mut tasks = Vec::new();
     for resource in resources {
-        let mut found = found.remove(resource.object.topic_name());
-        if let Some(found) = &mut found {
-            found.live.copy_of = copies.found.remove(resource.object.topic_name());
-        }
+        let found = found.remove(resource.object.topic_name());
         let wanted = resource.object.wanted(found.as_ref().map(|found| &found.live));
         let next = resource.object.next_with(found.as_ref().map(|found| &found.live), batch.inheritance);
         match (next, found) {
@@ -298,6 +301,7 @@ fn report_found<E: Env>(
         return Report { event, ..leaderless(resource, Some(found.live)) };
     }
     let mut verdict = verdict.unwrap_or_else(topics::ready);
+    resource.object.explain_restore(&mut verdict);
     let replicas = found.live.topic.replication_factor.and_then(|count| usize::try_from(count).ok());
     let risks = topics::risks(replicas.unwrap_or(0), batch.cluster.grants.broker_count, &found.risk_configs);
     let warning = resource.object.warn(&mut verdict, &risks);

@@ -25,7 +25,7 @@ const FENCE_SECONDS_MAX: i32 = i32::MAX;
 pub(in crate::cluster) fn pod_template(facts: &Facts, pool: &Pool, placement: &Placement) -> PodTemplateSpec {
     let (cluster, image) = (&facts.cluster, facts.image());
     let mut effective = cluster.clone();
-    effective.spec.restore.take_if(|_| restore::status(facts).is_none());
+    effective.spec.restore = restore::for_pods(facts);
     let mut node_spec = NodeSpec::of_pool(&effective, pool);
     let mut labels = pod_labels(cluster, pool);
     if let Some(remote) = &mut node_spec.remote {

@@ -180,6 +180,8 @@ pub struct Assessment {
     space: space::Report,
     pub(super) bucket: bucket::Report,
     pub(super) recovery: Option<ProbedRecovery>,
+    /// Whether the probe found a topic of an application. The names of the cluster's own topics start with `_`.
+    pub(super) has_topics: bool,
     /// `None` if the probe does not tell.
     spread: Option<Finding>,
     /// The pods of the responding brokers that have a replica outside its ISR.
@@ -227,6 +229,11 @@ impl Topology {
                 .recovery
                 .clone()
                 .filter(|it| it.restore.is_some() || probe.responding.iter().any(is_ready)),
+            has_topics: probe
+                .partitions
+                .iter()
+                .flatten()
+                .any(|partition| !partition.at.topic.starts_with('_')),
             is_down: !self.has_running_broker(),
             is_confirmed: outage.is_some() && failing_for >= availability::FAILOVER_MAX,
             outage,

@@ -1,6 +1,6 @@
 //! Whether a restore created the cluster, and how far it is. The brokers know; the status remembers.
 
-use api::RestoreStatus;
+use api::{Restore, RestoreStatus};
 use render::{NodeRole, NodeSpec};
 
 use super::health::{ProbedRecovery, RESTORED};
@@ -19,6 +19,10 @@ pub(in crate::cluster) fn probed(facts: &Facts) -> Option<&ProbedRecovery> {
 
 /// The restore; `None` if no restore created the cluster.
 pub(in crate::cluster) fn status(facts: &Facts) -> Option<RestoreStatus> {
+    if has_started_empty(facts) {
+        return None;
+    }
+
     let spec = &facts.cluster.spec;
     let stored = facts.status.restore.clone().filter(|stored| stored.phase != PENDING);
     match (stored, probed(facts).and_then(|it| it.restore.clone())) {
@@ -34,11 +38,26 @@ pub(in crate::cluster) fn status(facts: &Facts) -> Option<RestoreStatus> {
         }
         (None, None) => is_pending(facts).then(|| RestoreStatus {
             phase: PENDING.to_owned(),
-            drill: spec.restore.as_ref().is_none_or(|restore| !restore.take_over),
+            drill: spec.restore.as_ref().is_none_or(|restore| !restore.takes_over()),
             ..RestoreStatus::default()
         }),
         (stored, probed) => probed.or(stored),
     }
+}
+
+/// Whether `ifBackupExists` has found no backup.
+fn has_started_empty(facts: &Facts) -> bool {
+    let Some(probed) = probed(facts) else { return false };
+
+    // A broker that restarts with the keys may report the first phase until it has read the metadata.
+    let is_verifying = probed.restore.as_ref().is_some_and(|restore| restore.phase == "Verifying");
+    let has_owned_bucket = facts.status.remote_location.is_some();
+    probed.has_started_empty || (is_verifying && has_owned_bucket && has_run_without_restore(facts))
+}
+
+/// Whether the stored status is that of a cluster which has had a ready pod, and no restore.
+fn has_run_without_restore(facts: &Facts) -> bool {
+    facts.status.image.is_some() && facts.status.restore.is_none()
 }
 
 /// Whether the nodes have or will get the keys of a restore, and no broker has said that it ignores them.
@@ -56,8 +75,24 @@ fn is_pending(facts: &Facts) -> bool {
     let mut all = of_sets.chain(pods::all(facts).filter_map(|(_, pod)| pod.annotation(NODE_SPEC))).peekable();
     match all.peek() {
         None => spec.restore.is_some(),
-        Some(_) => all.any(|text| NodeSpec::from_json(text).is_ok_and(|it| it.restore.is_some())),
+        Some(_) => {
+            // The pods of a cluster that has started empty keep the keys until their next restart.
+            let mut restores = all.filter_map(|text| NodeSpec::from_json(text).ok()?.restore);
+            restores.any(|restore| !restore.if_backup_exists || !has_run_without_restore(facts))
+        }
     }
+}
+
+/// The part of `spec.restore` that new pods get.
+pub(in crate::cluster) fn for_pods(facts: &Facts) -> Option<Box<Restore>> {
+    let status = status(facts)?;
+    let mut restore = facts.cluster.spec.restore.clone()?;
+
+    // Only `takeOver` ends a drill.
+    if status.is_complete() && status.drill {
+        restore.if_backup_exists = false;
+    }
+    Some(restore)
 }
 
 /// The restore, unless it is known to be complete.
@@ -78,11 +113,16 @@ pub(in crate::cluster) fn holds_scaling(facts: &Facts) -> bool {
 
 /// Whether a node must restart for `spec.restore`. Once the restore is complete, only a takeover matters.
 pub(in crate::cluster) fn needs_restart(facts: &Facts, running: &NodeSpec, wanted: &NodeSpec) -> bool {
-    let takes_over = |spec: &NodeSpec| spec.restore.as_ref().is_some_and(|it| it.take_over);
-    wanted.restore.is_some()
-        && wanted.roles.contains(&NodeRole::Broker)
-        && status(facts).is_some_and(|restore| match restore.is_complete() {
-            true => takes_over(wanted) && !takes_over(running),
-            false => running.restore != wanted.restore || running.broker_count > wanted.broker_count,
-        })
+    let Some(desired) = &wanted.restore else { return false };
+    let Some(status) = status(facts) else { return false };
+    if !wanted.roles.contains(&NodeRole::Broker) {
+        return false;
+    }
+
+    if !status.is_complete() {
+        return running.restore != wanted.restore || running.broker_count > wanted.broker_count;
+    }
+    let requests_takeover = desired.take_over && !desired.if_backup_exists;
+    let has_request = |restore: &Restore| if status.drill { restore.take_over } else { restore.takes_over() };
+    requests_takeover && !running.restore.as_ref().is_some_and(has_request)
 }

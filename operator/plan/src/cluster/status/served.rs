@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::registry;
 use crate::cluster::build::listeners;
-use crate::cluster::live::{pods, remote, restore};
+use crate::cluster::live::{bucket_wait, pods, remote, restore};
 use crate::cluster::names::{NODE_SPEC, Names, PLACEMENT, broker_pools, node_ids};
 use crate::cluster::{Facts, clients_ca};
 use crate::managed::Grants;
@@ -129,6 +129,7 @@ pub fn grants(facts: &Facts) -> Grants {
         has_backup: facts.cluster.spec.has_backup(),
         is_restored: restore.is_some(),
         is_unfinished: restore.as_ref().is_some_and(|it| !it.is_complete()),
+        awaits_bucket: bucket_wait::status(facts).is_some(),
         holds_workers: restore.is_some_and(|it| it.drill) && !allows_workers,
     };
     let running =

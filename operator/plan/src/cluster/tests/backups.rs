@@ -10,7 +10,7 @@ const KEEP_DAILY: &str = "ottla.remote.backup.keep.daily";
 const WAITS: &str = "False Restoring Reconciling";
 const READY: &str = "True Ready -";
 
-fn set_restore(world: &mut World, yaml: &str) -> Vec<String> {
+pub(super) fn set_restore(world: &mut World, yaml: &str) -> Vec<String> {
     world.facts.cluster.spec.restore = serde_yaml::from_str(yaml).unwrap();
     restarts(&world.reconcile())
 }
@@ -24,8 +24,9 @@ pub(super) fn restoring() -> World {
 }
 
 pub(super) fn probe(world: &mut World, recovery: Option<ProbedRecovery>) -> Plan {
+    let has_owner = recovery.as_ref().is_some_and(|recovery| recovery.restore.is_none());
     let (voters, partitions, buckets) =
-        (Some([0].into()), Some(Vec::new()), [(0, ProbedBucket::default())].into());
+        (Some([0].into()), Some(Vec::new()), [(0, ProbedBucket { has_owner, problem: None })].into());
     let probe = Probe { responding: [0].into(), voters, partitions, buckets, recovery, ..Probe::default() };
     world.facts.health = Some(Topology::of(&world.facts).assess(&probe, std::time::Duration::ZERO));
     world.reconcile()
@@ -230,7 +231,14 @@ fn a_restored_default_stays_until_the_spec_has_replaced_it() {
 
 #[test]
 fn the_settings_of_immutable_points_wait_for_an_image_that_has_them() {
-    for (restore, keep_daily) in [("{exact: true}", None), ("{point: 'pin:a'}", None), ("{}", Some("7"))] {
+    for (restore, keep_daily) in [
+        ("{exact: true}", None),
+        ("{point: 'pin:a'}", None),
+        ("{point: a}", None),
+        ("{until: '2027-01-31T12:00:00Z'}", None),
+        ("{ifBackupExists: true}", None),
+        ("{}", Some("7")),
+    ] {
         let mut world = restoring();
         world.facts.configs.as_mut().unwrap().known_keys.insert("ottla.remote.url".to_owned(), None);
         world.set_config(KEEP_DAILY, keep_daily);

@@ -43,14 +43,18 @@ const FEATURES: [Feature; 11] = [
         refusal: Some(["node spec version 7", "is newer than"]),
     },
     Feature {
-        name: "restore.exact and a pin in restore.point",
-        is_used: |spec| spec.restore.as_ref().is_some_and(|restore| restore.is_exact_or_pinned()),
+        name: "restore.exact, restore.until, restore.ifBackupExists, and a pin or a fraction of a second in restore.point",
+        is_used: |spec| spec.restore.as_ref().is_some_and(|restore| restore.needs_immutable_points()),
         is_supported: may_have_immutable_points,
         refusal: Some(["node spec version 7", "is newer than"]),
     },
     Feature {
-        name: "the keys ottla.remote.backup.* in spec.config",
-        is_used: |spec| spec.config.keys().any(|key| key.starts_with("ottla.remote.backup.")),
+        name: "the keys ottla.remote.backup.* and ottla.remote.restore.* in spec.config",
+        is_used: |spec| {
+            spec.config.keys().any(|key| {
+                key.starts_with("ottla.remote.backup.") || key.starts_with("ottla.remote.restore.")
+            })
+        },
         is_supported: may_have_immutable_points,
         refusal: None,
     },

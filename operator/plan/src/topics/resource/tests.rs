@@ -23,6 +23,7 @@ fn resource(name: &str, created_at: i64) -> KafkaTopic {
             adopt: false,
             drift: Drift::default(),
             deletion_policy: DeletionPolicy::Delete,
+            restore: None,
         },
         status: KafkaTopicStatus::default(),
     }
@@ -248,7 +249,11 @@ fn a_topic_of_another_namespace_needs_a_grant() {
 
 #[test]
 fn the_prefixes_of_a_grant_limit_the_topics_of_its_namespace() {
-    let grant = api::UserNamespace { namespace: "ns".to_owned(), prefixes: vec!["shop.".to_owned()] };
+    let grant = api::UserNamespace {
+        allow_restores: false,
+        namespace: "ns".to_owned(),
+        prefixes: vec!["shop.".to_owned()],
+    };
     for topic_namespaces in [vec![], vec!["ns".to_owned()], vec!["*".to_owned()]] {
         let grants = Grants { topic_namespaces, user_namespaces: vec![grant.clone()], ..Grants::default() };
         assert_eq!(foreign(settled("shop.orders")).denial(&grants), None);

@@ -12,13 +12,15 @@ pub(super) fn checked(bucket: BucketState) -> Option<ProbedBucket> {
 }
 
 pub(super) fn recovery(buckets: &[&BucketState]) -> Option<ProbedRecovery> {
-    let Recovery { backup, restore, is_drill } = Recovery::of_buckets(buckets.iter().copied())?;
+    let Recovery { backup, restore, is_drill, has_started_empty, .. } =
+        Recovery::of_buckets(buckets.iter().copied())?;
     let problem = |it: &RemoteProblem| RecoveryProblem::new(&it.reason, &it.message);
     let of_bucket = buckets.iter().find_map(|it| it.problem.as_ref());
     Some(ProbedRecovery {
         is_overdue: (backup.is_enabled && backup.age.is_some()).then(|| backup.is_overdue()),
         is_verification_overdue: backup.is_verification_overdue(),
         backup_problem: of_bucket.or(backup.problem.as_ref()).map(problem),
+        has_started_empty,
         point: newest_point(backup),
         restore_problem: restore.as_ref().and_then(|it| it.problem.as_ref()).map(problem),
         restore: restore.map(|it| RestoreStatus {
@@ -26,6 +28,7 @@ pub(super) fn recovery(buckets: &[&BucketState]) -> Option<ProbedRecovery> {
             drill: is_drill,
             point_time: it.point.as_ref().and_then(time),
             point: it.point.map(|point| point.name),
+            until: it.until.and_then(admin::topic_restore::rfc3339),
             partitions: it.partition_count,
             restored_partitions: it.restored_partition_count,
             download_bytes: it.download_bytes,

@@ -21,6 +21,7 @@ fn key(name: &str) -> Key {
 /// A resource of the cluster `demo`, as the API server sends it.
 fn resource(name: &str, version: u64, generation: i64) -> Resource {
     let spec = KafkaTopicSpec {
+        restore: None,
         cluster: "demo".to_owned(),
         cluster_namespace: None,
         topic_name: None,

@@ -1,5 +1,5 @@
-//! What the brokers report of their bucket: the condition `RemoteStorageReady`. It never affects `Ready` or a restart,
-//! because the brokers work without the store.
+//! What the brokers report of their bucket: the condition `RemoteStorageReady`. It never affects a restart, and `Ready`
+//! only in a new cluster, because the brokers work without the store.
 
 use std::collections::BTreeSet;
 

@@ -31,6 +31,8 @@ pub struct ProbedRecovery {
     pub restore: Option<RestoreStatus>,
     /// What the restore waits for.
     pub restore_problem: Option<RecoveryProblem>,
+    /// Whether `ifBackupExists` has found no backup.
+    pub has_started_empty: bool,
 }
 
 /// A problem that a broker reports. A store's errors of one reason are equal, because each has other request ids.
@@ -187,14 +189,12 @@ fn progress(facts: &Facts, restore: &RestoreStatus) -> Finding {
 
 fn restored(facts: &Facts) -> Option<Finding> {
     let Some(restore) = restore::status(facts) else {
+        if facts.cluster.spec.restore.as_ref()?.if_backup_exists {
+            return None;
+        }
         let message = "spec.restore has no effect, because this cluster was created without it: remove the field, and \
                        restore into a new KafkaCluster with new volumes";
-        return facts
-            .cluster
-            .spec
-            .restore
-            .as_ref()
-            .map(|_| Finding::new(false, Reason::RestoreIgnored, message));
+        return Some(Finding::new(false, Reason::RestoreIgnored, message));
     };
     let warning = restore.warning.as_ref().map(|warning| format!(", but {warning}")).unwrap_or_default();
     let complete = format!("the restore is complete{warning}");

@@ -1,0 +1,11 @@
+# refused: spec.restore.topics: ifBackupExists takes
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: demo}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  remoteStorage: {url: "s3://records/main", credentials: {secretName: keys}, backup: true}
+  restore: {ifBackupExists: true, topics: [a]}

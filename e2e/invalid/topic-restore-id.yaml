@@ -1,0 +1,7 @@
+# refused: spec.restore.topicId: use a topic ID
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaTopic
+metadata: {name: orders}
+spec:
+  cluster: demo
+  restore: {topicId: orders}

@@ -1,0 +1,192 @@
+//! Restores the missing topics that have `spec.restore`, before the other topics are created.
+//!
+//! As on Kubernetes, a restore continues at the next start, an edit cancels an unfinished one, and the restored configs
+//! stay until the manifest names them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use admin::topic_restore;
+use client::{Client, RemoteProblem, TopicRestoreState};
+use env::{Env, machine::Machine};
+use plan::Health;
+use plan::topics::restore::{describe, fault_verdict, is_requested_by, requester};
+use serde::{Deserialize, Serialize};
+
+use super::{NOTE_INTERVAL, POLL_INTERVAL};
+use crate::UpError;
+use crate::cluster::LocalCluster;
+use crate::data_dir::DataDir;
+use crate::resources::Topic;
+
+/// The owner of the requests.
+const OWNER: &str = "ottla-up";
+/// The pause before a request is repeated. Each reads all recovery points.
+const REQUEST_BACKOFF: Duration = Duration::from_secs(1);
+
+/// By topic name.
+pub(crate) type InheritedConfigs = BTreeMap<String, InheritedConfig>;
+
+/// The config keys of a restored topic that keep their values.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct InheritedConfig {
+    topic_id: String,
+    pub(crate) keys: BTreeSet<String>,
+}
+
+/// Returns once each topic with `spec.restore` exists. That may take any time, but a problem may last only for `limit`.
+pub(crate) async fn run(
+    env: &Machine,
+    cluster: &LocalCluster,
+    data_dir: &mut DataDir,
+    limit: Duration,
+    note: impl Fn(String),
+) -> Result<(), UpError> {
+    let topics = &cluster.resources.topics;
+    let has_bucket = cluster.resources.cluster.spec.remote_storage.is_some();
+    let has_restores = topics.values().any(|topic| topic.restore.is_some());
+    if !has_bucket && !has_restores && data_dir.state.inherited_configs.is_empty() {
+        return Ok(());
+    }
+
+    let client = cluster.admin(env, limit)?;
+    cluster.wait_for_brokers(&client, &data_dir.state.cluster_id, env.now() + limit).await?;
+    let known = topic_restore::recovery(&client).await?.topic_restores;
+    for outdated in known.iter().filter(|state| is_outdated(state, topics)) {
+        client.cancel_topic_restore(&outdated.topic).await?;
+        note(format!(
+            "topic {}: cancelled its unfinished restore, because the file has changed",
+            outdated.topic
+        ));
+    }
+
+    let existing = client.all_topics().await?;
+    let mut restored: BTreeSet<&str> = BTreeSet::new();
+    for (name, topic) in topics {
+        let is_restored =
+            |state: &TopicRestoreState| state.topic == *name && is_requested_by(&state.requester, OWNER);
+        if known.iter().any(is_restored) {
+            restored.insert(name);
+        }
+
+        let Some(spec) = &topic.restore else { continue };
+        if !existing.topics.contains_key(name) {
+            let state = restore(&client, name, topic, spec, limit, &note).await?;
+            note(format!("topic {name} {}", describe(&topic_restore::observed(&state).status)));
+            restored.insert(name);
+        } else if !restored.contains(name.as_str()) {
+            note(format!(
+                "topic {name}: not restored, because spec.restore has no effect while the topic exists"
+            ));
+        }
+    }
+
+    record(&client, topics, &restored, data_dir, &note).await
+}
+
+/// Whether an earlier start has left an unfinished restore that the manifest no longer has.
+fn is_outdated(state: &TopicRestoreState, topics: &BTreeMap<String, Topic>) -> bool {
+    let desired = topics.get(&state.topic).and_then(|topic| topic.restore.as_deref());
+    !state.is_complete()
+        && is_requested_by(&state.requester, OWNER)
+        && desired.is_none_or(|desired| requester(OWNER, desired) != state.requester)
+}
+
+/// Begins or continues one restore, and waits for its end.
+async fn restore(
+    client: &Client<Machine>,
+    name: &str,
+    topic: &Topic,
+    spec: &api::TopicRestore,
+    limit: Duration,
+    note: impl Fn(String),
+) -> Result<TopicRestoreState, UpError> {
+    let env = client.env();
+    let request = topic_restore::request(OWNER, name, &topic.desired, spec)
+        .map_err(|violation| topic.place.error_at(&violation.path, violation.message))?;
+    let failure = |problem: &RemoteProblem| {
+        UpError::from(
+            topic.place.error_at("spec.restore", format!("{}: {}", problem.reason, problem.message)),
+        )
+    };
+
+    let mut deadline = env.now() + limit;
+    let topic_id = loop {
+        match client.restore_topic(&request).await? {
+            Ok(topic_id) => break topic_id,
+            Err(refusal) if is_final(&refusal) || env.now() >= deadline => return Err(failure(&refusal)),
+            Err(_) => env.sleep(REQUEST_BACKOFF).await,
+        }
+    };
+
+    let mut next_note = env.now() + NOTE_INTERVAL;
+    loop {
+        env.sleep(POLL_INTERVAL).await;
+        let restores = topic_restore::recovery(client).await?.topic_restores;
+        let Some(state) = restores.into_iter().find(|state| state.topic_id == topic_id) else {
+            if env.now() >= deadline {
+                return Err(UpError::Timeout(format!("no broker reports the restore of topic {name}")));
+            }
+            continue;
+        };
+        if state.is_complete() {
+            return Ok(state);
+        }
+
+        match state.fault() {
+            None => deadline = env.now() + limit,
+            Some(fault) if env.now() >= deadline => return Err(failure(fault)),
+            Some(_) => {}
+        }
+        if env.now() >= next_note {
+            let fault = state.fault().map(|fault| format!("; {}: {}", fault.reason, fault.message));
+            note(format!("topic {name}: restoring, {state}{}", fault.unwrap_or_default()));
+            next_note = env.now() + NOTE_INTERVAL;
+        }
+    }
+}
+
+/// The members of a group from before the last stop remain until their sessions expire.
+fn is_final(refusal: &RemoteProblem) -> bool {
+    refusal.reason != "GroupNotEmpty"
+        && fault_verdict(&refusal.reason, &refusal.message).health == Health::Stalled
+}
+
+/// Records the `restored` topics as the manifest's own, and which configs each topic still inherits.
+async fn record(
+    client: &Client<Machine>,
+    topics: &BTreeMap<String, Topic>,
+    restored: &BTreeSet<&str>,
+    data_dir: &mut DataDir,
+    note: impl Fn(String),
+) -> Result<(), UpError> {
+    let mut owned = data_dir.state.topics.clone();
+    let mut inherited = data_dir.state.inherited_configs.clone();
+
+    let metadata = client.all_topics().await?;
+    let id_of = |name: &str| metadata.topics.get(name).map(|topic| topic.id.to_string());
+    inherited.retain(|name, config| id_of(name).as_ref() == Some(&config.topic_id));
+
+    for (name, live) in crate::topics::observe(client, topics).await? {
+        let Some(topic_id) = id_of(&name) else { continue };
+        let topic = &topics[&name];
+
+        // The topic may also have come back with its whole cluster, into a new data directory.
+        if restored.contains(name.as_str()) || (topic.restore.is_some() && !owned.contains(&name)) {
+            let keys = live.configs.into_keys().collect();
+            inherited.entry(name.clone()).or_insert(InheritedConfig { topic_id, keys });
+            owned.insert(name.clone());
+        }
+
+        let Some(config) = inherited.get_mut(&name) else { continue };
+        config.keys.retain(|key| !topic.desired.configs.contains_key(key));
+        if !config.keys.is_empty() {
+            let keys = Vec::from_iter(config.keys.clone()).join(", ");
+            note(format!("topic {name}: keeps these restored configs until the file sets them: {keys}"));
+        }
+    }
+
+    data_dir.record_inherited_configs(inherited)?;
+    data_dir.record_topics(owned)
+}
