@@ -1,8 +1,10 @@
 //! The stage `backup`: clusters under `ottla up` are lost, and restored from their buckets.
 
+mod copies;
 mod faults;
 mod lab;
 mod mistakes;
+mod names;
 mod restores;
 
 use anyhow::Result;
@@ -19,6 +21,8 @@ type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
 const STANDARD: &[Scenario] = &[
     ("a drill has all records and offsets, and changes no byte of the bucket", restores::drill),
     ("points are written, pinned and deleted on request", mistakes::commands),
+    ("whatever the list prints names a point", names::listed),
+    ("a copy restores alone, as a drill and with a takeover", copies::restores_alone),
 ];
 
 const ON_EACH_STORE: &[Scenario] = &[
@@ -39,6 +43,9 @@ const ON_A_DIRECTORY: &[Scenario] = &[
     ("ottla start restores, and says why producers must wait", faults::variables),
 ];
 
+const ON_MINIO: &[Scenario] =
+    &[("a copy needs no permission to delete, and follows a takeover", copies::least_permissions)];
+
 pub fn run(context: &Context) -> Result<Tally> {
     let (mut checks, mut clients) = (Checks::new(), Clients::start(context)?);
     let mut run_on = |name: &str, minio: Option<&Minio>, scenarios: &[&[Scenario]]| {
@@ -54,7 +61,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     run_on("a directory", None, &[STANDARD]);
     if context.full() {
         run_on("a directory", None, &[ON_EACH_STORE, ON_A_DIRECTORY]);
-        run_on("MinIO", Some(&Minio::start(context)?), &[STANDARD, ON_EACH_STORE]);
+        run_on("MinIO", Some(&Minio::start(context)?), &[STANDARD, ON_EACH_STORE, ON_MINIO]);
     }
     Ok(checks.tally())
 }

@@ -19,6 +19,8 @@ use crate::harness::up::Up;
 pub(super) struct Lab<'a> {
     pub(super) context: &'a Context,
     pub(super) clients: &'a mut Clients,
+    /// The store, unless the bucket is a directory.
+    pub(super) minio: Option<&'a Minio>,
     /// Where commands run.
     pub(super) dir: PathBuf,
     /// Where the store keeps the objects.
@@ -57,7 +59,7 @@ impl<'a> Lab<'a> {
     pub(super) fn new(
         context: &'a Context,
         clients: &'a mut Clients,
-        minio: Option<&Minio>,
+        minio: Option<&'a Minio>,
         index: usize,
     ) -> Result<Self> {
         let (dir, prefix) = (context.scratch("backup")?, format!("{BUCKET}/case-{index}"));
@@ -86,7 +88,7 @@ impl<'a> Lab<'a> {
                 "transaction.state.log.num.partitions": 1,
             },
         });
-        Ok(Self { context, clients, dir, objects, bucket, spec })
+        Ok(Self { context, clients, minio, dir, objects, bucket, spec })
     }
 
     /// Writes `main.yaml`: a cluster, its topic `orders`, and the documents in `more`.

@@ -5,10 +5,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use clap::Args;
-use env::{Bucket, BucketErrorKind, BucketFuture, Listing};
+use env::{Bucket, BucketError, BucketErrorKind, BucketFuture, Listing};
 use model::Uuid;
-use remote::{FormatError, Head, keys};
+use remote::{Entry, FormatError, Head, keys};
 
 use crate::failure::Failure;
 use crate::storage_command::config::Config;
@@ -52,6 +53,9 @@ pub(super) struct SourceArgs {
     #[arg(long, value_name = "PATH")]
     proxy_credentials: Option<String>,
 }
+
+/// A config key of a bucket, the option that sets it, and the option's value.
+pub(super) type BucketOption<'a> = (&'static str, &'static str, &'a Option<String>);
 
 /// An open bucket.
 pub(super) struct Source(pub(super) Arc<dyn Bucket>);
@@ -116,47 +120,70 @@ impl SourceArgs {
             (bucket::PROXY, "--proxy", &self.proxy),
             (bucket::PROXY_CREDENTIALS, "--proxy-credentials", &self.proxy_credentials),
         ];
-        let typed = |key: &str| options.iter().find(|(name, _, value)| *name == key && value.is_some());
-        let opened = bucket::open(&|key| match typed(key) {
-            Some((_, _, value)) => (*value).clone(),
-            // Only writes name the KMS key, and it may not fit the bucket of --url.
-            None if key == bucket::KMS_KEY => None,
-            None => config.value(key),
-        });
-        let opened = opened.map_err(|error| {
-            Failure::usage(
-                format!("{} {}", typed(error.key).map_or(error.key, |option| option.1), error.reason),
-                HELP,
-            )
-        })?;
-        opened
-            .map(Source)
+
+        // Only writes name the KMS key, and it may not fit the bucket of --url.
+        let configured = |key: &str| if key == bucket::KMS_KEY { None } else { config.value(key) };
+        Source::open(&options, &configured, HELP)?
             .ok_or_else(|| Failure::usage(format!("neither --url nor {} names a bucket", bucket::URL), HELP))
     }
 }
 
+/// Sends a request, and again while the store is unavailable.
+pub(super) async fn retrying<'a, T>(send: impl Fn() -> BucketFuture<'a, T>) -> Result<T, BucketError> {
+    let mut backoffs = BACKOFFS_MS.into_iter();
+    loop {
+        let error = match send().unless_silent(SILENCE_LIMIT, tokio::time::sleep).await {
+            Ok(value) => return Ok(value),
+            Err(error) => error,
+        };
+
+        let may_pass = matches!(
+            error.kind,
+            BucketErrorKind::Unavailable | BucketErrorKind::Throttled | BucketErrorKind::ChecksumMismatch
+        );
+        match backoffs.next() {
+            Some(ms) if may_pass => tokio::time::sleep(Duration::from_millis(ms)).await,
+            _ => return Err(error),
+        }
+    }
+}
+
 impl Source {
-    /// Sends a request, and again while the store is unavailable; `None` if the object does not exist.
+    /// `None` if neither the options nor the `configured` values, which they override, have a URL.
+    pub(super) fn open(
+        options: &[BucketOption<'_>],
+        configured: &dyn Fn(&str) -> Option<String>,
+        help: &str,
+    ) -> Result<Option<Self>, Failure> {
+        let typed = |key: &str| options.iter().find(|(name, _, value)| *name == key && value.is_some());
+        let opened = bucket::open(&|key| match typed(key) {
+            Some((_, _, value)) => (*value).clone(),
+            None => configured(key),
+        });
+
+        opened.map(|bucket| bucket.map(Self)).map_err(|error| {
+            let name = typed(error.key).map_or(error.key, |(_, option, _)| option);
+            Failure::usage(format!("{name} {}", error.reason), help)
+        })
+    }
+
+    /// Sends a read, with retries; `None` if the object does not exist.
     pub(super) async fn request<'a, T>(
         &self,
         key: &str,
         send: impl Fn() -> BucketFuture<'a, T>,
     ) -> Result<Option<T>, Failure> {
-        let mut backoffs = BACKOFFS_MS.into_iter();
-        loop {
-            let error = match send().unless_silent(SILENCE_LIMIT, tokio::time::sleep).await {
-                Ok(value) => return Ok(Some(value)),
-                Err(error) => error,
-            };
-
-            match (error.kind, backoffs.next()) {
-                (BucketErrorKind::NotFound, _) => return Ok(None),
-                (BucketErrorKind::Unavailable | BucketErrorKind::Throttled, Some(ms)) => {
-                    tokio::time::sleep(Duration::from_millis(ms)).await
-                }
-                _ => return Err(Failure::new(format!("cannot read {key} in {}: {error}", self.0), HELP)),
-            }
+        match retrying(send).await {
+            Ok(value) => Ok(Some(value)),
+            Err(error) if error.kind == BucketErrorKind::NotFound => Ok(None),
+            Err(error) => Err(Failure::new(format!("cannot read {key} in {}: {error}", self.0), HELP)),
         }
+    }
+
+    /// The bytes of a data object, which are not verified yet.
+    pub(super) async fn data(&self, key: &str, entry: &Entry) -> Result<Option<Bytes>, Failure> {
+        // One more byte shows whether it is too long.
+        self.request(key, || self.0.get_range(key, 0..entry.snapshot_range().end + 1)).await
     }
 
     pub(super) async fn get<T>(
@@ -193,10 +220,15 @@ impl Source {
         }
     }
 
+    /// The ids of the topics that have a folder.
+    pub(super) async fn topic_ids(&self) -> Result<Vec<Uuid>, Failure> {
+        Ok(self.list(keys::TOPICS).await?.folders.iter().filter_map(|name| name.parse().ok()).collect())
+    }
+
     /// The topics with these names or ids, or else all, by name.
     pub(super) async fn topics(&self, selected: &[String]) -> Result<Vec<StoredTopic>, Failure> {
         let mut topics = Vec::new();
-        for id in self.list(keys::TOPICS).await?.folders.iter().filter_map(|name| name.parse().ok()) {
+        for id in self.topic_ids().await? {
             topics.push(self.topic(id).await?);
         }
         if let Some(name) = selected.iter().find(|name| !topics.iter().any(|topic| topic.is(name))) {

@@ -103,16 +103,13 @@ impl<'a> Walk<'a> {
     async fn download(&mut self, entry: Entry) -> Checked<Object> {
         let key = entry.data_key(self.folder);
         self.named.insert(key.clone());
-        // One more byte shows whether it is too long.
-        let bytes = self
-            .source
-            .request(&key, || self.source.0.get_range(&key, 0..entry.snapshot_range().end + 1))
-            .await?;
+        let bytes = self.source.data(&key, &entry).await?;
         Ok(checked(&key, bytes.map(|bytes| decode(&bytes, entry))))
     }
 }
 
-fn decode(bytes: &Bytes, entry: Entry) -> Result<Object, FormatError> {
+/// Verifies every byte of the data object that `entry` names.
+pub(super) fn decode(bytes: &Bytes, entry: Entry) -> Result<Object, FormatError> {
     let size_bytes = entry.snapshot_range().end;
     if bytes.len() as u64 != size_bytes {
         return Err(FormatError(format!("its size is not the {size_bytes} bytes that the head describes")));

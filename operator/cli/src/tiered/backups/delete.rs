@@ -6,10 +6,13 @@ use clap::Args;
 use client::Client;
 use env::{Env, machine::Machine};
 use model::TimestampMs;
+use remote::PointChoice;
 use serde_json::json;
 
 use super::create::{backup_state, write_point};
+use super::list::cluster_points;
 use super::manage::failure;
+use super::naming::parse_choice;
 use crate::connect::Connect;
 use crate::failure::{Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, counted};
@@ -29,9 +32,9 @@ pub struct Delete {
     connect: Connect,
     #[command(flatten)]
     output: OutputArgs,
-    /// The name of one point
-    #[arg(required_unless_present = "before", value_parser = parse_name)]
-    point: Option<String>,
+    /// One point, by its name or its time as 'ottla backups list' shows it
+    #[arg(required_unless_present = "before", value_parser = parse_one)]
+    point: Option<PointChoice>,
     /// All points before this time, such as now or 2027-01-31T12:00:00Z
     #[arg(long, value_name = "TIME", conflicts_with = "point", allow_hyphen_values = true)]
     before: Option<String>,
@@ -43,22 +46,24 @@ pub struct Delete {
     timeout: Duration,
 }
 
-fn parse_name(text: &str) -> Result<String, &'static str> {
-    if remote::is_point_name(text) {
-        Ok(text.to_owned())
-    } else {
-        Err("give a name from 'ottla backups list', or a time with --before")
+/// A time without a fraction could mean one point or all before it, and `latest` may change before `--execute`.
+fn parse_one(text: &str) -> Result<PointChoice, &'static str> {
+    match parse_choice(text) {
+        Ok(PointChoice::Latest | PointChoice::Before(_)) | Err(_) => {
+            Err("give a name from 'ottla backups list', or a time with --before")
+        }
+        Ok(choice) => Ok(choice),
     }
 }
 
 pub(super) async fn run(env: Machine, args: Delete) -> Outcome {
     let cutoff = args.before.as_deref().map(|text| read_cutoff(text, env.wall_clock())).transpose()?;
+    let client = args.connect.client(env)?;
     let selection = match cutoff {
         Some(cutoff) => format_time(cutoff).replace(".000Z", "Z"),
-        None => args.point.expect("either a point or a time is required"),
+        None => find_name(&client, args.point.expect("either a point or a time is required")).await?,
     };
 
-    let client = args.connect.client(env)?;
     let mut names = client.deletable_recovery_points(&selection).await.map_err(failure)?;
     if args.execute {
         if let Some(cutoff) = cutoff {
@@ -86,6 +91,28 @@ pub(super) async fn run(env: Machine, args: Delete) -> Outcome {
         note(&format!("nothing was deleted; add --execute to delete {count}"));
     }
     Ok(0)
+}
+
+/// The point with exactly this time or pin. Unlike a restore, a deletion never takes an earlier one instead.
+async fn find_name(client: &Client<Machine>, choice: PointChoice) -> Result<String, Failure> {
+    if let PointChoice::Named(name) = choice {
+        return Ok(name);
+    }
+
+    let mut points = cluster_points(client).await?;
+    points.retain(|point| {
+        point.summary.as_ref().is_ok_and(|summary| choice == PointChoice::At(summary.time))
+            || point.pins.iter().any(|pin| choice == PointChoice::Pinned(pin.clone()))
+    });
+
+    let message = match &points[..] {
+        [point] => return Ok(point.name.clone()),
+        [] => {
+            "no recovery point has exactly this name, time or pin; for all points before a time, use --before"
+        }
+        _ => "several recovery points have this time; give the name of one",
+    };
+    Err(Failure::new(message, "ottla backups list"))
 }
 
 /// The time, rounded up to the whole seconds that the names of points have.

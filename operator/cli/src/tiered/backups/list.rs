@@ -1,210 +1,285 @@
-//! `ottla backups list` and `describe`.
+//! `ottla backups list`: the recovery points, from a bucket or through a running cluster.
 
 use std::time::Duration;
 
 use clap::Args;
+use clap::builder::Resettable;
+use client::{Client, ClientError, ListedPoint, PointSummary};
 use env::{Env, machine::Machine};
 use futures::{StreamExt, TryStreamExt};
-use model::TimestampMs;
-use remote::{Pins, PointChoice, PointDetails, PointTopic};
-use serde_json::json;
+use model::{TimestampMs, Uuid};
+use remote::{PointChoice, PointDetails, PointTopic, RecoveryPoint, keys};
+use serde_json::{Value, json};
 
-use super::points::{self, PointArgs, Stored};
+use super::naming::pins_cell;
+use super::points;
+use crate::connect::Connect;
 use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::tiered::source::{Damage, Source, SourceArgs};
 use crate::time::format_time;
 
 const CONCURRENT_POINT_COUNT: usize = 16;
+const PAGE_POINT_COUNT: u16 = 200;
 
-/// List a bucket's recovery points, the newest last, without a broker. Exits with 3 if one cannot be read.
+const COLUMNS: &[&str] = &["POINT", "STATE", "TIME", "AGE", "TOPICS", "PARTITIONS", "GROUPS", "PINS"];
+const COLUMNS_WITH_TOPIC: &[&str] =
+    &["POINT", "STATE", "TIME", "AGE", "TOPICS", "PARTITIONS", "GROUPS", "PINS", "TOPIC-ID", "RECORDS"];
+
+/// List the recovery points of a cluster, or of a bucket without a broker, the newest last. Exits with 3 if one cannot be read.
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:
+#[command(mut_arg("config", |arg| arg.required_unless_present(Resettable::Reset)))]
+#[command(
+    after_help = "With --url or --config it reads the bucket, and otherwise it asks the brokers. The other commands accept a
+point's name, its time or its pins. RECORDS counts offsets, including transaction markers and compacted records.
+
+Examples:
+  ottla backups list
   ottla backups list --config server.properties
-  ottla backups list --url /mnt/bucket --topic orders -o name")]
+  ottla backups list --url /mnt/bucket --topic orders -o name"
+)]
 pub struct List {
     #[command(flatten)]
-    source: SourceArgs,
+    source: Option<SourceArgs>,
+    #[command(flatten)]
+    connect: Connect,
     #[command(flatten)]
     output: OutputArgs,
-    /// Only the points that have the topic with this name or id
+    /// Only the points that have the topic with this name or id, with its id and records; needs --url or --config
     #[arg(long)]
     topic: Option<String>,
 }
 
-/// Show the topics of a recovery point, without a broker.
-#[derive(Debug, Args)]
-#[command(after_help = "Examples:
-  ottla backups describe --url /mnt/bucket
-  ottla backups describe 2027-01-31T12:00:00Z --config server.properties -o json")]
-pub struct Describe {
-    #[command(flatten)]
-    args: PointArgs,
+/// The points, the oldest first, and the damage that was found.
+struct Listing {
+    points: Vec<ShownPoint>,
+    damage: Vec<String>,
 }
 
-pub(super) async fn list(env: Machine, args: List) -> Outcome {
-    let source = &args.source.open()?;
+/// What is known of one point.
+#[derive(Default)]
+struct ShownPoint {
+    name: String,
+    /// `None` if it is corrupt.
+    summary: Option<PointSummary>,
+    /// The damage, as the JSON output has it.
+    problem: Option<Value>,
+    /// `None` if the pins cannot be read.
+    pins: Option<Vec<String>>,
+    /// The whole description, which the brokers do not send.
+    stored: Option<RecoveryPoint>,
+    /// The id of the selected topic.
+    topic_id: Option<Uuid>,
+    /// How many offsets the point has of that topic.
+    record_count: Option<i64>,
+}
+
+pub(super) async fn run(env: Machine, args: List) -> Outcome {
+    let topic = args.topic.as_deref();
+    let listing = match (&args.source, topic) {
+        (Some(source), _) => list_bucket(&source.open()?, topic).await?,
+        (None, None) => list_cluster(&args.connect.client(env.clone())?).await?,
+        (None, Some(_)) => {
+            let message = "--topic reads the points in the bucket, so it needs --url or --config";
+            return Err(Failure::usage(message, "ottla backups list --help"));
+        }
+    };
+
+    let now = env.wall_clock();
+    let view = View {
+        kind: "RecoveryPoint",
+        columns: if topic.is_some() { COLUMNS_WITH_TOPIC } else { COLUMNS },
+        wide_columns: &["GENERATION", "CLUSTER-ID", "IMMUTABLE"],
+        rows: listing.points.iter().map(|point| row(point, topic, now)).collect(),
+    };
+    output::print(&view, args.output)?;
+
+    if let Some(topic) = topic {
+        note_recreations(topic, &listing.points);
+    }
+    listing.damage.iter().for_each(|damage| note(damage));
+    Ok(if listing.damage.is_empty() { 0 } else { DIFFERENT })
+}
+
+/// All points that a cluster lists, the newest first.
+pub(super) async fn cluster_points(client: &Client<Machine>) -> Result<Vec<ListedPoint>, Failure> {
+    let mut points: Vec<ListedPoint> = Vec::new();
+    loop {
+        let before = points.last().map(|point| point.name.as_str());
+        let page = client.list_recovery_points(before, PAGE_POINT_COUNT).await.map_err(listing_failure)?;
+
+        let is_last = !page.has_more || page.points.is_empty();
+        points.extend(page.points);
+        if is_last {
+            return Ok(points);
+        }
+    }
+}
+
+fn listing_failure(error: ClientError) -> Failure {
+    if matches!(error, ClientError::Unsupported { .. }) {
+        let message = "only brokers of Ottla 0.4.0 or later list their recovery points";
+        return Failure::new(message, "ottla backups list --url BUCKET");
+    }
+    Failure::from(error)
+        .with_needed_right("this needs Describe on the cluster", "--operation Describe --cluster")
+}
+
+async fn list_cluster(client: &Client<Machine>) -> Result<Listing, Failure> {
+    let listed = cluster_points(client).await?;
+    if listed.is_empty() {
+        return Err(Failure::new("the cluster has no complete recovery point", "ottla backups status"));
+    }
+
+    let damage = listed.iter().filter_map(|point| point.summary.clone().err()).collect();
+    let points = listed.into_iter().rev().map(|ListedPoint { name, pins, summary }| {
+        let problem =
+            |message| json!({"key": keys::point_complete(&name), "missing": false, "message": message});
+        let problem = summary.as_ref().err().map(problem);
+        ShownPoint { name, pins: Some(pins), summary: summary.ok(), problem, ..Default::default() }
+    });
+    Ok(Listing { points: points.collect(), damage })
+}
+
+async fn list_bucket(source: &Source, topic: Option<&str>) -> Result<Listing, Failure> {
     let names = points::names(source).await?;
-    let reads: Vec<_> = names.iter().map(|name| selected(source, name, args.topic.as_deref())).collect();
+    let reads: Vec<_> = names.iter().map(|name| read_point(source, name, topic)).collect();
     let found: Vec<_> = futures::stream::iter(reads).buffered(CONCURRENT_POINT_COUNT).try_collect().await?;
     let pins = points::pins(source).await?;
 
-    let rows: Vec<_> = found
-        .iter()
-        .flatten()
-        .map(|stored| point_row(stored, pins.as_ref().ok(), env.wall_clock()))
-        .collect();
-    if rows.is_empty() {
-        return Err(match args.topic.filter(|_| !names.is_empty()) {
-            Some(topic) => {
-                Failure::new(format!("no recovery point in {} has the topic {topic}", source.0), "")
-            }
-            None => points::not_found(source, &PointChoice::Latest),
+    let mut listing = Listing { points: Vec::new(), damage: Vec::new() };
+    for (name, read) in names.iter().zip(found) {
+        let Some(read) = read else { continue };
+        let point = read.unwrap_or_else(|damage| {
+            listing.damage.push(damage.to_string());
+            ShownPoint { name: name.clone(), problem: Some(damage.to_json()), ..Default::default() }
         });
+        let pins = pins.as_ref().ok().map(|pins| pins.for_point(name).map(str::to_owned).collect());
+        listing.points.push(ShownPoint { pins, ..point });
     }
-    let columns = &["POINT", "STATE", "TIME", "AGE", "TOPICS", "PARTITIONS", "GROUPS", "PINS"];
-    output::print(
-        &View {
-            kind: "RecoveryPoint",
-            columns,
-            wide_columns: &["GENERATION", "CLUSTER-ID", "IMMUTABLE"],
-            rows,
-        },
-        args.output,
-    )?;
-    Ok(report(
-        &found
-            .into_iter()
-            .flatten()
-            .filter_map(|(_, point)| point.err())
-            .chain(pins.err())
-            .collect::<Vec<_>>(),
-    ))
-}
+    listing.damage.extend(pins.err().map(|damage| damage.to_string()));
 
-/// A point whose topics cannot be read may have the topic, so it is shown with its damage.
-async fn selected(source: &Source, name: &str, topic: Option<&str>) -> Result<Option<Stored>, Failure> {
-    let (stored, mut damage) = (points::read(source, name).await?, Vec::new());
-    let (Some((_, Ok(point))), Some(topic)) = (&stored, topic) else { return Ok(stored) };
-    let topics = points::items::<PointTopic>(source, point, &mut damage).await?;
-    Ok(match damage.pop() {
-        Some(damage) => points::read(source, name).await?.map(|(name, _)| (name, Err(damage))),
-        None => stored.filter(|_| topics.iter().any(|it| it.name == topic || it.id.to_string() == topic)),
+    if !listing.points.is_empty() {
+        return Ok(listing);
+    }
+    Err(match topic {
+        Some(topic) if !names.is_empty() => {
+            Failure::new(format!("no recovery point in {} has the topic {topic}", source.0), "")
+        }
+        _ => points::not_found(source, &PointChoice::Latest),
     })
 }
 
-fn report(damage: &[Damage]) -> u8 {
-    damage.iter().for_each(|it| note(&it.to_string()));
-    if damage.is_empty() { 0 } else { DIFFERENT }
+/// `None` if the point is unfinished, or lacks the topic. One whose topics cannot be read may have it, and is damaged.
+async fn read_point(
+    source: &Source,
+    name: &str,
+    topic: Option<&str>,
+) -> Result<Option<Result<ShownPoint, Damage>>, Failure> {
+    let Some((_, stored)) = points::read(source, name).await? else { return Ok(None) };
+    let (Ok(point), Some(topic)) = (&stored, topic) else {
+        return Ok(Some(stored.map(ShownPoint::from_stored)));
+    };
+
+    let mut damage = Vec::new();
+    let topics = points::items::<PointTopic>(source, point, &mut damage).await?;
+    if let Some(damage) = damage.pop() {
+        let is_kept = points::read(source, name).await?.is_some();
+        return Ok(is_kept.then_some(Err(damage)));
+    }
+
+    let Some(topic) = topics.iter().find(|it| it.name == topic || it.id.to_string() == topic) else {
+        return Ok(None);
+    };
+    let record_count = topic.partitions.iter().map(|it| Some(it.end.0 - it.saved()?.start.0)).sum();
+    Ok(Some(Ok(ShownPoint {
+        topic_id: Some(topic.id),
+        record_count,
+        ..ShownPoint::from_stored(point.clone())
+    })))
 }
 
-/// `pins` is `None` if they cannot be read.
-fn point_row((name, stored): &Stored, pins: Option<&Pins>, now: TimestampMs) -> Row {
-    let point = stored.as_ref().ok();
-    let details = point.and_then(|point| point.details.as_ref());
-    let lacking_count = point.map(|_| details.map_or(0, PointDetails::lacking_count));
-    let state = match lacking_count {
+fn note_recreations(topic: &str, points: &[ShownPoint]) {
+    let mut last_points: Vec<(Uuid, &str)> = Vec::new();
+    for point in points {
+        let Some(id) = point.topic_id else { continue };
+        last_points.retain(|(other, _)| *other != id);
+        last_points.push((id, &point.name));
+    }
+
+    if last_points.len() > 1 {
+        note(&format!(
+            "{topic} was deleted and created again, so {} topics have this name:",
+            last_points.len()
+        ));
+        last_points.iter().for_each(|(id, point)| note(&format!("  {id}, whose last point is {point}")));
+    }
+}
+
+fn row(point: &ShownPoint, topic: Option<&str>, now: TimestampMs) -> Row {
+    let summary = point.summary.as_ref();
+    let details = point.stored.as_ref().and_then(|stored| stored.details.as_ref());
+    let cluster_id = point.stored.as_ref().map(|stored| &stored.cluster_id);
+    let age = summary.map(|it| Duration::from_millis(now.0.saturating_sub(it.time.0).max(0).unsigned_abs()));
+    let state = match summary.map(|it| it.lacking_partition_count) {
         None => "Corrupt",
         Some(0) => "Complete",
         Some(_) => "Incomplete",
     };
 
-    let pins = pins.map(|pins| Vec::from_iter(pins.for_point(name)));
-    let is_immutable = point.map(|point| point.is_immutable());
-    let age = point.map(|it| Duration::from_millis(now.0.saturating_sub(it.time.0).max(0).unsigned_abs()));
-    let (time, generation) = point.map(|it| (format_time(it.time), it.generation)).unzip();
-    let (topics, partitions) = point.map(|it| (it.topic_count, it.partition_count)).unzip();
-    let (groups, cluster_id) = point.map(|it| (it.group_count, &it.cluster_id)).unzip();
-    Row {
-        name: name.clone(),
-        json: json!({
-            "point": name,
-            "state": state,
-            "time": time,
-            "timeMs": point.map(|it| it.time.0),
-            "topics": topics,
-            "partitions": partitions,
-            "groups": groups,
-            "generation": generation,
-            "clusterId": cluster_id,
-            "pins": pins,
-            "immutable": is_immutable,
-            "finishedMs": details.map(|it| it.finished.0),
-            "lackingPartitions": lacking_count,
-            "excludedTopics": details.map(|it| &it.excluded_topics),
-            "problem": stored.as_ref().err().map(Damage::to_json),
-        }),
-        cells: vec![
-            name.clone(),
-            state.to_owned(),
-            join(time),
-            join(age.map(admin::backup::format_age)),
-            join(topics),
-            join(partitions),
-            join(groups),
-            pins.map_or("?".to_owned(), join),
-            join(generation),
-            join(cluster_id.map(|id| id.escape_debug())),
-            join(is_immutable),
-        ],
+    let mut json = json!({
+        "point": point.name,
+        "state": state,
+        "time": summary.map(|it| format_time(it.time)),
+        "timeMs": summary.map(|it| it.time.0),
+        "topics": summary.map(|it| it.topic_count),
+        "partitions": summary.map(|it| it.partition_count),
+        "groups": summary.map(|it| it.group_count),
+        "generation": summary.map(|it| it.generation),
+        "clusterId": cluster_id,
+        "pins": point.pins,
+        "immutable": summary.map(|it| it.is_immutable),
+        "finishedMs": details.map(|it| it.finished.0),
+        "lackingPartitions": summary.map(|it| it.lacking_partition_count),
+        "excludedTopics": details.map(|it| &it.excluded_topics),
+        "problem": point.problem,
+    });
+    let mut cells = vec![
+        point.name.clone(),
+        state.to_owned(),
+        join(summary.map(|it| format_time(it.time))),
+        join(age.map(admin::backup::format_age)),
+        join(summary.map(|it| it.topic_count)),
+        join(summary.map(|it| it.partition_count)),
+        join(summary.map(|it| it.group_count)),
+        point.pins.as_deref().map_or("?".to_owned(), pins_cell),
+    ];
+
+    if topic.is_some() {
+        json["topicId"] = json!(point.topic_id.map(|id| id.to_string()));
+        json["records"] = json!(point.record_count);
+        cells.extend([join(point.topic_id), join(point.record_count)]);
     }
+
+    cells.extend([
+        join(summary.map(|it| it.generation)),
+        join(cluster_id.map(|id| id.escape_debug())),
+        join(summary.map(|it| it.is_immutable)),
+    ]);
+    Row { name: point.name.clone(), cells, json }
 }
 
-pub(super) async fn describe(Describe { args }: Describe) -> Outcome {
-    let (source, mut damage) = (&args.source.open()?, Vec::new());
-    let point = match points::choose(source, &args.point).await?.1 {
-        Ok(point) => point,
-        Err(damage) => return Ok(report(&[damage])),
-    };
-    let mut topics = points::items::<PointTopic>(source, &point, &mut damage).await?;
-    if !damage.is_empty() {
-        points::require_kept(source, &point.name).await?;
+impl ShownPoint {
+    fn from_stored(point: RecoveryPoint) -> Self {
+        let summary = PointSummary {
+            time: point.time,
+            generation: point.generation,
+            topic_count: point.topic_count,
+            partition_count: point.partition_count,
+            group_count: point.group_count,
+            lacking_partition_count: point.details.as_ref().map_or(0, PointDetails::lacking_count) as u32,
+            is_immutable: point.is_immutable(),
+        };
+        Self { name: point.name.clone(), summary: Some(summary), stored: Some(point), ..Self::default() }
     }
-    topics.sort_by(|one, other| one.name.cmp(&other.name));
-    note(&format!("recovery point {}, of {}", point.name, format_time(point.time)));
-    for (partition, lack) in points::lacks(&point, &topics) {
-        note(&format!("warning: partition {partition}: {lack}"));
-    }
-    if let Some(details) = point.details.as_ref().filter(|details| !details.excluded_topics.is_empty()) {
-        note(&format!(
-            "the backup left out these topics: {}",
-            details.excluded_topics.join(", ").escape_debug()
-        ));
-    }
-
-    let starts =
-        |topic: &PointTopic| Vec::from_iter(topic.partitions.iter().map(|it| Some(it.saved()?.start.0)));
-    let lacking = |topic: &PointTopic| {
-        Vec::from_iter((0..topic.partitions.len()).filter(|index| topic.partitions[*index].is_lacking()))
-    };
-    let row = |it: &PointTopic| Row {
-        name: it.name.clone(),
-        cells: vec![
-            it.name.clone(),
-            it.partitions.len().to_string(),
-            it.replication_factor.to_string(),
-            it.is_tiered.to_string(),
-            it.id.to_string(),
-            join(it.partitions.iter().map(|partition| partition.end.0)),
-            join(starts(it).into_iter().map(join)),
-        ],
-        json: json!({
-            "point": point.name,
-            "topic": it.name,
-            "topicId": it.id.to_string(),
-            "partitions": it.partitions.len(),
-            "replicationFactor": it.replication_factor,
-            "tiered": it.is_tiered,
-            "startOffsets": starts(it),
-            "lackingPartitions": lacking(it),
-            "endOffsets": it.partitions.iter().map(|partition| partition.end.0).collect::<Vec<_>>(),
-        }),
-    };
-    let (columns, rows) =
-        (&["TOPIC", "PARTITIONS", "REPLICAS", "TIERED", "TOPIC-ID"], topics.iter().map(row).collect());
-    output::print(
-        &View { kind: "RecoveryPointTopic", columns, wide_columns: &["END-OFFSETS", "START-OFFSETS"], rows },
-        args.output,
-    )?;
-    Ok(report(&damage))
 }

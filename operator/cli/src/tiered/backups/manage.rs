@@ -3,9 +3,10 @@
 use clap::Args;
 use client::ClientError;
 use env::machine::Machine;
-use remote::{PinError, PointChoice};
+use remote::PinError;
 use serde_json::json;
 
+use super::naming::parse_point;
 use crate::connect::Connect;
 use crate::failure::{Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View};
@@ -23,7 +24,7 @@ pub struct Pin {
     /// The name of the pin
     #[arg(value_parser = parse_pin)]
     name: String,
-    /// A point's name, or a time such as 2027-01-31T12:00:00Z for the newest point before it
+    /// A point's name, pin or time as 'ottla backups list' shows it, or a time such as 2027-01-31T12:00:00Z for the newest point before it
     #[arg(long, default_value = "latest", value_parser = parse_point)]
     point: String,
 }
@@ -71,10 +72,6 @@ pub(super) fn parse_pin(text: &str) -> Result<String, PinError> {
     if remote::is_pin_name(text) { Ok(text.to_owned()) } else { Err(PinError::InvalidName) }
 }
 
-pub(super) fn parse_point(text: &str) -> Result<String, String> {
-    text.parse::<PointChoice>().map(|_| text.to_owned())
-}
-
 /// The failure of a ManageBackup request.
 pub(super) fn failure(error: ClientError) -> Failure {
     if matches!(error, ClientError::Unsupported { .. }) {
@@ -93,10 +90,7 @@ pub(super) async fn unpin(env: Machine, args: Unpin) -> Outcome {
     let client = args.connect.client(env)?;
     let pin = args.name.strip_prefix("pin:").unwrap_or(&args.name);
     let Some(point) = client.unpin_recovery_point(pin).await.map_err(failure)? else {
-        let message = format!(
-            "the bucket has no pin {:?}; 'ottla backups list --url BUCKET' shows the pins",
-            args.name
-        );
+        let message = format!("the bucket has no pin {:?}; 'ottla backups list' shows the pins", args.name);
         return Err(Failure::new(message, ""));
     };
     print_pin(pin, &point, "Unpinned", args.output)

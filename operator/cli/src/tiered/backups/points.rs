@@ -3,6 +3,7 @@
 use clap::Args;
 use remote::{Pins, PointChoice, PointContent, PointItem, PointTopic, RecoveryPoint, is_point_name, keys};
 
+use super::naming::parse_choice;
 use crate::failure::Failure;
 use crate::output::OutputArgs;
 use crate::tiered::source::{Checked, Damage, Source, SourceArgs};
@@ -15,8 +16,8 @@ pub(super) struct PointArgs {
     pub(super) source: SourceArgs,
     #[command(flatten)]
     pub(super) output: OutputArgs,
-    /// A point's name, pin:NAME, or a time such as 2027-01-31T12:00:00Z for the newest point before it
-    #[arg(default_value = "latest")]
+    /// A point's name, pin or time as 'ottla backups list' shows it, or a time such as 2027-01-31T12:00:00Z for the newest point before it
+    #[arg(default_value = "latest", value_parser = parse_choice)]
     pub(super) point: PointChoice,
 }
 
@@ -37,6 +38,16 @@ pub(super) async fn read(source: &Source, name: &str) -> Result<Option<Stored>, 
         Err(Damage { corruption: None, .. }) => None,
         found => Some((name.to_owned(), found)),
     })
+}
+
+/// The name of the newest complete point, even if that is corrupt.
+pub(super) async fn newest_name(source: &Source) -> Result<Option<String>, Failure> {
+    for name in names(source).await?.into_iter().rev() {
+        if read(source, &name).await?.is_some() {
+            return Ok(Some(name));
+        }
+    }
+    Ok(None)
 }
 
 /// The point that a restore would choose.

@@ -1,0 +1,168 @@
+//! Deletes a copy's old points, and then the objects that no remaining point names.
+//!
+//! The brokers' [`FolderSweep`] decides, so what cannot be read keeps all that it could name. A sweep starts from what
+//! exists, and so finishes the work of a run that was killed.
+
+use std::collections::BTreeSet;
+
+use futures::{StreamExt, TryStreamExt};
+use model::{LeaderEpoch, TimestampMs, Uuid};
+use remote::{
+    FolderListing, FolderSweep, Garbage, Head, KeptPoints, LaterPoints, Page, PartitionId, Pins, PointTopic,
+    Writer, keys, point_name,
+};
+
+use super::target::Target;
+use super::transfer::damage_in_copy;
+use crate::failure::Failure;
+use crate::tiered::backups::points;
+use crate::tiered::source::Damage;
+
+/// For how many partitions the manifests of all points are in memory at once.
+const PARTITION_COUNT_MAX: usize = 1000;
+const CONCURRENT_FOLDER_COUNT: usize = 16;
+
+/// What the remaining points say about some partitions.
+struct Remaining {
+    points: KeptPoints,
+    topics: BTreeSet<Uuid>,
+}
+
+/// Deletes the points before `cutoff`, except the newest, the pinned and the `selected`. Returns their names.
+pub(super) async fn delete_points(
+    target: &Target,
+    cutoff: TimestampMs,
+    selected: &BTreeSet<String>,
+) -> Result<Vec<String>, Failure> {
+    let pins = read_pins(target).await?;
+    let Some(newest) = points::newest_name(&target.bucket).await? else { return Ok(Vec::new()) };
+    let first_kept = newest.min(point_name(cutoff, None, 0));
+
+    let mut names = points::names(&target.bucket).await?;
+    names.retain(|name| *name < first_kept && !pins.keeps(name) && !selected.contains(name));
+
+    for name in &names {
+        // This comes first, so that no listed point lacks a part.
+        target.delete_all(&[Garbage::in_point(name, keys::point_complete(name), &pins)]).await?;
+
+        let folder = keys::point(name);
+        let parts = target.bucket.list(&folder).await?.objects;
+        let parts = Vec::from_iter(
+            parts.iter().map(|part| Garbage::in_point(name, format!("{folder}{part}"), &pins)),
+        );
+        target.delete_all(&parts).await?;
+    }
+    Ok(names)
+}
+
+/// Returns how many objects it has deleted. The damage that it finds is added to `problems`.
+pub(super) async fn sweep(target: &Target, problems: &mut Vec<String>) -> Result<usize, Failure> {
+    let mut partitions: Vec<PartitionId> = Vec::new();
+    for id in target.bucket.topic_ids().await? {
+        let folders = target.bucket.list(&keys::topic(id)).await?.folders;
+        partitions.extend(folders.iter().filter_map(|name| Some((id, name.parse().ok()?))));
+    }
+
+    let mut deleted_count = 0;
+    let mut damage = Vec::new();
+    for partitions in partitions.chunks(PARTITION_COUNT_MAX) {
+        let remaining = read_remaining(target, partitions, &mut damage).await?;
+        let mut sweeps = futures::stream::iter(partitions.to_vec())
+            .map(|partition| sweep_folder(target, partition, &remaining))
+            .buffer_unordered(CONCURRENT_FOLDER_COUNT);
+
+        while let Some((count, found)) = sweeps.try_next().await? {
+            deleted_count += count;
+            damage.extend(found);
+        }
+    }
+
+    problems.extend(BTreeSet::from_iter(damage.iter().map(|damage| damage_in_copy(target, damage))));
+    Ok(deleted_count)
+}
+
+async fn read_pins(target: &Target) -> Result<Pins, Failure> {
+    points::pins(&target.bucket).await?.map_err(|damage| Failure::new(damage_in_copy(target, &damage), ""))
+}
+
+async fn read_remaining(
+    target: &Target,
+    partitions: &[PartitionId],
+    damage: &mut Vec<Damage>,
+) -> Result<Remaining, Failure> {
+    let pins = read_pins(target).await?;
+    let mut remaining = Remaining { points: KeptPoints::new(partitions.to_vec()), topics: BTreeSet::new() };
+
+    for name in points::names(&target.bucket).await? {
+        let key = keys::point_complete(&name);
+        let mut found = Vec::new();
+        let mut topics: Vec<PointTopic> = Vec::new();
+        match points::read(&target.bucket, &name).await? {
+            Some((_, Ok(point))) => topics = points::items(&target.bucket, &point, &mut found).await?,
+            Some((_, Err(corrupt))) => found.push(corrupt),
+            // Only a complete point is pinned, so its `complete` is lost, and may be put back.
+            None if pins.keeps(&name) => found.push(Damage { key, corruption: None }),
+            // No other run is copying it, and a later one would copy again what it lacks.
+            None => continue,
+        }
+
+        if found.is_empty() {
+            remaining.points.add_complete(&name, &topics);
+            remaining.topics.extend(topics.iter().map(|topic| topic.id));
+        } else {
+            remaining.points.add_unreadable(&name);
+            damage.extend(found);
+        }
+    }
+    Ok(remaining)
+}
+
+/// Returns how many objects it has deleted, and those that it could not read.
+async fn sweep_folder(
+    target: &Target,
+    partition: PartitionId,
+    remaining: &Remaining,
+) -> Result<(usize, Vec<Damage>), Failure> {
+    let bucket = &target.bucket;
+    let (topic, index) = partition;
+    let folder = keys::partition(topic, index);
+
+    if !remaining.topics.contains(&topic) {
+        target.delete_all(Garbage::head_of_deleted(partition, &remaining.points).as_slice()).await?;
+    }
+
+    let mut listing = FolderListing::default();
+    bucket.list(&folder).await?.objects.iter().for_each(|name| listing.add(name));
+    let head = match bucket.head(&folder).await? {
+        Err(damage) if listing.has_head => return Ok((0, vec![damage])),
+        head => head.ok(),
+    };
+
+    let last_writer = Writer { generation: target.owner.generation, epoch: LeaderEpoch(i32::MAX) };
+    let mut sweep = FolderSweep::new(
+        partition,
+        listing,
+        head.as_ref(),
+        last_writer,
+        &remaining.points,
+        LaterPoints::None,
+    );
+
+    let mut damage = Vec::new();
+    for name in sweep.needed_manifests() {
+        match bucket.get(&name.key(&folder), Head::decode).await? {
+            Ok(manifest) => sweep.keep_manifest(&manifest),
+            Err(found) => damage.push(found),
+        }
+    }
+    for entry in sweep.needed_pages() {
+        match bucket.get(&entry.page_key(&folder), |bytes| Page::decode(bytes, &entry)).await? {
+            Ok(page) => sweep.keep_page(&entry, &page),
+            Err(found) => damage.push(found),
+        }
+    }
+
+    let garbage = sweep.finish().garbage;
+    target.delete_all(&garbage).await?;
+    Ok((garbage.len(), damage))
+}
