@@ -300,7 +300,7 @@ fn validate(
                 .map_err(|error| ApiError::new(ErrorCode::InvalidTopicException, error.to_string()))?;
             validate_topic_configs(configs, &context.configs()).map_err(invalid_config)?;
             tiering::check_topic_change(name, configs, &context.configs()).map_err(invalid_config)?;
-            if context.image.topic(name).is_none() {
+            if context.image.visible_topic(name).is_none() {
                 let message = format!("topic '{name}' does not exist");
                 return Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, message));
             }

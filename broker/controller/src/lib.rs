@@ -35,6 +35,7 @@ mod resource_owners;
 mod restore;
 mod scram;
 mod tiering;
+mod topic_restore;
 mod topics;
 
 pub use acls::{
@@ -77,6 +78,7 @@ pub use scram::{
     failed_scram_description,
 };
 pub use tiering::{ENABLE_REMOTE_COMMAND, IMMUTABLE_POINTS_LEVEL, REMOTE_FEATURE, REMOTE_URL_KEY};
+pub use topic_restore::{RESTORE_RATE_KEY, check_restored_topic};
 pub use topics::{METADATA_TOPIC, PARTITIONS_PER_REQUEST_MAX, decide_create_topics, decide_delete_topics};
 
 #[cfg(test)]

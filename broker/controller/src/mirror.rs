@@ -91,7 +91,7 @@ fn alter(
     random: &mut dyn FnMut() -> u64,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
     let name = &request.name;
-    let Some(topic) = context.image.topic(name) else {
+    let Some(topic) = context.image.visible_topic(name) else {
         return Err(ApiError::new(
             ErrorCode::UnknownTopicOrPartition,
             format!("topic '{name}' does not exist"),

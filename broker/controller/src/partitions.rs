@@ -52,7 +52,7 @@ pub(crate) fn add_partitions(
     added_max: usize,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
     let name = &request.name;
-    let Some(topic) = context.image.topic(name) else {
+    let Some(topic) = context.image.visible_topic(name) else {
         return Err(ApiError::code(ErrorCode::UnknownTopicOrPartition));
     };
     let existing = topic.partitions.len();

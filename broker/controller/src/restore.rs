@@ -19,7 +19,7 @@ use crate::{ApiError, Context, Decision, IMMUTABLE_POINTS_LEVEL, REMOTE_FEATURE,
 /// Why a request must wait.
 pub const RESTORING: &str = "the cluster is being restored from its backup; retry when `ottla backups status` shows that it is complete";
 
-const VALUE_BYTES_MAX: usize = 2000;
+pub(crate) const VALUE_BYTES_MAX: usize = 2000;
 
 pub(crate) fn config_record(resource: ConfigResource, name: &str, value: Option<&str>) -> VersionedRecord {
     let (resource_type, resource_name) = (resource.kind.id(), resource.name);
@@ -61,7 +61,7 @@ pub fn decide_alter_backup_state(
     }
 }
 
-fn require(holds: bool, otherwise: &str) -> Result<(), ApiError> {
+pub(crate) fn require(holds: bool, otherwise: &str) -> Result<(), ApiError> {
     holds.then_some(()).ok_or_else(|| ApiError::new(ErrorCode::InvalidRequest, otherwise))
 }
 
@@ -95,6 +95,11 @@ fn changes(
     }
     for topic in &request.topics {
         add_partitions(context, topic, random, &mut records)?;
+    }
+
+    require(request.topic_changes.len() <= 1, "the request changes several topic restores")?;
+    for change in &request.topic_changes {
+        records.extend(crate::topic_restore::change_records(context, change, random)?);
     }
     Ok(records)
 }

@@ -37,6 +37,12 @@ pub(crate) fn check_level_change(configs: &NodeConfigs<'_>, level: i16) -> Resul
     if level == 0 && configs.image.is_restoring() {
         return Err(crate::RESTORING.to_owned());
     }
+    if level == 0 && configs.image.hidden_topics().next().is_some() {
+        return Err(
+            "a topic is being restored; wait for it, or cancel it with `ottla backups restore --cancel`"
+                .to_owned(),
+        );
+    }
     if level == 0 && configs.has_backup() {
         return Err(format!("the cluster is backed up; first set {}=false", crate::BACKUP_KEY));
     }

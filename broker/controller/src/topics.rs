@@ -9,7 +9,7 @@ use wire::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
 use wire::delete_topics_response::DeletableTopicResult;
 use wire::{
     ConfigRecord, CreateTopicsRequest, CreateTopicsResponse, DeleteTopicsRequest, DeleteTopicsResponse,
-    MIRROR_INFO_CONFIG, MIRROR_LINK_CONFIG, RemoveTopicRecord, TopicRecord, is_mirror_config,
+    MIRROR_INFO_CONFIG, MIRROR_LINK_CONFIG, TopicRecord, is_mirror_config,
 };
 
 use crate::config::validate_topic_configs;
@@ -85,7 +85,7 @@ fn requested_partition_count(context: &Context<'_>, request: &CreateTopicsReques
     request.topics.iter().map(partitions).fold(0, usize::saturating_add)
 }
 
-fn check_name(context: &Context<'_>, name: &str, accepted: &[&str]) -> Result<(), ApiError> {
+pub(crate) fn check_name(context: &Context<'_>, name: &str, accepted: &[&str]) -> Result<(), ApiError> {
     if name == METADATA_TOPIC {
         let message = format!("{METADATA_TOPIC} is reserved for the metadata log and cannot be created");
         return Err(ApiError::new(ErrorCode::InvalidRequest, message));
@@ -93,6 +93,11 @@ fn check_name(context: &Context<'_>, name: &str, accepted: &[&str]) -> Result<()
     let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidTopicException, message));
     if let Err(error) = validate_topic_name(name) {
         return invalid(error.to_string());
+    }
+    if context.image.is_hidden_name(name) {
+        let message =
+            format!("Topic '{name}' already exists. It is being restored; see `ottla backups status`.");
+        return Err(ApiError::new(ErrorCode::TopicAlreadyExists, message));
     }
     if context.image.topic(name).is_some() {
         // Scripts match Kafka's wording.
@@ -127,7 +132,7 @@ fn colliding_topic<'a>(context: &Context<'a>, name: &str) -> Option<&'a str> {
 
 type Created = (CreatableTopicResult, Vec<VersionedRecord>);
 
-fn create_topic(
+pub(crate) fn create_topic(
     context: &Context<'_>,
     topic: &CreatableTopic,
     random: &mut dyn FnMut() -> u64,
@@ -293,14 +298,14 @@ pub fn decide_delete_topics(
             _ if times > 1 => {
                 respond(name, id, reject(invalid, "the topic is named more than once in the request"))
             }
-            (Some(name), _) => match context.image.topic(name) {
+            (Some(name), _) => match context.image.visible_topic(name) {
                 Some(topic) => found.push((Some(name), Uuid::ZERO, topic.clone())),
                 None => {
                     let message = format!("topic '{name}' does not exist");
                     respond(Some(name), id, reject(ErrorCode::UnknownTopicOrPartition, &message));
                 }
             },
-            (None, id) => match context.image.topic_by_id(id) {
+            (None, id) => match context.image.topic_by_id(id).filter(|_| !context.image.is_hidden(id)) {
                 Some(topic) => found.push((None, id, topic.clone())),
                 None => {
                     let message = format!("topic id {id} does not exist");
@@ -320,7 +325,7 @@ pub fn decide_delete_topics(
             }
             continue;
         }
-        records.push((RemoveTopicRecord { topic_id: topic.id }.into(), 0));
+        records.extend(crate::topic_restore::removal_records(context.image, topic.id));
         respond(Some(&topic.name), topic.id, Ok(()));
     }
     Decision { records, response: DeleteTopicsResponse { responses, ..Default::default() } }

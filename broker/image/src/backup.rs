@@ -71,6 +71,18 @@ pub enum BackupKey {
     RestoreWarning,
     /// The original cluster's `ottla.remote.delete.delay.ms`.
     RestoreDeleteDelay,
+    /// The time at which the restore ends.
+    RestoreUntil,
+    /// With that time, the points after the restore's own from which it takes records.
+    RestoreLaterPoints,
+    /// Whether the restore was to happen only if there is a backup. It then takes the bucket over.
+    RestoreIsConditional,
+    /// Whether the restore is a drill of a point that is older than the bucket's last takeover.
+    RestoreIsSuperseded,
+    /// The generation of an owner that has replied, so that its later silence allows no takeover.
+    RestoreLiveOwner,
+    /// Whether the cluster has started empty, because its bucket had no backup to restore.
+    RestoreFoundNothing,
 }
 
 impl BackupKey {
@@ -101,6 +113,12 @@ impl BackupKey {
             Self::RestoreEndsAtPoint => "restore/exact",
             Self::RestoreWarning => "restore/warning",
             Self::RestoreDeleteDelay => "restore/delete-delay",
+            Self::RestoreUntil => "restore/until",
+            Self::RestoreLaterPoints => "restore/later-points",
+            Self::RestoreIsConditional => "restore/conditional",
+            Self::RestoreIsSuperseded => "restore/superseded",
+            Self::RestoreLiveOwner => "restore/live-owner",
+            Self::RestoreFoundNothing => "restore/found-nothing",
         }
     }
 }

@@ -15,6 +15,7 @@ mod image;
 mod mirror;
 mod security;
 mod snapshot;
+mod topic_restore;
 mod topics;
 mod versions;
 
@@ -26,6 +27,7 @@ pub use image::{FeaturesImage, MetadataImage, Unapplied};
 pub use mirror::{MirrorCut, MirrorMark};
 pub use security::{AccessControlEntry, DelegationToken, ScramCredential};
 pub use snapshot::TransactionOpen;
+pub use topic_restore::TopicRestore;
 pub use topics::{LEADER_RECOVERED, LEADER_RECOVERING, PartitionRegistration, TopicImage, TopicsImage};
 pub use versions::{METADATA_VERSION_FEATURE, MetadataVersion, RecordVersions};
 

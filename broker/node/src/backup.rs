@@ -1,21 +1,24 @@
-//! Writes, verifies and expires recovery points, and restores a new cluster from one.
+//! Writes, verifies and expires recovery points, and restores a new cluster or single topics from them.
 //!
 //! The unfenced broker with the lowest id is the backup's *coordinator*, and does all of that. What its successor needs is
 //! in the metadata log or in the bucket. The reasons are in `docs/decisions/0027-a-recovery-point-is-immutable.md`.
 
+mod cluster_restore;
 mod expiry;
 mod leader;
+mod listing;
 mod manage;
 mod offsets;
 mod parts;
 mod pins;
 mod point;
+mod progress;
 mod requests;
-mod restore;
 mod retention_hold;
-mod shortfall;
 mod source;
 mod status;
+mod takeover;
+mod topic_restore;
 mod uploads;
 mod verification;
 
@@ -24,10 +27,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
-use image::BackupKey;
+use image::{BackupKey, RestorePhase};
 use model::Offset;
 use parking_lot::Mutex;
 use remote::PartitionId;
+use restore::{Problem, Reader};
 use tokio::sync::Notify;
 
 use crate::context::NodeContext;
@@ -35,7 +39,8 @@ use crate::coordinators::{BrokerConnections, Coordinators};
 use crate::raft::{ControllerChannel, MetadataCache};
 use crate::replicas::{Logs, Remote, ReplicaManager};
 use expiry::Catalog;
-use status::{Problem, Report};
+use status::Report;
+use topic_restore::TopicRestores;
 
 /// How often a broker looks whether its duty has changed.
 const DUTY_INTERVAL: Duration = Duration::from_millis(250);
@@ -59,6 +64,7 @@ pub(crate) struct Backup<E: Env> {
     has_deletions: Notify,
     /// Where the last verification has failed.
     damaged: Mutex<BTreeMap<PartitionId, Offset>>,
+    topic_restores: TopicRestores,
 }
 
 /// What the coordinator does.
@@ -88,11 +94,13 @@ impl<E: Env> Backup<E> {
             catalog: Default::default(),
             has_deletions: Notify::new(),
             damaged: Mutex::default(),
+            topic_restores: TopicRestores::default(),
         }))
     }
 
     pub(crate) fn start(self: &Arc<Self>) {
-        if self.remote.config().restore.is_some() && self.metadata.image().restore_phase().is_none() {
+        let demands_restore = self.remote.config().restore.as_ref().is_some_and(|it| !it.is_conditional);
+        if demands_restore && self.metadata.image().restore_phase().is_none() {
             tracing::warn!(
                 "ignoring ottla.restore.point, because this cluster was not created with it; to restore, set it on all nodes of a new cluster"
             );
@@ -128,11 +136,14 @@ impl<E: Env> Backup<E> {
                 () = self.perform(duty) => {}
             }
 
-            if duty == Some(Duty::Restore) && !self.metadata.image().is_restoring() {
+            if duty == Some(Duty::Restore)
+                && self.metadata.image().restore_phase() == Some(RestorePhase::Complete)
+            {
                 tracing::info!("the restore is complete; serving clients");
             }
             *self.report.lock() = Report::default();
             self.damaged.lock().clear();
+            self.topic_restores.clear();
         }
     }
 
@@ -155,12 +166,15 @@ impl<E: Env> Backup<E> {
         match duty {
             None => std::future::pending().await,
             Some(Duty::Restore) => Box::pin(self.restore()).await,
-            Some(Duty::CleanUp) => Box::pin(self.expiry_loop()).await,
+            Some(Duty::CleanUp) => {
+                Box::pin(futures::future::join(self.expiry_loop(), self.topic_restore_loop())).await;
+            }
             Some(Duty::BackUp) => {
-                Box::pin(futures::future::join3(
+                Box::pin(futures::future::join4(
                     self.point_loop(),
                     self.verification_loop(),
                     self.expiry_loop(),
+                    self.topic_restore_loop(),
                 ))
                 .await;
             }
@@ -176,6 +190,10 @@ impl<E: Env> Backup<E> {
     /// A value of the backup's state in the metadata.
     fn value<T: std::str::FromStr>(&self, key: BackupKey) -> Option<T> {
         self.metadata.image().backup_value(key)
+    }
+
+    fn reader(&self) -> Reader<'_> {
+        self.remote.reader()
     }
 
     fn has_immutable_points(&self) -> bool {

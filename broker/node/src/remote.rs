@@ -8,6 +8,7 @@
 //! - `deletion` alone deletes objects. It takes only a [`remote::Garbage`], which `sweep` finds.
 //! - `reads` serves consumers, and `recovery` gives a replica the records that it lacks. In a restored cluster they see each
 //!   partition as its recovery point has it (`origin`).
+//! - `topic_restore` gives a new topic the records in another topic's folder.
 //!
 //! The reasons are in decisions 0026 and 0027 in `docs/decisions`.
 
@@ -19,15 +20,16 @@ mod damage;
 mod deleted_topics;
 mod deletion;
 mod downloads;
-mod error;
 mod head_writer;
 mod leader;
 mod lookup;
 mod manifests;
 mod origin;
+mod owner_query;
 mod ownership;
 mod points;
 mod probe;
+mod reader;
 mod reads;
 mod reconcile;
 mod recopy;
@@ -39,6 +41,7 @@ mod state;
 mod store;
 mod sweep;
 mod time_lookup;
+mod topic_restore;
 mod unreadable;
 mod upload;
 
@@ -57,20 +60,21 @@ use crate::logs::{LogManager, LogOwner, PartitionKey};
 use crate::raft::{MetadataCache, MetadataLog};
 use blocks::Blocks;
 use deletion::DeletionQueue;
-use origin::Origin;
 use ownership::Ownership;
 use store::Store;
 use sweep::Sweeps;
 
-pub(crate) use damage::{Damage, Reading};
-pub use error::{RemoteError, RemoteErrorKind};
+pub(crate) use claim::takeover_advice;
 pub(crate) use manifests::{SaveRequest, SavedHead};
-pub(crate) use origin::RestoreEnd;
+pub(crate) use origin::{restore_end, restore_points};
 pub(crate) use reads::RemoteRead;
 pub(crate) use recovery::{Adoption, LogExtent, Recovery};
+pub(crate) use refill::{RefillRate, Tail};
+pub use remote::{RemoteError, RemoteErrorKind};
 pub(crate) use state::RemoteState;
 pub use state::{RemoteStatus, RemoteView};
 pub(crate) use time_lookup::TimeQuery;
+pub(crate) use topic_restore::topic_restore_end;
 
 /// What this layer needs of a partition.
 pub(crate) trait RemoteOwner<E: Env>: LogOwner<E> {
@@ -104,8 +108,10 @@ pub(crate) struct RemoteStorage<E: Env, P> {
     upload_memory: Arc<Semaphore>,
     deletions: DeletionQueue,
     sweeps: Sweeps,
-    /// The recovery point from which this cluster was restored, once it is read.
-    origin: OnceCell<Origin>,
+    /// The recovery points from which this cluster was restored, once they are read; `None` if they have expired.
+    origin: OnceCell<Option<restore::Timeline>>,
+    /// The points of the topic whose partition this broker has restored last.
+    topic_origin: tokio::sync::Mutex<Option<(Uuid, Arc<restore::Timeline>)>>,
     /// The partitions that need an upload pass although their logs have not changed.
     woken: Mutex<BTreeSet<PartitionKey>>,
     /// This cluster's topics that may have a folder in the bucket, until they are deleted and it is marked.
@@ -134,6 +140,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             deletions: DeletionQueue::default(),
             sweeps: Sweeps::default(),
             origin: OnceCell::new(),
+            topic_origin: Default::default(),
             woken: Mutex::default(),
             stored_topics: Mutex::default(),
             config,
@@ -143,6 +150,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     /// Starts the background tasks.
     pub(crate) fn start(self: &Arc<Self>) {
         self.node.spawn("remote-owner", Arc::clone(self).check_loop());
+        self.node.spawn("remote-reply", Arc::clone(self).reply_loop());
         self.node.spawn("remote-schedule", Arc::clone(self).schedule_loop());
         self.node.spawn("remote-delete", Arc::clone(self).delete_loop());
         self.node.spawn("remote-mark", Arc::clone(self).mark_loop());

@@ -63,7 +63,8 @@ pub(crate) struct ReplicaManager<E: Env> {
     pub(crate) remote: Option<Arc<Remote<E>>>,
     remote_recovery: Option<Arc<RemoteRecovery<E>>>,
     pub(crate) fetch_sessions: FetchSessions,
-    pub(crate) leader_throttle: ReplicationThrottle<E>,
+    leader_throttle: ReplicationThrottle<E>,
+    restore_throttle: ReplicationThrottle<E>,
     pub(crate) truncations: Arc<Truncations<E>>,
     /// See [`ReadConditions::deposed_count`].
     pub(crate) deposed_count: AtomicU64,
@@ -93,6 +94,7 @@ impl<E: Env> ReplicaManager<E> {
                 node.config.memory.fetch_session_bytes,
             ),
             leader_throttle: ReplicationThrottle::of_leader(&node, &metadata),
+            restore_throttle: ReplicationThrottle::for_restores(&node, &metadata),
             fetchers: Arc::new(FetcherManager::new(&node, &metadata, &logs, remote.clone(), &truncations)),
             isr: Arc::new(IsrUpdater::new(&node, &metadata, &logs, controller)),
             log_comparison: Arc::new(LogComparison::new(
@@ -140,6 +142,15 @@ impl<E: Env> ReplicaManager<E> {
         }
     }
 
+    /// The throttle for what this broker sends to the followers of a partition.
+    pub(crate) fn leader_throttle(&self, partition: &Partition<E>) -> &ReplicationThrottle<E> {
+        if self.metadata.is_hidden(partition.topic_id) {
+            &self.restore_throttle
+        } else {
+            &self.leader_throttle
+        }
+    }
+
     /// Counts traffic for the node, and for the partition if it is on this broker.
     pub(crate) fn count(&self, partition: Option<&Partition<E>>, kind: Traffic, count: u64) {
         self.node.metrics.traffic.add(kind, count);
@@ -173,8 +184,21 @@ impl<E: Env> ReplicaManager<E> {
         }
     }
 
-    /// A partition by topic name, or the error code if it is not on this broker.
+    /// A partition by topic name, or the error code if it is not on this broker or its topic is hidden.
     pub(crate) fn partition(&self, topic: &str, partition: i32) -> Result<Arc<Partition<E>>, ErrorCode> {
+        let found = self.partition_for_replica(topic, partition)?;
+        if self.metadata.is_hidden(found.topic_id) {
+            return Err(ErrorCode::UnknownTopicOrPartition);
+        }
+        Ok(found)
+    }
+
+    /// Like [`ReplicaManager::partition`] for another replica, which also copies hidden topics.
+    pub(crate) fn partition_for_replica(
+        &self,
+        topic: &str,
+        partition: i32,
+    ) -> Result<Arc<Partition<E>>, ErrorCode> {
         let found = self.logs.table.by_name(topic, partition);
         found.ok_or_else(|| self.unknown_partition(&TopicKey::Name(topic.into()), partition))
     }

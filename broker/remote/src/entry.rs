@@ -85,6 +85,18 @@ impl Entry {
         start..start + u64::from(self.snapshot_bytes)
     }
 
+    /// Checks every byte of the data object that it describes.
+    pub fn verify(&self, object: &[u8]) -> Result<(), FormatError> {
+        require(object.len() as u64 == self.snapshot_range().end, "it is truncated")?;
+        let part = |range: Range<u64>| &object[range.start as usize..range.end as usize];
+
+        let footer = crate::Footer::decode(part(self.footer_range()), self)?;
+        footer.blocks.iter().try_for_each(|block| block.verify(part(block.bytes.clone())))?;
+
+        let producers = storage::ProducerState::from_snapshot(part(self.snapshot_range()));
+        producers.map(drop).map_err(|error| FormatError(format!("its producer snapshot is invalid: {error}")))
+    }
+
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         out.put_i64(self.start.0);
         out.put_i64(self.end.0);

@@ -8,6 +8,10 @@ use crate::{Section, Writer};
 
 /// The [`Owner`](crate::Owner).
 pub const OWNER: &str = "owner";
+/// A random text, with which a new cluster asks whether the owner still runs.
+pub const OWNER_QUERY: &str = "owner-query";
+/// A random text, which the owner replaces when it finds a new query.
+pub const OWNER_REPLY: &str = "owner-reply";
 /// The [`Pins`](crate::Pins).
 pub const PINS: &str = "pins";
 /// The folder of all topics.

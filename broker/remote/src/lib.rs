@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! owner                                     the cluster that may write
+//! owner-query, owner-reply                  whether that cluster still runs: it answers a new query with a new reply
 //! pins                                      the recovery points that are kept by name
 //! topics/<topic id>/deleted                 when the topic was found to be deleted
 //! topics/<topic id>/<partition>/head        the partition's objects, and who wrote them last
@@ -12,13 +13,14 @@
 //! points/<time>-<random>/complete                                              its description, written last
 //! ```
 //!
-//! Only `owner`, `pins` and heads are replaced, by compare-and-set. An object counts once the head names it, and no name is
+//! `owner`, `pins` and heads are replaced by compare-and-set. An object counts once the head names it, and no name is
 //! used twice. [`Garbage`] decides what may be deleted. See decisions 0026 and 0027 in `docs/decisions`.
 
 mod builder;
 mod codec;
 mod continuation;
 mod entry;
+mod error;
 mod footer;
 mod garbage;
 mod head;
@@ -40,6 +42,7 @@ pub use builder::{BuiltObject, EndState, ObjectBuilder, shows_compaction};
 pub use codec::FormatError;
 pub use continuation::continued;
 pub use entry::{Entry, NeededRetention, Page, Retention, Writer, containing};
+pub use error::{RemoteError, RemoteErrorKind};
 pub use footer::{Block, Footer};
 pub use garbage::{FolderListing, FolderSweep, Garbage, SweepOutcome};
 pub use head::{Head, Resolution, Serving};

@@ -293,6 +293,15 @@ impl ProducerState {
         }
     }
 
+    /// Forgets the batches before `offset`, and the producers that have only such batches and no open transaction.
+    pub(crate) fn forget_before(&mut self, offset: Offset) {
+        self.producers.retain(|_, entry| {
+            let had_batches = !entry.batches.is_empty();
+            entry.batches.retain(|batch| batch.last_offset >= offset);
+            !had_batches || !entry.batches.is_empty() || entry.transaction_first_offset.is_some()
+        });
+    }
+
     /// Forgets producers idle for `expiration_ms`, unless a transaction of theirs is open.
     pub fn remove_expired(&mut self, now: TimestampMs, expiration_ms: i64) {
         self.producers.retain(|_, entry| {

@@ -37,6 +37,7 @@ fn check_choice(text: &str) {
         Ok(choice @ PointChoice::Before(_)) => {
             assert_eq!(choice.allows(POINT_NAME), text > "2027-01-31T12:00:00Z")
         }
+        Ok(PointChoice::At(time)) => assert_eq!(time.utc_text()[..19], text[..19]),
         Ok(PointChoice::Pinned(pin)) => assert!(remote::is_pin_name(&pin)),
         Ok(PointChoice::Latest) | Err(_) => {}
     }

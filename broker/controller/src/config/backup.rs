@@ -21,9 +21,9 @@ impl NodeConfigs<'_> {
         self.image.features.level(REMOTE_FEATURE) >= IMMUTABLE_POINTS_LEVEL
     }
 
-    /// Whether the backup has this topic's records.
+    /// Whether the backup has this topic's records. No point may have a part of a topic that is being restored.
     pub fn is_backed_up(&self, topic: &str) -> bool {
-        if !self.has_backup() || model::is_internal_topic(topic) {
+        if !self.has_backup() || model::is_internal_topic(topic) || self.image.is_hidden_name(topic) {
             return false;
         }
         !self.backup_exclusions().iter().any(|pattern| matches_pattern(topic, pattern))

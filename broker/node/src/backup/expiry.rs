@@ -148,6 +148,8 @@ impl<E: Env> Backup<E> {
             protected.extend(existing.map(|point| point.name.clone()));
         }
         protected.retain(|name: &String| !catalog.is_condemned(name));
+        protected
+            .extend(self.metadata.image().unfinished_topic_restores().flat_map(|restore| restore.points));
 
         PointRetention {
             delay: self.remote.delete_delay(),

@@ -83,6 +83,10 @@ impl<E: Env> Backup<E> {
         let Some(mut result) = checked else {
             return unavailable(requested, "its leader's disk does not respond");
         };
+        if self.metadata.is_hidden(partition.topic_id) {
+            result.size_bytes += self.remote.copied_bytes(&partition) as i64;
+            result.free_bytes = self.usable_bytes().try_into().unwrap_or(i64::MAX);
+        }
         if result.is_done {
             return result;
         }
@@ -96,6 +100,12 @@ impl<E: Env> Backup<E> {
             result.detail = problem.detail;
         }
         result
+    }
+
+    /// The free space for records in all log directories.
+    fn usable_bytes(&self) -> u64 {
+        let spaces = self.logs.dirs.all.iter().map(|dir| dir.log_dir.space());
+        spaces.map(|space| space.usable_of(space.free_bytes())).fold(0, u64::saturating_add)
     }
 
     /// `point` is empty for a point of level 1, which has no manifests.
@@ -162,13 +172,13 @@ impl<E: Env> Backup<E> {
         let problem = if !serves && log.space().is_low() {
             let detail =
                 format!("the disk of broker {} is full; enlarge its volume", self.node.config.node_id);
-            Problem::new("RestoreDiskFull", detail)
+            Problem::new(restore::reasons::DISK_FULL, detail)
         } else if !serves {
             Problem::waiting("its leader is reading the bucket")
         } else if log.log_end_offset() < end {
             let detail = format!(
                 "it ends at offset {}, and the recovery point at {end}, because its head has changed during the restore; \
-                 check the bucket with `ottla backups verify`, and restore into a new cluster",
+                 check the bucket with `ottla backups verify`, and begin a new restore",
                 log.log_end_offset()
             );
             Problem::new(RemoteErrorKind::Missing.name(), detail)

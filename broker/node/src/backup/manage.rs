@@ -1,51 +1,50 @@
-//! ManageBackup: an administrator requests, pins and deletes recovery points, and releases retention holds. Only the
-//! coordinator serves it, so that a point does not expire while it is pinned.
+//! ManageBackup: an administrator requests, pins and deletes recovery points, releases retention holds, and cancels
+//! restores. Only the coordinator serves it, so that a point does not expire while it is pinned.
 
 use controller::{ApiError, ENABLE_REMOTE_COMMAND};
 use env::Env;
 use image::BackupKey;
 use model::ErrorCode;
 use remote::{Pins, PointChoice};
+use restore::{listed, reasons};
 use wire::ManageBackupRequest;
 
-use super::shortfall::listed;
 use super::{Backup, Duty, Problem};
-use crate::remote::{RemoteError, RemoteErrorKind};
+use crate::remote::RemoteErrorKind;
 
 /// Sorts before the name of every point.
 const BEFORE_ALL_POINTS: &str = "0";
 
-impl From<Problem> for ApiError {
-    fn from(problem: Problem) -> Self {
-        // Clients retry what may pass by itself.
-        let is_passing = problem.reason.is_empty() || problem.reason == RemoteErrorKind::Unreachable.name();
-        let code = if is_passing { ErrorCode::CoordinatorNotAvailable } else { ErrorCode::InvalidRequest };
-        Self::new(code, problem.detail)
-    }
+fn api_error(problem: Problem) -> ApiError {
+    // Clients retry what may pass by itself.
+    let is_passing = problem.reason.is_empty() || problem.reason == RemoteErrorKind::Unreachable.name();
+    let code = if is_passing { ErrorCode::CoordinatorNotAvailable } else { ErrorCode::InvalidRequest };
+    ApiError::new(code, problem.detail)
 }
 
-impl From<RemoteError> for ApiError {
-    fn from(error: RemoteError) -> Self {
-        Problem::from(error).into()
-    }
-}
-
-fn refused(message: impl Into<String>) -> ApiError {
-    ApiError::new(ErrorCode::InvalidRequest, message.into())
+pub(super) fn refused(message: impl Into<String>) -> Problem {
+    Problem::new(reasons::INVALID, message)
 }
 
 impl<E: Env> Backup<E> {
     /// Returns the names of the points or topics that the request concerns.
     pub(crate) async fn manage(&self, request: &ManageBackupRequest) -> Result<Vec<String>, ApiError> {
+        self.require_coordinator()?;
+        self.perform_action(request).await.map_err(api_error)
+    }
+
+    pub(super) fn require_coordinator(&self) -> Result<(), ApiError> {
         match self.duty() {
             None => {
                 let message = "only the unfenced broker with the lowest id manages the backup";
-                return Err(ApiError::new(ErrorCode::NotCoordinator, message));
+                Err(ApiError::new(ErrorCode::NotCoordinator, message))
             }
-            Some(Duty::Restore) => return Err(refused(controller::RESTORING)),
-            Some(Duty::BackUp | Duty::CleanUp) => {}
+            Some(Duty::Restore) => Err(ApiError::new(ErrorCode::InvalidRequest, controller::RESTORING)),
+            Some(Duty::BackUp | Duty::CleanUp) => Ok(()),
         }
+    }
 
+    async fn perform_action(&self, request: &ManageBackupRequest) -> Result<Vec<String>, Problem> {
         match request.action.as_str() {
             "Create" => Ok(vec![self.request_point().await?]),
             "Pin" => Ok(vec![self.pin(&request.point, &request.pin).await?]),
@@ -56,11 +55,12 @@ impl<E: Env> Backup<E> {
             }
             "Delete" => self.delete_points(&request.point).await,
             "ReleaseRetention" => self.release_retention(&request.topics).await,
+            "CancelRestore" => self.cancel_topic_restores(&request.topics).await,
             _ => Err(refused("this broker does not know the action; upgrade it")),
         }
     }
 
-    fn require_ownership(&self) -> Result<(), ApiError> {
+    pub(super) fn require_ownership(&self) -> Result<(), Problem> {
         if !self.node.configs(&self.metadata.image()).is_tiering_enabled() {
             return Err(refused(format!(
                 "the cluster does not use its bucket yet; run: {ENABLE_REMOTE_COMMAND}"
@@ -73,7 +73,7 @@ impl<E: Env> Backup<E> {
     }
 
     /// Returns the name after which the requested point's sorts.
-    async fn request_point(&self) -> Result<String, ApiError> {
+    pub(super) async fn request_point(&self) -> Result<String, Problem> {
         self.require_ownership()?;
         if self.duty() != Some(Duty::BackUp) {
             return Err(refused(
@@ -86,12 +86,12 @@ impl<E: Env> Backup<E> {
         Ok(after)
     }
 
-    async fn pin(&self, choice: &str, pin: &str) -> Result<String, ApiError> {
+    async fn pin(&self, choice: &str, pin: &str) -> Result<String, Problem> {
         self.require_ownership()?;
         let choice: PointChoice = choice.parse().map_err(refused)?;
 
         let catalog = self.catalog.lock().await;
-        let point = self.choose(&choice).await?;
+        let point = self.reader().choose(&choice).await?;
         if catalog.is_condemned(&point.name) {
             return Err(refused(format!(
                 "recovery point {} is being deleted; choose a newer one",
@@ -114,7 +114,7 @@ impl<E: Env> Backup<E> {
         Ok(point.name)
     }
 
-    async fn unpin(&self, pin: &str) -> Result<Option<String>, ApiError> {
+    async fn unpin(&self, pin: &str) -> Result<Option<String>, Problem> {
         self.require_ownership()?;
         let _catalog = self.catalog.lock().await;
 
@@ -126,7 +126,7 @@ impl<E: Env> Backup<E> {
         Ok(Some(point))
     }
 
-    async fn delete_points(&self, selection: &str) -> Result<Vec<String>, ApiError> {
+    async fn delete_points(&self, selection: &str) -> Result<Vec<String>, Problem> {
         let mut catalog = self.catalog.lock().await;
         let (names, pins) = self.deletable_points(selection).await?;
         names.iter().try_for_each(|name| self.require_successor(name))?;
@@ -152,7 +152,7 @@ impl<E: Env> Backup<E> {
     }
 
     /// The newest point of a running backup must stay, because the next one takes its manifests.
-    fn require_successor(&self, name: &str) -> Result<(), ApiError> {
+    fn require_successor(&self, name: &str) -> Result<(), Problem> {
         let newest = self.value::<String>(BackupKey::Point);
         if self.duty() == Some(Duty::BackUp) && Some(name) >= newest.as_deref() {
             return Err(refused(format!(
@@ -164,7 +164,7 @@ impl<E: Env> Backup<E> {
     }
 
     /// The point with a name, or all before a time, and the pins, which keep none of them.
-    async fn deletable_points(&self, selection: &str) -> Result<(Vec<String>, Pins), ApiError> {
+    async fn deletable_points(&self, selection: &str) -> Result<(Vec<String>, Pins), Problem> {
         self.require_ownership()?;
         let choice: PointChoice = selection.parse().map_err(refused)?;
         if matches!(choice, PointChoice::Latest | PointChoice::At(_) | PointChoice::Pinned(_)) {
@@ -176,12 +176,22 @@ impl<E: Env> Backup<E> {
         let mut names = self.remote.point_names().await?;
         names.retain(|name| choice.allows(name));
         if names.is_empty() && matches!(choice, PointChoice::Named(_)) {
-            return Err(self.point_not_found(&choice).into());
+            return Err(self.reader().point_not_found(&choice));
         }
 
         // With a time, the client writes a new point first if it needs one.
         if let PointChoice::Named(name) = &choice {
             self.require_successor(name)?;
+        }
+
+        let uses_one =
+            |restore: &image::TopicRestore| restore.points.iter().any(|point| names.contains(point));
+        if let Some(restore) = self.metadata.image().unfinished_topic_restores().find(uses_one) {
+            return Err(refused(format!(
+                "topic {} is being restored from a selected recovery point, so nothing was deleted; wait for that, or \
+                 cancel it with `ottla backups restore --cancel`",
+                restore.source
+            )));
         }
 
         let (pins, _) = self.pins().await?;

@@ -91,7 +91,7 @@ impl<E: Env> Backup<E> {
         is_lacking: impl Fn(&GroupOffset) -> bool,
     ) -> Result<(), Problem> {
         for index in 0..predecessor.point.part_count(Section::Offsets) {
-            for offset in self.part::<GroupOffset>(&predecessor.point, index).await? {
+            for offset in self.reader().part::<GroupOffset>(&predecessor.point, index).await? {
                 // In a recreated topic, the group would skip records.
                 let is_same_topic = image
                     .topic(&offset.topic)

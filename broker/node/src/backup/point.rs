@@ -174,13 +174,15 @@ impl<E: Env> Backup<E> {
         let reading = async {
             // The points of an earlier owner may have another history.
             let Some(point) = self
+                .reader()
                 .newest_complete(names, &PointChoice::Latest)
                 .await?
                 .filter(|it| it.generation == generation)
             else {
                 return Ok(None);
             };
-            let topics = self.topics_in(&point).await?.into_iter().map(|topic| (topic.id, topic)).collect();
+            let topics =
+                self.reader().topics(&point).await?.into_iter().map(|topic| (topic.id, topic)).collect();
             Ok::<_, crate::remote::RemoteError>(Some(Predecessor { point, topics }))
         };
 
@@ -233,7 +235,7 @@ impl<E: Env> Backup<E> {
         let _catalog = self.catalog.lock().await;
 
         // Another coordinator may have given this point up, or the bucket may have been emptied.
-        self.part::<SavedRecord>(point, 0).await?;
+        self.reader().part::<SavedRecord>(point, 0).await?;
         if let Some(Predecessor { point: predecessor, .. }) = &draft.predecessor
             && self.attempt(|| self.remote.read_point(&predecessor.name)).await?.is_none()
         {

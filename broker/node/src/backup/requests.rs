@@ -143,7 +143,8 @@ impl<E: Env> Backup<E> {
         results
     }
 
-    async fn send_to_leader(
+    /// Any replica responds, but only a leader is ever done.
+    pub(super) async fn send_to_leader(
         &self,
         leader: NodeId,
         request: CheckBackupPartitionsRequest,
@@ -182,7 +183,9 @@ impl<E: Env> Backup<E> {
                 controller::decide_create_topics(context, &request, &mut || self.node.env.random_u64())
             });
             for topic in sent.await.map_err(|error| failed(ACTION, error))?.topics {
-                check(ACTION, topic.error_code, topic.error_message)?;
+                if topic.error_code != ErrorCode::TopicAlreadyExists.code() {
+                    check(ACTION, topic.error_code, topic.error_message)?;
+                }
             }
             self.await_metadata(|image| image.topic(OFFSETS_TOPIC).is_some()).await?;
         }
@@ -199,7 +202,7 @@ impl<E: Env> Backup<E> {
         loop {
             let cause = match self.try_copy_offsets(&mut request).await {
                 Ok(offsets) => return Ok(offsets),
-                Err(cause) => cause,
+                Err(problem) => problem.detail,
             };
             if deadline.is_some_and(|deadline| self.node.env.now() >= deadline) {
                 return Err(cause);
@@ -211,13 +214,15 @@ impl<E: Env> Backup<E> {
         }
     }
 
-    async fn try_copy_offsets(
+    pub(super) async fn try_copy_offsets(
         &self,
         request: &mut CopyGroupOffsetsRequest,
-    ) -> Result<Vec<GroupOffset>, String> {
+    ) -> Result<Vec<GroupOffset>, Problem> {
         let topic = self.metadata.image().topic(OFFSETS_TOPIC).cloned();
         let partition = topic.and_then(|it| it.partitions.get(&PartitionIndex(request.partition)).cloned());
-        let partition = partition.filter(|it| it.leader != NodeId::NONE).ok_or("it has no leader")?;
+        let partition = partition
+            .filter(|it| it.leader != NodeId::NONE)
+            .ok_or_else(|| Problem::waiting("it has no leader"))?;
         request.leader_epoch = partition.leader_epoch.0;
 
         if partition.leader == self.node.config.node_id {
@@ -229,10 +234,13 @@ impl<E: Env> Backup<E> {
                 .map_err(coordinator_error);
         }
 
-        let response =
-            self.brokers.request(partition.leader, |_| request.clone()).await.map_err(|it| it.to_string())?;
+        let response = self
+            .brokers
+            .request(partition.leader, |_| request.clone())
+            .await
+            .map_err(|it| Problem::waiting(it.to_string()))?;
         match ErrorCode::from_code(response.error_code) {
-            ErrorCode::None => decode_items(&response.offsets).map_err(|it| it.0),
+            ErrorCode::None => decode_items(&response.offsets).map_err(|it| Problem::waiting(it.0)),
             code => Err(coordinator_error(code)),
         }
     }
@@ -242,18 +250,22 @@ fn failed(action: &str, error: impl std::fmt::Display) -> Problem {
     Problem::waiting(format!("failed to {action}: {error}"))
 }
 
-fn coordinator_error(code: ErrorCode) -> String {
+fn coordinator_error(code: ErrorCode) -> Problem {
     match code {
         ErrorCode::NotCoordinator | ErrorCode::CoordinatorLoadInProgress => {
-            "its coordinator is starting".to_owned()
+            Problem::waiting("its coordinator is starting")
         }
-        code => code.to_string(),
+        ErrorCode::NonEmptyGroup => Problem::new(
+            restore::reasons::GROUP_NOT_EMPTY,
+            "it has members; stop them, or leave the group out",
+        ),
+        code => Problem::waiting(code.to_string()),
     }
 }
 
 fn check(action: &str, code: i16, message: Option<String>) -> Result<(), Problem> {
     match ErrorCode::from_code(code) {
-        ErrorCode::None | ErrorCode::TopicAlreadyExists => Ok(()),
+        ErrorCode::None => Ok(()),
         code => Err(failed(action, message.unwrap_or(code.to_string()))),
     }
 }

@@ -4,39 +4,36 @@
 //! had been lifted. No retention applies during a restore. At its end, each topic that would lose records at once gets a
 //! *hold*, which suspends its retention until that is raised enough, or an administrator releases it.
 
-use controller::ApiError;
 use controller::config::EffectiveConfig;
 use env::Env;
-use image::{MetadataImage, RestorePhase, retention_hold_key};
-use model::{ErrorCode, TimestampMs, Uuid};
+use image::{MetadataImage, retention_hold_key};
+use model::{TimestampMs, Uuid};
 use remote::NeededRetention;
+use restore::TopicPlan;
 
-use super::source::{Source, SourceTopic};
+use super::manage::refused;
 use super::{Backup, Problem};
 
 impl<E: Env> Backup<E> {
-    pub(super) async fn hold_retention(&self, source: &Source) -> Result<(), Problem> {
+    /// The key and the value of the hold that a topic needs, if it is restored under this name and id.
+    pub(super) fn needed_hold(&self, topic: &TopicPlan, name: &str, id: Uuid) -> Option<(String, String)> {
         let image = self.metadata.image();
         let configs = self.node.configs(&image);
 
-        let mut holds = Vec::new();
-        for topic in &source.topics {
-            let name = &topic.saved.name;
-            let NeededRetention { ms, bytes } =
-                needed_retention(topic, &configs.topic(name), self.node.env.wall_clock());
-
-            if configs.retains_less_than(name, ms, bytes) {
-                tracing::warn!(
-                    topic = name,
-                    needed_retention_ms = ms,
-                    needed_retention_bytes = bytes,
-                    "holding a restored topic's retention, because it would delete records of the recovery point at once; \
-                     raise the retention, or let it apply with `ottla backups release`"
-                );
-                holds.push((retention_hold_key(topic.saved.id), format!("{ms},{bytes}")));
-            }
+        let NeededRetention { ms, bytes } =
+            needed_retention(topic, &configs.topic(name), self.node.env.wall_clock());
+        if !configs.retains_less_than(name, ms, bytes) {
+            return None;
         }
-        self.send_values(Some(RestorePhase::Records), holds).await
+
+        tracing::warn!(
+            topic = name,
+            needed_retention_ms = ms,
+            needed_retention_bytes = bytes,
+            "holding a restored topic's retention, because it would delete records of the recovery point at once; \
+             raise the retention, or let it apply with `ottla backups release`"
+        );
+        Some((retention_hold_key(id), format!("{ms},{bytes}")))
     }
 
     /// The names and ids of the topics whose retention is held, in order.
@@ -50,11 +47,11 @@ impl<E: Env> Backup<E> {
     }
 
     /// Releases these topics, or all if there are none. Returns those that were held.
-    pub(super) async fn release_retention(&self, topics: &[String]) -> Result<Vec<String>, ApiError> {
+    pub(super) async fn release_retention(&self, topics: &[String]) -> Result<Vec<String>, Problem> {
         let image = self.metadata.image();
         if let Some(unknown) = topics.iter().find(|name| image.topic(name).is_none()) {
             let message = format!("topic {unknown:?} does not exist, so nothing was released");
-            return Err(ApiError::new(ErrorCode::InvalidRequest, message));
+            return Err(refused(message));
         }
 
         let selected = self
@@ -89,12 +86,13 @@ impl<E: Env> Backup<E> {
         let Some(last) = topics.last() else { return Ok(()) };
 
         let removals = topics.iter().map(|id| (retention_hold_key(*id), String::new()));
-        self.send_values(Some(RestorePhase::Complete), removals.collect()).await?;
+        let phase = self.metadata.image().restore_phase();
+        self.send_values(phase, removals.collect()).await?;
         self.await_metadata(|image| image.backup_text(&retention_hold_key(*last)).is_none()).await
     }
 }
 
-fn needed_retention(topic: &SourceTopic, config: &EffectiveConfig, now: TimestampMs) -> NeededRetention {
+fn needed_retention(topic: &TopicPlan, config: &EffectiveConfig, now: TimestampMs) -> NeededRetention {
     let segment_bytes = config.int("segment.bytes").unsigned_abs().into();
 
     let needs = topic.partitions.iter().filter_map(|partition| {

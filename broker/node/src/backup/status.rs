@@ -7,67 +7,26 @@ use controller::ENABLE_REMOTE_COMMAND;
 use env::Env;
 use image::{BackupKey, MetadataImage};
 use model::Instant;
-use wire::check_backup_partitions_response::CheckedBackupPartition;
+use restore::{Problem, listed, reasons, truncation_warning};
 use wire::describe_remote_storage_response::{DescribedBackup, DescribedRestore};
 
 use super::Backup;
-use super::shortfall::{listed, truncation_warning};
+use super::takeover::superseded_warning;
 use super::verification::Finding;
-use crate::remote::{RemoteError, RemoteErrorKind};
 
 /// A point that takes less time is not delayed.
 const DELAY_TOLERATED: std::ops::RangeInclusive<Duration> = Duration::from_secs(5)..=Duration::from_secs(60);
 const DETAIL_BYTES_MAX: usize = 1000;
 
-/// What a point or a restore waits for.
-#[derive(Clone, Debug)]
-pub(super) struct Problem {
-    /// Empty if it may pass by itself.
-    pub(super) reason: String,
-    pub(super) detail: String,
-}
-
-impl Problem {
-    pub(super) fn new(reason: &str, detail: impl Into<String>) -> Self {
-        Self { reason: reason.to_owned(), detail: detail.into() }
-    }
-
-    pub(super) fn waiting(detail: impl Into<String>) -> Self {
-        Self::new("", detail)
-    }
-
-    pub(super) fn for_partition(self, topic: &str, index: i32) -> Self {
-        Self { detail: format!("partition {topic}-{index}: {}", self.detail), ..self }
-    }
-
-    /// Keeps the first problem of some partitions, or else the first that does not pass by itself.
-    pub(super) fn keep_graver(
-        gravest: &mut Option<Self>,
-        topic: &str,
-        index: i32,
-        result: CheckedBackupPartition,
-    ) {
-        if gravest.as_ref().is_none_or(|known| known.reason.is_empty() && !result.reason.is_empty()) {
-            *gravest = Some(Self::new(&result.reason, result.detail).for_partition(topic, index));
-        }
-    }
-
-    /// The reason and the message. `waiting` is the reason if it may pass by itself.
-    fn fields(&self, waiting: &str) -> (String, String) {
-        let reason = if self.reason.is_empty() { waiting } else { &self.reason };
-        (reason.to_owned(), shortened(&self.detail))
-    }
+/// The reason and the message. `waiting` is the reason if the problem may pass by itself.
+pub(super) fn fields(problem: &Problem, waiting: &str) -> (String, String) {
+    let reason = if problem.reason.is_empty() { waiting } else { &problem.reason };
+    (reason.to_owned(), shortened(&problem.detail))
 }
 
 /// A text of a size that fits into a status or the metadata.
 pub(super) fn shortened(text: &str) -> String {
     text[..text.floor_char_boundary(DETAIL_BYTES_MAX)].to_owned()
-}
-
-impl From<RemoteError> for Problem {
-    fn from(error: RemoteError) -> Self {
-        Self::new(if error.kind == RemoteErrorKind::Retry { "" } else { error.kind.name() }, error.message)
-    }
 }
 
 #[derive(Default)]
@@ -131,7 +90,7 @@ impl<E: Env> Backup<E> {
             return status;
         }
         if !configs.is_tiering_enabled() {
-            status.reason = "RemoteStorageNotEnabled".to_owned();
+            status.reason = reasons::NOT_ENABLED.to_owned();
             status.detail = format!("once every node has the bucket, run: {ENABLE_REMOTE_COMMAND}");
             return status;
         }
@@ -153,7 +112,7 @@ impl<E: Env> Backup<E> {
         }
 
         if let Some(problem) = self.gravest_problem(&image) {
-            (status.reason, status.detail) = problem.fields("RecoveryPointDelayed");
+            (status.reason, status.detail) = fields(&problem, "RecoveryPointDelayed");
         }
         status
     }
@@ -212,17 +171,23 @@ impl<E: Env> Backup<E> {
             let report = self.report.lock();
             status = report.progress.clone();
             if let Some((problem, _)) = &report.problem {
-                (status.reason, status.detail) = problem.fields("RestoreWaiting");
+                (status.reason, status.detail) = fields(problem, reasons::WAITING);
             }
         }
 
         let held = Vec::from_iter(self.held_topics(&image).into_iter().map(|(name, _)| name));
+        let mut warnings = restore_warnings(&image, &held);
+        if self.remote.is_drill() {
+            warnings.extend(superseded_warning(&image));
+        }
+
         Some(DescribedRestore {
             phase: phase.name().to_owned(),
             is_drill: self.remote.is_drill(),
             point: image.backup_value(BackupKey::RestorePoint).unwrap_or_default(),
             point_time_ms: image.backup_value(BackupKey::RestorePointTime).unwrap_or(-1),
-            warning: restore_warning(&image, &held),
+            until_ms: image.backup_value(BackupKey::RestoreUntil).unwrap_or(-1),
+            warning: warnings.join("; "),
             held_topic_count: held.len() as i32,
             ..status
         })
@@ -235,18 +200,22 @@ fn lack(image: &MetadataImage) -> Option<(i32, &str)> {
     Some((count.parse().ok()?, example))
 }
 
-fn restore_warning(image: &MetadataImage, held_topics: &[String]) -> String {
+pub(super) fn hold_warning(held_topics: &[String]) -> String {
+    format!(
+        "retention is held for {}, because it would delete restored records at once. These topics grow until you \
+         raise their retention enough to keep those records, or run `ottla backups release`",
+        listed(held_topics)
+    )
+}
+
+fn restore_warnings(image: &MetadataImage, held_topics: &[String]) -> Vec<String> {
     let mut sentences = Vec::new();
     if !held_topics.is_empty() {
-        sentences.push(format!(
-            "retention is held for {}, because it would delete restored records at once. These topics grow until you \
-             raise their retention enough to keep those records, or run `ottla backups release`",
-            listed(held_topics)
-        ));
+        sentences.push(hold_warning(held_topics));
     }
 
     sentences.extend(image.backup_value(BackupKey::RestoreWarning));
     // A restore by 0.3.0 has stored only this number.
     sentences.extend(image.backup_value(BackupKey::RestoreTruncated).map(truncation_warning));
-    sentences.join("; ")
+    sentences
 }

@@ -85,7 +85,9 @@ impl<E: Env> Backup<E> {
                 match self.outcome(draft, &topic.name, &mut partition, &result) {
                     Some(outcome) => topic.partitions[index as usize] = outcome,
                     None => {
-                        Problem::keep_graver(&mut gravest, &topic.name, index, result);
+                        let problem =
+                            Problem::new(&result.reason, result.detail).for_partition(&topic.name, index);
+                        problem.keep_if_graver(&mut gravest);
                         awaited.push(partition);
                     }
                 }

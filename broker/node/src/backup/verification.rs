@@ -22,9 +22,10 @@ use env::Env;
 use image::BackupKey;
 use model::{Instant, Offset};
 use remote::{PartitionId, PointTopic, RecoveryPoint, keys};
+use restore::Reading;
 
 use super::{Backup, Problem};
-use crate::remote::{Reading, RemoteError};
+use crate::remote::RemoteError;
 
 const POINTS_PER_VERIFICATION: u32 = 12;
 const INTERVAL_MAX: Duration = Duration::from_hours(24);
@@ -173,7 +174,7 @@ impl<E: Env> Backup<E> {
         let Some(((topic_id, index), offset)) = location else { return Ok(true) };
         let Some(point) = self.remote.read_point(name).await? else { return Ok(false) };
 
-        let topics = self.topics_in(&point).await?;
+        let topics = self.reader().topics(&point).await?;
         match topics.iter().find(|topic| topic.id == topic_id && (index as usize) < topic.partitions.len()) {
             Some(topic) => Ok(self.verify_partition(topic, index, &[offset]).await?.is_none()),
             None => Ok(true),
@@ -189,8 +190,8 @@ impl<E: Env> Backup<E> {
         };
 
         let parts = async {
-            self.check_other_parts(&point).await?;
-            self.topics_in(&point).await
+            self.reader().check_other_parts(&point).await?;
+            self.reader().topics(&point).await
         };
         let findings = match parts.await {
             Ok(topics) => self.verify_partitions(&point, &topics, cursor.passed_count).await?,
@@ -264,7 +265,7 @@ impl<E: Env> Backup<E> {
             problem: Problem::from(error).for_partition(&topic.name, index),
         };
 
-        let manifest = match self.attempt(|| self.remote.read_manifest(&folder, partition)).await {
+        let manifest = match self.reader().manifest(&folder, partition).await {
             Ok(Some(manifest)) => manifest,
             Ok(None) => return Ok(None),
             Err(error) if error.is_damage() => return Ok(Some(finding(partition.end.plus(-1), error))),
@@ -272,7 +273,7 @@ impl<E: Env> Backup<E> {
         };
 
         let damage =
-            self.attempt(|| self.remote.find_damage(&folder, &manifest, Reading::Samples(samples))).await?;
+            self.attempt(|| self.reader().find_damage(&folder, &manifest, Reading::Samples(samples))).await?;
         Ok(damage.map(|damage| finding(damage.offset, damage.error)))
     }
 

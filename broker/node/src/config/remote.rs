@@ -69,10 +69,6 @@ impl RestoreConfig {
             broker_count: 0,
         }
     }
-
-    pub(crate) fn selects(&self, topic: &str) -> bool {
-        (self.topics.is_empty() || self.topics.contains(topic)) && !self.excluded_topics.contains(topic)
-    }
 }
 
 impl RemoteConfig {

@@ -6,7 +6,8 @@ use wire::{
     AlterBackupStateRequest, AlterBackupStateResponse, AlterResourceOwnersRequest,
     AlterResourceOwnersResponse, ApiKey, CheckBackupPartitionsRequest, CheckBackupPartitionsResponse,
     CopyGroupOffsetsRequest, CopyGroupOffsetsResponse, DescribeResourceOwnersRequest,
-    DescribeResourceOwnersResponse, ManageBackupRequest, ManageBackupResponse,
+    DescribeResourceOwnersResponse, ListRecoveryPointsRequest, ListRecoveryPointsResponse,
+    ManageBackupRequest, ManageBackupResponse, RestoreTopicRequest, RestoreTopicResponse,
 };
 
 use super::{BrokerParts, Call};
@@ -60,7 +61,7 @@ macro_rules! require_node_listener {
     };
 }
 
-const NO_BUCKET: &str = "this broker has no bucket";
+const NO_BUCKET: &str = "this broker has no bucket; set spec.remoteStorage, or ottla.remote.url";
 
 pub(crate) async fn alter_state<E: Env>(
     call: Call<E>,
@@ -91,14 +92,41 @@ pub(crate) async fn manage<E: Env>(
     request: ManageBackupRequest,
 ) -> ManageBackupResponse {
     let Some(backup) = parts.backup else {
-        let message = format!("{NO_BUCKET}; set spec.remoteStorage, or {}", controller::REMOTE_URL_KEY);
-        return failed!(ManageBackupResponse, ErrorCode::InvalidRequest, message);
+        return failed!(ManageBackupResponse, ErrorCode::InvalidRequest, NO_BUCKET);
     };
 
     match Box::pin(backup.manage(&request)).await {
         Ok(names) => ManageBackupResponse { names, ..Default::default() },
         Err(error) => failed!(ManageBackupResponse, error.code, error.message),
     }
+}
+
+pub(crate) async fn restore_topic<E: Env>(
+    parts: BrokerParts<E>,
+    request: RestoreTopicRequest,
+) -> RestoreTopicResponse {
+    let Some(backup) = parts.backup else {
+        let reason = restore::reasons::NOT_ENABLED.to_owned();
+        return RestoreTopicResponse {
+            reason,
+            ..failed!(RestoreTopicResponse, ErrorCode::InvalidRequest, NO_BUCKET)
+        };
+    };
+
+    let handled = Box::pin(backup.restore_topic(&request)).await;
+    handled.unwrap_or_else(|error| failed!(RestoreTopicResponse, error.code, error.message))
+}
+
+pub(crate) async fn list_points<E: Env>(
+    parts: BrokerParts<E>,
+    request: ListRecoveryPointsRequest,
+) -> ListRecoveryPointsResponse {
+    let Some(backup) = parts.backup else {
+        return failed!(ListRecoveryPointsResponse, ErrorCode::InvalidRequest, NO_BUCKET);
+    };
+
+    let listed = Box::pin(backup.describe_points(&request)).await;
+    listed.unwrap_or_else(|error| failed!(ListRecoveryPointsResponse, ErrorCode::InvalidRequest, error))
 }
 
 pub(crate) async fn copy_offsets<E: Env>(

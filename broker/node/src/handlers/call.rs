@@ -76,9 +76,9 @@ impl<E: Env> Call<E> {
         &self.parts.credentials
     }
 
-    /// The latest published metadata.
+    /// The latest published metadata, without the topics that are being restored.
     pub(super) fn image(&self) -> Arc<MetadataImage> {
-        self.parts.metadata.image()
+        self.parts.metadata.visible_image()
     }
 
     /// Whether other brokers may use the listener that the request came in on.

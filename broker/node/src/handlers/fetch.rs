@@ -233,7 +233,7 @@ fn respond<E: Env>(
         let out = if follower.is_some() { Traffic::ReplicationBytesOut } else { Traffic::BytesOut };
         replicas.count(partition, out, read.size_bytes);
         if let (Some(follower), Some(partition), 1..) = (follower, partition, read.size_bytes) {
-            replicas.leader_throttle.record(partition, follower, read.size_bytes);
+            replicas.leader_throttle(partition).record(partition, follower, read.size_bytes);
         }
         let data = partition_data(fetch.partition, &read, files.len() as u32);
         files.push(read.parts);

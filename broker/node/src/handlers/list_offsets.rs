@@ -119,7 +119,12 @@ async fn find<E: Env>(
     isolation: FetchIsolation,
     deadline: Instant,
 ) -> Result<TimestampedOffset, ErrorCode> {
-    let partition = replicas.partition(topic, requested.partition_index)?;
+    let partition = match isolation {
+        FetchIsolation::LogEnd | FetchIsolation::AnyReplicaLogEnd => {
+            replicas.partition_for_replica(topic, requested.partition_index)?
+        }
+        _ => replicas.partition(topic, requested.partition_index)?,
+    };
     partition.readable(&replicas.node.env).await;
     let epoch = match (isolation, partition.check_leader(requested.current_leader_epoch)) {
         (FetchIsolation::AnyReplicaLogEnd, Err(ErrorCode::NotLeaderOrFollower)) => {

@@ -26,7 +26,7 @@ pub(crate) async fn handle<E: Env>(
         partitions: topic
             .partitions
             .iter()
-            .map(|requested| epoch_end(&replicas, &topic.topic, requested))
+            .map(|requested| epoch_end(&replicas, request.replica_id, &topic.topic, requested))
             .collect(),
         topic: topic.topic,
     });
@@ -35,11 +35,17 @@ pub(crate) async fn handle<E: Env>(
 
 fn epoch_end<E: Env>(
     replicas: &ReplicaManager<E>,
+    replica_id: i32,
     topic: &str,
     requested: &OffsetForLeaderPartition,
 ) -> EpochEndOffset {
     let mut response = EpochEndOffset { partition: requested.partition, ..EpochEndOffset::default() };
-    let checked = replicas.partition(topic, requested.partition).and_then(|partition| {
+    let found = if replica_id >= 0 {
+        replicas.partition_for_replica(topic, requested.partition)
+    } else {
+        replicas.partition(topic, requested.partition)
+    };
+    let checked = found.and_then(|partition| {
         partition.check_leader(requested.current_leader_epoch)?;
         Ok(partition)
     });

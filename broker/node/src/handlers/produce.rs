@@ -98,6 +98,7 @@ pub(crate) fn handle<E: Env>(
                 TOPIC_ID_VERSION.. => replicas.logs.table.by_id(topic.topic_id, data.index),
                 _ => replicas.logs.table.by_name(&topic.name, data.index),
             };
+            let partition = partition.filter(|it| !replicas.metadata.is_hidden(it.topic_id));
             let mut appended = match (acks, partition) {
                 (-1..=1, Some(partition)) => {
                     replicas.count(Some(&partition), Traffic::Produce, 1);

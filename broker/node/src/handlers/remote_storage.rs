@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use env::Env;
+use image::BackupKey;
 use model::TopicPartition;
-use security::acl::Operation::Describe;
+use security::acl::Operation::{Alter, Describe};
 use security::acl::ResourceType::Topic;
 use wire::describe_remote_storage_response::DescribedRemoteReplica;
 use wire::{DescribeRemoteStorageRequest, DescribeRemoteStorageResponse};
@@ -29,7 +30,15 @@ pub(crate) async fn describe<E: Env>(
     let with_bucket = is_first_page && access.as_ref().is_none_or(|access| access.has_on_cluster(Describe));
     if with_bucket {
         response.backup = backup.as_ref().map(|it| it.backup_status());
-        response.restore = backup.and_then(|it| it.restore_status());
+        response.restore = backup.as_ref().and_then(|it| it.restore_status());
+        response.has_started_empty = call.image().backup_value(BackupKey::RestoreFoundNothing) == Some(true);
+
+        let may_describe = |topic: &str| {
+            access.as_ref().is_none_or(|it| it.has_on_cluster(Alter) || it.reveals(Describe, Topic, topic))
+        };
+        response.topic_restores = backup.map(|it| it.topic_restore_statuses()).unwrap_or_default();
+        response.topic_restores.retain(|it| may_describe(&it.topic) && may_describe(&it.source));
+
         let status = remote.status();
         (response.url, response.is_checked) = (Some(status.url), status.is_checked);
         response.generation = status.generation.map_or(-1, i64::from);

@@ -175,6 +175,12 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::ManageBackup => {
                 respond(call, body, |_, request| h::backup::manage(self.clone(), request))
             }
+            ApiKey::RestoreTopic => {
+                respond(call, body, |_, request| h::backup::restore_topic(self.clone(), request))
+            }
+            ApiKey::ListRecoveryPoints => {
+                respond(call, body, |_, request| h::backup::list_points(self.clone(), request))
+            }
             ApiKey::CopyGroupOffsets => {
                 respond(call, body, |call, request| h::backup::copy_offsets(self.clone(), call, request))
             }

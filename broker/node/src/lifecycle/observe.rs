@@ -91,6 +91,8 @@ pub struct NodeView {
     pub backup: Option<DescribedBackup>,
     /// That of the restore, if the cluster was created by one.
     pub restore: Option<DescribedRestore>,
+    /// The restores of single topics, including complete ones.
+    pub topic_restores: Vec<wire::describe_remote_storage_response::DescribedTopicRestore>,
     /// The log directories, in order.
     pub log_dirs: Vec<LogDirView>,
     /// The name and partition count of each topic in the cluster.
@@ -195,7 +197,8 @@ impl<E: Env> Node<E> {
     /// Takes a snapshot of the node's state.
     pub fn view(&self) -> NodeView {
         let groups = self.broker.as_ref().map(|broker| &broker.coordinators.groups);
-        let image = self.metadata.image();
+        // A topic that is being restored is not under-replicated.
+        let image = self.metadata.visible_image();
         let configs = self.context.configs(&image);
         let late_after_ms =
             i64::from(self.context.config.transactions.timeout_max_ms) + LATE_TRANSACTION_GRACE_MS;
@@ -281,6 +284,7 @@ impl<E: Env> Node<E> {
         NodeView {
             backup: backup.map(|it| it.backup_status()),
             restore: backup.and_then(|it| it.restore_status()),
+            topic_restores: backup.map(|it| it.topic_restore_statuses()).unwrap_or_default(),
             remote: remote.map(|remote| {
                 let replicas = self.logs.table.all().into_iter();
                 (

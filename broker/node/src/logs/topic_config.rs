@@ -39,7 +39,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             config.backup_interval = Some(tiering(&effective).upload_interval.min(limit));
         }
         // Retention must not delete what a restore brings back.
-        if image.is_restoring() || configs.is_retention_held(topic) {
+        if image.is_restoring() || image.is_hidden_name(topic) || configs.is_retention_held(topic) {
             config.retention_ms = None;
             config.retention_bytes = None;
         }

@@ -229,6 +229,8 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::AlterResourceOwners,
     ApiKey::DescribeTraffic,
     ApiKey::ManageBackup,
+    ApiKey::RestoreTopic,
+    ApiKey::ListRecoveryPoints,
 ];
 
 /// Whether ApiVersions names this API on such a listener.

@@ -38,7 +38,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         if image.restore_phase().is_some() {
             owner.name += &format!("/restore-{}", image.backup_value::<String>(BackupKey::RestoreId)?);
             let next = image.backup_value::<u32>(BackupKey::RestoreGeneration)?.saturating_add(1);
-            if self.config.restore.as_ref().is_some_and(|restore| restore.takes_over) {
+            if self.restore_takes_over(&image) {
                 owner.generation = owner.generation.max(next);
             }
         }
@@ -87,10 +87,14 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         }
 
         self.set_role(Role::Reader(generation));
+        let advice = if image.backup_value(BackupKey::RestoreIsSuperseded) == Some(true) {
+            takeover_advice(generation)
+        } else {
+            "set spec.restore.takeOver (ottla.restore.takeover) to true".to_owned()
+        };
         let message = format!(
-            "this cluster was restored from {} and only reads it; to replace the original cluster, set \
-             spec.restore.takeOver (ottla.restore.takeover) to true. That discards what the original has uploaded since \
-             the restore",
+            "this cluster was restored from {} and only reads it; to replace the original cluster, {advice}. That \
+             discards what the original has uploaded since the restore",
             self.config.bucket
         );
         Err(RemoteError::new(RemoteErrorKind::OtherOwner, message))
@@ -198,7 +202,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     }
 }
 
-pub(super) fn takeover_advice(generation: u32) -> String {
+pub(crate) fn takeover_advice(generation: u32) -> String {
     let next = generation.saturating_add(1);
     format!("set spec.remoteStorage.takeoverGeneration (ottla.remote.takeover.generation) to {next}")
 }

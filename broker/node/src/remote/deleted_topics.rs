@@ -225,6 +225,11 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
         let mut is_needed = false;
         for partition in partitions {
+            // A restore reads the heads, and the objects that only they name.
+            if self.metadata.image().unfinished_topic_restores().any(|restore| restore.source_id == id) {
+                return Ok(());
+            }
+
             let Some(head) = Garbage::head_of_deleted(partition, points) else {
                 is_needed = true;
                 continue;

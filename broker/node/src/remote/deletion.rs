@@ -71,7 +71,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     pub(super) async fn delete_all(&self, garbage: &mut Vec<Garbage>) -> Result<(), RemoteError> {
         while !garbage.is_empty() {
             let mut count = garbage.len().min(BATCH_COUNT);
-            self.store.deletions.pace(&self.node.env, count as u64, || DELETIONS_PER_SECOND).await;
+            self.store.deletions.rate_limit.pace(&self.node.env, count as u64, || DELETIONS_PER_SECOND).await;
             self.confirm_ownership().await?;
             if self.store.deletions.is_failing() {
                 count = 1;

@@ -177,7 +177,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     ) -> Result<Option<Bytes>, RemoteError> {
         let folder = partition.folder();
         let quota = || self.setting("remote.log.manager.fetch.max.bytes.per.second");
-        self.store.reads.pace(&self.node.env, block.size_bytes(), quota).await;
+        self.store.reads.rate_limit.pace(&self.node.env, block.size_bytes(), quota).await;
 
         match self.store.block(&folder, entry, block).await {
             Ok(batches) => {

@@ -3,45 +3,39 @@
 //! The object `head` is the original cluster's until a leader of the restored one replaces it, which in a drill never
 //! happens. Until then every reader builds the head from the point's manifest and from the later objects that continue it.
 //! The first write after a takeover stores that head, so all other code treats a restore like a lost disk.
+//!
+//! A restore to a time may end within an object or a transaction. Its head stops before those, and the leader downloads
+//! the rest as a [`Tail`].
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use env::Env;
 use image::{BackupKey, MetadataImage, restore_limit_key};
-use model::{Offset, TimestampMs, Uuid};
-use remote::{Entry, Head, PartitionId, PointContent, PointTopic, Writer, continued, keys};
+use model::{Offset, TimestampMs};
+use remote::{Entry, Head, PartitionId, keys};
+use restore::{RestoreEnd, RestoredLog, Timeline};
 
 use super::lookup::StoredHead;
-use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage, with_log};
+use super::{RefillRate, RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage, Tail, with_log};
 
-/// The topics of the point from which this cluster was restored; none if that has expired.
-pub(super) type Origin = BTreeMap<Uuid, PointTopic>;
-
-/// Where the restore of a partition ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RestoreEnd {
-    /// With the records of its point.
-    AtPoint,
-    /// With the last later object that continues them, and ends by this offset.
-    UpTo(Offset),
+/// Where the restore of this cluster ends a partition.
+pub(crate) fn restore_end(image: &MetadataImage, (topic, index): PartitionId) -> RestoreEnd {
+    if let Some(limit) = image.backup_text(&restore_limit_key(topic, index)).and_then(|it| it.parse().ok()) {
+        RestoreEnd::UpTo(Offset(limit))
+    } else if image.backup_value(BackupKey::RestoreEndsAtPoint) == Some(true) {
+        RestoreEnd::AtPoint
+    } else {
+        RestoreEnd::UNLIMITED
+    }
 }
 
-impl RestoreEnd {
-    pub(crate) const UNLIMITED: Self = Self::UpTo(Offset(i64::MAX));
+/// The names of the points of this cluster's restore, and the time at which it ends. `None` until it has stored them.
+pub(crate) fn restore_points(image: &MetadataImage) -> Option<(Vec<String>, Option<TimestampMs>)> {
+    let mut names = vec![image.backup_value(BackupKey::RestorePoint)?];
+    let later = image.backup_text(BackupKey::RestoreLaterPoints.name()).unwrap_or_default();
+    names.extend(later.split_whitespace().map(str::to_owned));
 
-    /// As the restore has stored it.
-    pub(crate) fn from_metadata(image: &MetadataImage, (topic, index): PartitionId) -> Self {
-        if let Some(limit) =
-            image.backup_text(&restore_limit_key(topic, index)).and_then(|it| it.parse().ok())
-        {
-            Self::UpTo(Offset(limit))
-        } else if image.backup_value(BackupKey::RestoreEndsAtPoint) == Some(true) {
-            Self::AtPoint
-        } else {
-            Self::UNLIMITED
-        }
-    }
+    Some((names, image.backup_value(BackupKey::RestoreUntil).map(TimestampMs)))
 }
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
@@ -50,7 +44,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let folder = partition.folder();
         let stored = self.store.get_head(&folder).await;
         let stored = match self.origin_point() {
-            Some(point) => Box::pin(self.apply_origin(partition, &point, stored)).await?,
+            Some(_) => Box::pin(self.apply_origin(partition, stored)).await?,
             None => stored?,
         };
 
@@ -74,7 +68,6 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     async fn apply_origin(
         &self,
         partition: &P,
-        point: &str,
         stored: Result<Option<StoredHead>, RemoteError>,
     ) -> Result<Option<StoredHead>, RemoteError> {
         let image = self.metadata.image();
@@ -94,15 +87,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             return stored;
         }
 
-        let (topic_id, index) = partition.key();
-        let origin = self.origin.get_or_try_init(|| self.read_origin(point)).await?;
-        let Some(topic) = origin.get(&topic_id).filter(|topic| (index as usize) < topic.partitions.len())
-        else {
-            return stored;
-        };
-
-        let end = RestoreEnd::from_metadata(&image, partition.key());
-        let head = match self.restored_head(topic, index, live, end).await {
+        let head = match self.restored_head(partition, live).await {
             Ok(Some(head)) => head,
             Ok(None) => return stored,
             // The point has expired. A drill goes on with what the original still has.
@@ -128,66 +113,12 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         Ok(Some(StoredHead { head, version }))
     }
 
-    async fn read_origin(&self, name: &str) -> Result<Origin, RemoteError> {
-        match self.read_point(name).await? {
-            Some(point) => {
-                Ok(self.read_topics(&point).await?.into_iter().map(|topic| (topic.id, topic)).collect())
-            }
-            None if self.metadata.image().is_restoring() => {
-                Err(RemoteError::missing(&keys::point_complete(name)))
-            }
-            None => Ok(Origin::new()),
-        }
-    }
+    /// The head with which a restored partition begins. `None` if neither the points nor the `live` head have it.
+    async fn restored_head(&self, partition: &P, live: Option<&Head>) -> Result<Option<Head>, RemoteError> {
+        let Some(log) = self.restored_log(partition, live).await? else { return Ok(None) };
+        let mut head = if self.ends_at_time() { log.ending(self.reader()).await?.kept } else { log.head };
+        let Some(live) = live else { return Ok(Some(head)) };
 
-    /// The object `head` in a folder, whoever wrote it.
-    pub(crate) async fn live_head(&self, folder: &str) -> Result<Option<Head>, RemoteError> {
-        Ok(self.store.get_head(folder).await?.map(|stored| stored.head))
-    }
-
-    /// Whether the live head no longer has the entry that it had at `offset` when it was `before`.
-    pub(crate) async fn has_replaced(
-        &self,
-        folder: &str,
-        before: &Head,
-        offset: Offset,
-    ) -> Result<bool, RemoteError> {
-        let Some(entry) = before.entries().find(|entry| offset < entry.end) else { return Ok(false) };
-        Ok(self.live_head(folder).await?.is_none_or(|now| now.entries().all(|other| other != entry)))
-    }
-
-    /// The head with which a restore of a partition begins. `None` if neither the point nor the `live` head has it.
-    pub(crate) async fn restored_head(
-        &self,
-        topic: &PointTopic,
-        index: i32,
-        live: Option<&Head>,
-        end: RestoreEnd,
-    ) -> Result<Option<Head>, RemoteError> {
-        let folder = keys::partition(topic.id, index);
-        let partition = &topic.partitions[index as usize];
-        let empty = |start| Head::empty(&topic.name, Writer { generation: 0, epoch: partition.epoch }, start);
-
-        let saved = match &partition.content {
-            PointContent::Saved(log) | PointContent::Stale(log, _) => {
-                self.read_manifest(&folder, partition).await?.unwrap_or_else(|| empty(log.start))
-            }
-            // The point names no objects, so the live head is all there is, unless a damaged object limits it.
-            PointContent::LowerBound | PointContent::Absent => {
-                if live.is_none() || end == RestoreEnd::AtPoint || end == RestoreEnd::UNLIMITED {
-                    return Ok(live.cloned());
-                }
-                empty(Offset(0))
-            }
-        };
-        let Some(live) = live else { return Ok(Some(saved)) };
-
-        let mut head = match end {
-            RestoreEnd::AtPoint => saved,
-            RestoreEnd::UpTo(limit) => {
-                continued(&saved, live, &self.objects_ending_in(&folder, live, saved.end(), limit).await?)
-            }
-        };
         head.has_manifests |= live.has_manifests;
         head.protected_until = live.protected_until;
         // A takeover discards later records, so their objects stay for the deletion delay.
@@ -197,27 +128,50 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         Ok(Some(head))
     }
 
-    /// A head's objects whose end offset is from `first` to `last`, up to a page that cannot be read.
-    async fn objects_ending_in(
-        &self,
-        folder: &str,
-        head: &Head,
-        first: Offset,
-        last: Offset,
-    ) -> Result<Vec<Entry>, RemoteError> {
-        let is_selected = |object: &&Entry| (first..=last).contains(&object.end);
-
-        let mut objects = Vec::new();
-        for entry in head.pages.iter().filter(|page| page.end >= first && page.start < last) {
-            match self.retrying(|| self.store.page(folder, entry)).await {
-                Ok(page) => objects.extend(page.0.iter().filter(is_selected)),
-                Err(error) if error.kind == RemoteErrorKind::Missing => return Ok(objects),
-                Err(error) => return Err(error),
-            }
+    /// What a restore to a time has after the partition's head; `None` for any other restore.
+    pub(crate) async fn origin_tail(&self, partition: &P) -> Result<Option<Tail>, RemoteError> {
+        if !self.ends_at_time() {
+            return Ok(None);
         }
 
-        objects.extend(head.objects.iter().filter(is_selected));
-        Ok(objects)
+        let Some(log) = self.restored_log(partition, None).await? else { return Ok(None) };
+        let ending = log.ending(self.reader()).await?;
+        Ok(Some(Tail { log, ending, rate: RefillRate::Download }))
+    }
+
+    fn ends_at_time(&self) -> bool {
+        self.metadata.image().backup_value::<i64>(BackupKey::RestoreUntil).is_some()
+    }
+
+    async fn restored_log(
+        &self,
+        partition: &P,
+        live: Option<&Head>,
+    ) -> Result<Option<RestoredLog>, RemoteError> {
+        let (topic_id, index) = partition.key();
+        let Some(timeline) = self.origin.get_or_try_init(|| self.read_origin()).await? else {
+            return Ok(None);
+        };
+        let Some(topic) = timeline.topic(topic_id).filter(|topic| (index as usize) < topic.partitions.len())
+        else {
+            return Ok(None);
+        };
+
+        let end = restore_end(&self.metadata.image(), partition.key());
+        timeline.restored_log(self.reader(), (&topic, index), live, end).await
+    }
+
+    async fn read_origin(&self) -> Result<Option<Timeline>, RemoteError> {
+        let image = self.metadata.image();
+        let (names, until) =
+            restore_points(&image).ok_or_else(|| RemoteError::retry("the metadata is not current"))?;
+
+        for name in &names {
+            if !image.is_restoring() && self.read_point(name).await?.is_none() {
+                return Ok(None);
+            }
+        }
+        Timeline::read(self.reader(), &names, until, &|_| true).await.map(Some)
     }
 
     /// The object with a head's log start offset.

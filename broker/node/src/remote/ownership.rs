@@ -4,8 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
-use image::BackupKey;
-use remote::{Owner, keys};
+use image::{BackupKey, MetadataImage, RestorePhase};
 
 use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStatus, RemoteStorage};
 
@@ -90,21 +89,29 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         }
 
         let restored_generation = image.backup_value(BackupKey::RestoreGeneration);
-        let takes_over = self.config.restore.as_ref().is_some_and(|restore| restore.takes_over)
+        let takes_over = self.restore_takes_over(&image)
             || restored_generation.is_some_and(|restored| self.config.takeover_generation > restored);
         let has_taken_over =
             self.owned_generation().is_some() || image.backup_value::<i64>(BackupKey::Since).is_some();
         !takes_over && !has_taken_over
     }
 
+    /// Whether the restore that has created this cluster takes the bucket over. Only `ottla.remote.takeover.generation` can
+    /// make a drill of a superseded point do that.
+    pub(super) fn restore_takes_over(&self, image: &MetadataImage) -> bool {
+        let is_set = |key| image.backup_value(key) == Some(true);
+        if is_set(BackupKey::RestoreIsConditional) {
+            return true;
+        }
+
+        let Some(restore) = &self.config.restore else { return false };
+        let is_undecided = restore.is_conditional && image.restore_phase() == Some(RestorePhase::Verifying);
+        is_undecided || restore.takes_over && !is_set(BackupKey::RestoreIsSuperseded)
+    }
+
     /// The bucket's generation, if this cluster owns it.
     pub(crate) fn owned_generation(&self) -> Option<u32> {
         if let Role::Owner(generation) = self.role() { Some(generation) } else { None }
-    }
-
-    /// The generation of the stored owner, or 0.
-    pub(crate) async fn stored_generation(&self) -> Result<u32, RemoteError> {
-        Ok(self.store.get(keys::OWNER, Owner::decode).await?.map_or(0, |(owner, ..)| owner.generation))
     }
 
     /// Whether a new replica can expect to read the bucket.

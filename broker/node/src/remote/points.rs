@@ -2,61 +2,20 @@
 
 use bytes::Bytes;
 use env::{Env, ObjectVersion, PutCondition};
-use remote::{
-    Garbage, Head, KeptPoints, LaterPoints, PartitionId, Pins, PointItem, PointPartition, PointTopic,
-    RecoveryPoint, Section, is_point_name, keys,
-};
+use remote::{Garbage, KeptPoints, LaterPoints, PartitionId, Pins, PointTopic, RecoveryPoint, keys};
+use restore::Reader;
 
 use super::{RemoteError, RemoteOwner, RemoteStorage};
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     /// From the oldest, including unfinished ones.
     pub(crate) async fn point_names(&self) -> Result<Vec<String>, RemoteError> {
-        let mut names = self.store.folders(keys::POINTS).await?;
-        names.retain(|name| is_point_name(name));
-        names.sort();
-        names.dedup();
-        Ok(names)
+        Reader::without_retries(self).point_names().await
     }
 
     /// `None` unless it is complete.
     pub(crate) async fn read_point(&self, name: &str) -> Result<Option<RecoveryPoint>, RemoteError> {
-        let found =
-            self.store.get(&keys::point_complete(name), |bytes| RecoveryPoint::decode(name, bytes)).await?;
-        Ok(found.map(|(point, ..)| point))
-    }
-
-    pub(crate) async fn read_part<T: PointItem>(
-        &self,
-        point: &RecoveryPoint,
-        index: usize,
-    ) -> Result<Vec<T>, RemoteError> {
-        let key = keys::point_part(&point.name, T::SECTION, index);
-        let found = self.store.get(&key, |bytes| point.decode_part(index, bytes)).await?;
-        found.map(|(items, ..)| items).ok_or_else(|| RemoteError::missing(&key))
-    }
-
-    /// A point's topics, by name.
-    pub(crate) async fn read_topics(&self, point: &RecoveryPoint) -> Result<Vec<PointTopic>, RemoteError> {
-        let mut topics: Vec<PointTopic> = Vec::new();
-        for index in 0..point.part_count(Section::Topics) {
-            topics.extend(self.read_part(point, index).await?);
-        }
-        topics.sort_by(|one, other| one.name.cmp(&other.name));
-        Ok(topics)
-    }
-
-    /// `None` if the point names no objects of the partition.
-    pub(crate) async fn read_manifest(
-        &self,
-        folder: &str,
-        partition: &PointPartition,
-    ) -> Result<Option<Head>, RemoteError> {
-        let Some(name) = partition.manifest() else { return Ok(None) };
-
-        let key = name.key(folder);
-        let found = self.store.get(&key, |bytes| partition.decode_manifest(bytes)).await?;
-        found.map(|(manifest, ..)| Some(manifest)).ok_or_else(|| RemoteError::missing(&key))
+        Reader::without_retries(self).point(name).await
     }
 
     /// What the points with these `names`, which are all of the bucket, say about some partitions.
@@ -65,11 +24,11 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         names: &[String],
         partitions: Vec<PartitionId>,
     ) -> Result<KeptPoints, RemoteError> {
-        let (pins, _) = self.retrying(|| self.read_pins()).await?;
+        let (pins, _) = self.reader().retrying(|| self.read_pins()).await?;
 
         let mut points = KeptPoints::new(partitions);
         for name in names {
-            match self.retrying(|| self.read_topics_by_name(name)).await {
+            match self.reader().retrying(|| self.read_topics_by_name(name)).await {
                 Ok(Some(topics)) => points.add_complete(name, &topics),
                 // Only a complete point is pinned, so its `complete` is lost, and may be put back.
                 Ok(None) if pins.keeps(name) => points.add_unreadable(name),
@@ -84,7 +43,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     /// `None` unless the point is complete.
     async fn read_topics_by_name(&self, name: &str) -> Result<Option<Vec<PointTopic>>, RemoteError> {
         let Some(point) = self.read_point(name).await? else { return Ok(None) };
-        self.read_topics(&point).await.map(Some)
+        Reader::without_retries(self).topics(&point).await.map(Some)
     }
 
     /// Lists the points again. The caller has already listed the folder that it sweeps.

@@ -102,7 +102,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         outcome
     }
 
-    pub(super) fn claim_failed(&self, partition: &P, error: &RemoteError) {
+    pub(crate) fn claim_failed(&self, partition: &P, error: &RemoteError) {
         if partition.remote().progress.lock().claim_failures.add(error) {
             tracing::warn!(partition = %partition.at(), %error,
                 "a partition is offline until its leader has read the bucket, which may have records that it lacks");

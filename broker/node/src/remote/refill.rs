@@ -2,16 +2,43 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use env::Env;
 use futures::{StreamExt, TryStreamExt};
 use model::Offset;
 use records::Batches;
-use remote::{Entry, Head};
+use remote::{Block, Entry, Head};
+use restore::{Ending, RestoredLog};
+use tokio::sync::OwnedSemaphorePermit;
 
 use super::agreement::LogShape;
 use super::{RemoteError, RemoteOwner, RemoteStorage, with_log};
 
 const CONCURRENT_BLOCKS: usize = 8;
+
+/// The records of a restore that the partition's own head lacks. For a new topic that is not tiered, those are all.
+pub(crate) struct Tail {
+    pub(crate) log: RestoredLog,
+    pub(crate) ending: Ending,
+    pub(crate) rate: RefillRate,
+}
+
+/// Which rate limits a download.
+#[derive(Clone, Copy)]
+pub(crate) enum RefillRate {
+    /// That of all downloads.
+    Download,
+    /// Also that of the restores of single topics, which run beside clients.
+    TopicRestore,
+}
+
+/// Where a log gets its batches from.
+#[derive(Clone, Copy)]
+enum RefillSource<'a> {
+    /// The partition's head, whose objects its owner may replace meanwhile.
+    Head(&'a Head),
+    Tail(&'a Tail),
+}
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     /// The offset from which a log needs the head's batches.
@@ -27,16 +54,21 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             return Ok(agreed);
         }
 
+        self.first_batch_start(&folder, head).await
+    }
+
+    /// The offset at which a log with all of a head's batches begins.
+    pub(crate) async fn first_batch_start(&self, folder: &str, head: &Head) -> Result<Offset, RemoteError> {
         if head.log_start.0 == 0 {
             return Ok(head.log_start);
         }
-        let Some(entry) = self.oldest_object(&folder, head).await? else { return Ok(head.log_start) };
+        let Some(entry) = self.oldest_object(folder, head).await? else { return Ok(head.log_start) };
 
         // The log start offset may be within a batch.
-        let footer = self.store.footer(&folder, &entry).await?;
+        let footer = self.store.footer(folder, &entry).await?;
         let block = &footer.blocks_from(head.log_start)[0];
         let _memory = self.blocks.reserve(&self.node.env, block.size_bytes(), || true).await;
-        let bytes = self.store.block(&folder, &entry, block).await?;
+        let bytes = self.store.block(folder, &entry, block).await?;
         let first = Batches::new(&bytes).flatten().find(|it| it.header.last_offset() >= head.log_start);
         Ok(first.map_or(head.log_start, |it| it.header.base_offset.min(head.log_start)))
     }
@@ -49,57 +81,123 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         is_allowed: impl Fn() -> bool + Sync,
     ) -> Result<(), RemoteError> {
         partition.remote().progress.lock().refilled_from = head.entries().next().map(|it| it.created);
-
-        let refilling = async {
-            loop {
-                let next = with_log(&**partition, |log| log.log_end_offset())?.max(head.log_start);
-                let Some(entry) = self.store.object_at(&partition.folder(), head, next).await? else { break };
-                self.append_object(partition, head, &entry, next, &is_allowed).await?;
-                self.end_claim(partition);
-            }
-            with_log(&**partition, |log| drop(log.delete_records(Some(head.log_start))))
-        };
-        refilling.await.inspect_err(|error| self.claim_failed(partition, error))
+        self.append_from(partition, RefillSource::Head(head), &is_allowed)
+            .await
+            .inspect_err(|error| self.claim_failed(partition, error))
     }
 
-    async fn append_object(
+    /// Like [`RemoteStorage::refill`].
+    pub(crate) async fn append_tail(
+        &self,
+        partition: &Arc<P>,
+        tail: &Tail,
+        is_allowed: impl Fn() -> bool + Sync,
+    ) -> Result<(), RemoteError> {
+        self.append_from(partition, RefillSource::Tail(tail), &is_allowed)
+            .await
+            .inspect_err(|error| self.claim_failed(partition, error))
+    }
+
+    async fn append_from(
+        &self,
+        partition: &Arc<P>,
+        source: RefillSource<'_>,
+        is_allowed: &(dyn Fn() -> bool + Sync),
+    ) -> Result<(), RemoteError> {
+        let (folder, head, end) = match source {
+            RefillSource::Head(head) => (partition.folder(), head, head.end()),
+            RefillSource::Tail(Tail { log, .. }) => (log.folder.clone(), &log.head, log.end),
+        };
+
+        let mut next = with_log(&**partition, |log| log.log_end_offset())?.max(head.log_start);
+        while next < end
+            && let Some(entry) = self.store.object_at(&folder, head, next).await?
+        {
+            let mut blocks = self.store.footer(&folder, &entry).await?.blocks_from(next).to_vec();
+            blocks.retain(|block| block.offsets.start < end);
+
+            // The wait comes first, because a throttled restore must not hold the memory that consumers wait for.
+            let downloads = futures::stream::iter(blocks).then(|block| async move {
+                if let RefillSource::Tail(tail) = source {
+                    self.pace_refill(block.size_bytes(), tail.rate).await;
+                }
+                block
+            });
+            let downloads = downloads.map(|block| self.download_from(partition, source, entry, block));
+
+            let mut downloads = downloads.buffered(CONCURRENT_BLOCKS).boxed();
+            while let Some((bytes, _memory)) = downloads.try_next().await? {
+                let batches = bytes.slice(size_before(&bytes, next)..size_before(&bytes, end));
+                self.append_batches(partition, head, batches, is_allowed).await?;
+            }
+
+            next = entry.end;
+            self.end_claim(partition);
+        }
+        with_log(&**partition, |log| drop(log.delete_records(Some(head.log_start))))
+    }
+
+    /// The batches of a block, with their memory.
+    async fn download_from(
+        &self,
+        partition: &P,
+        source: RefillSource<'_>,
+        entry: Entry,
+        block: Block,
+    ) -> Result<(Bytes, Option<OwnedSemaphorePermit>), RemoteError> {
+        let memory = self.blocks.reserve(&self.node.env, block.size_bytes(), || true).await;
+
+        let bytes = match source {
+            RefillSource::Head(_) => {
+                let bytes = self.download(partition, &entry, &block).await?;
+                bytes.ok_or_else(|| RemoteError::retry("the object was replaced"))?
+            }
+            RefillSource::Tail(tail) => self.store.block(&tail.log.folder, &entry, &block).await?,
+        };
+        Ok((bytes, memory))
+    }
+
+    async fn append_batches(
         &self,
         partition: &Arc<P>,
         head: &Head,
-        entry: &Entry,
-        next: Offset,
-        is_allowed: &(impl Fn() -> bool + Sync),
+        batches: Bytes,
+        is_allowed: &(dyn Fn() -> bool + Sync),
     ) -> Result<(), RemoteError> {
-        let footer = self.store.footer(&partition.folder(), entry).await?;
-        let downloads = footer.blocks_from(next).to_vec().into_iter().map(|block| async move {
-            let memory = self.blocks.reserve(&self.node.env, block.size_bytes(), || true).await;
-            let bytes = self.download(partition, entry, &block).await?;
-            Ok::<_, RemoteError>((
-                bytes.ok_or_else(|| RemoteError::retry("the object was replaced"))?,
-                memory,
-            ))
-        });
+        if with_log(&**partition, |log| log.space().is_low())? {
+            return Err(RemoteError::retry("its log directory is full"));
+        }
 
-        let mut blocks = futures::stream::iter(downloads).buffered(CONCURRENT_BLOCKS);
-        while let Some((bytes, _memory)) = blocks.try_next().await? {
-            let known = Batches::new(&bytes).flatten().take_while(|it| it.header.last_offset() < next);
-            let batches = bytes.slice(known.map(|it| it.bytes.len()).sum::<usize>()..);
-            if with_log(&**partition, |log| log.space().is_low())? {
-                return Err(RemoteError::retry("its log directory is full"));
-            }
+        let appended = storage::append_as_follower(&**partition, &batches, &head.epochs, is_allowed).await;
+        let appended = appended.map_err(|error| {
+            self.logs.failures.append_failed(partition.at(), &error);
+            RemoteError::retry(error.to_string())
+        })?;
 
-            let appended =
-                storage::append_as_follower(&**partition, &batches, &head.epochs, is_allowed).await;
-            let appended = appended.map_err(|error| {
-                self.logs.failures.append_failed(partition.at(), &error);
-                RemoteError::retry(error.to_string())
-            })?;
-
-            partition.with(|log| is_allowed() && log.update_high_watermark(appended.last_offset.plus(1)));
-            if appended.has_rolled {
-                self.logs.flush_soon(partition);
-            }
+        partition.with(|log| is_allowed() && log.update_high_watermark(appended.last_offset.plus(1)));
+        if appended.has_rolled {
+            self.logs.flush_soon(partition);
         }
         Ok(())
     }
+
+    /// Waits until these bytes fit into a rate.
+    pub(super) async fn pace_refill(&self, size_bytes: u64, rate: RefillRate) {
+        let env = &self.node.env;
+        if let RefillRate::TopicRestore = rate {
+            self.store
+                .restore_rate_limit
+                .pace(env, size_bytes, || self.setting(controller::RESTORE_RATE_KEY))
+                .await;
+        }
+
+        let quota = || self.setting("remote.log.manager.fetch.max.bytes.per.second");
+        self.store.reads.rate_limit.pace(env, size_bytes, quota).await;
+    }
+}
+
+/// The size of the batches that end before `offset`.
+pub(super) fn size_before(batches: &[u8], offset: Offset) -> usize {
+    let before = Batches::new(batches).flatten().take_while(|batch| batch.header.last_offset() < offset);
+    before.map(|batch| batch.bytes.len()).sum()
 }

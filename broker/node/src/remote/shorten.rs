@@ -2,9 +2,9 @@
 
 use env::Env;
 use model::Offset;
-use records::Batches;
 use remote::{BuiltObject, EndState, Entry, Head, ObjectBuilder, Writer};
 
+use super::refill::size_before;
 use super::{RemoteError, RemoteOwner, RemoteStorage};
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
@@ -29,11 +29,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let mut builder = ObjectBuilder::new(start, state, (writer, env.random_u64()), env.wall_clock());
         for block in footer.blocks_from(start).iter().take_while(|block| block.offsets.start < end) {
             let bytes = store.block(folder, entry, block).await?;
-            let size_before = |offset| -> usize {
-                let batches = Batches::new(&bytes).flatten();
-                batches.take_while(|it| it.header.last_offset() < offset).map(|it| it.bytes.len()).sum()
-            };
-            let kept = bytes.slice(size_before(start)..size_before(end));
+            let kept = bytes.slice(size_before(&bytes, start)..size_before(&bytes, end));
             if !kept.is_empty() {
                 let pushed = builder.push(kept, end, &footer.aborted, &head.epochs);
                 pushed.map_err(|reason| RemoteError::corrupt(&entry.data_key(folder), reason))?;

@@ -8,6 +8,7 @@
 //! it cannot replace what another writer has stored meanwhile. If a refused attempt was applied after all, the next one
 //! fails on its condition. So no error, not even a failed condition, proves that the object was not written.
 
+mod rate_limit;
 mod silence;
 
 use std::fmt::Display;
@@ -18,8 +19,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::{Bucket, BucketError, BucketErrorKind, BucketFuture, Env, Listing, ObjectVersion, PutCondition};
-use model::Instant;
-use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
 use super::cache::Cache;
@@ -27,6 +26,7 @@ use super::{RemoteError, RemoteErrorKind};
 use crate::config::RemoteConfig;
 use crate::context::NodeContext;
 use crate::metrics::{Metrics, RemoteRequests};
+use rate_limit::RateLimit;
 use silence::SilenceLimit;
 
 /// After this many failures in a row, requests of that kind back off.
@@ -51,6 +51,8 @@ pub(super) struct Store<E: Env> {
     pub(super) reads: Lane,
     pub(super) writes: Lane,
     pub(super) deletions: Lane,
+    /// That of all restores of single topics.
+    pub(super) restore_rate_limit: RateLimit,
     pub(super) cache: Cache,
 }
 
@@ -58,8 +60,7 @@ pub(super) struct Store<E: Env> {
 pub(super) struct Lane {
     slots: Semaphore,
     failure_count: AtomicU32,
-    /// Until when the rate limit is used up.
-    paced_until: Mutex<Instant>,
+    pub(super) rate_limit: RateLimit,
     metrics: fn(&Metrics) -> &RemoteRequests,
 }
 
@@ -89,6 +90,7 @@ impl<E: Env> Store<E> {
             reads: Lane::new(read_count, |metrics| &metrics.remote.fetch),
             writes: Lane::new(read_count / 2, |metrics| &metrics.remote.copy),
             deletions: Lane::new(4, |metrics| &metrics.remote.delete),
+            restore_rate_limit: RateLimit::default(),
             cache: Cache::new(config.cache_bytes()),
         }
     }
@@ -138,15 +140,25 @@ impl<E: Env> Store<E> {
     ) -> Result<T, RemoteError> {
         let mut attempt = ReadAttempt::First;
         loop {
-            let send = || self.bucket.get_range(key, range.clone());
-            let bytes = self.request(Action::Read, key, send).await?;
-            self.metrics.remote.fetch.bytes.add(bytes.len() as u64);
-
+            let bytes = self.get_bytes(key, Some(range.clone())).await?;
             match decode(&bytes) {
                 Ok(value) => return Ok(value),
                 Err(reason) => attempt = self.after_corrupt_read(attempt, key, &reason)?,
             }
         }
+    }
+
+    /// Reads an object or a range of it, without verifying it.
+    pub(super) async fn get_bytes(&self, key: &str, range: Option<Range<u64>>) -> Result<Bytes, RemoteError> {
+        let bytes = match range {
+            Some(range) => {
+                self.request(Action::Read, key, || self.bucket.get_range(key, range.clone())).await?
+            }
+            None => self.request(Action::Read, key, || self.bucket.get(key)).await?.0,
+        };
+
+        self.metrics.remote.fetch.bytes.add(bytes.len() as u64);
+        Ok(bytes)
     }
 
     /// One page of a folder.
@@ -270,36 +282,13 @@ impl Lane {
         Self {
             slots: Semaphore::new(slot_count),
             failure_count: AtomicU32::new(0),
-            paced_until: Mutex::default(),
+            rate_limit: RateLimit::default(),
             metrics,
         }
     }
 
     pub(super) fn is_failing(&self) -> bool {
         self.failure_count.load(Ordering::Relaxed) >= FAILURES_TOLERATED
-    }
-
-    /// Waits until `count` units fit into a rate per second. A raised rate applies within a second.
-    pub(super) async fn pace(&self, env: &impl Env, mut count: u64, rate: impl Fn() -> u64) {
-        while count > 0 {
-            let rate = rate().max(1);
-            let part = count.min(rate);
-            let now = env.now();
-
-            let start = self.reserve(now, Duration::from_secs_f64(part as f64 / rate as f64));
-            if start.saturating_since(now) >= Duration::from_millis(1) {
-                env.sleep_until(start).await;
-            }
-            count -= part;
-        }
-    }
-
-    /// Uses up the rate limit for `duration`, and returns when that time starts.
-    fn reserve(&self, now: Instant, duration: Duration) -> Instant {
-        let mut paced_until = self.paced_until.lock();
-        let start = now.max(*paced_until);
-        *paced_until = start + duration;
-        start
     }
 
     fn backoff(&self) -> Option<Duration> {

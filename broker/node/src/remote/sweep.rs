@@ -15,9 +15,9 @@ use futures::StreamExt;
 use image::BackupKey;
 use model::{Instant, TimestampMs};
 use remote::{FolderListing, FolderSweep, Head, KeptPoints, LaterPoints, SweepOutcome};
+use restore::Reading;
 use tokio::sync::Semaphore;
 
-use super::damage::Reading;
 use super::head_writer::HeadWriter;
 use super::state::{Progress, Term};
 use super::{RemoteError, RemoteOwner, RemoteStorage, with_log};
@@ -280,7 +280,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             return Err(RemoteError::retry("the head has disappeared"));
         }
         if let Some(damage) =
-            remote.find_damage_in(&self.folder, &listing, &self.head, Reading::NOTHING).await?
+            remote.reader().find_damage_in(&self.folder, &listing, &self.head, Reading::NOTHING).await?
         {
             self.partition.remote().progress.lock().suspect = Some(damage.offset);
         }

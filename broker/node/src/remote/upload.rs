@@ -168,7 +168,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             && (plan.flushes || waiting_bytes >= full_bytes)
         {
             let quota = || remote.setting("remote.log.manager.copy.max.bytes.per.second");
-            remote.store.writes.pace(&remote.node.env, waiting_bytes.min(full_bytes), quota).await;
+            remote.store.writes.rate_limit.pace(&remote.node.env, waiting_bytes.min(full_bytes), quota).await;
             let memory = remote.reserve_upload(waiting_bytes.min(full_bytes)).await;
 
             let builder = self.build(start..plan.end, std::mem::take(&mut state), shape).await?;

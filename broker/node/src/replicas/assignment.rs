@@ -258,6 +258,7 @@ impl<E: Env> Assigner<E> {
             // because a deposed leader would then confirm a log end that is not final.
             let leads = self.listener.may_lead(partition)
                 && partition.try_with(|log| log.set_mirror_link(image.mirror_mark(topic).link)).is_some()
+                && (was_leader || forget_restored_producers(image, partition))
                 && partition.lead(own_id, registration, self.isr_min(image, topic), node.env.now());
             if leads && !was_leader {
                 replicas.isr.changes.add(partition.key());
@@ -308,6 +309,7 @@ impl<E: Env> Assigner<E> {
         let level = |image: &MetadataImage| image.features.level(controller::REMOTE_FEATURE);
         if level(before) != level(image)
             || before.is_restoring() != image.is_restoring()
+            || !before.hidden_topics().eq(image.hidden_topics())
             || !before.retention_holds().eq(image.retention_holds())
             || delta.configs.iter().any(|resource| resource.kind == ConfigResourceType::Broker)
         {
@@ -347,4 +349,10 @@ impl<E: Env> Assigner<E> {
             _ => 1,
         }
     }
+}
+
+/// Returns `false` if the partition is stalled.
+fn forget_restored_producers<E: Env>(image: &MetadataImage, partition: &Partition<E>) -> bool {
+    let Some(restore) = image.topic_restore(partition.topic_id) else { return true };
+    partition.try_with(|log| log.forget_restored_producers(restore.first_epoch)).is_some()
 }

@@ -1,6 +1,8 @@
 //! Keeps a leader that may lack uploaded records from serving until it has compared its log with the bucket. So an unclean
 //! election keeps everything that was uploaded, an empty disk cannot erase it, and a restored partition gets its records.
 
+mod restore;
+
 use std::io::ErrorKind::NotFound;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -8,8 +10,8 @@ use std::time::Duration;
 
 use env::{Disk, Env, OpenMode};
 use image::{LEADER_RECOVERING, MetadataImage, MirrorCut, PartitionRegistration};
-use model::{Instant, LeaderEpoch};
-use storage::{Log, LogAccess, ProducedBatch};
+use model::{Instant, LeaderEpoch, Offset};
+use storage::{Log, LogAccess, ProducedBatch, RemoteHistory};
 use tokio::sync::Semaphore;
 
 use super::truncation::{Truncation, Truncations};
@@ -17,10 +19,12 @@ use super::{Logs, Partition, Remote};
 use crate::context::{NodeContext, spawn_detached};
 use crate::logs::LogOwner;
 use crate::raft::MetadataCache;
-use crate::remote::{Adoption, LogExtent, Recovery};
+use crate::remote::{Adoption, LogExtent, Recovery, Tail};
 
 const RETRY_BACKOFF: Duration = Duration::from_millis(300);
 const CONCURRENT_RECOVERIES: usize = 32;
+/// These have turns of their own, because they are throttled, and no partition that clients use may wait for them.
+const CONCURRENT_TOPIC_RESTORES: usize = 4;
 /// How long a partition that is only backed up, and has records, stays offline for the bucket.
 const BACKUP_WAIT_MAX: Duration = Duration::from_secs(10);
 
@@ -31,9 +35,23 @@ type Failure = Box<dyn std::error::Error + Send + Sync>;
 struct Election {
     epoch: LeaderEpoch,
     cut: Option<MirrorCut>,
-    is_restore: bool,
+    restore: Option<Restoring>,
     /// When it serves even without the bucket's records.
     deadline: Option<Instant>,
+}
+
+/// The restore that a leader serves.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Restoring {
+    Cluster,
+    Topic,
+}
+
+/// How a log is prepared for the records of the bucket.
+enum Restart {
+    After(RemoteHistory),
+    TruncatedTo(Offset),
+    EmptyAt(Offset),
 }
 
 fn is_downloading<E: Env>(log: &Log<E>) -> bool {
@@ -52,6 +70,7 @@ pub(super) struct RemoteRecovery<E: Env> {
     remote: Arc<Remote<E>>,
     truncations: Arc<Truncations<E>>,
     turns: Semaphore,
+    restore_turns: Semaphore,
 }
 
 impl<E: Env> RemoteRecovery<E> {
@@ -69,6 +88,7 @@ impl<E: Env> RemoteRecovery<E> {
             remote: Arc::clone(remote),
             truncations: Arc::clone(truncations),
             turns: Semaphore::new(CONCURRENT_RECOVERIES),
+            restore_turns: Semaphore::new(CONCURRENT_TOPIC_RESTORES),
         })
     }
 
@@ -79,40 +99,64 @@ impl<E: Env> RemoteRecovery<E> {
         partition: &Arc<Partition<E>>,
         registration: &PartitionRegistration,
     ) -> bool {
-        let (configs, topic) = (self.node.configs(image), &partition.at.topic);
-        let is_restore = || image.is_restoring() && !model::is_internal_topic(topic);
-        if partition.leader_epoch().is_some()
-            || !configs.is_in_bucket(topic) && image.restore_phase().is_none()
-        {
+        let is_affected = || {
+            self.node.configs(image).is_in_bucket(&partition.at.topic)
+                || image.restore_phase().is_some()
+                || image.topic_restore(partition.topic_id).is_some()
+        };
+        if partition.leader_epoch().is_some() || !is_affected() {
             return true;
         }
-        let (epoch, mut state) = (registration.leader_epoch, partition.tiered().recovery.lock());
-        if let Some((_, is_done)) = state.filter(|(known, _)| *known == epoch) {
+
+        let mut state = partition.tiered().recovery.lock();
+        if let Some((_, is_done)) = state.filter(|(known, _)| *known == registration.leader_epoch) {
             return is_done;
         }
+        let Some(election) = partition.try_with(|log| self.election(image, partition, log, registration))
+        else {
+            return false;
+        };
+        let Some(election) = election else { return true };
+
+        *state = Some((election.epoch, false));
+        self.node.spawn("remote-recovery", Arc::clone(self).run(Arc::clone(partition), election));
+        false
+    }
+
+    /// `None` if the replica may lead at once.
+    fn election(
+        &self,
+        image: &MetadataImage,
+        partition: &Partition<E>,
+        log: &Log<E>,
+        registration: &PartitionRegistration,
+    ) -> Option<Election> {
+        let (configs, topic) = (self.node.configs(image), &partition.at.topic);
+        let epoch = registration.leader_epoch;
+        if image.is_hidden(partition.topic_id) {
+            return Some(Election { epoch, cut: None, restore: Some(Restoring::Topic), deadline: None });
+        }
+        let is_restore = image.is_restoring() && !model::is_internal_topic(topic);
+
         // A replica whose disk was replaced has left the ISR, unless it was the last member.
         let is_alone = registration.isr.len() == 1 && epoch.0 > 0;
-        let log = partition.try_with(|log| {
-            let has_transactions = log.producers().first_unstable_offset().is_some();
-            let is_partial =
-                is_alone && is_downloading(log) || (is_alone || has_transactions) && is_restore();
-            (log.leader_epochs().latest(), log.size_bytes() == 0 && has_transactions, is_partial)
-        });
-        let Some((latest, may_lack_markers, is_partial)) = log else { return false };
+        let has_transactions = log.producers().first_unstable_offset().is_some();
+        let is_partial = is_alone && is_downloading(log) || (is_alone || has_transactions) && is_restore;
+
+        let latest = log.leader_epochs().latest();
+        let may_lack_markers = log.size_bytes() == 0 && has_transactions;
         let cut = image.mirror_cuts(topic).find(|cut| cut.partition == partition.at.partition);
         let cut = cut.filter(|cut| cut.epoch <= epoch && latest < Some(cut.epoch));
         let may_be_new = is_alone && (latest.is_none() || may_lack_markers);
         let may_differ =
             may_be_new || cut.is_some() || registration.leader_recovery_state == LEADER_RECOVERING;
         if !(is_partial || may_differ && configs.is_in_bucket(topic)) {
-            return true;
+            return None;
         }
+
         let must_wait = is_partial || configs.is_tiered(topic) || latest.is_none() && cut.is_none();
         let deadline = (!must_wait).then(|| self.node.env.now() + BACKUP_WAIT_MAX);
-        *state = Some((epoch, false));
-        let election = Election { epoch, cut, is_restore: is_restore(), deadline };
-        self.node.spawn("remote-recovery", Arc::clone(self).run(Arc::clone(partition), election));
-        false
+        Some(Election { epoch, cut, restore: is_restore.then_some(Restoring::Cluster), deadline })
     }
 
     /// Whether the replica still waits to lead in `epoch`.
@@ -128,8 +172,13 @@ impl<E: Env> RemoteRecovery<E> {
     async fn run(self: Arc<Self>, partition: Arc<Partition<E>>, election: Election) {
         let (env, epoch) = (&self.node.env, election.epoch);
         while self.is_elected(&partition, epoch) {
-            let Err(error) = self.recover(&partition, election).await else { break };
-            let is_turned_off = !election.is_restore
+            let recovered = match election.restore {
+                Some(Restoring::Topic) => Box::pin(self.restore_topic(&partition, election)).await,
+                _ => self.recover(&partition, election).await,
+            };
+            let Err(error) = recovered else { break };
+
+            let is_turned_off = election.restore.is_none()
                 && !self.node.configs(&self.metadata.image()).is_in_bucket(&partition.at.topic);
             if is_turned_off || election.deadline.is_some_and(|deadline| env.now() >= deadline) {
                 tracing::warn!(partition = %partition.at, %error,
@@ -165,7 +214,7 @@ impl<E: Env> RemoteRecovery<E> {
             if !Self::is_settled(partition) {
                 return Err(Failure::from("the replica still has a role, or is being truncated"));
             }
-            let is_partial = election.is_restore || partition.with(|log| is_downloading(log));
+            let is_partial = election.restore.is_some() || partition.with(|log| is_downloading(log));
             let extent = if is_partial { LogExtent::Partial } else { LogExtent::Whole };
             Ok((turn, Box::pin(self.remote.claim(partition, election.epoch, election.cut, extent)).await?))
         };
@@ -173,7 +222,13 @@ impl<E: Env> RemoteRecovery<E> {
             Some(left) => env::timeout(env, left, claiming).await.ok_or("the store does not respond")??,
             None => claiming.await?,
         };
-        Box::pin(self.apply(partition, election, recovery)).await
+
+        let mut tail = None;
+        if election.restore == Some(Restoring::Cluster) {
+            let reading = Box::pin(self.remote.origin_tail(partition));
+            tail = reading.await.inspect_err(|error| self.remote.claim_failed(partition, error))?;
+        }
+        Box::pin(self.apply(partition, election, recovery, tail)).await
     }
 
     async fn adopt(
@@ -189,7 +244,7 @@ impl<E: Env> RemoteRecovery<E> {
             Adoption::Continue(history) => (history.offsets.end, Some(history), None),
             Adoption::Download(start, head) => (start, None, Some(head)),
         };
-        if !election.is_restore && !partition.with(|log| is_downloading(log)) {
+        if election.restore.is_none() && !partition.with(|log| is_downloading(log)) {
             let to = head.as_ref().map_or(start, |head| head.end());
             tracing::warn!(partition = %partition.at, %from, %to, "the leader lacks records that the bucket has; adding them to its log");
         }
@@ -199,26 +254,44 @@ impl<E: Env> RemoteRecovery<E> {
             env.disk().write_atomic(&partition.with(|log| log.download_marker()), Default::default()).await?;
         }
         if start != from || has_epochs || history.is_some() {
-            let (truncation, this, own) =
-                (Truncation::begin(partition), Arc::clone(self), Arc::clone(partition));
             let keeps_records = head.as_ref().is_some_and(|head| start > head.log_start);
-            let truncate = async move {
-                let is_allowed = || this.is_elected(&own, epoch);
-                match history {
-                    Some(history) => storage::restart_after(&*own, history, is_allowed).await,
-                    None if keeps_records => storage::truncate_to(&*own, start, is_allowed).await,
-                    None => storage::truncate_fully_and_start_at(&*own, start, is_allowed).await,
-                }
+            let restart = match history {
+                Some(history) => Restart::After(history),
+                None if keeps_records => Restart::TruncatedTo(start),
+                None => Restart::EmptyAt(start),
             };
-            let truncated = spawn_detached(env, "truncate", truncate).await;
-            self.truncations.checkpoint(vec![truncation]).await;
-            truncated.inspect_err(|error| self.logs.failures.log_failed(&partition.at, error))?;
+            self.restart(partition, epoch, restart).await?;
         }
         if let Some(head) = head {
             self.remote
                 .refill(partition, &head, || Self::is_settled(partition) && self.is_elected(partition, epoch))
                 .await?;
         }
+        Ok(())
+    }
+
+    async fn restart(
+        self: &Arc<Self>,
+        partition: &Arc<Partition<E>>,
+        epoch: LeaderEpoch,
+        restart: Restart,
+    ) -> Result<(), Failure> {
+        let truncation = Truncation::begin(partition);
+        let (this, own) = (Arc::clone(self), Arc::clone(partition));
+        let truncate = async move {
+            let is_allowed = || this.is_elected(&own, epoch);
+            match restart {
+                Restart::After(history) => storage::restart_after(&*own, history, is_allowed).await,
+                Restart::TruncatedTo(offset) => storage::truncate_to(&*own, offset, is_allowed).await,
+                Restart::EmptyAt(offset) => {
+                    storage::truncate_fully_and_start_at(&*own, offset, is_allowed).await
+                }
+            }
+        };
+
+        let truncated = spawn_detached(&self.node.env, "truncate", truncate).await;
+        self.truncations.checkpoint(vec![truncation]).await;
+        truncated.inspect_err(|error| self.logs.failures.log_failed(&partition.at, error))?;
         Ok(())
     }
 
@@ -239,13 +312,19 @@ impl<E: Env> RemoteRecovery<E> {
         partition: &Arc<Partition<E>>,
         election: Election,
         recovery: Recovery,
+        tail: Option<Tail>,
     ) -> Result<(), Failure> {
         let (env, failures, epoch) = (&self.node.env, &self.logs.failures, election.epoch);
         if let Some(adoption) = recovery.adopted {
             self.adopt(partition, election, adoption).await?;
         }
+        if let Some(tail) = &tail {
+            self.append_tail(partition, epoch, tail).await?;
+        }
+
+        let end = tail.as_ref().map_or(&recovery.end, |tail| &tail.ending.state);
         let (markers, config) =
-            partition.with(|log| (recovery.end.lost_markers(log.producers()), Arc::clone(log.config())));
+            partition.with(|log| (end.lost_markers(log.producers()), Arc::clone(log.config())));
         for marker in &markers {
             let batch = ProducedBatch::marker(*marker, &config, env.wall_clock())?;
             let epoch =
@@ -253,7 +332,7 @@ impl<E: Env> RemoteRecovery<E> {
             let appended = storage::append_as_leader(&**partition, &batch, epoch).await;
             appended.inspect_err(|error| failures.append_failed(&partition.at, error))?;
         }
-        if !markers.is_empty() {
+        if !markers.is_empty() || tail.is_some() {
             self.logs.flush_all(partition).await?;
         }
         self.remove_marker(partition).await

@@ -23,8 +23,8 @@ pub(crate) struct ReplicationThrottle<E: Env> {
     metadata: Arc<MetadataCache>,
     /// The broker config with the rate in bytes per second.
     rate: &'static str,
-    /// The topic config that lists the throttled replicas as `partition:node`.
-    replicas: &'static str,
+    /// The topic config that lists the throttled replicas as `partition:node`. Without it, all are.
+    replicas: Option<&'static str>,
     /// The bytes that were replicated in excess of the rate, and when that was computed.
     debt: Mutex<(Instant, f64)>,
 }
@@ -36,7 +36,7 @@ impl<E: Env> ReplicationThrottle<E> {
             node,
             metadata,
             "leader.replication.throttled.rate",
-            "leader.replication.throttled.replicas",
+            Some("leader.replication.throttled.replicas"),
         )
     }
 
@@ -46,15 +46,20 @@ impl<E: Env> ReplicationThrottle<E> {
             node,
             metadata,
             "follower.replication.throttled.rate",
-            "follower.replication.throttled.replicas",
+            Some("follower.replication.throttled.replicas"),
         )
+    }
+
+    /// The throttle for the records of topics that are being restored.
+    pub(super) fn for_restores(node: &Arc<NodeContext<E>>, metadata: &Arc<MetadataCache>) -> Self {
+        Self::new(node, metadata, controller::RESTORE_RATE_KEY, None)
     }
 
     fn new(
         node: &Arc<NodeContext<E>>,
         metadata: &Arc<MetadataCache>,
         rate: &'static str,
-        replicas: &'static str,
+        replicas: Option<&'static str>,
     ) -> Self {
         let debt = Mutex::new((Instant::from_origin(Duration::ZERO), 0.0));
         Self { node: Arc::clone(node), metadata: Arc::clone(metadata), rate, replicas, debt }
@@ -87,7 +92,8 @@ impl<E: Env> ReplicationThrottle<E> {
         if registration.is_none_or(|registration| registration.isr.contains(&to)) {
             return false;
         }
-        let throttled = self.node.configs(&image).topic_value(&at.topic, self.replicas);
+        let Some(key) = self.replicas else { return true };
+        let throttled = self.node.configs(&image).topic_value(&at.topic, key);
         let Some(ConfigValue::List(throttled)) = throttled else { return false };
         let own = format!("{}:{}", at.partition, self.node.config.node_id);
         throttled.iter().any(|replica| *replica == own || replica == "*")

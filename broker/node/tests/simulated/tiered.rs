@@ -8,9 +8,12 @@ mod mishaps;
 mod ownership;
 mod points;
 mod reads;
+mod rebuilds;
 mod restore;
+mod restore_faults;
 mod retention;
 mod stores;
+mod topic_restore;
 mod upgrade;
 mod verification;
 

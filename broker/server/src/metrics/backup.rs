@@ -9,15 +9,21 @@ pub(super) fn is_drill(view: &NodeView) -> bool {
 }
 
 pub(super) fn write(text: &mut Text, view: &NodeView) {
+    write_topic_restores(text, view);
+
     let mut gauge = |name: &str, help: &str, value: i64| {
         if value >= 0 {
             text.gauge(name, help).sample(&[], value);
         }
     };
 
-    if let Some(restore) = &view.restore {
+    if view.restore.is_some() || !view.topic_restores.is_empty() {
+        // The count of a restored cluster includes the topics that were restored later.
+        let of_topics = view.topic_restores.iter().filter(|it| it.is_retention_held).count() as i64;
+        let held_count = view.restore.as_ref().map_or(of_topics, |restore| restore.held_topic_count.into());
+
         let help = "Restored topics whose retention is held, because it would delete records at once.";
-        gauge("ottla_restore_held_topics", help, restore.held_topic_count.into());
+        gauge("ottla_restore_held_topics", help, held_count);
     }
 
     if let Some(restore) = view.restore.as_ref().filter(|it| it.phase != "Complete") {
@@ -65,4 +71,30 @@ pub(super) fn write(text: &mut Text, view: &NodeView) {
             gauge("ottla_backup_lacking_partitions", help, backup.lacking_partition_count.into());
         }
     }
+}
+
+/// Only the coordinator knows their progress.
+fn write_topic_restores(text: &mut Text, view: &NodeView) {
+    let running = view.topic_restores.iter().filter(|it| it.phase != "Complete" && it.restored_bytes >= 0);
+    let running = Vec::from_iter(running);
+    if running.is_empty() {
+        return;
+    }
+
+    let mut write = |name: &str, help: &str, values: &mut dyn Iterator<Item = i64>| {
+        let mut gauge = text.gauge(name, help);
+        for (restore, value) in running.iter().zip(values) {
+            gauge.sample(&[("topic", &restore.topic)], value);
+        }
+    };
+    write(
+        "ottla_topic_restore_bytes",
+        "Size of a topic that is being restored.",
+        &mut running.iter().map(|it| it.total_bytes),
+    );
+    write(
+        "ottla_topic_restore_restored_bytes",
+        "Bytes of it that its leaders have.",
+        &mut running.iter().map(|it| it.restored_bytes),
+    );
 }

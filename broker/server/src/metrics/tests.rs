@@ -131,6 +131,7 @@ fn view() -> NodeView {
         remote: None,
         backup: None,
         restore: None,
+        topic_restores: Vec::new(),
         partitions: vec![
             partition("orders", 0, 100),
             PartitionView {

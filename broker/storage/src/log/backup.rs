@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use env::Env;
-use model::{Instant, Offset, TimestampMs};
+use model::{Instant, LeaderEpoch, Offset, TimestampMs};
 
 use super::Log;
 use crate::LogConfig;
@@ -63,6 +63,14 @@ impl<E: Env> Log<E> {
     /// A file that exists while a leader downloads this log from its backup, so that a part is not taken for the whole.
     pub fn download_marker(&self) -> PathBuf {
         self.dir().join("downloading")
+    }
+
+    /// Forgets the sequence numbers of the batches that were restored from another topic, which are those before
+    /// `first_epoch`. Their producers may still run, and start again at 0 here, which must not count as a duplicate.
+    pub fn forget_restored_producers(&mut self, first_epoch: LeaderEpoch) {
+        let own = self.leader_epochs().entries().iter().find(|(epoch, _)| *epoch >= first_epoch);
+        let own_start = own.map_or(self.log_end_offset, |(_, start)| *start);
+        self.producers.forget_before(own_start);
     }
 
     /// The first of these segments that the cleaner must leave for now, or their end.

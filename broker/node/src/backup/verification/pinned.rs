@@ -68,14 +68,14 @@ impl<E: Env> Backup<E> {
     ) -> Result<Option<Finding>, RemoteError> {
         let point = self.attempt(|| self.remote.read_point(name)).await?;
         let point = point.ok_or_else(|| RemoteError::missing(&keys::point_complete(name)))?;
-        self.check_other_parts(&point).await?;
+        self.reader().check_other_parts(&point).await?;
 
         let scope = Scope {
             verified: Some(point.name.clone()),
             damaged: BTreeMap::from_iter(known.and_then(|finding| finding.location)),
             ..self.scope(&point)
         };
-        let topics = self.topics_in(&point).await?;
+        let topics = self.reader().topics(&point).await?;
         for (position, (topic, index)) in super::partitions_in(&topics).into_iter().enumerate() {
             let Some(samples) = scope.samples(position, topic, index, || self.node.env.random_u64()) else {
                 continue;

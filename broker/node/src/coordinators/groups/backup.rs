@@ -24,7 +24,8 @@ const COMMIT_VERSION: i16 = 8;
 const CONCURRENT_COMMITS: usize = 64;
 
 impl<E: Env> Groups<E> {
-    /// Commits the request's offsets, or else returns the next page, which is empty at the end.
+    /// Checks that the request's groups are empty. Then commits its offsets, or else returns the next page, which is empty
+    /// at the end.
     pub(crate) async fn copy_offsets(
         &self,
         logs: &Logs<E>,
@@ -35,9 +36,19 @@ impl<E: Env> Groups<E> {
             self.runtime.shard(index).zip(image.topic(OFFSETS_TOPIC)).ok_or(ErrorCode::NotCoordinator)?;
         shard.partition().check_leader(request.leader_epoch)?;
         let is_own = |group: &str| group_partition(group, topic.partitions.len() as i32) == index;
+
+        if !request.checked_groups.is_empty() {
+            let groups = self.runtime.read(&shard, |state| state.list_groups(&Default::default())).await?;
+            let mut checked = groups.iter().filter(|group| request.checked_groups.contains(&group.group_id));
+            if checked.any(|group| !["Empty", "Dead"].contains(&group.group_state.as_str())) {
+                return Err(ErrorCode::NonEmptyGroup);
+            }
+        }
+
         if let Some(bytes) = &request.restored {
             let offsets: Vec<GroupOffset> = decode_items(bytes).map_err(|_| ErrorCode::InvalidRequest)?;
-            if !image.is_restoring() || !offsets.iter().all(|it| is_own(&it.group)) {
+            let is_restored = |topic: &str| image.is_restoring() || image.is_hidden_name(topic);
+            if !offsets.iter().all(|it| is_own(&it.group) && is_restored(&it.topic)) {
                 return Err(ErrorCode::InvalidRequest);
             }
             let requests = Vec::from_iter(

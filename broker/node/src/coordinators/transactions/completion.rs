@@ -101,7 +101,8 @@ impl<E: Env> Transactions<E> {
 
     /// Groups partitions by their leader, which may be [`NodeId::NONE`]. Those of deleted topics need no marker.
     fn by_leader(&self, topics: Topics) -> BTreeMap<NodeId, Topics> {
-        let image = self.replicas.metadata.image();
+        // A topic that is being restored under the name of a deleted one needs no marker.
+        let image = self.replicas.metadata.visible_image();
         let mut by_leader = BTreeMap::<NodeId, Topics>::new();
         for (topic, indexes) in topics {
             for index in indexes {

@@ -66,6 +66,8 @@ on_cluster!(EnvelopeRequest: ClusterAction);
 on_cluster!(DescribeQuorumRequest: Describe, error_message);
 on_cluster!(DescribeTrafficRequest: Describe, error_message);
 on_cluster!(ManageBackupRequest: Alter, error_message);
+on_cluster!(RestoreTopicRequest: Alter, error_message);
+on_cluster!(ListRecoveryPointsRequest: Describe, error_message);
 on_cluster!(AddRaftVoterRequest: Alter, error_message);
 on_cluster!(RemoveRaftVoterRequest: Alter, error_message);
 on_cluster!(UnregisterBrokerRequest: Alter, error_message);

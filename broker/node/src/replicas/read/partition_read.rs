@@ -105,7 +105,10 @@ enum Attempt<E: Env> {
 impl<E: Env> PartitionQuery<'_, E> {
     pub(super) async fn read(&self) -> PartitionRead<E> {
         let (topic, index) = (&self.fetch.topic, self.fetch.partition);
-        let Some(partition) = self.replicas.partition_by_key(topic, index) else {
+        let is_visible = |it: &Arc<Partition<E>>| {
+            self.conditions.follower.is_some() || !self.replicas.metadata.is_hidden(it.topic_id)
+        };
+        let Some(partition) = self.replicas.partition_by_key(topic, index).filter(is_visible) else {
             let unknown = PartitionRead::failed(self.replicas.unknown_partition(topic, index));
             return PartitionRead { aborted: Some(Vec::new()), ..unknown };
         };
@@ -282,8 +285,10 @@ impl<E: Env> PartitionQuery<'_, E> {
                 if self.skips_uploaded(locked, follower.0) {
                     return Attempt::Done(PartitionRead::failed(ErrorCode::OffsetMovedToTieredStorage));
                 }
-                let (limits, throttle) =
-                    (self.admit_follower(locked, follower, upper_bound), &self.replicas.leader_throttle);
+                let (limits, throttle) = (
+                    self.admit_follower(locked, follower, upper_bound),
+                    self.replicas.leader_throttle(partition),
+                );
                 let throttled_until =
                     throttle.throttled_until().filter(|_| throttle.applies_to(partition, follower.0));
                 if limits.is_ok() && throttled_until.is_some() {

@@ -39,15 +39,15 @@ impl Cluster {
         self.objects(".data").iter().any(|(_, bytes)| bytes.windows(7).any(|it| it == b"private"))
     }
 
-    async fn committed(&self, group: &str) -> i64 {
+    pub(super) async fn committed(&self, group: &str) -> i64 {
         self.client.fetch_offsets(group, None).await.unwrap()[&partition()].offset.0
     }
 
-    async fn set_default(&self, key: &str, value: &str) {
+    pub(super) async fn set_default(&self, key: &str, value: &str) {
         self.set_configs(ConfigResource::broker(None), &[(key, value)]).await;
     }
 
-    async fn requested_point(&self) -> String {
+    pub(super) async fn requested_point(&self) -> String {
         let request = self.client.request_recovery_point().await.unwrap();
         self.until(async || self.status().await.backup.unwrap().point > request.after).await;
         self.status().await.backup.unwrap().point

@@ -40,7 +40,7 @@ impl Cluster {
         self.status().await.restore.unwrap().warning
     }
 
-    async fn await_restore(&self) {
+    pub(super) async fn await_restore(&self) {
         self.until(async || self.status().await.restore.unwrap().phase == "Complete").await;
         self.world.sleep(SECOND).await;
     }

@@ -63,7 +63,7 @@ impl RemoteErrorKind {
     }
 
     /// Whether the failure concerns one partition, and not the whole bucket.
-    pub(super) fn is_of_partition(self) -> bool {
+    pub fn is_of_partition(self) -> bool {
         matches!(self, Self::Conflict | Self::Missing)
     }
 }
@@ -73,27 +73,36 @@ const DENIED_ADVICE: &str = "allow reading, writing, listing and deleting object
                              and keep them out of archive storage";
 
 impl RemoteError {
-    pub(super) fn new(kind: RemoteErrorKind, message: impl Into<String>) -> Self {
+    /// The message says what failed, and what to do.
+    pub fn new(kind: RemoteErrorKind, message: impl Into<String>) -> Self {
         Self { kind, message: message.into() }
     }
 
-    pub(crate) fn retry(message: impl Into<String>) -> Self {
+    /// One of the kind [`RemoteErrorKind::Retry`].
+    pub fn retry(message: impl Into<String>) -> Self {
         Self::new(RemoteErrorKind::Retry, message)
     }
 
-    pub(crate) fn corrupt(key: &str, reason: impl std::fmt::Display) -> Self {
+    /// The error for an object that cannot be decoded.
+    pub fn corrupt(key: &str, reason: impl std::fmt::Display) -> Self {
         Self::new(
             RemoteErrorKind::Missing,
             format!("the object {key} is corrupt: {reason}; {RESTORE_ADVICE}"),
         )
     }
 
-    pub(crate) fn missing(key: &str) -> Self {
+    /// The error for an object that should exist.
+    pub fn missing(key: &str) -> Self {
         Self::new(RemoteErrorKind::Missing, format!("the object {key} is missing; {RESTORE_ADVICE}"))
     }
 
+    /// Whether a read has failed because of its object, so that repeating it does not help.
+    pub fn is_damage(&self) -> bool {
+        matches!(self.kind, RemoteErrorKind::Missing | RemoteErrorKind::Denied)
+    }
+
     /// The error for a failed request. `action` completes "failed to".
-    pub(super) fn from_request(action: std::fmt::Arguments<'_>, error: &BucketError) -> Self {
+    pub fn from_request(action: std::fmt::Arguments<'_>, error: &BucketError) -> Self {
         let (kind, advice) = match error.kind {
             BucketErrorKind::NotFound => (RemoteErrorKind::Missing, RESTORE_ADVICE),
             BucketErrorKind::ConditionFailed => (RemoteErrorKind::Retry, "retrying"),

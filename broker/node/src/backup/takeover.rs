@@ -1,0 +1,130 @@
+//! The guards for settings of a restore that stay in Git, and so apply again when nobody has asked for it.
+//!
+//! Each refusal is confirmed with `ottla.remote.takeover.generation`. That names one takeover, so it can stay in Git too.
+
+use env::Env;
+use image::RestorePhase::Verifying;
+use image::{BackupKey, MetadataImage};
+use remote::{PointChoice, RecoveryPoint, keys};
+use restore::{RestorePlan, reasons};
+
+use super::{Backup, Problem};
+use crate::config::RestoreConfig;
+use crate::remote::takeover_advice;
+
+impl<E: Env> Backup<E> {
+    /// Whether the bucket has been listed, and has neither a recovery point nor records. Any failure is an error.
+    pub(super) async fn has_no_backup(&self) -> Result<bool, Problem> {
+        let reader = self.reader();
+        let newest = reader.newest_complete(&reader.point_names().await?, &PointChoice::Latest).await?;
+        Ok(newest.is_none() && reader.folders(keys::TOPICS).await?.is_empty())
+    }
+
+    /// Makes this a cluster that no restore has created.
+    pub(super) async fn start_empty(&self) -> Result<(), Problem> {
+        tracing::info!(bucket = self.reader().url(), "the bucket has no backup; starting an empty cluster");
+
+        let values =
+            [(BackupKey::RestoreFoundNothing, true.to_string()), (BackupKey::RestorePhase, String::new())];
+        self.store_in(Some(Verifying), &values).await
+    }
+
+    /// Whether a point is older than the bucket's last takeover, and no confirmation covers that. Only a drill may then go on.
+    pub(super) async fn check_superseded(
+        &self,
+        config: &RestoreConfig,
+        point: &RecoveryPoint,
+    ) -> Result<bool, Problem> {
+        let generation = self.reader().owner_generation().await?;
+        if self.is_confirmed(generation) || !self.reader().is_superseded(point).await? {
+            return Ok(false);
+        }
+        if !config.takes_over && !config.is_conditional {
+            return Ok(true);
+        }
+
+        let detail = format!(
+            "recovery point {} is from before an earlier takeover of {}, so this restore would lack everything since. To get \
+             the newest state, remove spec.restore.point and until (set ottla.restore.point to latest). To confirm the old \
+             one, {}",
+            point.name,
+            self.reader().url(),
+            takeover_advice(generation)
+        );
+        Err(Problem::new(reasons::SUPERSEDED, detail))
+    }
+
+    /// An owner that has replied once is not taken over during its next restart or outage.
+    pub(super) async fn refuse_known_owner(&self, config: &RestoreConfig) -> Result<(), Problem> {
+        if !config.is_conditional || self.value::<u32>(BackupKey::RestoreLiveOwner).is_none() {
+            return Ok(());
+        }
+
+        let generation = self.reader().owner_generation().await?;
+        if self.is_confirmed(generation) {
+            return Ok(());
+        }
+        Err(self.bucket_in_use("was still running when this one started", generation))
+    }
+
+    /// Lets a conditional restore go on only if the bucket's owner is gone, and has written nothing since the plan.
+    pub(super) async fn await_owners_silence(
+        &self,
+        config: &RestoreConfig,
+        source: &RestorePlan,
+    ) -> Result<(), Problem> {
+        if !config.is_conditional || self.is_confirmed(source.generation) {
+            return Ok(());
+        }
+        if !source.point().is_immutable() {
+            return Err(self.bucket_in_use(
+                "may run a release before 0.4.0, which cannot say whether it is alive",
+                source.generation,
+            ));
+        }
+
+        self.report(Problem::waiting(
+            "waiting a minute for a reply from the bucket's owner, in case it still runs",
+        ));
+        if self.remote.query_owner().await? {
+            self.store_in(Some(Verifying), &[(BackupKey::RestoreLiveOwner, source.generation.to_string())])
+                .await?;
+            return Err(self.bucket_in_use("was still running when this one started", source.generation));
+        }
+
+        let has_new_point =
+            config.until.is_none() && self.reader().choose(&config.point).await? != *source.point();
+        if has_new_point || self.reader().owner_generation().await? > source.generation {
+            return Err(Problem::waiting("the bucket has changed meanwhile; checking it again"));
+        }
+        Ok(())
+    }
+
+    /// Whether an administrator has asked for the takeover from the owner of this generation.
+    fn is_confirmed(&self, generation: u32) -> bool {
+        self.remote.config().takeover_generation > generation
+    }
+
+    /// `state` completes "another cluster, which".
+    fn bucket_in_use(&self, state: &str, generation: u32) -> Problem {
+        let detail = format!(
+            "{} belongs to another cluster, which {state}, so it is not taken over. Give this cluster its own prefix or, to \
+             replace the other one, stop that and {}",
+            self.reader().url(),
+            takeover_advice(generation)
+        );
+        Problem::new(reasons::BUCKET_IN_USE, detail)
+    }
+}
+
+/// What a drill of a superseded point needs to take over.
+pub(super) fn superseded_warning(image: &MetadataImage) -> Option<String> {
+    if image.backup_value(BackupKey::RestoreIsSuperseded) != Some(true) {
+        return None;
+    }
+
+    let advice = takeover_advice(image.backup_value(BackupKey::RestoreGeneration)?);
+    Some(format!(
+        "the point is from before an earlier takeover, so takeOver has no effect; to take the bucket over, {advice}"
+    ))
+}

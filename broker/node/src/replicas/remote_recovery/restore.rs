@@ -1,0 +1,70 @@
+//! What a leader does for a restore beyond adopting its head. Every step continues where any earlier leader has stopped.
+
+use std::sync::Arc;
+
+use env::Env;
+use image::RestorePhase;
+use model::LeaderEpoch;
+use storage::LogAccess;
+
+use super::{Election, Failure, RemoteRecovery, Restart};
+use crate::context::spawn_detached;
+use crate::remote::{LogExtent, Recovery, RemoteError, Tail};
+use crate::replicas::Partition;
+
+impl<E: Env> RemoteRecovery<E> {
+    /// Gets the records of a partition whose topic is being restored into this cluster.
+    pub(super) async fn restore_topic(
+        self: &Arc<Self>,
+        partition: &Arc<Partition<E>>,
+        election: Election,
+    ) -> Result<(), Failure> {
+        let _turn = self.restore_turns.acquire().await;
+        if !Self::is_settled(partition) || !self.is_elected(partition, election.epoch) {
+            return Err("the replica still has a role, or is no longer elected".into());
+        }
+        let restore = self.metadata.image().topic_restore(partition.topic_id);
+        let restore = restore
+            .filter(|it| it.phase > RestorePhase::Verifying)
+            .ok_or("the restore is not verified yet")?;
+
+        let report = |error: &RemoteError| self.remote.claim_failed(partition, error);
+        let tail =
+            Box::pin(self.remote.topic_tail(&restore, partition.at.partition.0)).await.inspect_err(report)?;
+        let Some(tail) = tail else { return Ok(()) };
+
+        let mut recovery = Recovery::default();
+        if partition.with(|log| log.config().tiering.is_some()) && !tail.ending.kept.objects.is_empty() {
+            Box::pin(self.remote.copy_objects(partition, election.epoch, &tail)).await.inspect_err(report)?;
+            recovery =
+                Box::pin(self.remote.claim(partition, election.epoch, None, LogExtent::Partial)).await?;
+        }
+        Box::pin(self.apply(partition, election, recovery, Some(tail))).await
+    }
+
+    /// Makes the log reach the end of a tail.
+    pub(super) async fn append_tail(
+        self: &Arc<Self>,
+        partition: &Arc<Partition<E>>,
+        epoch: LeaderEpoch,
+        tail: &Tail,
+    ) -> Result<(), Failure> {
+        let head = &tail.log.head;
+        let log_end = partition.with(|log| log.log_end_offset());
+
+        if log_end < tail.log.end {
+            let own = Arc::clone(partition);
+            spawn_detached(&self.node.env, "create", async move { storage::create(&*own).await }).await?;
+        }
+        if log_end < tail.log.end && log_end <= head.log_start {
+            let start = self.remote.first_batch_start(&tail.log.folder, head).await;
+            let start = start.inspect_err(|error| self.remote.claim_failed(partition, error))?;
+            if start != log_end {
+                self.restart(partition, epoch, Restart::EmptyAt(start)).await?;
+            }
+        }
+
+        let is_allowed = || Self::is_settled(partition) && self.is_elected(partition, epoch);
+        Ok(self.remote.append_tail(partition, tail, is_allowed).await?)
+    }
+}

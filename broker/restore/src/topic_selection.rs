@@ -1,0 +1,216 @@
+//! Finds one topic in a backup that may have several with its name.
+//!
+//! A producer often recreates a deleted topic, so the newest one may be just the one that nobody wants. Without an id or a
+//! point it is chosen only if it has no predecessor, or if a restore has created it, which has settled that question.
+
+use futures::{FutureExt, Stream, StreamExt, TryStreamExt};
+use model::Uuid;
+use remote::{PointChoice, PointTopic, RecoveryPoint, RemoteError};
+
+use crate::{Moment, Problem, Reader, RestoreEnd, SavedConfigs, Timeline, listed, reasons};
+
+const CONCURRENT_POINTS: usize = 16;
+/// How many points are searched for other topics with a name, at even distances. A day has fewer at the default interval.
+const SEARCHED_POINT_COUNT_MAX: usize = 400;
+
+/// A user's choice of one topic.
+pub struct TopicSelection {
+    /// Its name in the backup.
+    pub name: String,
+    /// Tells it from others with that name.
+    pub id: Option<Uuid>,
+    /// The latest point means the newest one that has the topic.
+    pub moment: Moment,
+    /// Whether what no point names is left out.
+    pub is_exact: bool,
+}
+
+/// A topic in one point.
+struct Sighting {
+    point: RecoveryPoint,
+    id: Uuid,
+    record_count: i64,
+}
+
+impl TopicSelection {
+    /// The points and the topic to restore.
+    pub async fn find(&self, reader: Reader<'_>) -> Result<(Timeline, PointTopic), Problem> {
+        let moment = match &self.moment {
+            Moment::Point(PointChoice::Latest) => {
+                Moment::Point(PointChoice::Named(self.newest_point(reader).await?))
+            }
+            moment => moment.clone(),
+        };
+        let selects = |topic: &PointTopic| topic.name == self.name && self.id.is_none_or(|id| id == topic.id);
+        let timeline = Timeline::choose(reader, &moment, &selects).await?;
+        timeline.require_immutable(
+            "it cannot restore a topic into a live cluster; restore a new cluster from it",
+        )?;
+
+        let mut topics = timeline.topics();
+        if topics.len() > 1 {
+            let sightings = topics.iter().filter_map(|topic| {
+                let saved = timeline.first_with(topic.id)?;
+                Some(Sighting::new(saved.point.clone(), &saved.topics[&topic.id]))
+            });
+            return Err(self.ambiguous(&Vec::from_iter(sightings)));
+        }
+
+        match topics.pop() {
+            Some(topic) => Ok((timeline, topic)),
+            None => Err(self.not_found(&format!("recovery point {} has no", timeline.base.point.name))),
+        }
+    }
+
+    /// How much the restore takes from the live heads. Only those of a deleted topic no longer change.
+    pub fn end(&self, timeline: &Timeline, id: Uuid, is_deleted: bool) -> RestoreEnd {
+        let reaches_past_points = match &self.moment {
+            Moment::Point(choice) => *choice == PointChoice::Latest,
+            Moment::Time(_) => timeline.later.last().is_some_and(|next| !next.topics.contains_key(&id)),
+        };
+        if reaches_past_points && is_deleted && !self.is_exact {
+            RestoreEnd::UNLIMITED
+        } else {
+            RestoreEnd::AtPoint
+        }
+    }
+
+    async fn newest_point(&self, reader: Reader<'_>) -> Result<String, Problem> {
+        let mut names = reader.point_names().await?;
+
+        let mut search = sightings(reader, names.clone(), &self.name);
+        let newest = loop {
+            match search.try_next().await? {
+                Some(sighting) if self.id.is_none_or(|id| id == sighting.id) => break sighting,
+                Some(_) => {}
+                None => return Err(self.not_found(&format!("no recovery point in {} has a", reader.url()))),
+            }
+        };
+        drop(search);
+
+        let name = newest.point.name.clone();
+        if self.id.is_some() {
+            return Ok(name);
+        }
+
+        names.retain(|older| *older < name);
+        let mut all = vec![newest];
+        all.extend(sample(reader, names, &self.name).await?);
+        if all.iter().all(|it| it.id == all[0].id) || is_restored(reader, &all).await? {
+            return Ok(name);
+        }
+
+        all.dedup_by_key(|sighting| sighting.id);
+        Err(self.ambiguous(&all))
+    }
+
+    /// `subject` is what lacks the topic, up to the article.
+    fn not_found(&self, subject: &str) -> Problem {
+        let id = self.id.map(|id| format!(" with the id {id}")).unwrap_or_default();
+        let detail = format!(
+            "{subject} topic {:?}{id}; check the name, and find its points with `ottla backups list --topic`",
+            self.name
+        );
+        Problem::new(reasons::NOT_FOUND, detail)
+    }
+
+    fn ambiguous(&self, sightings: &[Sighting]) -> Problem {
+        let described = Vec::from_iter(sightings.iter().map(Sighting::description));
+        let detail = format!(
+            "topic {} was recreated, so the backup has {} topics with that name: {}; choose one with --topic-id or \
+             spec.restore.topicId",
+            self.name,
+            sightings.len(),
+            listed(&described)
+        );
+        Problem::new(reasons::AMBIGUOUS_TOPIC, detail)
+    }
+}
+
+impl Timeline {
+    /// Refuses to restore the topic `name` if newer points have the result of an earlier restore under that name, unless its
+    /// id is `accepted`.
+    pub async fn refuse_superseded_topic(
+        &self,
+        reader: Reader<'_>,
+        name: &str,
+        accepted: [Uuid; 2],
+    ) -> Result<(), Problem> {
+        let mut names = reader.point_names().await?;
+        names.retain(|later| *later > self.base.point.name);
+
+        let later = sample(reader, names, name).await?;
+        for sightings in Vec::from_iter(later.chunk_by(|one, other| one.id == other.id)) {
+            let newest = &sightings[0];
+            if accepted.contains(&newest.id) {
+                break;
+            }
+            if is_restored(reader, sightings).await? {
+                let detail = format!(
+                    "topic {name} was restored before, and the backup has a newer state of it than this restore chooses: {}. \
+                     To get that, set spec.restore to {{topicId: \"{id}\"}}; to confirm the older state, set \
+                     spec.restore.supersedes to \"{id}\"",
+                    newest.description(),
+                    id = newest.id
+                );
+                return Err(Problem::new(reasons::SUPERSEDED, detail));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Sighting {
+    fn new(point: RecoveryPoint, topic: &PointTopic) -> Self {
+        let counts = topic.partitions.iter().map(|it| it.end.0 - it.saved().map_or(0, |log| log.start.0));
+        Self { point, id: topic.id, record_count: counts.fold(0, i64::saturating_add) }
+    }
+
+    fn description(&self) -> String {
+        format!("{} ({} offsets at {})", self.id, self.record_count, self.point.time.utc_text())
+    }
+}
+
+/// Whether a restore has created the topic of the first sighting. A cluster that was itself restored since has forgotten
+/// that, so the topic's oldest point is asked.
+async fn is_restored(reader: Reader<'_>, sightings: &[Sighting]) -> Result<bool, Problem> {
+    let Some(oldest) = sightings.iter().rfind(|it| it.id == sightings[0].id) else { return Ok(false) };
+    Ok(SavedConfigs::read(reader, &oldest.point).await?.is_restored(oldest.id))
+}
+
+/// The topics with a name in a bounded number of these points, the newest first. Damaged points are left out.
+async fn sample(reader: Reader<'_>, points: Vec<String>, name: &str) -> Result<Vec<Sighting>, RemoteError> {
+    let step = points.len().div_ceil(SEARCHED_POINT_COUNT_MAX).max(1);
+    let mut search = sightings(reader, points.into_iter().step_by(step).collect(), name);
+
+    let mut found = Vec::new();
+    while let Some(read) = search.next().await {
+        match read {
+            Err(error) if error.is_damage() => {}
+            read => found.push(read?),
+        }
+    }
+    Ok(found)
+}
+
+/// The topics with a name in these points, the newest first.
+fn sightings<'a>(
+    reader: Reader<'a>,
+    points: Vec<String>,
+    name: &'a str,
+) -> impl Stream<Item = Result<Sighting, RemoteError>> + Send + Unpin + 'a {
+    let reads = futures::stream::iter(points.into_iter().rev())
+        .map(move |point| sighting(reader, point, name).boxed());
+    reads.buffered(CONCURRENT_POINTS).filter_map(|read| std::future::ready(read.transpose()))
+}
+
+async fn sighting(reader: Reader<'_>, point: String, name: &str) -> Result<Option<Sighting>, RemoteError> {
+    let Some(point) = reader.point(&point).await? else { return Ok(None) };
+
+    match reader.items(&point, |topic: &PointTopic| topic.name == name).await {
+        Ok(topics) => Ok(topics.first().map(|topic| Sighting::new(point, topic))),
+        // It has expired meanwhile.
+        Err(_) if reader.point(&point.name).await?.is_none() => Ok(None),
+        Err(error) => Err(error),
+    }
+}
