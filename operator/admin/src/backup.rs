@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use client::{BackupState, Recovery, RemoteProblem, RestoreState};
+use client::{BackupState, Recovery, RemoteProblem, RestoreState, TopicRestoreState};
 use serde_json::{Value, json};
 
 /// Whether a cluster could be restored.
@@ -94,7 +94,8 @@ pub fn lines(recovery: &Recovery) -> Vec<(&'static str, String)> {
     let point = recovery.restore.as_ref().and_then(|restore| restore.point.as_ref());
     let restored = point.map(|point| ("Restore", format!("complete, from recovery point {}", point.name)));
     let warning = recovery.restore.as_ref().and_then(|restore| Some(("Warning", restore.warning.clone()?)));
-    let restored = restored.into_iter().chain(warning);
+    let topics = topic_restore_lines(recovery).into_iter().map(|line| ("Restore", line));
+    let restored = restored.into_iter().chain(warning).chain(topics);
     match state(recovery) {
         (State::Restoring, message) => vec![("Restore", message)],
         (State::Off, _) => Vec::from_iter(restored),
@@ -105,6 +106,44 @@ pub fn lines(recovery: &Recovery) -> Vec<(&'static str, String)> {
     }
 }
 
+/// One line for each restore of a topic that is unfinished, or whose retention is still held.
+pub fn topic_restore_lines(recovery: &Recovery) -> Vec<String> {
+    let open = recovery.topic_restores.iter().filter(|it| !it.is_complete() || it.is_retention_held);
+    open.map(topic_restore_line).collect()
+}
+
+/// The progress of a topic's restore, or its warning once it is complete.
+pub fn topic_restore_line(restore: &TopicRestoreState) -> String {
+    let topic = &restore.topic;
+    if restore.is_complete() {
+        let warning = restore.warning.as_ref().map(|warning| format!("; {warning}"));
+        return format!("topic {topic} is restored{}", warning.unwrap_or_default());
+    }
+    format!("restoring topic {topic}: {restore}{}", cause(restore.problem.as_ref()))
+}
+
+/// As the command line shows it.
+pub fn topic_restore_json(restore: &TopicRestoreState) -> Value {
+    json!({
+        "topic": restore.topic,
+        "topicId": restore.topic_id.to_string(),
+        "source": restore.source,
+        "sourceId": restore.source_id.to_string(),
+        "phase": restore.phase,
+        "point": restore.point.name,
+        "pointTimeMs": restore.point.time.0,
+        "untilMs": restore.until.map(|time| time.0),
+        "partitions": restore.partition_count,
+        "restoredPartitions": restore.restored_partition_count,
+        "totalBytes": restore.total_bytes,
+        "restoredBytes": restore.restored_bytes,
+        "reason": restore.problem.as_ref().map(|problem| &problem.reason),
+        "message": restore.problem.as_ref().map(|problem| &problem.message),
+        "warning": restore.warning,
+        "retentionHeld": restore.is_retention_held,
+    })
+}
+
 /// As the command line and the console show it.
 pub fn to_json(recovery: &Recovery) -> Value {
     let ((state, message), backup) = (state(recovery), &recovery.backup);
@@ -113,6 +152,7 @@ pub fn to_json(recovery: &Recovery) -> Value {
             "phase": it.phase,
             "point": it.point.as_ref().map(|point| &point.name),
             "pointTimeMs": it.point.as_ref().map(|point| point.time.0),
+            "untilMs": it.until.map(|time| time.0),
             "partitions": it.partition_count,
             "restoredPartitions": it.restored_partition_count,
             "downloadBytes": it.download_bytes,
@@ -137,6 +177,7 @@ pub fn to_json(recovery: &Recovery) -> Value {
         "lackingPartitions": backup.point.as_ref().map(|_| backup.lacking_partition_count),
         "warning": backup.warning,
         "restore": recovery.restore.as_ref().map(restore),
+        "topicRestores": Value::from_iter(recovery.topic_restores.iter().map(topic_restore_json)),
     })
 }
 

@@ -11,7 +11,7 @@ use crate::failure::{DIFFERENT, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::tiered::status::broker_problem;
 
-/// Show a cluster's newest recovery point, and the progress of its restore. Exits with 3 unless the state is Ready or Drill.
+/// Show a cluster's newest recovery point, and the progress of its restores. Exits with 3 unless the state is Ready or Drill.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla backups status
@@ -36,6 +36,7 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
     };
     let mut json = recovery.as_ref().map_or(json!({}), backup::to_json);
     (json["state"], json["message"]) = (json!(state), json!(message));
+    let topic_lines = recovery.as_ref().map(backup::topic_restore_lines).unwrap_or_default();
     let Recovery { backup, restore, .. } = recovery.unwrap_or_default();
     let warning = restore.as_ref().and_then(|restore| restore.warning.clone());
     let cells = vec![
@@ -52,6 +53,7 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
     );
     output::print(&View { kind: "BackupStatus", columns, wide_columns: &[], rows }, args.output)?;
     note(&message);
+    topic_lines.iter().for_each(|line| note(line));
     for warning in warning.into_iter().chain(backup.warning) {
         note(&format!("warning: {warning}"));
     }
