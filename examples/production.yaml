@@ -1,7 +1,8 @@
-# A cluster across three zones, sized for 10 MB/s that are kept for a day. See docs/start/production.md.
+# A cluster across three zones with a backup, sized for 10 MB/s that are kept for a day. See docs/start/production.md.
 #
-# Edit the sizes, and run it with the operator installed:
+# Edit the sizes and the bucket, and run it with the operator installed:
 #   ottla example production > cluster.yaml
+#   kubectl create secret generic bucket --from-env-file bucket.env    # AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
 #   kubectl apply -f cluster.yaml
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
@@ -52,9 +53,16 @@ spec:
   listeners:
   - {name: apps, port: 9093, type: internal, tls: true, authentication: {type: scram-sha-512}}
   authorization: {type: simple}
+  remoteStorage:
+    url: s3://my-bucket/production
+    region: eu-west-1
+    credentials: {secretName: bucket}
+    backup: true
+  restore: {ifBackupExists: true}     # a rebuilt cluster gets its records back; the first one starts empty
   config:
     auto.create.topics.enable: "false"
     log.retention.ms: 86400000
+    ottla.remote.backup.keep.daily: 7
     replica.selector.class: org.apache.kafka.common.replica.RackAwareReplicaSelector
 ---
 apiVersion: ottla.dev/v1alpha1

@@ -3,6 +3,7 @@
 //! Only inline links are read, and URLs are not followed.
 
 mod manifests;
+mod regions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -31,6 +32,11 @@ pub fn run(context: &Context) -> Result<Tally> {
                 format_args!("{name} names {target}"),
                 resolve(&root.join("README.md"), target).map(drop),
             );
+        }
+        if is_markdown(file) || file.starts_with(root.join("examples")) {
+            for line in regions::lines_without_region(&text) {
+                checks.that(format_args!("{name}:{line}"), false, "the S3 bucket has no region");
+            }
         }
         if is_markdown(file) {
             for (example, block) in manifests::shown(&text) {
