@@ -56,7 +56,7 @@ pub struct RestorePlan {
     pub timeline: Timeline,
     /// By name.
     pub topics: Vec<TopicPlan>,
-    /// The highest of the owner, the point and the heads.
+    /// The highest of the owner, the points and the heads.
     pub generation: u32,
 }
 
@@ -160,7 +160,7 @@ impl Planner<'_> {
     pub async fn plan(&self, timeline: Timeline, selected: Vec<PointTopic>) -> Result<RestorePlan, Problem> {
         let partitions = self.plan_partitions(&timeline, &selected).await?;
 
-        let known_generation = self.reader.owner_generation().await?.max(timeline.base.point.generation);
+        let known_generation = self.reader.generation().await?.max(timeline.base.point.generation);
         let generation = partitions.iter().map(|it| it.generation).fold(known_generation, u32::max);
 
         let mut partitions = partitions.into_iter();

@@ -104,12 +104,21 @@ impl Reader<'_> {
 
     /// Whether the cluster that wrote a point has been replaced by one that has written points too.
     pub async fn is_superseded(self, point: &RecoveryPoint) -> Result<bool, RemoteError> {
+        Ok(self.newest_points_generation().await? > point.generation)
+    }
+
+    /// The generation of the bucket's last owner, even if the object `owner` is lost.
+    pub async fn generation(self) -> Result<u32, RemoteError> {
+        Ok(self.owner_generation().await?.max(self.newest_points_generation().await?))
+    }
+
+    /// A corrupt point counts as the owner's.
+    async fn newest_points_generation(self) -> Result<u32, RemoteError> {
         let names = self.point_names().await?;
-        let newest_generation = match self.newest_complete(&names, &PointChoice::Latest).await {
-            Ok(newest) => newest.map_or(0, |newest| newest.generation),
-            Err(error) if error.is_damage() => self.owner_generation().await?,
-            Err(error) => return Err(error),
-        };
-        Ok(newest_generation > point.generation)
+        match self.newest_complete(&names, &PointChoice::Latest).await {
+            Ok(newest) => Ok(newest.map_or(0, |newest| newest.generation)),
+            Err(error) if error.is_damage() => self.owner_generation().await,
+            Err(error) => Err(error),
+        }
     }
 }

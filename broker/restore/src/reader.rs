@@ -79,7 +79,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The generation of the stored owner, or 0.
-    pub async fn owner_generation(self) -> Result<u32, RemoteError> {
+    pub(crate) async fn owner_generation(self) -> Result<u32, RemoteError> {
         let owner = self.optional(keys::OWNER, None, |bytes| Owner::decode(bytes)).await?;
         Ok(owner.map_or(0, |owner| owner.generation))
     }

@@ -106,6 +106,10 @@ pub fn remote_objects() {
     pins.add("pin", POINT_NAME).expect("the pin is valid");
     write(&dir, "name", POINT_NAME.as_bytes());
     write(&dir, "time", b"2027-01-31T12:00:01Z");
+    write(&dir, "listed-time", b"2027-01-31T12:00:01.5Z");
+    let restore = "unfinished/ID=Records\nID/source=t\nID/source-id=AAAAAAAAAAAAAAAAAAAAAQ\nID/points=a b\n\
+                   ID/point-time=1\nID/until=2\nID/live-heads=true\nID/epoch=3\nID/bytes=4\nID/limit/0=5\nID/group/0=g";
+    write(&dir, "topic-restore", restore.as_bytes());
     for (name, framed) in [
         ("pins", vec![pins.encode()]),
         ("immutable", vec![immutable.encode(), topics.clone()]),

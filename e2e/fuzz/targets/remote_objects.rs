@@ -43,8 +43,20 @@ fn check_choice(text: &str) {
     }
 }
 
+/// Lines `KEY=VALUE`, as the state of a topic's restore in a point's metadata.
+fn check_topic_restore(text: &str) {
+    let id = model::Uuid::ZERO;
+    let lines = text.lines().filter_map(|line| line.split_once('=')).filter(|(_, value)| !value.is_empty());
+    let entries = lines.take(1000).map(|(key, value)| (key.replace("ID", &id.to_string()), value.to_owned()));
+
+    if let Some(restore) = image::TopicRestore::from_entries(id, &entries.collect()) {
+        assert_eq!(image::TopicRestore::from_entries(id, &restore.to_entries()), Some(restore));
+    }
+}
+
 fn check(mut input: &[u8]) {
     check_choice(&String::from_utf8_lossy(input));
+    check_topic_restore(&String::from_utf8_lossy(input));
     let (first, second) = (next_part(&mut input), next_part(&mut input));
     assert!(Owner::decode(&first).ok().is_none_or(|owner| owner.encode() == first));
     assert!(DeletionMark::decode(&first).ok().is_none_or(|mark| mark.encode() == first));
@@ -73,6 +85,7 @@ fn check(mut input: &[u8]) {
         if entry.writer.epoch.0 >= 0 {
             assert_eq!(keys::parse_name(&entry.data_key("")), Some((entry.start, entry.writer)));
         }
+        let _ = entry.verify(input);
         let ends = [entry.start, entry.end.plus(-1)];
         if let Ok(page) = Page::decode(&second, entry) {
             assert_eq!(page.encode(), second);

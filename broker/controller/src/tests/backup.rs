@@ -189,3 +189,57 @@ fn resource_owners_come_in_pages_and_an_unchanged_one_writes_nothing() {
     });
     assert_eq!(pages, [(1000, true), (1, false)]);
 }
+
+#[test]
+fn a_former_coordinator_can_neither_hide_nor_delete_a_restored_topic() {
+    use image::RestorePhase::{Complete, Records, Verifying};
+    use wire::alter_backup_state_request::{RestoredTopicCreation, TopicRestoreChange, TopicRestoreValue};
+
+    let mut world = World::formatted(&[(REMOTE_FEATURE, 2)]);
+    world.start_broker(1, 1);
+    let topic_id = model::Uuid([7; 16]);
+
+    let change = |from: &str, phase| {
+        let restore = image::TopicRestore {
+            topic_id,
+            phase,
+            source: "a".into(),
+            source_id: model::Uuid([8; 16]),
+            requester: String::new(),
+            points: vec!["base".into(), "later".into()],
+            point_time: model::TimestampMs(1),
+            until: Some(model::TimestampMs(2)),
+            uses_live_heads: true,
+            limits: [(0, model::Offset(5))].into(),
+            first_epoch: model::LeaderEpoch(9),
+            size_bytes: 10,
+            groups: vec!["one group".into()],
+            warning: String::new(),
+        };
+        let values = restore.to_entries().into_iter().map(|(key, value)| TopicRestoreValue { key, value });
+        TopicRestoreChange { topic_id, phase: from.into(), values: values.collect(), ..Default::default() }
+    };
+    let topic = RestoredTopicCreation {
+        name: "a".into(),
+        partition_count: 1,
+        replication_factor: 1,
+        leader_epoch: 9,
+        configs: Vec::new(),
+    };
+    let creation = TopicRestoreChange { creation: Some(topic), ..change("", Verifying) };
+    let cancellation = TopicRestoreChange { topic_id, is_cancelled: true, ..Default::default() };
+
+    for (change, error, is_visible) in [
+        (creation.clone(), ErrorCode::None, false),
+        (change("Records", Complete), ErrorCode::InvalidRequest, false),
+        (change("Verifying", Records), ErrorCode::None, false),
+        (change("Records", Complete), ErrorCode::None, true),
+        (creation, ErrorCode::None, true),
+        (change("Verifying", Records), ErrorCode::InvalidRequest, true),
+        (cancellation, ErrorCode::InvalidRequest, true),
+    ] {
+        let request = AlterBackupStateRequest { topic_changes: vec![change], ..Default::default() };
+        assert_eq!(alter(&mut world, "", &request), error, "{request:?}");
+        assert_eq!(world.image.visible_topic("a").is_some(), is_visible, "{request:?}");
+    }
+}

@@ -35,7 +35,7 @@ impl<E: Env> Backup<E> {
         config: &RestoreConfig,
         point: &RecoveryPoint,
     ) -> Result<bool, Problem> {
-        let generation = self.reader().owner_generation().await?;
+        let generation = self.reader().generation().await?;
         if self.is_confirmed(generation) || !self.reader().is_superseded(point).await? {
             return Ok(false);
         }
@@ -60,7 +60,7 @@ impl<E: Env> Backup<E> {
             return Ok(());
         }
 
-        let generation = self.reader().owner_generation().await?;
+        let generation = self.reader().generation().await?;
         if self.is_confirmed(generation) {
             return Ok(());
         }
@@ -94,7 +94,7 @@ impl<E: Env> Backup<E> {
 
         let has_new_point =
             config.until.is_none() && self.reader().choose(&config.point).await? != *source.point();
-        if has_new_point || self.reader().owner_generation().await? > source.generation {
+        if has_new_point || self.reader().generation().await? > source.generation {
             return Err(Problem::waiting("the bucket has changed meanwhile; checking it again"));
         }
         Ok(())

@@ -64,7 +64,10 @@ fn an_idle_partition_costs_no_request_for_a_point() {
         let observed = Arc::clone(&counts);
         let folders = broker.folders.clone();
         broker.bucket.watch_requests(move |request, key| {
-            *observed.lock().unwrap().entry((row_for(&folders, key), request)).or_default() += 1;
+            // Those reads do not depend on the backup, and the docs state their rate.
+            if key != remote::keys::OWNER_QUERY {
+                *observed.lock().unwrap().entry((row_for(&folders, key), request)).or_default() += 1;
+            }
         });
 
         let mut peak_bytes = BTreeMap::new();

@@ -131,9 +131,9 @@ fn partitions_that_exceed_the_memory_take_turns_and_idle_ones_cost_no_request() 
                 break;
             }
         }
-        // One sweep each, and the brokers' own checks.
+        // One sweep each, and the brokers' own checks. Both also look for a query to the owner twice a second.
         let before = cluster.bucket.request_count();
         cluster.world.sleep(19 * SECOND).await;
-        assert!(cluster.bucket.request_count() - before < 2 * 61 + 40);
+        assert!(cluster.bucket.request_count() - before < 2 * 61 + 40 + 2 * 2 * 19);
     });
 }

@@ -154,6 +154,9 @@ impl Cluster {
         self.bucket.set_mode(BucketMode::Healthy);
         self.bucket.set_link_speed(None);
         self.world.sleep(30 * SECOND).await;
+
+        // Only a request finds out that a power loss has ended its connection.
+        self.client.describe_remote_storage_of_all(client::RemoteSelection::None).await.unwrap();
     }
 
     /// Each open transaction has got one marker, and the topic goes on from there: on each broker, and in its own backup.

@@ -201,6 +201,47 @@ fn a_group_with_members_is_refused_or_waited_for_and_no_client_reaches_the_topic
 }
 
 #[test]
+fn a_tiered_topic_returns_without_touching_a_disk() {
+    with_cluster(async |cluster| {
+        cluster.back_up("true").await;
+        cluster.write_remote(0..300).await;
+        cluster.configure(&[("local.retention.bytes", "-2")]).await;
+        cluster.point().await;
+        cluster.delete_topic().await;
+
+        cluster.restore_topic(&newest()).await;
+        cluster.until(async || cluster.objects("/head").len() == 1).await;
+        assert_eq!(cluster.offset(OffsetSpec::EarliestLocal).await, Some(300));
+        assert_eq!(cluster.read().await, Vec::from_iter(0..300));
+    });
+}
+
+#[test]
+fn a_restore_waits_until_every_replica_has_the_disk_space() {
+    with_backup(async |cluster| {
+        cluster.configure(&[("internal.segment.bytes", "1000000")]).await;
+        for _ in 0..100 {
+            let mut batch = BatchBuilder::new();
+            batch.push(cluster.env.wall_clock(), None, Some(&[0; 20_000]), &[]);
+            cluster.client.produce_batches(&[(partition(), batch.build())].into()).await;
+        }
+        cluster.pinned_point("kept").await;
+        cluster.delete_topic().await;
+
+        cluster.host(2).set_disk_capacity(2 << 20);
+        cluster.world.sleep(20 * SECOND).await;
+        cluster.begin_topic(&TopicRestore { replication_factor: Some(2), ..newest() }).await;
+        cluster.world.sleep(20 * SECOND).await;
+        let state = cluster.topic_state().await;
+        assert_eq!((state.phase.as_str(), state.reason.as_str()), ("Verifying", "RestoreDiskFull"));
+
+        cluster.host(2).set_disk_capacity(1 << 30);
+        cluster.await_topic().await;
+        assert_eq!(cluster.offset(OffsetSpec::Latest).await, Some(100));
+    });
+}
+
+#[test]
 fn a_cancelled_restore_frees_its_name() {
     with_backup(async |cluster| {
         cluster.write(0..50).await;
