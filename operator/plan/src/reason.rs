@@ -323,8 +323,8 @@ reasons! {
     "Backup and restore" {
         /// The backup has several topics with this name. Choose one with `spec.restore.topicId` of the `KafkaTopic`.
         AmbiguousTopic,
-        /// `spec.restore.ifBackupExists` has found a backup whose cluster still runs. Stop that cluster, use another bucket,
-        /// or confirm the takeover with the `spec.remoteStorage.takeoverGeneration` in the message.
+        /// `spec.restore.ifBackupExists` has found a backup whose cluster still runs. Use another prefix, or stop that
+        /// cluster and confirm the takeover with the `spec.remoteStorage.takeoverGeneration` in the message.
         BucketInUse,
         /// A group in `spec.restore.groups` of a `KafkaTopic` has members. Stop them.
         GroupNotEmpty,

@@ -76,9 +76,7 @@ pub(crate) async fn run(
             note(format!("topic {name} {}", describe(&topic_restore::observed(&state).status)));
             restored.insert(name);
         } else if !restored.contains(name.as_str()) {
-            note(format!(
-                "topic {name}: not restored, because spec.restore has no effect while the topic exists"
-            ));
+            note(format!("topic {name}: spec.restore has no effect, because the topic already exists"));
         }
     }
 
