@@ -1,7 +1,10 @@
 //! The stage `backup-kubernetes`: `docs/runbooks/restore-from-a-bucket.md`, with MinIO on this host.
 
+mod from_git;
+mod local;
 mod manifests;
 mod planned_move;
+mod pruned_topic;
 mod workload;
 
 use std::process::Command;
@@ -40,6 +43,30 @@ pub fn run(context: &Context) -> Result<Tally> {
             println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
             checks.check(name, result);
         };
+
+        check("ottla up follows the same fields", local::same_fields(context));
+
+        let git = &lab.in_namespace("git");
+        let first_point = from_git::first_day(git, minio)?;
+        check(
+            "a deleted namespace comes back from the first day's manifests, twice",
+            from_git::rebuilds(git, minio),
+        );
+        check("a pruned topic comes back by one apply, twice", pruned_topic::comes_back(git));
+        check("a topic's restore needs a grant and a free name", pruned_topic::refusals(git, team));
+        if context.full() {
+            check(
+                "an unfinished restore is cancelled, or outlives the operator",
+                pruned_topic::interruptions(git),
+            );
+            check("an old point in a topic's spec needs a confirmation", pruned_topic::superseded(git));
+        }
+        check("an empty cluster on another's backup is not ready", from_git::without_restore(git, minio));
+        check(
+            "a takeover from a running owner or an old point stalls",
+            from_git::stalls(git, minio, &first_point),
+        );
+
         original(shop, team, minio)?;
         check("spec.restore changes no existing cluster", ignored(shop));
         check("a drill beside the original brings a deleted topic back", drill(shop, minio));
@@ -116,15 +143,16 @@ fn drill(shop: &Lab, minio: &Minio) -> Result<()> {
     shop.wait_reason(MAIN, "RemoteStorageReady", "AsWanted")
 }
 
-fn destroy(shop: &Lab) -> Result<()> {
-    shop.kubectl(&["delete", "namespace", "shop", "--wait=false"])?;
+fn destroy(lab: &Lab) -> Result<()> {
+    let namespace = format!("namespace/{}", lab.namespace);
+    lab.kubectl(&["delete", &namespace, "--wait=false"])?;
     eventually("the namespace and its volumes to be deleted", || {
         // Brokers would wait for their controller, which is gone.
-        shop.kubectl(&["delete", "pods", "--all", "--grace-period=1", "--wait=false"])?;
-        ensure!(
-            shop.find("namespace/shop")?.is_none() && shop.get_list("pv", "")?.is_empty(),
-            "some are left"
-        );
+        lab.kubectl(&["delete", "pods", "--all", "--grace-period=1", "--wait=false"])?;
+        ensure!(lab.find(&namespace)?.is_none(), "the namespace is left");
+
+        let is_own = |volume: &Value| text(volume, "/spec/claimRef/namespace") == lab.namespace;
+        ensure!(!lab.get_list("pv", "")?.iter().any(is_own), "a volume is left");
         Ok(())
     })
 }

@@ -78,7 +78,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
     Stage::extra("kerberos-kubernetes", 300, "Kerberos on Kubernetes: keytabs and their status, users, tokens, a link", &[Kubernetes, Kerberos], super::kerberos_kubernetes::run),
     Stage::extra("tiered-kubernetes", 420, "tiered storage on Kubernetes: the bucket's status, held changes, an outage, a takeover", &[Kubernetes, Curl, Micromamba], super::tiered_kubernetes::run),
-    Stage::extra("backup-kubernetes", 360, "backup on Kubernetes: a drill, a deleted namespace, a killed restore, the owners", &[Kubernetes, Java, Curl, Micromamba], super::backup_kubernetes::run),
+    Stage::extra("backup-kubernetes", 720, "backup on Kubernetes: a drill, a pruned topic, a deleted namespace, a killed restore, the owners", &[Kubernetes, Java, Curl, Micromamba], super::backup_kubernetes::run),
     Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
     Stage::extra("registry-kubernetes", 120, "the schema registry of a secured cluster on Kubernetes: users' Secrets, a killed pod, removal", &[Kubernetes], super::registry_kubernetes::run),
     Stage::extra("connect-kubernetes", 720, "KafkaConnect with Debezium and PostgreSQL: kills, new passwords, broken plugins", &[Kubernetes, Java, Python, Curl, Lua], super::connect_kubernetes::run),

@@ -92,3 +92,10 @@ pub fn wait(lab: &Lab, resource: &str, reason: &str) -> Result<()> {
     lab.wait_reason(resource, "Ready", reason)
         .or_else(|error| Err(error.context(lab.get(resource)?["status"].to_string())))
 }
+
+/// Waits until a resource is stalled with this reason, and returns the message.
+pub fn stall(lab: &Lab, resource: &str, reason: &str) -> Result<String> {
+    wait(lab, resource, reason)?;
+    lab.wait(resource, "condition=Stalled")?;
+    lab.kubectl(&["get", resource, r#"-o=jsonpath={.status.conditions[?(@.type=="Stalled")].message}"#])
+}
