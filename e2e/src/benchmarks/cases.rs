@@ -315,6 +315,12 @@ pub const CASES: &[Case] = &[
         run: tiered::restore::run,
     },
     Case {
+        number: "36f",
+        name: "topic-restore",
+        about: "One broker, which sizes its pools for a memory limit of 256 MiB: a deleted topic of 1 GB in 8 partitions is restored, while a producer writes 500 batches of 16 KiB a second to another. The baseline downloads the same objects over 8 connections, without the producer, and discards them.",
+        run: tiered::topic_restore::run,
+    },
+    Case {
         number: "37",
         name: "share-groups",
         about: "Three brokers: share groups of 1, 8 and 64 members accept a million 1,024-byte records, in batches of 100, from one partition with replication factor 3. `ShareConsumerPerformance` polls 500 records at a time, under the default limit of 2,000 locks.",

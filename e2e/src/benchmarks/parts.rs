@@ -45,6 +45,7 @@ const PARTS: [(&str, &[&str]); 8] = [
             "tiered-replica",
             "tiered-outage",
             "tiered-restore",
+            "topic-restore",
         ],
     ),
     ("part-share", &["share-groups", "share-groups-record-limit"]),

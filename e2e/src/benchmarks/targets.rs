@@ -101,6 +101,8 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("36c", tiered::REPLICA, Is(5.0)),
     ("36d", tiered::P99_RATIO, Is(1.0)),
     ("36e", tiered::restore::FROM_BUCKET, Is(30.0)),
+    ("36f", tiered::topic_restore::RATIO, Is(2.0)),
+    ("36f", tiered::topic_restore::MEMORY, Is(256.0)),
     ("37", share_groups::CPU[0], TimesKafka(0.25)),
     ("37", share_groups::CPU[1], TimesKafka(0.25)),
     ("37", share_groups::CPU[2], TimesKafka(0.25)),

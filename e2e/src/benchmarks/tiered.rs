@@ -6,6 +6,7 @@ mod plain;
 pub mod reads;
 pub mod restore;
 mod store;
+pub mod topic_restore;
 
 use std::time::{Duration, Instant};
 
@@ -137,12 +138,17 @@ pub fn outage(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading
     ])
 }
 
-/// A latency counts from when its batch was due, so a stall counts for every batch that it delays.
 fn ack_p99_ms(broker: &Broker, duration: Duration) -> Result<f64> {
+    let started = Instant::now();
+    ack_p99_ms_until(broker, || started.elapsed() >= duration)
+}
+
+/// A latency counts from when its batch was due, so a stall counts for every batch that it delays.
+fn ack_p99_ms_until(broker: &Broker, is_done: impl Fn() -> bool) -> Result<f64> {
     const INTERVAL: Duration = Duration::from_millis(2);
     let batch = batch::batch(crate::harness::cluster::now_ms()?, &[&[7; RECORD_BYTES as usize][..]; 16]);
     let (mut probe, started, mut latencies) = (broker.probe()?, Instant::now(), Vec::new());
-    while started.elapsed() < duration {
+    while latencies.is_empty() || !is_done() {
         let due = started + INTERVAL * latencies.len() as u32;
         std::thread::sleep(due.saturating_duration_since(Instant::now()));
         probe.produce(TOPIC, 0, &batch)?;

@@ -15,8 +15,20 @@ use crate::harness::minio::Minio;
 const CONNECTIONS: usize = 8;
 const RANGE_BYTES: u64 = 1 << 20;
 
+/// A download of all records of the store.
+pub struct Download {
+    pub size_bytes: u64,
+    pub time: Duration,
+}
+
 /// Downloads all records of the store through `address`, and returns the rate in MB/s.
 pub fn rate(minio: &Minio, address: SocketAddr) -> Result<f64> {
+    let Download { size_bytes, time } = download(minio, address)?;
+    Ok(size_bytes as f64 / 1e6 / time.as_secs_f64())
+}
+
+/// The bytes are neither verified nor written to a disk.
+pub fn download(minio: &Minio, address: SocketAddr) -> Result<Download> {
     minio.allow_anonymous_reads()?;
     let (mut direct, mut ranges, mut bytes) = (connect(minio.address())?, Vec::new(), 0);
     for object in objects(&minio.dir())? {
@@ -39,7 +51,7 @@ pub fn rate(minio: &Minio, address: SocketAddr) -> Result<f64> {
         let threads: Vec<_> = (0..CONNECTIONS).map(|first| scope.spawn(move || download(first))).collect();
         threads.into_iter().try_for_each(|thread| thread.join().ok().context("a download panicked")?)
     })?;
-    Ok(bytes as f64 / 1e6 / started.elapsed().as_secs_f64())
+    Ok(Download { size_bytes: bytes, time: started.elapsed() })
 }
 
 /// MinIO keeps each object as a directory of its name.

@@ -17,7 +17,7 @@ use crate::harness::{batch, process};
 
 pub const FROM_BUCKET: &str = "restore from the bucket, until all partitions serve";
 
-const BACKUP: (&str, &str) = ("ottla.remote.backup.enable", "true");
+pub(super) const BACKUP: (&str, &str) = ("ottla.remote.backup.enable", "true");
 const BATCH_COUNT: i64 = 10;
 const BATCH_RECORDS: i64 = 100;
 
@@ -82,7 +82,7 @@ fn fill(broker: &Broker, count: i32, configs: &[(&str, &str)]) -> Result<()> {
     Ok(())
 }
 
-fn wait_for(what: &str, broker: &Broker, holds: impl Fn(&Recovery) -> bool) -> Result<()> {
+pub(super) fn wait_for(what: &str, broker: &Broker, holds: impl Fn(&Recovery) -> bool) -> Result<()> {
     process::wait_for_slowly(what, LIMIT, || {
         let responses = with_client(broker, |client| async move {
             Ok(client.describe_remote_storage_of_all(RemoteSelection::None).await?)
