@@ -30,7 +30,7 @@ async function cookieOf(base, user, secret) {
 }
 
 test("nothing is shown or changed without a login", async () => {
-  for (const name of ["overview", "topics", "record", "groups", "brokers", "changes", "users", "acls", "subjects", "links"]) {
+  for (const name of ["overview", "topics", "record", "groups", "brokers", "changes", "users", "acls", "subjects", "links", "backup", "recovery-points"]) {
     assert.equal((await call(url, name, { topic: "payments" }, undefined, { cookie: "ottla-0=" })).status, 401, name);
   }
   assert.equal((await call(url, "create-topic", {}, { name: "a" })).status, 401);
@@ -52,6 +52,8 @@ test("a shared address survives the login, and a user has only their own rights"
   await shows(page, "1 topic");
   await page.goto(`${url}/#/secure/topics/salaries`);
   await shows(page, "This needs Describe on topic salaries.");
+  await page.goto(`${url}/#/secure/backups`);
+  await shows(page, "This needs Describe on the cluster.");
   await page.goto(`${url}/#/secure/access`);
   await shows(page, "This needs Describe on the cluster.");
   await inspect(page, "denied");

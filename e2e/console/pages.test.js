@@ -37,6 +37,7 @@ test("every page shows its content from its address, with names as text", async 
     ["link", "standby/links", "Read the warnings before you promote."],
     ["copy", "standby/topics/orders/configs", "KafkaMirrorLink default/dr owns this topic."],
     ["connect", "shop/connect", "This cluster has no KafkaConnect"],
+    ["no-bucket", "shop/backups", "This cluster has no bucket"],
     ["users", "shop/access", "No users"],
     ["missing", "shop/topics/nothing", "There is no topic nothing."],
   ]) {

@@ -10,6 +10,7 @@ spec:
   - {name: mutual, port: 9094, type: internal, tls: true, authentication: {type: tls}}
   - {name: older, port: 9095, type: internal, tls: true, authentication: {type: scram-sha-256}}
   authorization: {type: simple, superUsers: [admin], allowSuperUserResources: true}
+  remoteStorage: {url: "file:backup", backup: true}
   schemaRegistry: {enabled: true}
 ---
 apiVersion: ottla.dev/v1alpha1

@@ -22,6 +22,7 @@ const FILES: &[(&str, &str)] = files![
     "lib/view.js",
     "lib/widgets.js",
     "pages/access.js",
+    "pages/backups.js",
     "pages/broker.js",
     "pages/brokers.js",
     "pages/changes.js",

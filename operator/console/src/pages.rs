@@ -1,6 +1,7 @@
 //! The requests of the pages, by name. Only the console's own pages use them, so they may change with any release.
 
 mod access;
+mod backups;
 mod brokers;
 mod changes;
 mod configs;
@@ -37,6 +38,8 @@ pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Respons
         (true, "reset-preview") => reset::preview(call).await,
         (false, "brokers") => brokers::get(call).await,
         (false, "changes") => changes::get(call).await,
+        (false, "backup") => backups::status(call).await,
+        (false, "recovery-points") => backups::points(call).await,
         (false, "users") => access::users(call).await,
         (false, "acls") => access::acls(call).await,
         (false, "subjects") => subjects::list(call).await,

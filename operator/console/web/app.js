@@ -5,6 +5,7 @@ import { field, select } from "./lib/forms.js";
 import { View, address, asFailure, pause } from "./lib/view.js";
 import { badge, code, empty, failure, notice } from "./lib/widgets.js";
 import { accessPage } from "./pages/access.js";
+import { backupsPage } from "./pages/backups.js";
 import { brokersPage } from "./pages/brokers.js";
 import { changesPage } from "./pages/changes.js";
 import { connectPage } from "./pages/connect.js";
@@ -28,6 +29,7 @@ const PAGES = [
   ["connect", "Connect", connectPage],
   ["brokers", "Brokers", brokersPage],
   ["changes", "Changes", changesPage],
+  ["backups", "Backups", backupsPage],
   ["links", "Mirror links", linksPage],
   ["access", "Users and ACLs", accessPage],
 ];

@@ -28,6 +28,7 @@ import { card, code, empty, facts, heading, missingGroups, muted, notice, progre
  * @property {string} message
  * @property {string | null} reason
  * @property {Figure} ageSeconds
+ * @property {number} intervalSeconds
  * @property {boolean} immutable
  * @property {Figure} verifiedAgeSeconds
  * @property {string | null} warning
