@@ -6,6 +6,7 @@ mod lab;
 mod mistakes;
 mod names;
 mod restores;
+mod topics;
 
 use anyhow::Result;
 
@@ -22,6 +23,7 @@ const STANDARD: &[Scenario] = &[
     ("a drill has all records and offsets, and changes no byte of the bucket", restores::drill),
     ("points are written, pinned and deleted on request", mistakes::commands),
     ("whatever the list prints names a point", names::listed),
+    ("a deleted topic comes back: to a point, to a time, and through SIGKILL", topics::deleted),
     ("a copy restores alone, as a drill and with a takeover", copies::restores_alone),
 ];
 
