@@ -56,7 +56,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         check("a topic's restore needs a grant and a free name", pruned_topic::refusals(git, team));
         if context.full() {
             check(
-                "an unfinished restore is cancelled, or outlives the operator",
+                "an unfinished restore is cancelled, or outlives the operator and holds a scale-down",
                 pruned_topic::interruptions(git),
             );
             check("an old point in a topic's spec needs a confirmation", pruned_topic::superseded(git));

@@ -75,8 +75,13 @@ pub fn refusals(git: &Lab, team: &Lab) -> Result<()> {
 
 /// The throttle keeps the restores unfinished.
 pub fn interruptions(git: &Lab) -> Result<()> {
+    let nodes = git.get(MAIN)?["spec"]["pools"][0].take();
+    let more = json!({"name": "more", "roles": ["broker"], "replicas": 1, "firstNodeId": 1, "storage": {"size": "1Gi"}});
+    patch(git, MAIN, &json!({"pools": [nodes, more], "changes": {"allowUnavailable": true}}))?;
+    git.wait_ready(MAIN)?;
+
     let lines: Vec<String> = records(0..4000).iter().map(|number| number.repeat(1000)).collect();
-    git.ottla("main", &["topics", "create", "large", "--partitions=1"], "")?;
+    git.ottla("main", &["topics", "create", "large", "--partitions=2", "--replication-factor=1"], "")?;
     git.produce("main", "large", &lines)?;
     write_point(git)?;
     patch(git, MAIN, &json!({"config": {THROTTLE: 65_536}}))?;
@@ -95,9 +100,17 @@ pub fn interruptions(git: &Lab) -> Result<()> {
     git.kill(&git.operator()?, "operator")?;
     ensure!(!is_listed(git, "slow")?, "clients see the unfinished topic");
 
+    // The broker that leaves has the only replica of one partition.
+    patch(git, MAIN, &json!({"pools": [nodes]}))?;
+    wait(git, MAIN, "Restoring")?;
+
     patch(git, MAIN, &json!({"config": {THROTTLE: 1 << 30}}))?;
     wait(git, slow, "Ready")?;
-    ensure!(git.consume("main", "slow")? == lines, "the topic has other records");
+    wait(git, MAIN, "Ready")?;
+
+    let mut restored = git.consume("main", "slow")?;
+    restored.sort();
+    ensure!(restored == lines, "the topic has other records");
     Ok(())
 }
 
