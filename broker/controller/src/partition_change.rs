@@ -51,16 +51,16 @@ pub(crate) struct TopicRules {
 impl TopicRules {
     pub(crate) fn of(context: &Context<'_>, topic: &str) -> TopicRules {
         let configs = context.configs();
-        let is_unclean = configs.topic_value(topic, "unclean.leader.election.enable");
+        // Any leader of a topic that is being restored gets all its records from the bucket.
+        let is_unclean = configs.topic_value(topic, "unclean.leader.election.enable")
+            == Some(ConfigValue::Boolean(true))
+            || context.image.is_hidden_name(topic);
         let isr_min = match configs.topic_value(topic, ISR_MIN) {
             Some(ConfigValue::Int(count)) => usize::try_from(count).unwrap_or(1),
             _ => 1,
         };
         TopicRules {
-            election: match is_unclean {
-                Some(ConfigValue::Boolean(true)) => Election::Unclean,
-                _ => Election::Clean,
-            },
+            election: if is_unclean { Election::Unclean } else { Election::Clean },
             isr_min,
             has_elr: context.has_elr(),
             record_version: context.versions().partition_change,

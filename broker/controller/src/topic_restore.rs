@@ -68,8 +68,19 @@ pub(crate) fn change_records(
     } else {
         let is_expected = current.is_some_and(|current| current.phase.name() == change.phase);
         require(is_expected && image.is_hidden(id), "the restore is in another phase, or was cancelled")?;
+
+        let is_completion = new.is_some_and(|new| new.phase == RestorePhase::Complete);
+        require(!is_completion || has_settled_leaders(image, id), "a partition has just lost its leader")?;
     }
     Ok(records)
+}
+
+/// Whether no partition is without a leader, or has one from outside the ISR that is still getting its records.
+fn has_settled_leaders(image: &MetadataImage, id: Uuid) -> bool {
+    let mut partitions = image.topic_by_id(id).into_iter().flat_map(|topic| topic.partitions.values());
+    partitions.all(|partition| {
+        partition.is_available() && partition.leader_recovery_state == image::LEADER_RECOVERED
+    })
 }
 
 /// Deletes a topic, and then the state of its restore if it has one.

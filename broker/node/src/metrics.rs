@@ -243,7 +243,7 @@ impl Metrics {
             };
             self.leader_elections.add(1);
             let is_unclean = before.changed(change).leader_recovery_state == LEADER_RECOVERING;
-            self.unclean_leader_elections.add(u64::from(is_unclean));
+            self.unclean_leader_elections.add(u64::from(is_unclean && !image.is_hidden(change.topic_id)));
         }
     }
 

@@ -108,7 +108,7 @@ impl TopicSelection {
     fn not_found(&self, subject: &str) -> Problem {
         let id = self.id.map(|id| format!(" with the id {id}")).unwrap_or_default();
         let detail = format!(
-            "{subject} topic {:?}{id}; check the name, and find its points with `ottla backups list --topic`",
+            "{subject} topic {:?}{id}; check the name, and find its points with `ottla backups list --url URL --topic NAME`",
             self.name
         );
         Problem::new(reasons::NOT_FOUND, detail)

@@ -119,7 +119,14 @@ pub fn topic_restore_line(restore: &TopicRestoreState) -> String {
         let warning = restore.warning.as_ref().map(|warning| format!("; {warning}"));
         return format!("topic {topic} is restored{}", warning.unwrap_or_default());
     }
-    format!("restoring topic {topic}: {restore}{}", cause(restore.problem.as_ref()))
+
+    match (restore.fault(), &restore.problem) {
+        (Some(fault), _) => {
+            format!("the restore of topic {topic} is stalled in {restore}{}", cause(Some(fault)))
+        }
+        (None, Some(awaited)) => format!("restoring topic {topic}: {restore}; {}", awaited.message),
+        (None, None) => format!("restoring topic {topic}: {restore}"),
+    }
 }
 
 /// As the command line shows it.
@@ -177,6 +184,7 @@ pub fn to_json(recovery: &Recovery) -> Value {
         "lackingPartitions": backup.point.as_ref().map(|_| backup.lacking_partition_count),
         "warning": backup.warning,
         "restore": recovery.restore.as_ref().map(restore),
+        "topicRestoreMessages": topic_restore_lines(recovery),
         "topicRestores": Value::from_iter(recovery.topic_restores.iter().map(topic_restore_json)),
     })
 }

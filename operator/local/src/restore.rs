@@ -120,7 +120,7 @@ pub(crate) async fn wait(
                 );
                 let next = match fault.reason.as_str() {
                     "RecoveryPointSuperseded" | "BucketInUse" => {
-                        "ottla up --help  # see --takeover-generation"
+                        "ottla up --help  # without a manifest: --restore with --take-over and --takeover-generation"
                     }
                     _ => "ottla backups --help",
                 };

@@ -186,11 +186,13 @@ impl<E: Env> Backup<E> {
 
         let uses_one =
             |restore: &image::TopicRestore| restore.points.iter().any(|point| names.contains(point));
-        if let Some(restore) = self.metadata.image().unfinished_topic_restores().find(uses_one) {
+        let image = self.metadata.image();
+        let blocking_restore = image.unfinished_topic_restores().find(uses_one);
+        if let Some(topic) = blocking_restore.and_then(|restore| image.topic_by_id(restore.topic_id)) {
             return Err(refused(format!(
-                "topic {} is being restored from a selected recovery point, so nothing was deleted; wait for that, or \
-                 cancel it with `ottla backups restore --cancel`",
-                restore.source
+                "topic {0} is being restored from a selected recovery point, so nothing was deleted; wait for that, or \
+                 run: ottla backups restore {0} --cancel",
+                topic.name
             )));
         }
 

@@ -1,5 +1,7 @@
 //! Waits for the partitions of a restore: until each leader has its records, and its running followers have copied them.
 
+use std::time::Duration;
+
 use env::Env;
 use image::MetadataImage;
 use model::{NodeId, Offset, PartitionIndex};
@@ -8,7 +10,9 @@ use wire::CheckBackupPartitionsRequest;
 use wire::check_backup_partitions_request::BackupPartition;
 
 use super::leader::COPYING;
-use super::{Backup, DUTY_INTERVAL, Problem};
+use super::{Backup, Problem};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A partition as the coordinator last saw it.
 pub(super) struct Tracked<'a> {
@@ -50,7 +54,7 @@ impl<E: Env> Backup<E> {
             };
             let copying = Problem::waiting(COPYING).for_partition(first.topic, first.request.partition);
             show(progress, Some(problem.unwrap_or(copying)));
-            self.node.env.sleep(DUTY_INTERVAL).await;
+            self.node.env.sleep(POLL_INTERVAL).await;
         }
     }
 

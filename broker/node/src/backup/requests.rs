@@ -257,7 +257,7 @@ fn coordinator_error(code: ErrorCode) -> Problem {
         }
         ErrorCode::NonEmptyGroup => Problem::new(
             restore::reasons::GROUP_NOT_EMPTY,
-            "it has members; stop them, or leave the group out",
+            "it has members; stop them, or begin a restore without this group",
         ),
         code => Problem::waiting(code.to_string()),
     }

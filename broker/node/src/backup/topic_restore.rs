@@ -28,7 +28,7 @@ use super::progress::{Progress, Tracked};
 use super::source::log_shortfalls;
 use super::status::{fields, hold_warning, shortened};
 use super::{Backup, DUTY_INTERVAL, Duty, Problem};
-use crate::remote::topic_restore_end;
+use crate::remote::{RemoteErrorKind, topic_restore_end};
 
 /// What only the coordinator knows of the unfinished restores.
 #[derive(Default)]
@@ -169,6 +169,8 @@ impl<E: Env> Backup<E> {
         };
         log_shortfalls(plan);
 
+        // At first, the brokers are only opening the new replicas.
+        let mut pause = DUTY_INTERVAL / 32;
         loop {
             let claiming = async {
                 let _turn = self.topic_restores.space_turn.lock().await;
@@ -184,7 +186,8 @@ impl<E: Env> Backup<E> {
                 return stored;
             }
             self.report_topic(id, name, outcome.err());
-            self.node.env.sleep(DUTY_INTERVAL).await;
+            self.node.env.sleep(pause).await;
+            pause = BACKOFF_MIN.min(pause * 2);
         }
     }
 
@@ -296,6 +299,9 @@ impl<E: Env> Backup<E> {
         }
         if let Some(problem) = &report.problem {
             (status.reason, status.detail) = fields(problem, reasons::WAITING);
+            if problem.reason == RemoteErrorKind::Missing.name() {
+                status.detail += "; or cancel this restore, and choose another point";
+            }
         }
         Some(status)
     }

@@ -129,6 +129,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             while let Some((bytes, _memory)) = downloads.try_next().await? {
                 let batches = bytes.slice(size_before(&bytes, next)..size_before(&bytes, end));
                 self.append_batches(partition, head, batches, is_allowed).await?;
+                // The next blocks are usually there already, and clients share this thread.
+                records::pause().await;
             }
 
             next = entry.end;

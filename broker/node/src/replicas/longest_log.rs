@@ -157,7 +157,8 @@ impl<E: Env> LogComparison<E> {
         others
     }
 
-    /// Whether a partition serves here and still counts as recovering, so that each restart would wait for the bucket.
+    /// Whether a partition serves here and still counts as recovering, so that each restart would wait for the bucket, or
+    /// its restore could not end.
     fn has_read_bucket(
         &self,
         (topic, index, partition): (&TopicImage, PartitionIndex, &PartitionRegistration),
@@ -165,7 +166,8 @@ impl<E: Env> LogComparison<E> {
         partition.leader_recovery_state == LEADER_RECOVERING
             && self.logs.table.by_id(topic.id, index.0).is_some_and(|own| {
                 own.leader_epoch() == Some(partition.leader_epoch)
-                    && own.try_with(|log| log.config().is_in_bucket()) == Some(true)
+                    && (self.metadata.is_hidden(topic.id)
+                        || own.try_with(|log| log.config().is_in_bucket()) == Some(true))
             })
     }
 

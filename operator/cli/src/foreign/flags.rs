@@ -151,7 +151,7 @@ fn apply(to: To, value: &str, line: &mut Line) -> Option<bool> {
 
 /// Like [`apply`], for the flag of a dry run. It does not apply to a command that would make the change.
 fn dry_run(flag: &str, line: &mut Line) -> Option<bool> {
-    if !is_among("--dry-run --dry", flag) {
+    if !is_among("--dry-run --dry", flag) || line.own(flag).is_some() {
         return None;
     }
     if line.own("--validate-only").is_some() {

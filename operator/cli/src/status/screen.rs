@@ -113,6 +113,9 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
         brokers(&mut screen, cluster);
     }
     let backup = &cluster["backup"];
+    for line in backup["topicRestoreMessages"].as_array().into_iter().flatten().filter_map(Value::as_str) {
+        screen.entry("Restore", line, 2);
+    }
     if let Some(line) = backup["message"].as_str().filter(|line| *line != message && backup["state"] != "Off")
     {
         screen.entry("Backup", line, 2);

@@ -25,6 +25,8 @@ use crate::backup::{Backup, Duty, Problem};
 
 const UNFINISHED_COUNT_MAX: usize = 100;
 const REQUESTER_BYTES_MAX: usize = 256;
+/// How far the client's clock may be ahead.
+const CLOCK_SKEW_MAX_MS: i64 = 5000;
 
 /// A restore that nothing has been written for yet.
 struct Prepared {
@@ -63,7 +65,13 @@ impl<E: Env> Backup<E> {
         request: &RestoreTopicRequest,
         report: &mut Option<TopicRestorePlan>,
     ) -> Result<(), Problem> {
-        let prepared = self.prepare(request, &self.selection(request)?).await?;
+        let selection = self.selection(request)?;
+        if self.lacks_point_after(&selection.moment) {
+            let detail = "no recovery point is newer than that time yet, and a dry run writes none; first run `ottla backups create`";
+            return Err(Problem::new(reasons::NOT_FOUND, detail));
+        }
+
+        let prepared = self.prepare(request, &selection).await?;
         let Prepared { plan, restore, creation } = &prepared;
 
         let own_value =
@@ -84,7 +92,10 @@ impl<E: Env> Backup<E> {
             return Ok(id);
         }
         self.require_free_name(&request.topic)?;
-        self.require_point_after(&selection.moment).await?;
+        if self.lacks_point_after(&selection.moment) {
+            self.request_point().await?;
+            return Err(Problem::waiting("writing a recovery point with the records up to that time"));
+        }
 
         let prepared = self.prepare(request, &selection).await?;
         let checked = self.check_prepared(request, &prepared).await;
@@ -127,10 +138,19 @@ impl<E: Env> Backup<E> {
             );
             return Err(Problem::new(reasons::NOT_ENABLED, detail));
         }
+        if self.remote.is_drill() {
+            let detail = "this cluster is a drill, and only the bucket's owner restores single topics; restore it there";
+            return Err(Problem::new(RemoteErrorKind::OtherOwner.name(), detail));
+        }
         self.require_ownership()?;
 
         for name in [&request.topic, &request.source] {
             model::validate_topic_name(name).map_err(|error| refused(error.to_string()))?;
+            if model::is_internal_topic(name) {
+                return Err(refused(format!(
+                    "{name} is an internal topic, and cannot be restored; choose another name"
+                )));
+            }
         }
         if request.requester.len() > REQUESTER_BYTES_MAX || request.groups.len() > GROUP_COUNT_MAX {
             return Err(refused(format!(
@@ -168,15 +188,10 @@ impl<E: Env> Backup<E> {
         Err(Problem::new(reasons::TOPIC_EXISTS, detail))
     }
 
-    /// Requests the point that a restore to a recent time needs.
-    async fn require_point_after(&self, moment: &Moment) -> Result<(), Problem> {
-        let Moment::Time(time) = moment else { return Ok(()) };
-        if self.duty() != Some(Duty::BackUp) || self.value(BackupKey::PointTime) >= Some(time.0) {
-            return Ok(());
-        }
-
-        self.request_point().await?;
-        Err(Problem::waiting("writing a recovery point with the records up to that time"))
+    /// Whether a restore to a time needs a point that the backup has yet to write.
+    fn lacks_point_after(&self, moment: &Moment) -> bool {
+        let Moment::Time(time) = moment else { return false };
+        self.duty() == Some(Duty::BackUp) && self.value(BackupKey::PointTime) < Some(time.0)
     }
 
     async fn prepare(
@@ -319,6 +334,14 @@ fn moment(request: &RestoreTopicRequest, now: TimestampMs) -> Result<Moment, Pro
     } else {
         request.point.parse().map_err(refused)?
     };
+
+    // With a wrong time zone, the newest point would be taken for one from before the mistake.
+    let times = [&request.point, &request.until].map(|text| TimestampMs::parse_utc(text));
+    if let Some(time) =
+        times.into_iter().flatten().find(|time| time.0 > now.0.saturating_add(CLOCK_SKEW_MAX_MS))
+    {
+        return Err(refused(format!("{} is in the future; check the time zone", time.utc_text())));
+    }
     if request.until.is_empty() {
         return Ok(Moment::Point(choice));
     }
@@ -326,11 +349,6 @@ fn moment(request: &RestoreTopicRequest, now: TimestampMs) -> Result<Moment, Pro
     if choice != PointChoice::Latest || request.is_exact {
         return Err(refused("a restore ends either at a point or at a time; remove one of them"));
     }
-    match TimestampMs::parse_utc(&request.until) {
-        None => Err(refused(format!("{:?} is no time in UTC such as 2027-01-31T12:00:00Z", request.until))),
-        Some(time) if time > now => {
-            Err(refused(format!("{} is in the future; check the time zone", time.utc_text())))
-        }
-        Some(time) => Ok(Moment::Time(time)),
-    }
+    let invalid = || refused(format!("{:?} is no time in UTC such as 2027-01-31T12:00:00Z", request.until));
+    TimestampMs::parse_utc(&request.until).map(Moment::Time).ok_or_else(invalid)
 }

@@ -7,7 +7,7 @@ use image::RestorePhase;
 use model::LeaderEpoch;
 use storage::LogAccess;
 
-use super::{Election, Failure, RemoteRecovery, Restart};
+use super::{Election, Failure, RETRY_BACKOFF, RemoteRecovery, Restart};
 use crate::context::spawn_detached;
 use crate::remote::{LogExtent, Recovery, RemoteError, Tail};
 use crate::replicas::Partition;
@@ -19,14 +19,19 @@ impl<E: Env> RemoteRecovery<E> {
         partition: &Arc<Partition<E>>,
         election: Election,
     ) -> Result<(), Failure> {
+        // The verification usually takes a few requests, and may take minutes.
+        let restore = || self.metadata.image().topic_restore(partition.topic_id);
+        let mut pause = RETRY_BACKOFF / 32;
+        while restore().is_some_and(|restore| restore.phase == RestorePhase::Verifying) {
+            self.node.env.sleep(pause).await;
+            pause = RETRY_BACKOFF.min(pause * 2);
+        }
+
         let _turn = self.restore_turns.acquire().await;
         if !Self::is_settled(partition) || !self.is_elected(partition, election.epoch) {
             return Err("the replica still has a role, or is no longer elected".into());
         }
-        let restore = self.metadata.image().topic_restore(partition.topic_id);
-        let restore = restore
-            .filter(|it| it.phase > RestorePhase::Verifying)
-            .ok_or("the restore is not verified yet")?;
+        let restore = restore().ok_or("the restore was cancelled")?;
 
         let report = |error: &RemoteError| self.remote.claim_failed(partition, error);
         let tail =

@@ -242,6 +242,24 @@ fn a_restore_waits_until_every_replica_has_the_disk_space() {
 }
 
 #[test]
+fn a_restore_ends_although_a_leader_never_returns() {
+    for dead in [1, 2] {
+        with_backup(async |cluster| {
+            cluster.write(0..100).await;
+            cluster.point().await;
+            cluster.delete_topic().await;
+            cluster.set_default(RATE, "1000").await;
+            cluster.begin_topic(&TopicRestore { replication_factor: Some(2), ..newest() }).await;
+
+            cluster.world.sleep(5 * SECOND).await;
+            cluster.host(dead).kill();
+            cluster.until(async || !cluster.client.all_topics().await.unwrap().topics.is_empty()).await;
+            assert_eq!(cluster.read().await, Vec::from_iter(0..100));
+        });
+    }
+}
+
+#[test]
 fn a_cancelled_restore_frees_its_name() {
     with_backup(async |cluster| {
         cluster.write(0..50).await;

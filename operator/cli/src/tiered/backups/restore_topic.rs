@@ -105,7 +105,12 @@ pub(super) async fn run(env: Machine, args: Restore) -> Outcome {
 
     let id = begin(&client, &request, args.timeout).await?;
     let state = watch(&client, id, &args).await?;
-    print(&state, args.output)
+    print(&state, args.output)?;
+
+    if args.point.is_none() && until.is_none() {
+        note(&format!("records that were produced after {} may be missing", format_time(state.point.time)));
+    }
+    Ok(0)
 }
 
 impl Restore {
@@ -129,7 +134,7 @@ impl Restore {
 
 fn parse_topic_id(text: &str) -> Result<Uuid, String> {
     let id = text.parse().ok().filter(|id| *id != Uuid::ZERO);
-    id.ok_or_else(|| "use an id from 'ottla backups list --topic'".to_owned())
+    id.ok_or_else(|| "use an id from 'ottla backups list --url URL --topic NAME'".to_owned())
 }
 
 async fn cancel(client: &Client<Machine>, topic: &str, output: OutputArgs) -> Outcome {
@@ -255,7 +260,7 @@ async fn poll(client: &Client<Machine>) -> Result<Vec<TopicRestoreState>, String
     Ok(recovery.ok_or("no broker describes the backup")?.topic_restores)
 }
 
-fn print(state: &TopicRestoreState, output: OutputArgs) -> Outcome {
+fn print(state: &TopicRestoreState, output: OutputArgs) -> Result<(), Failure> {
     let row = Row {
         name: state.topic.clone(),
         cells: vec![
@@ -279,5 +284,5 @@ fn print(state: &TopicRestoreState, output: OutputArgs) -> Outcome {
     if let Some(warning) = &state.warning {
         note(&format!("warning: {warning}"));
     }
-    Ok(0)
+    Ok(())
 }

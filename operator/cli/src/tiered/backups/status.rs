@@ -11,7 +11,7 @@ use crate::failure::{DIFFERENT, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::tiered::status::broker_problem;
 
-/// Show a cluster's newest recovery point, and the progress of its restores. Exits with 3 unless the state is Ready or Drill.
+/// Show a cluster's newest recovery point, and the progress of its restores. Exits with 3 unless the state is Ready or Drill, and no topic's restore is stalled.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla backups status
@@ -37,7 +37,7 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
     let mut json = recovery.as_ref().map_or(json!({}), backup::to_json);
     (json["state"], json["message"]) = (json!(state), json!(message));
     let topic_lines = recovery.as_ref().map(backup::topic_restore_lines).unwrap_or_default();
-    let Recovery { backup, restore, .. } = recovery.unwrap_or_default();
+    let Recovery { backup, restore, topic_restores, .. } = recovery.unwrap_or_default();
     let warning = restore.as_ref().and_then(|restore| restore.warning.clone());
     let cells = vec![
         state.clone(),
@@ -57,5 +57,8 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
     for warning in warning.into_iter().chain(backup.warning) {
         note(&format!("warning: {warning}"));
     }
-    Ok(if [State::Ready, State::Drill].iter().any(|it| it.name() == state) { 0 } else { DIFFERENT })
+
+    let is_healthy = [State::Ready, State::Drill].iter().any(|it| it.name() == state);
+    let is_stalled = topic_restores.iter().any(|restore| restore.fault().is_some());
+    Ok(if is_healthy && !is_stalled { 0 } else { DIFFERENT })
 }
