@@ -35,7 +35,6 @@ fn for_each_seed(test: impl AsyncFn(&Cluster, History)) {
     let first = number("OTTLA_SEED").unwrap_or(0);
 
     for seed in first..first + number("OTTLA_SEED_COUNT").unwrap_or(8) {
-        eprintln!("seed {seed}");
         let world = World::new(seed);
         world.limit_time(1800 * SECOND);
         world.block_on(async {

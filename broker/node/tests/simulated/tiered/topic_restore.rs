@@ -22,7 +22,7 @@ impl Cluster {
     /// Returns the id that the topic had.
     pub(super) async fn delete_topic(&self) -> Uuid {
         let id = self.visible_id().await.unwrap();
-        self.client.delete_topics(&[TOPIC.to_owned()]).await.into_iter().for_each(|(_, it)| _ = it.unwrap());
+        self.client.delete_topics(&[TOPIC.to_owned()]).await.into_iter().for_each(|(_, it)| it.unwrap());
         self.world.sleep(SECOND).await;
         id
     }
