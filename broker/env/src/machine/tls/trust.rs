@@ -108,6 +108,29 @@ impl TrustStore {
         if purpose == Purpose::Client { check_client_usage(&leaf) } else { Ok(()) }
     }
 
+    /// Whether a verified server certificate names `host` in its common name. As in Java, that counts only if it lists no
+    /// DNS names.
+    pub(super) fn vouches_for_common_name(
+        &self,
+        der: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        host: &str,
+    ) -> bool {
+        let Ok(leaf) = parse(der) else { return false };
+        if !common_dns_name(&leaf).is_some_and(|name| matches_host(name, host)) {
+            return false;
+        }
+
+        // `verify` has applied only the intermediate CAs' name constraints to the common name.
+        let sent: Vec<_> = intermediates.iter().filter_map(|der| parse(der).ok()).collect();
+        let has_signed = |entry: &X509Certificate<'_>| {
+            sent.iter().chain([&leaf]).any(|signed| signed.issuer().as_raw() == entry.subject().as_raw())
+        };
+        let roots: Vec<_> =
+            self.entries.iter().filter_map(|der| parse(der).ok()).filter(has_signed).collect();
+        roots.iter().chain(&sent).all(|issuer| permits_dns_name(issuer, host))
+    }
+
     fn explain(
         &self,
         error: webpki::Error,
@@ -219,17 +242,37 @@ fn may_sign(certificate: &X509Certificate<'_>) -> bool {
 }
 
 /// As in Java, a common name that could be a DNS name counts as one, unless the certificate lists its DNS names.
-fn permits_common_name(issuer: &X509Certificate<'_>, leaf: &X509Certificate<'_>) -> bool {
-    let Ok(Some(constraints)) = issuer.name_constraints() else { return true };
+fn common_dns_name<'a>(leaf: &'a X509Certificate<'_>) -> Option<&'a str> {
     let listed = leaf.subject_alternative_name().ok().flatten();
     let lists_names = listed
         .is_some_and(|it| it.value.general_names.iter().any(|name| matches!(name, GeneralName::DNSName(_))));
-    let is_dns_name = |name: &&str| {
-        name.bytes().all(|it| it.is_ascii_alphanumeric() || b".-".contains(&it))
-            && name.parse::<IpAddr>().is_err()
-    };
-    let name = leaf.subject().iter_common_name().last().and_then(|name| name.as_str().ok());
-    let Some(name) = name.filter(|name| !lists_names && is_dns_name(name)) else { return true };
+    if lists_names {
+        return None;
+    }
+
+    let name = leaf.subject().iter_common_name().last()?.as_str().ok()?;
+    let labels = name.strip_prefix("*.").unwrap_or(name);
+    let is_dns_name = labels.bytes().all(|it| it.is_ascii_alphanumeric() || b".-".contains(&it))
+        && name.parse::<IpAddr>().is_err();
+    is_dns_name.then_some(name)
+}
+
+/// A wildcard stands for the first label alone.
+fn matches_host(name: &str, host: &str) -> bool {
+    match (name.strip_prefix("*."), host.split_once('.')) {
+        (Some(domain), Some((_, host_domain))) => domain.eq_ignore_ascii_case(host_domain),
+        (Some(_), None) => false,
+        (None, _) => name.eq_ignore_ascii_case(host),
+    }
+}
+
+fn permits_common_name(issuer: &X509Certificate<'_>, leaf: &X509Certificate<'_>) -> bool {
+    let name = common_dns_name(leaf).filter(|name| !name.starts_with('*'));
+    name.is_none_or(|name| permits_dns_name(issuer, name))
+}
+
+fn permits_dns_name(issuer: &X509Certificate<'_>, name: &str) -> bool {
+    let Ok(Some(constraints)) = issuer.name_constraints() else { return true };
     let name = format!(".{}", name.to_lowercase());
     let matches = |subtrees: &Option<Vec<GeneralSubtree<'_>>>| -> Vec<bool> {
         let domains = subtrees.iter().flatten().filter_map(|subtree| match subtree.base {

@@ -26,6 +26,20 @@ fn public_key<'a>(certificate: &'a CertificateDer<'_>) -> Result<SubjectPublicKe
     Ok(trust::parse(certificate)?.tbs_certificate.subject_pki.raw.into())
 }
 
+impl Verifier {
+    /// Public CAs do not issue certificates without alternative names, so this needs a configured trust store.
+    fn accepts_common_name(
+        &self,
+        end_entity: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        server_name: &ServerName<'_>,
+    ) -> bool {
+        let ServerName::DnsName(host) = server_name else { return false };
+        let host = host.as_ref().trim_end_matches('.');
+        !self.trusted.is_empty() && self.trusted.vouches_for_common_name(end_entity, intermediates, host)
+    }
+}
+
 impl ServerCertVerifier for Verifier {
     fn verify_server_cert(
         &self,
@@ -39,7 +53,7 @@ impl ServerCertVerifier for Verifier {
         let trusted =
             if self.trusted.is_empty() && self.policy.checks_names { &*trust::SYSTEM } else { &self.trusted };
         trusted.verify(end_entity, intermediates, Purpose::Server, self.algorithms.all, now)?;
-        if self.policy.checks_names {
+        if self.policy.checks_names && !self.accepts_common_name(end_entity, intermediates, server_name) {
             verify_server_name(&ParsedCertificate::try_from(end_entity)?, server_name)?;
         }
         Ok(ServerCertVerified::assertion())

@@ -152,3 +152,32 @@ fn a_common_name_must_be_within_the_constraints_of_its_ca() {
         assert_eq!(verify(&root, &[&leaf, &intermediate]).is_ok(), is_within, "{name}");
     }
 }
+
+#[test]
+fn a_common_name_names_the_host_only_without_dns_names_and_within_the_constraints() {
+    let (root, signer) = make("root", None, |params| {
+        ca(params);
+        params.name_constraints = Some(rcgen::NameConstraints {
+            permitted_subtrees: vec![rcgen::GeneralSubtree::DnsName("corp".to_owned())],
+            excluded_subtrees: vec![rcgen::GeneralSubtree::DnsName("vault.corp".to_owned())],
+        });
+    });
+    let store = TrustStore::new(vec![root]).unwrap();
+    let unlisted: Change = |params| params.subject_alt_names.clear();
+    let listed: Change =
+        |params| params.subject_alt_names = vec![rcgen::SanType::DnsName("other.corp".try_into().unwrap())];
+
+    for (name, change, host, is_named) in [
+        ("Kafka.corp", unlisted, "kafka.corp", true),
+        ("kafka.corp", unlisted, "other.corp", false),
+        ("kafka.corp", listed, "kafka.corp", false),
+        ("kafka.com", unlisted, "kafka.com", false),
+        ("*.corp", unlisted, "kafka.corp", true),
+        ("*.corp", unlisted, "a.kafka.corp", false),
+        ("*.corp", unlisted, "corp", false),
+        ("*.corp", unlisted, "vault.corp", false),
+    ] {
+        let (leaf, _) = make(name, Some(&signer), change);
+        assert_eq!(store.vouches_for_common_name(&leaf, &[], host), is_named, "{name} for {host}");
+    }
+}
