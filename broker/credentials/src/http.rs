@@ -2,14 +2,14 @@
 //! connection of its own, with the broker's TLS. It uses no proxy, and leaves timeouts and redirects to its caller.
 
 use bytes::Bytes;
-use env::machine::Tls;
+use env::machine::{Tls, connect_tcp};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper::client::conn::http1::handshake;
 pub use hyper::{Method, Request, Response, StatusCode, Uri, header};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpStream, ToSocketAddrs};
+use tokio::net::{ToSocketAddrs, lookup_host};
 
 /// Web firewalls refuse requests without one.
 const AGENT: &str = concat!("ottla/", env!("CARGO_PKG_VERSION"));
@@ -52,7 +52,8 @@ impl Connection {
     /// # Errors
     /// [`Error::Connect`].
     pub async fn open(address: impl ToSocketAddrs, tls: Option<(&Tls, &str)>) -> Result<Self, Error> {
-        let stream = TcpStream::connect(address).await.map_err(Error::Connect)?;
+        let addresses = lookup_host(address).await.map_err(Error::Connect)?.collect();
+        let stream = connect_tcp(addresses).await.map_err(Error::Connect)?;
         Ok(Self(match tls {
             Some((tls, name)) => Box::new(tls.wrap(name, stream).await.map_err(Error::Connect)?),
             None => Box::new(stream),

@@ -14,13 +14,15 @@ mod disk;
 #[cfg(feature = "machine")]
 pub mod machine;
 mod net;
+mod race;
 
 pub use bucket::{
     Bucket, BucketError, BucketErrorKind, BucketFuture, Listing, ObjectVersion, PutCondition,
     TransferProgress, WHOLE_OBJECT_BYTES_MAX,
 };
 pub use disk::{DirEntry, Disk, DiskUsage, File, OpenMode, is_out_of_file_descriptors};
-pub use net::{Conn, ConnReader, ConnWriter, Listener, Net, Part};
+pub use net::{Conn, ConnReader, ConnWriter, IpFamilies, Listener, Net, Part, SendProgress};
+pub use race::{ADDRESS_STAGGER, first_success};
 
 use std::any::Any;
 use std::time::Duration;

@@ -6,11 +6,13 @@
 //!
 //! Everything here must be called inside [`run`].
 
+mod address_order;
 mod disk;
 mod net;
 mod resolver;
 mod socket_buffers;
 mod standby;
+mod tcp;
 #[cfg(test)]
 mod tests;
 mod threads;
@@ -31,7 +33,8 @@ use volume::Volume;
 
 pub use disk::{MachineDisk, MachineFile, MachineLock};
 pub use net::{MachineConn, MachineListener, MachineNet, MachineReader, MachineWriter};
-pub use socket_buffers::{SocketSizes, limit_socket_buffers, set_socket_sizes};
+pub use socket_buffers::{BufferSize, SocketSizes, limit_socket_buffers, set_socket_sizes};
+pub use tcp::{TcpTraffic, connect_tcp};
 pub use tls::{ClientAuth, ClientChain, Tls, TlsAlgorithms, TlsError, TlsIdentity, TlsPolicy};
 
 /// The maximum number of threads for the blocking calls of one volume.

@@ -14,15 +14,34 @@ pub trait Net<F>: Clone + Send + Sync + 'static {
     type Listener: Listener<Self::Conn>;
 
     /// Listens on `host` (a name, an address, or empty for all interfaces) and `port` (0 for any free port).
-    fn listen(&self, host: &str, port: u16) -> impl Future<Output = io::Result<Self::Listener>> + Send;
+    fn listen(&self, host: &str, port: u16) -> impl Future<Output = io::Result<Self::Listener>> + Send {
+        self.listen_for(IpFamilies::Both, host, port)
+    }
 
-    /// Connects to `host` and `port`; the caller sets the time limit.
+    /// Like [`Net::listen`], with a choice of what `0.0.0.0` and `::` mean.
+    fn listen_for(
+        &self,
+        families: IpFamilies,
+        host: &str,
+        port: u16,
+    ) -> impl Future<Output = io::Result<Self::Listener>> + Send;
+
+    /// Connects to the first address of `host` that accepts. The caller sets the time limit.
     fn connect(&self, host: &str, port: u16) -> impl Future<Output = io::Result<Self::Conn>> + Send;
 
     /// The IP addresses of `host`. Without DNS, it must be an address itself.
     fn resolve(&self, host: &str) -> impl Future<Output = io::Result<Vec<IpAddr>>> + Send {
         std::future::ready(host.parse().map(|address| vec![address]).map_err(io::Error::other))
     }
+}
+
+/// Which connections a socket on a wildcard address accepts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum IpFamilies {
+    /// IPv4 and IPv6, as in Java.
+    Both,
+    /// Those of the address's own family, because another socket has the same port in the other (KIP-797).
+    Own,
 }
 
 /// A listening socket.
@@ -58,6 +77,12 @@ pub trait ConnReader: Send + 'static {
     /// millisecond for them.
     fn expect_bytes(&mut self, _count: usize) {}
 
+    /// How far the outgoing direction has got, if the system reports it. The reader has this method because the writer is
+    /// busy for as long as a write takes.
+    fn send_progress(&self) -> Option<SendProgress> {
+        None
+    }
+
     /// Completes the TLS handshake of an accepted connection, which the first read does otherwise. Cancel-safe.
     fn handshake(&mut self) -> impl Future<Output = io::Result<()>> + Send {
         async { Ok(()) }
@@ -67,6 +92,16 @@ pub trait ConnReader: Send + 'static {
     fn peer_certificate(&self) -> Option<&[u8]> {
         None
     }
+}
+
+/// What has become of the bytes written to a connection. Writes do not show that: the kernel accepts megabytes at once,
+/// and a slow line needs minutes for them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SendProgress {
+    /// How many the peer has acknowledged since the connection was opened.
+    pub acknowledged_bytes: u64,
+    /// Whether others are still on their way.
+    pub has_backlog: bool,
 }
 
 /// The outgoing direction of a connection.

@@ -20,7 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use controller::{UnsupportedFeature, check_finalized_features};
-use env::{Env, Listener, Net};
+use env::{Env, IpFamilies, Listener, Net};
 use model::{BrokerEpoch, ErrorCode, NodeId};
 use quorum::VoterEndpoint;
 use storage::{
@@ -286,7 +286,11 @@ async fn bind<E: Env>(
             reason,
         };
         let env = env_of_listener(env, listener.role).protected_as(&listener.name);
-        let socket = env.net().listen(&listener.host, listener.port).await.map_err(fail)?;
+        let on_same_port = config.listeners.iter().filter(|other| other.port == listener.port);
+        let shares_port = listener.port != 0 && on_same_port.count() > 1;
+        let families = if shares_port { IpFamilies::Own } else { IpFamilies::Both };
+
+        let socket = env.net().listen_for(families, &listener.host, listener.port).await.map_err(fail)?;
         let port = socket.local_addr().map_err(fail)?.port();
         let bound = BoundListener::new(listener, port);
         listeners.push(bound.clone());

@@ -28,6 +28,19 @@ const CONNECTION_TIME_MAX: Duration = Duration::from_secs(5);
 /// The backoff after `accept` fails, usually because the process is out of file descriptors.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
+/// Binds `host` and `port`. As for a broker's listeners, an empty host and `0.0.0.0` stand for both IP families.
+pub async fn bind(host: &str, port: u16) -> std::io::Result<TcpListener> {
+    if host.is_empty() {
+        return bind_all(port).await;
+    }
+    if host == "0.0.0.0"
+        && let Ok(listener) = bind_all(port).await
+    {
+        return Ok(listener);
+    }
+    TcpListener::bind((host, port)).await
+}
+
 /// Binds `port` on all interfaces, with one dual-stack socket if the machine supports IPv6.
 pub async fn bind_all(port: u16) -> std::io::Result<TcpListener> {
     match TcpListener::bind((Ipv6Addr::UNSPECIFIED, port)).await {

@@ -116,11 +116,7 @@ async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), F
 }
 
 async fn bind(HostAndPort { host, port }: &HostAndPort) -> Result<TcpListener, Failure> {
-    let bound = if host.is_empty() {
-        process::http::bind_all(*port).await
-    } else {
-        TcpListener::bind((host.as_str(), *port)).await
-    };
+    let bound = process::http::bind(host, *port).await;
     bound.map_err(|error| {
         Failure::new(
             Exit::CannotListen,

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use coordinator::{Assignor, ConsumerGroupConfig, GroupCoordinatorConfig};
+use env::machine::{BufferSize, SocketSizes};
 use model::NodeId;
 use model::node_properties::{self, Directories, HostAndPort};
 use node::{LOG_FILE_COUNT_MAX_DEFAULT, ListenerRole, NodeConfig, REQUEST_MEMORY_BYTES_DEFAULT};
@@ -54,7 +55,7 @@ pub struct Settings {
     /// `None` without a memory limit.
     pub memory: Option<MemoryBudget>,
     /// The sizes of the kernel's buffers.
-    pub sockets: env::machine::SocketSizes,
+    pub sockets: SocketSizes,
     /// Warnings and notices to log at startup.
     pub remarks: Vec<Remark>,
 }
@@ -391,13 +392,19 @@ fn connection_count_per_ip_max(entries: &Entries<'_>) -> Result<usize, ConfigErr
 }
 
 /// Kafka's sample file sets the defaults, which are smaller than what the system chooses under load.
-fn socket_sizes(entries: &Entries<'_>) -> env::machine::SocketSizes {
-    let size =
+fn socket_sizes(entries: &Entries<'_>) -> SocketSizes {
+    let configured =
         |key| usize::try_from(entries.int(key)).ok().filter(|size| *size > 0 && !entries.has_default(key));
-    env::machine::SocketSizes {
-        receive_bytes: size("socket.receive.buffer.bytes"),
-        send_bytes: size("socket.send.buffer.bytes"),
-        outgoing_receive_bytes: size("replica.socket.receive.buffer.bytes"),
-        backlog: size("socket.listen.backlog.size"),
+    let buffer = |key| match configured(key) {
+        Some(bytes) => BufferSize::Fixed(bytes),
+        None if entries.int(key) == -1 => BufferSize::Adaptive,
+        None => BufferSize::Default,
+    };
+
+    SocketSizes {
+        receive: buffer("socket.receive.buffer.bytes"),
+        send: buffer("socket.send.buffer.bytes"),
+        outgoing_receive: buffer("replica.socket.receive.buffer.bytes"),
+        backlog: configured("socket.listen.backlog.size"),
     }
 }

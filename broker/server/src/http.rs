@@ -17,7 +17,7 @@ pub trait Observed: Send + Sync + 'static {
 
 /// Binds the endpoint. An empty host means all interfaces.
 pub async fn bind(host: &str, port: u16) -> std::io::Result<TcpListener> {
-    if host.is_empty() { process::http::bind_all(port).await } else { TcpListener::bind((host, port)).await }
+    process::http::bind(host, port).await
 }
 
 /// Serves until the process exits.

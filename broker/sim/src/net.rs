@@ -4,6 +4,8 @@
 //! loss does to TCP. A killed process closes its sockets, gracefully or with a reset. A host that loses power sends
 //! nothing, and responds with resets once it has rebooted.
 
+mod faults;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -12,7 +14,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
-use env::{Conn, ConnReader, ConnWriter, File, Listener, Net, Part};
+use env::{Conn, ConnReader, ConnWriter, File, IpFamilies, Listener, Net, Part, SendProgress};
 use foldhash::HashMap;
 use model::Instant;
 
@@ -24,12 +26,17 @@ use crate::world::{HostId, ProcessId, Shared, State};
 
 /// The buffer size of one direction of a connection.
 const SOCKET_BYTES_MAX: usize = 256 * 1024;
+/// The same between distant hosts, for which the kernel lets it grow.
+const DISTANT_SOCKET_BYTES_MAX: usize = 8 << 20;
 
 /// The maximum number of connections that wait to be accepted.
 const BACKLOG_MAX: usize = 128;
 
 /// The maximum size of a segment, which arrives as a whole.
 const SEGMENT_BYTES_MAX: u64 = 64 * 1024;
+
+/// A slow line delivers at least this many segments a second.
+const SLOW_SEGMENTS_PER_SECOND: u64 = 10;
 
 /// One in this many segments is split at a random position.
 const SPLIT_ONE_IN: u64 = 8;
@@ -58,6 +65,12 @@ pub(crate) struct NetState {
     listeners: BTreeMap<(HostId, u16), ListenerState>,
     /// The (from, to) pairs between which no bytes pass.
     blocked: BTreeSet<(HostId, HostId)>,
+    /// The bytes per second of each connection, for the (from, to) pairs with a slow line.
+    line_rates: BTreeMap<(HostId, HostId), u64>,
+    /// The additional latency of the (from, to) pairs that are far apart.
+    distances: BTreeMap<(HostId, HostId), Duration>,
+    /// The hosts whose name has a first address that drops all packets.
+    with_dead_address: BTreeSet<HostId>,
     pub(crate) timing: Timing,
     port_next: u16,
 }
@@ -69,6 +82,9 @@ impl Default for NetState {
             conns_next: 1,
             listeners: BTreeMap::new(),
             blocked: BTreeSet::new(),
+            line_rates: BTreeMap::new(),
+            distances: BTreeMap::new(),
+            with_dead_address: BTreeSet::new(),
             timing: Timing { least: Duration::from_micros(20), most: Duration::from_micros(200), factor: 1 },
             port_next: EPHEMERAL_PORT_MIN,
         }
@@ -84,6 +100,8 @@ struct ListenerState {
 struct ConnState {
     /// The end that connected, and the end that accepted.
     ends: [End; 2],
+    /// Nothing passes any more in either direction, not even a reset.
+    is_silent: bool,
 }
 
 struct End {
@@ -102,6 +120,8 @@ struct End {
 struct Pipe {
     segments: VecDeque<(Instant, Bytes)>,
     size_bytes: usize,
+    /// All that its end has read so far.
+    read_bytes: u64,
     last_arrival: Instant,
     end_at: Option<Instant>,
     reset_at: Option<Instant>,
@@ -298,10 +318,17 @@ impl State {
         let Some(conn) = self.net.conns.get_mut(&id) else {
             return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into()));
         };
-        let blocked = self.net.blocked.contains(&(conn.ends[to].host, conn.ends[1 - to].host));
+        let blocked =
+            conn.is_silent || self.net.blocked.contains(&(conn.ends[to].host, conn.ends[1 - to].host));
         if conn.ends[1 - to].inbound.has_reset(now) && !blocked || !conn.ends[1 - to].writer_open {
             return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into()));
         }
+        let direction = (conn.ends[1 - to].host, conn.ends[to].host);
+        let line_rate = self.net.line_rates.get(&direction).copied();
+        let (latency, buffer_bytes) = match self.net.distances.get(&direction) {
+            Some(distance) => (latency + *distance, DISTANT_SOCKET_BYTES_MAX),
+            None => (latency, SOCKET_BYTES_MAX),
+        };
         let far = &mut conn.ends[to];
         let (gone, powered) = (!far.reader_open, self.hosts[far.host].powered);
         if far.forgotten && powered || gone && !far.forgotten {
@@ -310,13 +337,17 @@ impl State {
             self.send_reset(id, 1 - to);
             return Poll::Ready(Ok(()));
         }
-        let free_bytes = SOCKET_BYTES_MAX - far.inbound.size_bytes;
+        let free_bytes = buffer_bytes - far.inbound.size_bytes;
         if free_bytes == 0 {
             far.inbound.writer = Some(context.waker().clone());
             return Poll::Pending;
         }
+        let segment_bytes_max = line_rate
+            .map_or(segment_bytes_max, |rate| segment_bytes_max.min(rate.div_ceil(SLOW_SEGMENTS_PER_SECOND)));
         let piece = bytes.split_to(bytes.len().min(free_bytes).min(segment_bytes_max as usize));
-        let arrival = (now + latency).max(far.inbound.last_arrival);
+        let transmission = line_rate
+            .map_or(Duration::ZERO, |rate| Duration::from_secs_f64(piece.len() as f64 / rate as f64));
+        let arrival = (now + latency).max(far.inbound.last_arrival) + transmission;
         far.inbound.last_arrival = arrival;
         far.inbound.size_bytes += piece.len();
         let hash = TraceHash::EMPTY.with(&piece).value();
@@ -338,7 +369,8 @@ impl State {
         let Some(conn) = self.net.conns.get_mut(&id) else {
             return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
         };
-        let blocked = self.net.blocked.contains(&(conn.ends[1 - end].host, conn.ends[end].host));
+        let blocked =
+            conn.is_silent || self.net.blocked.contains(&(conn.ends[1 - end].host, conn.ends[end].host));
         let pipe = &mut conn.ends[end].inbound;
         pipe.reader = None;
         if blocked {
@@ -363,6 +395,7 @@ impl State {
         }
         if count > 0 {
             pipe.size_bytes -= count;
+            pipe.read_bytes += count as u64;
             pipe.writer.take().into_iter().for_each(Waker::wake);
             self.event("receive", &[id, end as u64, count as u64]);
             return Poll::Ready(Ok(count));
@@ -408,6 +441,20 @@ impl SimNet {
         Sleep::new(Arc::clone(&self.shared), deadline).await;
     }
 
+    async fn connect_to(&self, to: HostId, port: u16) -> io::Result<SimConn> {
+        let mut retries = CONNECT_RETRY_SECONDS.into_iter();
+        loop {
+            self.wait_latency().await;
+            if let Some(result) = self.try_connect(to, port) {
+                self.wait_latency().await;
+                return result;
+            }
+            let Some(seconds) = retries.next() else { return Err(io::ErrorKind::TimedOut.into()) };
+            let deadline = self.shared.lock().now + Duration::from_secs(seconds);
+            Sleep::new(Arc::clone(&self.shared), deadline).await;
+        }
+    }
+
     /// One connection attempt; `None` if it got no response.
     fn try_connect(&self, to: HostId, port: u16) -> Option<io::Result<SimConn>> {
         let mut state = self.shared.lock();
@@ -438,7 +485,7 @@ impl SimNet {
         };
         let ends = [end(self.host, self.process, near_port), end(to, listener.process, port)];
         state.net.conns_next += 1;
-        state.net.conns.insert(id, ConnState { ends });
+        state.net.conns.insert(id, ConnState { ends, is_silent: false });
         state.event("connect", &[id, self.host as u64, to as u64, u64::from(port)]);
         drop(state);
         Some(Ok(SimConn::new(&self.shared, id, 0)))
@@ -449,7 +496,7 @@ impl Net<SimFile> for SimNet {
     type Conn = SimConn;
     type Listener = SimListener;
 
-    async fn listen(&self, host: &str, port: u16) -> io::Result<SimListener> {
+    async fn listen_for(&self, _: IpFamilies, host: &str, port: u16) -> io::Result<SimListener> {
         let mut state = self.shared.lock();
         let is_wildcard = host.is_empty() || host == "0.0.0.0" || host == "::";
         if !is_wildcard && self.resolve(&state, host)? != self.host {
@@ -470,17 +517,22 @@ impl Net<SimFile> for SimNet {
 
     async fn connect(&self, host: &str, port: u16) -> io::Result<SimConn> {
         let to = self.resolve(&self.shared.lock(), host)?;
-        let mut retries = CONNECT_RETRY_SECONDS.into_iter();
-        loop {
-            self.wait_latency().await;
-            if let Some(result) = self.try_connect(to, port) {
-                self.wait_latency().await;
-                return result;
-            }
-            let Some(seconds) = retries.next() else { return Err(io::ErrorKind::TimedOut.into()) };
-            let deadline = self.shared.lock().now + Duration::from_secs(seconds);
-            Sleep::new(Arc::clone(&self.shared), deadline).await;
+        if !self.shared.lock().net.with_dead_address.contains(&to) {
+            return self.connect_to(to, port).await;
         }
+
+        let attempt = |is_dead| async move {
+            if is_dead {
+                std::future::pending::<()>().await;
+            }
+            self.connect_to(to, port).await
+        };
+        let stagger = || {
+            let deadline = self.shared.lock().now + env::ADDRESS_STAGGER;
+            Sleep::new(Arc::clone(&self.shared), deadline)
+        };
+        let attempts = vec![attempt(true), attempt(false)];
+        env::first_success(attempts, stagger).await.map_err(|mut errors| errors.remove(0))
     }
 }
 
@@ -571,6 +623,12 @@ impl ConnReader for SimReader {
             return Ok(0);
         }
         std::future::poll_fn(|context| self.shared.lock().receive(self.conn, self.end, buffer, context)).await
+    }
+
+    fn send_progress(&self) -> Option<SendProgress> {
+        let state = self.shared.lock();
+        let outbound = &state.net.conns.get(&self.conn)?.ends[1 - self.end].inbound;
+        Some(SendProgress { acknowledged_bytes: outbound.read_bytes, has_backlog: outbound.size_bytes > 0 })
     }
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use credentials::{ReloadingTls, TlsSettings};
-use env::machine::{ClientAuth, Tls, TlsPolicy};
+use env::machine::{ClientAuth, Tls, TlsPolicy, connect_tcp};
 use env::{BucketError, WHOLE_OBJECT_BYTES_MAX};
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Body, Incoming};
@@ -30,7 +30,6 @@ use super::proxy::Proxy;
 use super::upload::{CrcConfirmed, UploadHeaders};
 use crate::blocking;
 
-/// For each address of a host.
 const CONNECT_LIMIT: Duration = Duration::from_secs(5);
 /// S3 closes a connection that is idle for 20 seconds.
 const IDLE_MAX: Duration = Duration::from_secs(15);
@@ -195,15 +194,11 @@ fn without_brackets(host: &str) -> &str {
 
 pub(super) async fn connect(host: &str, port: u16) -> Result<TcpStream, BoxError> {
     let host = without_brackets(host).to_owned();
-    let mut failure = BoxError::from("its name has no address");
-    for address in blocking::run(move || (host, port).to_socket_addrs()).await?? {
-        failure = match tokio::time::timeout(CONNECT_LIMIT, TcpStream::connect(address)).await {
-            Ok(Ok(stream)) => return Ok(stream.set_nodelay(true).map(|()| stream)?),
-            Ok(Err(error)) => error.into(),
-            Err(_) => format!("no connection within {CONNECT_LIMIT:?}").into(),
-        };
+    let addresses = blocking::run(move || (host, port).to_socket_addrs()).await??;
+    match tokio::time::timeout(CONNECT_LIMIT, connect_tcp(addresses.collect())).await {
+        Ok(connected) => Ok(connected?),
+        Err(_) => Err(format!("no connection within {CONNECT_LIMIT:?}").into()),
     }
-    Err(failure)
 }
 
 async fn handshake(

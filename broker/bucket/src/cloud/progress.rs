@@ -8,6 +8,7 @@ use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::pin::pin;
 use std::time::Duration;
 
+use env::machine::TcpTraffic;
 use env::{BucketError, BucketFuture, TransferProgress};
 use tokio::net::TcpStream;
 
@@ -54,18 +55,9 @@ impl SocketMeter {
         }
     }
 
-    #[allow(unsafe_code)]
     fn transferred_bytes(&self) -> Option<u64> {
-        // SAFETY: `tcp_info` consists of integers.
-        let mut info: libc::tcp_info = unsafe { std::mem::zeroed() };
-        let mut size = size_of_val(&info) as libc::socklen_t;
-        let pointer = (&raw mut info).cast();
-
-        // SAFETY: the descriptor is open, and the kernel writes at most `size` bytes to `info`.
-        let result = unsafe {
-            libc::getsockopt(self.0.as_raw_fd(), libc::IPPROTO_TCP, libc::TCP_INFO, pointer, &raw mut size)
-        };
-        (result == 0).then(|| info.tcpi_bytes_acked + info.tcpi_bytes_received)
+        let traffic = TcpTraffic::read(self.0.as_raw_fd())?;
+        Some(traffic.sent.acknowledged_bytes + traffic.received_bytes)
     }
 }
 

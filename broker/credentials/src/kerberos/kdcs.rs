@@ -3,12 +3,13 @@
 use std::io;
 use std::time::Duration;
 
+use env::machine::connect_tcp;
 use futures::stream::{FuturesUnordered, StreamExt};
 use security::kerberos::{
     KdcError, KdcOutcome, KdcRequest, Krb5Conf, MESSAGE_BYTES_MAX, Ticket, kdc_address,
 };
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
+use tokio::net::lookup_host;
 use tokio::time::timeout;
 
 use super::KDCS_OPTION;
@@ -89,7 +90,8 @@ impl Kdcs {
 
 async fn attempt<'a>(entry: &'a str, frame: &[u8]) -> (&'a str, io::Result<Vec<u8>>) {
     let exchange = async {
-        let mut stream = TcpStream::connect(kdc_address(entry).map_err(io::Error::other)?).await?;
+        let addresses = lookup_host(kdc_address(entry).map_err(io::Error::other)?).await?.collect();
+        let mut stream = connect_tcp(addresses).await?;
         stream.write_all(frame).await?;
         let size = stream.read_u32().await? as usize;
         if size > MESSAGE_BYTES_MAX {

@@ -7,7 +7,8 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, IoSlice};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
+use std::os::fd::{AsRawFd, RawFd};
 use std::sync::Arc;
 
 use bytes::{Buf, Bytes, BytesMut};
@@ -18,12 +19,14 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Handle;
 
+use super::address_order::AddressTrial;
 use super::disk::MachineFile;
 use super::resolver::Resolver;
 use super::socket_buffers::{self, copy_bytes};
+use super::tcp::{self, TcpTraffic};
 use super::threads::registering_with;
 use super::tls::{Tls, TlsReader, TlsWriter};
-use crate::{Conn, ConnReader, ConnWriter, File, Listener, Net, Part};
+use crate::{Conn, ConnReader, ConnWriter, File, IpFamilies, Listener, Net, Part, SendProgress};
 
 /// Smaller file ranges are read into memory, which saves a system call and shares a packet with the frame header.
 const SENDFILE_BYTES_MIN: u64 = 32 * 1024;
@@ -58,28 +61,15 @@ pub struct MachineNet {
     pub(super) runtime: Option<Handle>,
 }
 
-impl MachineNet {
-    async fn bind(&self, host: &str, port: u16) -> io::Result<TcpListener> {
-        if !host.is_empty() {
-            return TcpListener::bind(&self.resolver.resolve(host, port).await?[..]).await;
-        }
-        // One dual-stack socket if the machine supports IPv6.
-        match TcpListener::bind((Ipv6Addr::UNSPECIFIED, port)).await {
-            Err(error) if error.kind() != io::ErrorKind::AddrInUse => {
-                TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).await
-            }
-            bound => bound,
-        }
-    }
-}
-
 impl Net<MachineFile> for MachineNet {
     type Conn = MachineConn;
     type Listener = MachineListener;
 
-    async fn listen(&self, host: &str, port: u16) -> io::Result<MachineListener> {
-        let listener = registering_with(self.runtime.as_ref(), self.bind(host, port)).await?;
-        socket_buffers::configure_listener(&listener)?;
+    async fn listen_for(&self, families: IpFamilies, host: &str, port: u16) -> io::Result<MachineListener> {
+        let host = if host.is_empty() { "0.0.0.0" } else { host };
+        let addresses = self.resolver.resolve(host, port).await?;
+        let listening = async { tcp::listen(&addresses, families) };
+        let listener = registering_with(self.runtime.as_ref(), listening).await?;
         Ok(MachineListener { listener, tls: self.tls.clone() })
     }
 
@@ -89,13 +79,21 @@ impl Net<MachineFile> for MachineNet {
 
     async fn connect(&self, host: &str, port: u16) -> io::Result<MachineConn> {
         let addresses = self.resolver.resolve(host, port).await?;
-        let stream = registering_with(self.runtime.as_ref(), socket_buffers::connect(&addresses)).await?;
-        let (stream, peer_addr) = configure_stream(stream)?;
+        let has_alternatives = addresses.len() > 1;
+        let connecting = tcp::connect(addresses, socket_buffers::size_outgoing);
+        let stream = registering_with(self.runtime.as_ref(), connecting).await?;
+
+        let socket = stream.as_raw_fd();
+        let address = stream.peer_addr()?;
+        let unproven = has_alternatives.then_some(address);
+        let trial = AddressTrial::begin(unproven);
         let stream = match &self.tls {
             None => Stream::Plain(stream),
             Some(tls) => Stream::Tls(tls.connect(host, stream).await?),
         };
-        Ok(MachineConn { stream, peer_addr })
+        trial.pass();
+
+        Ok(MachineConn { stream, socket, peer_addr: canonical(address), unproven })
     }
 }
 
@@ -125,11 +123,12 @@ impl Listener<MachineConn> for MachineListener {
                     ) => {}
                 Err(error) => return Err(error),
                 Ok((stream, peer_addr)) => {
+                    let socket = stream.as_raw_fd();
                     let stream = match &self.tls {
                         None => Stream::Plain(stream),
                         Some(tls) => Stream::Tls(tls.accept(stream)?),
                     };
-                    return Ok(MachineConn { stream, peer_addr });
+                    return Ok(MachineConn { stream, socket, peer_addr, unproven: None });
                 }
             }
         }
@@ -140,7 +139,9 @@ impl Listener<MachineConn> for MachineListener {
 #[derive(Debug)]
 pub struct MachineConn {
     stream: Stream,
+    socket: RawFd,
     peer_addr: SocketAddr,
+    unproven: Option<SocketAddr>,
 }
 
 #[derive(Debug)]
@@ -170,21 +171,26 @@ impl Conn<MachineFile> for MachineConn {
     }
 
     fn split(self) -> (MachineReader, MachineWriter) {
-        match self.stream {
+        let (half, writer) = match self.stream {
             Stream::Plain(stream) => {
                 let (reader, writer) = stream.into_split();
-                (MachineReader(Reader::Plain(reader)), MachineWriter(Writer::Plain(writer)))
+                (Reader::Plain(reader), Writer::Plain(writer))
             }
-            Stream::Tls((reader, writer)) => {
-                (MachineReader(Reader::Tls(reader)), MachineWriter(Writer::Tls(writer)))
-            }
-        }
+            Stream::Tls((reader, writer)) => (Reader::Tls(reader), Writer::Tls(writer)),
+        };
+        (MachineReader { half, socket: self.socket, unproven: self.unproven }, MachineWriter(writer))
     }
 }
 
 /// The incoming direction.
 #[derive(Debug)]
-pub struct MachineReader(Reader);
+pub struct MachineReader {
+    half: Reader,
+    /// The descriptor that `half` keeps open.
+    socket: RawFd,
+    /// The peer's address until the first read, if its name has others.
+    unproven: Option<SocketAddr>,
+}
 
 #[derive(Debug)]
 enum Reader {
@@ -199,29 +205,39 @@ impl ConnReader for MachineReader {
         }
         // A socket that is always readable must still yield to other tasks.
         tokio::task::coop::consume_budget().await;
-        match &mut self.0 {
+
+        let trial = AddressTrial::begin(self.unproven.take());
+        let count = match &mut self.half {
             // After a short read, this waits without first trying another.
-            Reader::Plain(half) => half.read_buf(buffer).await,
-            Reader::Tls(reader) => reader.read(buffer).await,
+            Reader::Plain(half) => half.read_buf(buffer).await?,
+            Reader::Tls(reader) => reader.read(buffer).await?,
+        };
+        if count > 0 {
+            trial.pass();
         }
+        Ok(count)
+    }
+
+    fn send_progress(&self) -> Option<SendProgress> {
+        TcpTraffic::read(self.socket).map(|traffic| traffic.sent)
     }
 
     fn expect_bytes(&mut self, count: usize) {
         // Without TLS, clients write a request at once.
-        if let Reader::Tls(reader) = &mut self.0 {
+        if let Reader::Tls(reader) = &mut self.half {
             reader.expect_bytes(count);
         }
     }
 
     async fn handshake(&mut self) -> io::Result<()> {
-        match &mut self.0 {
+        match &mut self.half {
             Reader::Plain(_) => Ok(()),
             Reader::Tls(reader) => reader.handshake().await,
         }
     }
 
     fn peer_certificate(&self) -> Option<&[u8]> {
-        match &self.0 {
+        match &self.half {
             Reader::Plain(_) => None,
             Reader::Tls(reader) => reader.peer_certificate(),
         }

@@ -46,7 +46,7 @@ impl fmt::Debug for Resolver {
 }
 
 impl Resolver {
-    fn new(threads_max: usize, lookup: Box<Lookup>) -> Self {
+    pub(super) fn new(threads_max: usize, lookup: Box<Lookup>) -> Self {
         Self { lookup, threads: Arc::new(Semaphore::new(threads_max)), in_flight: Mutex::default() }
     }
 

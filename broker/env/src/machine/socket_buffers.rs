@@ -1,29 +1,50 @@
 //! The sizes of the buffers that each socket of this process may hold, in the kernel and in user space.
 
 use std::io;
-use std::net::SocketAddr;
-use std::os::fd::AsFd;
 use std::sync::OnceLock;
 
-use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::net::TcpSocket;
 
 /// Kafka's default for `SO_RCVBUF` and `SO_SNDBUF`.
 const KERNEL_BYTES: usize = 102_400;
+const BACKLOG_DEFAULT: u32 = 1024;
 
 static COPY_BYTES_MAX: OnceLock<usize> = OnceLock::new();
 static SIZES: OnceLock<SocketSizes> = OnceLock::new();
 
-/// The kernel's buffers for sockets. `None` leaves a size to the system, which adapts it to the traffic.
+/// The kernel's buffers for sockets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SocketSizes {
     /// `SO_RCVBUF` of accepted connections.
-    pub receive_bytes: Option<usize>,
+    pub receive: BufferSize,
     /// `SO_SNDBUF` of accepted connections.
-    pub send_bytes: Option<usize>,
+    pub send: BufferSize,
     /// `SO_RCVBUF` of the connections that this process opens.
-    pub outgoing_receive_bytes: Option<usize>,
+    pub outgoing_receive: BufferSize,
     /// How many connections may wait to be accepted.
     pub backlog: Option<usize>,
+}
+
+/// The size of one of the kernel's buffers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum BufferSize {
+    /// Adaptive, unless the process [limits its buffers](limit_socket_buffers).
+    #[default]
+    Default,
+    /// The system adapts it to the traffic.
+    Adaptive,
+    /// This many bytes.
+    Fixed(usize),
+}
+
+impl BufferSize {
+    fn fixed_bytes(self) -> Option<usize> {
+        match self {
+            Self::Default => COPY_BYTES_MAX.get().map(|_| KERNEL_BYTES),
+            Self::Adaptive => None,
+            Self::Fixed(bytes) => Some(bytes),
+        }
+    }
 }
 
 /// Sets the sizes for all later sockets. Only the first call counts.
@@ -32,7 +53,8 @@ pub fn set_socket_sizes(sizes: SocketSizes) {
 }
 
 /// Keeps the buffers of all later sockets small, for a process with a low memory limit: the kernel's, which cgroup v2
-/// charges to the process, do not grow, and at most `copy_bytes_max` are copied at a time. Only the first call counts.
+/// charges to the process, do not grow by default, and at most `copy_bytes_max` are copied at a time. Only the first call
+/// counts.
 pub fn limit_socket_buffers(copy_bytes_max: usize) {
     let _ = COPY_BYTES_MAX.set(copy_bytes_max);
 }
@@ -42,40 +64,32 @@ pub(super) fn copy_bytes(usual_bytes: usize) -> usize {
     COPY_BYTES_MAX.get().map_or(usual_bytes, |max| usual_bytes.min(*max))
 }
 
-/// Applies the configured sizes to a socket that is listening already. Its connections inherit them.
-pub(super) fn configure_listener(listener: &TcpListener) -> io::Result<()> {
-    let sizes = SIZES.get().copied().unwrap_or_default();
-    resize(listener, sizes.receive_bytes, sizes.send_bytes)?;
-    let Some(count) = sizes.backlog else { return Ok(()) };
-    Ok(rustix::net::listen(listener, i32::try_from(count).unwrap_or(i32::MAX))?)
+/// How many connections may wait to be accepted.
+pub(super) fn backlog() -> u32 {
+    sizes().backlog.and_then(|count| u32::try_from(count).ok()).unwrap_or(BACKLOG_DEFAULT)
 }
 
-/// Connects to the first address that accepts, with the configured sizes.
-pub(super) async fn connect(addresses: &[SocketAddr]) -> io::Result<TcpStream> {
-    let mut result = Err(io::Error::new(io::ErrorKind::InvalidInput, "the host has no address"));
-    for address in addresses {
-        result = connect_to(*address).await;
-        if result.is_ok() {
-            break;
-        }
-    }
-    result
+/// Applies the configured sizes to a socket that is about to listen. Its connections inherit them.
+pub(super) fn size_listening(socket: &TcpSocket) -> io::Result<()> {
+    resize(socket, sizes().receive, sizes().send)
 }
 
-async fn connect_to(address: SocketAddr) -> io::Result<TcpStream> {
-    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-    resize(&socket, SIZES.get().and_then(|sizes| sizes.outgoing_receive_bytes), None)?;
-    socket.connect(address).await
+/// Applies the configured sizes to a socket that is about to connect.
+pub(super) fn size_outgoing(socket: &TcpSocket) -> io::Result<()> {
+    resize(socket, sizes().outgoing_receive, BufferSize::Default)
 }
 
-/// Sets these sizes, or else the limit if there is one. This must precede the TCP handshake: afterwards, Linux can advertise
-/// more than the buffer holds and drops the excess, so that the sender backs off for seconds and counts as stalled.
-fn resize(socket: &impl AsFd, receive_bytes: Option<usize>, send_bytes: Option<usize>) -> io::Result<()> {
-    let limit = COPY_BYTES_MAX.get().map(|_| KERNEL_BYTES);
-    if let Some(bytes) = receive_bytes.or(limit) {
+fn sizes() -> SocketSizes {
+    SIZES.get().copied().unwrap_or_default()
+}
+
+/// This must precede the TCP handshake: afterwards, Linux can advertise more than the buffer holds and drops the excess,
+/// so that the sender backs off for seconds and counts as stalled.
+fn resize(socket: &TcpSocket, receive: BufferSize, send: BufferSize) -> io::Result<()> {
+    if let Some(bytes) = receive.fixed_bytes() {
         rustix::net::sockopt::set_socket_recv_buffer_size(socket, bytes)?;
     }
-    if let Some(bytes) = send_bytes.or(limit) {
+    if let Some(bytes) = send.fixed_bytes() {
         rustix::net::sockopt::set_socket_send_buffer_size(socket, bytes)?;
     }
     Ok(())

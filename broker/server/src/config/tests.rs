@@ -42,6 +42,17 @@ fn defaults_are_kafkas() {
 }
 
 #[test]
+fn a_buffer_size_of_minus_one_is_adaptive_whatever_the_default_means() {
+    let sockets = with(
+        "socket.send.buffer.bytes=-1\nsocket.receive.buffer.bytes=102400\nreplica.socket.receive.buffer.bytes=4096\n",
+    )
+    .sockets;
+    assert_eq!(sockets.send, BufferSize::Adaptive);
+    assert_eq!(sockets.receive, BufferSize::Default);
+    assert_eq!(sockets.outgoing_receive, BufferSize::Fixed(4096));
+}
+
+#[test]
 fn unusable_consumer_group_configs_cause_warnings() {
     let settings =
         with("group.consumer.assignors=com.example.Mine\ngroup.consumer.heartbeat.interval.ms=45000");
