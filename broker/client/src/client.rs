@@ -8,7 +8,6 @@ mod address;
 mod calls;
 mod pool;
 mod probe;
-mod race;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
@@ -257,7 +256,8 @@ impl<E: Env> Client<E> {
             let bootstrap = self.inner.bootstrap.iter();
             let bootstrap = bootstrap.map(|(host, port)| self.inner.pool.bootstrap(host, *port).boxed());
             let candidates: Vec<_> = known.chain(bootstrap).collect();
-            return race::first_success(self.env(), stagger, candidates).await;
+            let connected = env::first_success(candidates, || self.env().sleep(stagger)).await;
+            return connected.map_err(|mut errors| errors.pop().unwrap_or_else(no_broker));
         }
         for offset in 0..known.len() {
             let broker = known[(start + offset) % known.len()];
@@ -273,7 +273,7 @@ impl<E: Env> Client<E> {
                 Err(error) => last = Some(error),
             }
         }
-        Err(last.unwrap_or_else(|| ClientError::NotAvailable("no broker is known".to_owned())))
+        Err(last.unwrap_or_else(no_broker))
     }
 
     /// A connection to a specific broker. Refreshes the metadata once if the broker is unknown.
@@ -316,4 +316,8 @@ impl<E: Env> Client<E> {
     pub(crate) fn request_limit(&self, attempts: &Attempts) -> Duration {
         attempts.remaining(self.env(), self.config().request_timeout)
     }
+}
+
+fn no_broker() -> ClientError {
+    ClientError::NotAvailable("no broker is known".to_owned())
 }

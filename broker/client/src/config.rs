@@ -13,12 +13,12 @@ pub struct ClientConfig {
     pub is_pinned: bool,
     /// Every connection's settings.
     pub connection: ConnectionConfig,
-    /// The timeout of one request, excluding the time to connect.
+    /// How long a connection may stay silent while a request awaits its response.
     pub request_timeout: Duration,
     /// How long a call with all its retries may take.
     pub deadline: Duration,
     /// How long after the deadline a running attempt is abandoned. With `None` it runs until its own connection and
-    /// request timeouts, which also close a hanging connection; use that for a long-lived client.
+    /// request timeouts.
     pub deadline_grace: Option<Duration>,
     /// How long connecting to any broker waits for one address before it also tries the next. With `None` it tries one
     /// at a time.
@@ -51,7 +51,7 @@ impl Default for ClientConfig {
             request_timeout: Duration::from_secs(30),
             deadline: Duration::from_secs(60),
             deadline_grace: None,
-            connect_stagger: None,
+            connect_stagger: Some(Duration::from_secs(1)),
             retry_backoff_min: Duration::from_millis(100),
             retry_backoff_max: Duration::from_secs(1),
             metadata_age_max: Duration::from_secs(300),

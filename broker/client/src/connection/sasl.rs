@@ -173,7 +173,7 @@ async fn renew<E: Env>(
         }
         let Some(handle) = handle.upgrade() else { return };
         // No other request may come between the tokens.
-        let _all_slots = handle.slots.acquire_many(config.in_flight_max.max(1) as u32).await;
+        let _all_slots = handle.shared.slots.acquire_many(config.in_flight_max.max(1) as u32).await;
         match env::timeout(&env, config.connect_timeout, log_in(&handle, &sasl)).await {
             Some(Ok(Some(next))) => lifetime = next,
             Some(Ok(None)) => return,

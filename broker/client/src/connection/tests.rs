@@ -178,6 +178,36 @@ fn a_request_timeout_closes_the_connection_and_fails_all_in_flight() {
     });
 }
 
+async fn never_respond(mut node: Node) {
+    node.negotiate().await;
+    while node.request().await.is_some() {}
+}
+
+#[test]
+fn an_abandoned_request_still_closes_a_silent_connection() {
+    with_node(never_respond, ConnectionConfig::default(), |env, connection| async move {
+        let connection = connection.unwrap();
+        let request = HeartbeatRequest::default();
+        futures::FutureExt::now_or_never(connection.request(&request, Duration::from_millis(20)));
+
+        assert!(env::timeout(&env, LONG, connection.handle.shared.closed()).await.is_some());
+    });
+}
+
+#[test]
+fn a_request_that_gets_no_slot_closes_a_silent_connection() {
+    let config = ConnectionConfig { in_flight_max: 1, ..Default::default() };
+    with_node(never_respond, config, |_, connection| async move {
+        let connection = connection.unwrap();
+        drop(connection.send(&HeartbeatRequest::default(), 3).unwrap());
+
+        let error =
+            connection.request(&HeartbeatRequest::default(), Duration::from_millis(20)).await.unwrap_err();
+        assert!(error.to_string().contains("no response to Heartbeat"), "{error}");
+        assert!(connection.is_closed());
+    });
+}
+
 #[test]
 fn requests_in_flight_are_bounded() {
     let script = |mut node: Node| async move {

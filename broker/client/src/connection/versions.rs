@@ -86,6 +86,6 @@ async fn request_versions<E: Env>(
         client_software_version: env!("CARGO_PKG_VERSION").to_owned(),
         ..Default::default()
     };
-    let slot = handle.slot().await;
+    let slot = handle.slot().await?;
     handle.send_in(slot, &request, version)?.wait().await
 }

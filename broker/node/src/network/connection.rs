@@ -37,8 +37,10 @@ use unauthenticated::UnauthenticatedSlot;
 pub(crate) const IN_FLIGHT_COUNT_MAX: usize = 5;
 /// Reading pauses while a connection holds more than this of unsent responses in memory.
 const UNSENT_BYTES_MAX: usize = 1 << 20;
-/// The rate below which a client counts as not reading.
+/// The time allowed for a response grows with its size, at this rate.
 const WRITE_BYTES_PER_SECOND_MIN: u64 = 256 << 10;
+/// After that time, a client counts as not reading unless it receives this much in each request timeout.
+const SLOW_WRITE_BYTES_MIN: u64 = 64 << 10;
 /// How long a connection stays open after the response that refuses its login. kafka-python discards a response that
 /// it reads together with the end of the stream, and then retries forever.
 const REFUSAL_LINGER: Duration = Duration::from_secs(1);
@@ -476,21 +478,37 @@ impl<E: Env> Connection<E> {
             return Ok(());
         }
         let size_bytes: u64 = parts.iter().map(Part::size_bytes).sum();
-        let limit = self.server.node.config.request_timeout
-            + Duration::from_secs(size_bytes / WRITE_BYTES_PER_SECOND_MIN);
         let Self { server, peer, frames, writer, in_flight, .. } = self;
-        let mut sending = pin!(env::timeout(&server.node.env, limit, writer.write(parts)));
-        let mut stalled = pin!(frames.stalled());
-        let sent = poll_fn(|cx| {
-            advance(server, peer, in_flight, cx);
-            match sending.as_mut().poll(cx) {
-                Poll::Ready(sent) => Poll::Ready(Ok(sent)),
-                Poll::Pending => stalled.as_mut().poll(cx).map(Err),
+        let request_timeout = server.node.config.request_timeout;
+        let mut sending = pin!(writer.write(parts));
+
+        // Progress is first sampled halfway through a request timeout, so that usual writes cost no system call for it.
+        let mut limit = request_timeout / 2;
+        let mut waited = Duration::ZERO;
+        let mut sampled_bytes = None;
+        loop {
+            let sent = {
+                let mut stalled = pin!(frames.stalled());
+                let sent = poll_fn(|cx| {
+                    advance(server, peer, in_flight, cx);
+                    match sending.as_mut().poll(cx) {
+                        Poll::Ready(sent) => Poll::Ready(sent.map_err(CloseReason::Io)),
+                        Poll::Pending => stalled.as_mut().poll(cx).map(|error| Err(error.into())),
+                    }
+                });
+                env::timeout(&server.node.env, limit, sent).await
+            };
+            if let Some(sent) = sent {
+                return sent;
             }
-        });
-        match sent.await? {
-            Some(sent) => sent.map_err(CloseReason::Io),
-            None => Err(CloseReason::NotReading { size_bytes, limit }),
+
+            waited += limit;
+            let acknowledged_bytes = frames.send_progress().map_or(0, |progress| progress.acknowledged_bytes);
+            limit = match sampled_bytes.replace(acknowledged_bytes) {
+                None => request_timeout / 2 + Duration::from_secs(size_bytes / WRITE_BYTES_PER_SECOND_MIN),
+                Some(before) if acknowledged_bytes >= before + SLOW_WRITE_BYTES_MIN => request_timeout,
+                Some(_) => return Err(CloseReason::NotReading { size_bytes, limit: waited }),
+            };
         }
     }
 }

@@ -213,6 +213,11 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         }
     }
 
+    /// How far the connection's responses have got.
+    pub(crate) fn send_progress(&self) -> Option<env::SendProgress> {
+        self.reader.send_progress()
+    }
+
     /// Replaces the limits of a connection that has not authenticated.
     pub(crate) fn set_authenticated(&mut self, frame_bytes_max: usize, budget_of: BudgetOf) {
         self.budget_of = Some(budget_of);
