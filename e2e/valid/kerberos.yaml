@@ -14,7 +14,7 @@ metadata: {name: tickets}
 spec:
   source:
     bootstrapServers: kafka.example.com:9092
-    authentication: {type: kerberos, principal: mirror@EXAMPLE.COM, keytab: {name: mirror, key: keytab}, kdcs: [kdc, "10.0.0.1:88", "[fd00::1]", "[fd00::2]:88"], serviceName: broker}
+    authentication: {type: kerberos, principal: mirror@EXAMPLE.COM, keytab: {name: mirror, key: keytab}, kdcs: [kdc, "10.0.0.1:88", "[fd00::1]", "[fd00::2]:88"], serviceRealm: DATA.EXAMPLE.COM, serviceKdcs: [dc], serviceName: broker}
   target: {cluster: tickets}
   mode: OffsetPreserving
 ---

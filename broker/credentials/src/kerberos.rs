@@ -37,6 +37,10 @@ pub struct KerberosSettings {
     pub service_name: String,
     /// The KDCs of the principal's realm, as `host` or `host:port`.
     pub kdcs: Vec<String>,
+    /// The realm of the brokers' principals, if it is another. It must trust the principal's directly.
+    pub service_realm: Option<String>,
+    /// The KDCs of that realm.
+    pub service_kdcs: Vec<String>,
 }
 
 impl KerberosSettings {
@@ -46,18 +50,28 @@ impl KerberosSettings {
     /// The principal or an address is malformed.
     pub fn into_login(self) -> Result<Sasl, String> {
         let principal = PrincipalName::parse(&self.principal, None)?;
-        let conf = single_realm(principal.realm(), self.kdcs)?;
+        let mut conf = single_realm(principal.realm(), self.kdcs)?;
+        if let Some(realm) = self.service_realm {
+            add_kdcs(&mut conf, &realm, self.service_kdcs)?;
+            conf.realm_of_other_hosts = Some(realm);
+        }
+
         let identity = Identity::Keytab { principal, path: self.keytab };
         Ok(Sasl::Gssapi(Arc::new(Tickets::new(vec![identity], self.service_name, conf))))
     }
 }
 
 fn single_realm(realm: &str, kdcs: Vec<String>) -> Result<Krb5Conf, String> {
-    kdcs.iter().try_for_each(|entry| kdc_address(entry).map(drop))?;
     let mut conf = Krb5Conf::default();
     conf.default_realm = Some(realm.to_owned());
-    conf.kdcs.insert(realm.to_owned(), kdcs);
+    add_kdcs(&mut conf, realm, kdcs)?;
     Ok(conf)
+}
+
+fn add_kdcs(conf: &mut Krb5Conf, realm: &str, kdcs: Vec<String>) -> Result<(), String> {
+    kdcs.iter().try_for_each(|entry| kdc_address(entry).map(drop))?;
+    conf.kdcs.entry(realm.to_owned()).or_default().extend(kdcs);
+    Ok(())
 }
 
 /// A JAAS entry of `Krb5LoginModule`.

@@ -22,6 +22,8 @@ pub enum Need {
     Openssl,
     /// MIT's KDC and its tools.
     Kerberos,
+    /// As an Active Directory domain controller.
+    Samba,
     /// To run the health checks for Argo CD.
     Lua,
     ShellCheck,
@@ -54,6 +56,7 @@ impl Need {
             Need::Git => "git",
             Need::Openssl => "openssl",
             Need::Kerberos => "MIT Kerberos",
+            Need::Samba => "Samba",
             Need::Lua => "Lua",
             Need::ShellCheck => "ShellCheck",
             Need::Curl => "curl",
@@ -79,6 +82,7 @@ impl Need {
             Need::Git => vec![require::on_path("git", "git")],
             Need::Openssl => vec![require::on_path("openssl", "openssl")],
             Need::Kerberos => vec![super::kdc::install()],
+            Need::Samba => vec![super::samba::install()],
             Need::Lua => vec![require::on_path("lua5.4", "lua5.4")],
             Need::ShellCheck => vec![require::on_path("shellcheck", "shellcheck")],
             Need::Curl => vec![require::on_path("curl", "curl")],

@@ -156,6 +156,16 @@ pub struct LinkAuthentication {
     #[schemars(length(min = 1, max = 16), inner(length(min = 1, max = 260)))]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub kdcs: Option<Vec<String>>,
+    /// For `kerberos`: the realm of the brokers' principals, if it is not that of `principal`. It must trust that realm
+    /// directly.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 255))]
+    pub service_realm: Option<String>,
+    /// For `kerberos`: the KDCs of `serviceRealm`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 16), inner(length(min = 1, max = 260)))]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub service_kdcs: Option<Vec<String>>,
 }
 
 /// The type of a link's credentials.

@@ -123,6 +123,16 @@ pub struct EndpointAuthentication {
     #[schemars(length(min = 1, max = 16), inner(length(min = 1, max = 260)))]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub kdcs: Option<Vec<String>>,
+    /// For `kerberos`: the realm of the brokers' principals, if it is not that of `principal`. It must trust that realm
+    /// directly.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 255))]
+    pub service_realm: Option<String>,
+    /// For `kerberos`: the KDCs of `serviceRealm`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 16), inner(length(min = 1, max = 260)))]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub service_kdcs: Option<Vec<String>>,
 }
 
 fn is_topic_name(text: &str) -> bool {
@@ -198,6 +208,14 @@ impl WorkerConfig {
                 && given.count() == needed.len()
                 && (login.service_name.is_none() || login.kind == LinkAuthenticationType::Kerberos);
             require(holds, &format!("{side}.authentication"), message);
+
+            let has_realm = login.service_realm.is_some();
+            require(
+                has_realm == login.service_kdcs.is_some()
+                    && (!has_realm || login.kind == LinkAuthenticationType::Kerberos),
+                &format!("{side}.authentication"),
+                "set serviceRealm and serviceKdcs together, and only for the type kerberos",
+            );
         }
         violations
     }

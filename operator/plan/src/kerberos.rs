@@ -63,11 +63,19 @@ impl ServicePrincipals {
         let Some(settings) = listener.kerberos().filter(|it| it.realm.is_some()).map(Kerberos::of) else {
             return all;
         };
-        let keytab = Keytab::parse(keytab).ok();
+        let keytab = Keytab::parse(keytab).unwrap_or_default();
+
+        let account = settings.account_principal();
+        if let Some(account) = &account
+            && !PrincipalName::parse(account, None).is_ok_and(|name| keytab.has_key_for(&name))
+        {
+            all.missing.push(account.clone());
+        }
+
         for host in BTreeSet::from_iter(hosts) {
             let name = PrincipalName::service(&settings.service_name, &host, &settings.realm);
             all.needed.push(name.to_string());
-            if !keytab.as_ref().is_some_and(|keytab| keytab.has_key_for(&name)) {
+            if account.is_none() && !keytab.has_key_for(&name) {
                 all.missing.push(name.to_string());
             }
         }

@@ -13,6 +13,9 @@ pub struct Kerberos {
     pub realm: String,
     /// The first part of the brokers' principals.
     pub service_name: String,
+    /// The account whose keys serve all hosts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    account: Option<String>,
     rules: Vec<String>,
 }
 
@@ -24,17 +27,27 @@ impl Kerberos {
         Self {
             realm: realm.clone().unwrap_or_default(),
             service_name: service_name.as_deref().unwrap_or(DEFAULT_SERVICE_NAME).to_owned(),
+            account: authentication.account.clone(),
             rules: rules.clone().unwrap_or_else(|| vec!["DEFAULT".to_owned()]),
         }
     }
 
+    /// The principal of the account whose keys serve all hosts, if there is one.
+    pub fn account_principal(&self) -> Option<String> {
+        self.account.as_ref().map(|account| format!("{account}@{}", self.realm))
+    }
+
     /// The listener's keys, without their prefix. The bootstrap host and the broker's own have different principals, so
-    /// the entry names none.
+    /// the entry names none, unless they share an account.
     pub(crate) fn entries(&self, keytab: &str) -> [(&'static str, String); 3] {
         let quoted = |text: &str| text.replace('\\', r"\\").replace('"', "\\\"").replace('\n', r"\n");
+        let principal = match self.account_principal() {
+            Some(account) => format!("principal=\"{}\" ottla.keytab.optional=true", quoted(&account)),
+            None => "principal=\"*\"".to_owned(),
+        };
         let jaas = format!(
             "com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true keyTab=\"{}\" \
-             principal=\"*\" ottla.realm=\"{}\";",
+             {principal} ottla.realm=\"{}\";",
             quoted(keytab),
             quoted(&self.realm)
         );

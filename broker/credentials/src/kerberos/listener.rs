@@ -10,6 +10,8 @@ use super::{MODULE, Options, REALM_OPTION, in_entry, missing_service_name, read_
 use crate::{KeyError, Lookup, file};
 
 const RULES: &str = "sasl.kerberos.principal.to.local.rules";
+/// The JAAS option with which a broker starts before its principal's keys exist. Java ignores it.
+const OPTIONAL_KEYTAB_OPTION: &str = "ottla.keytab.optional";
 
 /// Keeps an acceptor's keys equal to a file.
 #[derive(Clone, Debug)]
@@ -38,11 +40,11 @@ impl ListenerKeytab {
         }
         let options = Options::read(entry)?;
         let (path, named) = (options.keytab().ok_or_else(incomplete)?, options.service_name(lookup)?);
+        let is_optional = options.principal.is_none() || options.is_true(OPTIONAL_KEYTAB_OPTION);
         let Options { conf, principal, .. } = options;
-        let service = principal
-            .as_ref()
-            .map(|own| own.primary().to_owned())
-            .or(named)
+        // In Active Directory, the principal may be an account, whose name says nothing about the service.
+        let service = named
+            .or_else(|| principal.as_ref().map(|own| own.primary().to_owned()))
             .ok_or_else(missing_service_name)?;
         let rules = NameRules::parse(lookup(RULES).as_deref().unwrap_or("DEFAULT"))
             .map_err(|reason| KeyError::new(RULES, reason))?;
@@ -53,7 +55,6 @@ impl ListenerKeytab {
             );
             return Err(KeyError::new(RULES, reason));
         }
-        let is_optional = principal.is_none();
         let acceptor = Arc::new(Acceptor::new(AcceptorSettings { service, principal, rules, conf }, replays));
         Ok(Self { acceptor, path, is_optional })
     }

@@ -36,6 +36,8 @@ async fn every_kdc_is_tried_and_named() {
         keytab: keytab.to_path_buf(),
         service_name: "kafka".into(),
         kdcs: kdcs.clone(),
+        service_realm: None,
+        service_kdcs: Vec::new(),
     };
     let Ok(Sasl::Gssapi(tickets)) = settings.into_login() else { panic!() };
     let Err(KdcError::Unavailable(error)) = tickets.ticket("broker").await else { panic!() };

@@ -23,7 +23,7 @@ pub struct AcceptorSettings {
     /// Tickets for every principal of the keytab with this service name are accepted.
     pub service: String,
     /// The JAAS entry's principal, unless it is `*`. It restricts the realm, and its keys also serve hosts that the keytab
-    /// lacks, because the names of one Active Directory account share their keys.
+    /// lacks, because the names of one Active Directory account share their keys. It may name that account.
     pub principal: Option<PrincipalName>,
     /// `sasl.kerberos.principal.to.local.rules`.
     pub rules: NameRules,
@@ -95,11 +95,11 @@ impl Acceptor {
     }
 
     fn serves(&self, name: &PrincipalName) -> bool {
-        let is_host_based = name.components.len() == 2 && name.primary() == self.settings.service;
-        match &self.settings.principal {
-            Some(own) => own.matches(name) || (is_host_based && name.realm == own.realm),
-            None => is_host_based,
-        }
+        let is_host_of = |service: &str| name.components.len() == 2 && name.primary() == service;
+        let Some(own) = &self.settings.principal else { return is_host_of(&self.settings.service) };
+
+        let is_own_service = is_host_of(&self.settings.service) || is_host_of(own.primary());
+        own.matches(name) || (is_own_service && name.realm == own.realm)
     }
 
     /// Evaluates a client's first token.
@@ -179,6 +179,10 @@ impl Acceptor {
             return Ok(Kind::TicketPart.decode(&plain).ok_or(MALFORMED)?);
         }
         Err(match (exact, entries.first()) {
+            _ if holder.components.len() == 1 => format!(
+                "the keys of account {holder} in the broker's keytab do not decrypt the ticket for {name} ({kind}, key \
+                 version {version}); check that this account has that service principal name, and export the keytab again"
+            ),
             _ if !is_known => format!("the broker's keytab has no key for {name}; add this principal to it"),
             (_, None) => format!("the broker's keytab has no {kind} key for {name}; export all of its keys"),
             (None, Some(Entry { version: newest, .. })) => format!(

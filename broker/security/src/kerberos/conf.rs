@@ -19,6 +19,8 @@ pub struct Krb5Conf {
     pub default_cache: Option<String>,
     /// Each realm's `kdc` entries, as they are written.
     pub kdcs: BTreeMap<String, Vec<String>>,
+    /// The realm of the hosts that `[domain_realm]` does not list. No file sets it.
+    pub realm_of_other_hosts: Option<String>,
     realms_of_domains: BTreeMap<String, String>,
     clock_skew_seconds: Option<u32>,
     permitted_types: Option<Vec<EncryptionType>>,
@@ -110,6 +112,7 @@ impl Krb5Conf {
             .into_iter()
             .chain(parents)
             .find_map(|name| self.realms_of_domains.get(name))
+            .or(self.realm_of_other_hosts.as_ref())
             .map(String::as_str)
     }
 

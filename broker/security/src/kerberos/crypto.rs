@@ -43,7 +43,10 @@ impl EncryptionType {
     /// Completes "the ticket uses …" for a type that is not supported.
     pub(super) fn refusal(self) -> String {
         let kind = if matches!(self.0, 1..=3 | 5..=8 | 16 | 23 | 24) { "weak" } else { "unsupported" };
-        format!("the {kind} encryption type {self}; enable AES for the account and export its keytab again")
+        format!(
+            "the {kind} encryption type {self}; enable AES for the account (msDS-SupportedEncryptionTypes in Active \
+             Directory) and export its keytab again"
+        )
     }
 
     fn key_length(self) -> usize {

@@ -180,7 +180,7 @@ impl KdcRequest {
         if !service.matches(&self.service) {
             return Err(KdcError::Refused(format!(
                 "the KDC refers to {service} for {}, and referrals are not followed; map the broker's host to its \
-                 realm under [domain_realm] in krb5.conf",
+                 realm under [domain_realm] in krb5.conf, or set a link's serviceRealm",
                 self.service
             )));
         }
@@ -214,7 +214,7 @@ impl KdcRequest {
                 )
             }
             (7, _) => format!(
-                "unknown principal: the KDC does not know {service}; check the service name, connect to the broker by \
+                "unknown principal: the KDC does not know {service}; check the service name and realm, connect to the broker by \
                  the host name in its principal, or create this one"
             ),
             (8, _) => format!("several accounts have the principal {subject}; remove it from all but one"),

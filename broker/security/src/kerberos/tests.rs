@@ -123,6 +123,29 @@ fn only_the_services_own_keys_open_a_ticket() {
 }
 
 #[test]
+fn the_key_of_an_account_opens_tickets_for_its_service_alone() {
+    let account = issuer("svc-broker", 1);
+    let settings = AcceptorSettings {
+        service: "kafka".into(),
+        principal: Some(name("svc-broker")),
+        rules: NameRules::default(),
+        conf: conf("[libdefaults]\ndefault_realm = A.COM").unwrap(),
+    };
+    let acceptor = Acceptor::new(settings, ReplayCache::default());
+    let other_account = issuer("alice", 1);
+    acceptor.set_keytab(Keytab::parse(&Issuer::keytab(&[&account, &other_account])).unwrap()).unwrap();
+    let attempt = |holder: &Issuer, service| {
+        let mut issuer = holder.clone();
+        issuer.service = name(service);
+        log_in(&acceptor, &ticket(&issuer, "app"), NOW)
+    };
+
+    assert_eq!(attempt(&account, "kafka/b0").unwrap(), "app");
+    refused(attempt(&account, "HTTP/b0"), "is for HTTP/b0@A.COM");
+    refused(attempt(&other_account, "kafka/b0"), "keys of account svc-broker@A.COM");
+}
+
+#[test]
 fn weak_types_are_refused_by_name() {
     let weak = Issuer::new(name("kafka/b0"), EncryptionType(23), &mut random);
     let acceptor = acceptor_with("", &[&issuer("kafka/b0", 1)]);

@@ -116,6 +116,16 @@ pub(super) const AUTHENTICATION: &[Rule<ListenerAuthentication>] = &[
         holds: |it| it.service_name.as_deref().is_none_or(is_plain),
     },
     Rule {
+        field: "account",
+        message: "set it only for type kerberos, to an account's name without its realm, such as svc-kafka",
+        cel: "!has(self.account) || self.type == 'kerberos' && self.account.matches('^[A-Za-z0-9._-]*[$]?$')",
+        holds: |it| {
+            // The name of a computer account or managed service account ends with `$`.
+            let is_name = |account: &str| is_plain(account.strip_suffix('$').unwrap_or(account));
+            it.account.as_deref().is_none_or(|account| it.kind == Type::Kerberos && is_name(account))
+        },
+    },
+    Rule {
         field: "principalToLocalRules",
         message: "write one rule in each entry, DEFAULT or RULE:[n:format](regex)s/from/to/, without a comma",
         cel: "!has(self.principalToLocalRules) || self.principalToLocalRules.all(rule, \

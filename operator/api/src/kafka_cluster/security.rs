@@ -101,6 +101,11 @@ pub struct ListenerAuthentication {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub service_name: Option<String>,
+    /// For `kerberos`: the Active Directory account that has the brokers' service principal names, without its realm. The
+    /// keytab then needs only that account's keys.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub account: Option<String>,
     /// For `kerberos`: Kafka's `sasl.kerberos.principal.to.local.rules`, one in each entry. Defaults to `DEFAULT`,
     /// which makes `alice@REALM` and `alice/host@REALM` the user `alice`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

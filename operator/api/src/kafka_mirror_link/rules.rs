@@ -190,12 +190,34 @@ pub(super) const AUTHENTICATION: &[Rule<LinkAuthentication>] = &[
         field: "kdcs",
         message: "write one host or host:port in each entry, as in kdc.example.com:88",
         cel: r"!has(self.kdcs) || self.kdcs.all(kdc, kdc.matches('^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$'))",
+        holds: |it| it.kdcs.iter().flatten().all(|kdc| is_kdc(kdc)),
+    },
+    Rule {
+        field: "",
+        message: "set serviceRealm and serviceKdcs together, and only for the type kerberos",
+        cel: "has(self.serviceRealm) == has(self.serviceKdcs) && (self.type == 'kerberos' || !has(self.serviceRealm))",
         holds: |it| {
-            let mut kdcs = it.kdcs.iter().flatten();
-            kdcs.all(|kdc| !kdc.contains(' ') && (is_address(kdc) || is_address(&format!("{kdc}:88"))))
+            it.service_realm.is_some() == it.service_kdcs.is_some()
+                && (it.kind == LinkAuthenticationType::Kerberos || it.service_realm.is_none())
         },
     },
+    Rule {
+        field: "serviceRealm",
+        message: "use the name of one realm, such as EXAMPLE.COM: letters, digits, '.', '_' and '-'",
+        cel: "!has(self.serviceRealm) || self.serviceRealm.matches('^[A-Za-z0-9._-]*$')",
+        holds: |it| it.service_realm.as_deref().is_none_or(is_topic_text),
+    },
+    Rule {
+        field: "serviceKdcs",
+        message: "write one host or host:port in each entry, as in kdc.example.com:88",
+        cel: r"!has(self.serviceKdcs) || self.serviceKdcs.all(kdc, kdc.matches('^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$'))",
+        holds: |it| it.service_kdcs.iter().flatten().all(|kdc| is_kdc(kdc)),
+    },
 ];
+
+fn is_kdc(entry: &str) -> bool {
+    !entry.contains(' ') && (is_address(entry) || is_address(&format!("{entry}:88")))
+}
 
 pub(super) const MIRROR_MAKER2: &[Rule<MirrorMaker2>] = &[
     Rule {

@@ -169,6 +169,8 @@ impl Loader<'_> {
             keytab,
             service_name: login.service_name.as_deref().unwrap_or(api::DEFAULT_SERVICE_NAME).to_owned(),
             kdcs: login.kdcs.clone().unwrap_or_default(),
+            service_realm: login.service_realm.clone(),
+            service_kdcs: login.service_kdcs.clone().unwrap_or_default(),
         };
         settings.into_login().map_err(|error| ("authentication", error))
     }

@@ -71,6 +71,8 @@ impl Access {
             keytab_file: None,
             service_name: None,
             kdcs: None,
+            service_realm: None,
+            service_kdcs: None,
         };
         let authentication = match listener.spec.authentication_type() {
             None => None,
@@ -145,6 +147,8 @@ impl KafkaMirrorLink {
                 keytab_file: names.remove(KEYTAB),
                 service_name: login.service_name.clone(),
                 kdcs: login.kdcs.clone(),
+                service_realm: login.service_realm.clone(),
+                service_kdcs: login.service_kdcs.clone(),
             }),
             ..Endpoint::default()
         };
