@@ -10,6 +10,7 @@ mod configs;
 mod delegation_tokens;
 mod elections;
 mod features;
+mod follower_lag;
 mod group_kinds;
 mod groups;
 mod mirror;
@@ -36,6 +37,7 @@ pub use configs::{
 pub use delegation_tokens::DelegationToken;
 pub use elections::ElectionType;
 pub use features::{Feature, UpgradeType};
+pub use follower_lag::FollowerLag;
 pub use group_kinds::StreamsTasks;
 pub use groups::{DescribedGroup, DescribedMember, ListedGroup};
 pub use mirror::{MirrorChange, MirrorMark, MirrorTopic};

@@ -19,6 +19,7 @@ mod config;
 mod connection;
 mod consumer;
 mod error;
+mod failure_streak;
 mod fetcher;
 mod group;
 mod metadata;
@@ -30,8 +31,8 @@ pub use admin::{
     ActiveProducer, AlterConfig, AlterConfigOp, BackupState, BucketState, ConfigEntry, ConfigResource,
     ConfigResourceType, ConfigSource, ControllerListener, CreateTopic, CreatedTopic, DelegationToken,
     DescribedCluster, DescribedGroup, DescribedMember, DescribedPartition, DescribedTopic,
-    DescribedTransaction, ElectionType, Feature, HangingTransaction, ListedGroup, ListedOffset, ListedPoint,
-    ListedTransaction, LogDir, LogDirReplica, MirrorChange, MirrorMark, MirrorTopic, NamedPoint,
+    DescribedTransaction, ElectionType, Feature, FollowerLag, HangingTransaction, ListedGroup, ListedOffset,
+    ListedPoint, ListedTransaction, LogDir, LogDirReplica, MirrorChange, MirrorMark, MirrorTopic, NamedPoint,
     NewPartitions, OffsetCommit, OffsetKind, OffsetSpec, PointPage, PointRequest, PointSummary,
     PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity, Reassignment, Recovery, RemoteProblem,
     RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage, RestoreState, ScramChange, ScramCredentials,
@@ -39,7 +40,7 @@ pub use admin::{
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,
-    OpenTransaction, TransactionalProducer,
+    OpenTransaction, TransactionalProducer, TransferWindow,
 };
 pub use client::{Client, Lane};
 pub use config::ClientConfig;
@@ -48,6 +49,7 @@ pub use connection::{
 };
 pub use consumer::{Consumer, ConsumerConfig, StartAt};
 pub use error::{BrokerError, ClientError, RetryClass};
+pub use failure_streak::FailureStreak;
 pub use fetcher::{Fetched, FetchedPartition, FetchedRecords, Fetcher, FetcherConfig, IsolationLevel};
 pub use group::{Assignment, Assignor, GroupConfig, GroupMember, GroupStatus, Rank, RankedMember};
 pub use metadata::{Broker, Metadata, Partition, Topic};

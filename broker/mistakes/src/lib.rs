@@ -99,6 +99,8 @@ mistakes! {
     Replication {
         /// A throttled fetch waits for its whole maximum wait time, even if the throttle ends earlier.
         ThrottledFetchSleepsOn
+        /// After a heartbeat has timed out, the next uses the same connection.
+        HeartbeatsKeepASilentConnection
         /// A record is committed once the fastest in-sync replica has it, not the slowest.
         FastestReplicaCommits
         /// Records sent to a follower count as replicated before the follower confirms them.

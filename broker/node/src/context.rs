@@ -1,5 +1,7 @@
 //! The context that all parts of a node share: the environment, the configuration, the node's identity and its tasks.
 
+mod expiry_clock;
+mod peer_failures;
 mod stall_lock;
 mod turn;
 
@@ -10,12 +12,14 @@ use std::time::Duration;
 use controller::config::NodeConfigs;
 use env::Env;
 use image::MetadataImage;
-use model::{BrokerEpoch, Uuid};
+use model::{BrokerEpoch, TimestampMs, Uuid};
 use tokio::sync::{Notify, oneshot, watch};
 
 use crate::config::{DynamicConfig, NodeConfig};
 use crate::metrics::Metrics;
+use expiry_clock::ExpiryClock;
 
+pub(crate) use peer_failures::PeerFailures;
 pub(crate) use stall_lock::{STALL_CHECK_INTERVAL, StallLock};
 pub(crate) use turn::Turn;
 
@@ -29,6 +33,7 @@ pub(crate) struct NodeContext<E: Env> {
     /// Distinguishes this process from earlier ones with the same node id.
     pub(crate) incarnation_id: Uuid,
     cluster_id: String,
+    expiry_clock: ExpiryClock,
     /// The broker epoch; -1 until this incarnation is registered.
     epoch: AtomicI64,
     registered: Notify,
@@ -42,6 +47,7 @@ impl<E: Env> NodeContext<E> {
         Self {
             incarnation_id: Uuid::from_random(|| env.random_u64()),
             dynamic: watch::Sender::new(DynamicConfig::new(&config, &MetadataImage::default())),
+            expiry_clock: ExpiryClock::new(&env),
             env,
             config,
             metrics: Arc::default(),
@@ -55,6 +61,11 @@ impl<E: Env> NodeContext<E> {
 
     pub(crate) fn cluster_id(&self) -> &str {
         &self.cluster_id
+    }
+
+    /// The [time](expiry_clock) with which to compare the stored timestamp of something that is kept for `lifetime`.
+    pub(crate) fn expiry_time(&self, lifetime: Duration) -> TimestampMs {
+        self.expiry_clock.read(&self.env, lifetime)
     }
 
     /// This node's static configuration, combined with the dynamic configs of `image`.
@@ -195,19 +206,19 @@ impl<E: Env> NodeContext<E> {
     }
 }
 
-/// Runs a log operation in its own task, so that it completes even if the caller is cancelled. A cancelled fsync could
+/// Starts a log operation in its own task, so that it completes even if the caller is cancelled. A cancelled fsync could
 /// fail unnoticed, and a cancelled truncation would leave truncated records in the file.
-pub(crate) async fn spawn_detached<E: Env, T: Send + 'static>(
+pub(crate) fn spawn_detached<E: Env, T: Send + 'static, F: Future<Output = T> + Send + 'static>(
     env: &E,
     name: &'static str,
-    work: impl Future<Output = T> + Send + 'static,
-) -> T {
+    work: F,
+) -> impl Future<Output = T> + use<E, T, F> {
     let (sender, ended) = oneshot::channel();
     env.spawn(name, async move {
         // The caller may have been cancelled.
         let _ = sender.send(work.await);
     });
-    output_of(ended).await
+    output_of(ended)
 }
 
 async fn output_of<T>(ended: oneshot::Receiver<T>) -> T {

@@ -19,6 +19,7 @@ mod describe_topic_partitions;
 mod envelope;
 mod fetch;
 mod find_coordinator;
+mod follower_lag;
 mod forwarding;
 mod group_kinds;
 mod groups;

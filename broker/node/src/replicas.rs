@@ -30,7 +30,7 @@ use crate::metrics::{Counter, Traffic};
 use crate::raft::{ControllerChannel, MetadataCache};
 use crate::remote::RemoteStorage;
 use fetch_session::FetchSessions;
-use fetcher::FetcherManager;
+use fetcher::{FetcherManager, Lag};
 use isr::IsrUpdater;
 use longest_log::LogComparison;
 use remote_recovery::RemoteRecovery;
@@ -134,6 +134,11 @@ impl<E: Env> ReplicaManager<E> {
         self.logs.table.all().iter().for_each(|partition| _ = partition.resign());
     }
 
+    /// Why the replicas outside their ISRs are behind, for each of their leaders.
+    pub(crate) fn follower_lag(&self) -> Vec<Lag> {
+        self.fetchers.lag()
+    }
+
     /// A partition as a fetch request names it.
     fn partition_by_key(&self, topic: &TopicKey, partition: i32) -> Option<Arc<Partition<E>>> {
         match topic {
@@ -165,20 +170,18 @@ impl<E: Env> ReplicaManager<E> {
         }
     }
 
-    /// Waits until an append is flushed, if its topic requires that, and with `needs_all` until it is committed.
+    /// Waits until an append is flushed, if its topic requires that, and committed.
     pub(crate) async fn wait_for_append(
         &self,
         partition: &Arc<Partition<E>>,
         written: LeaderAppend,
-        needs_all: bool,
         deadline: Instant,
     ) -> Result<(), ErrorCode> {
         let end = written.info.last_offset.plus(1);
         if written.info.is_flush_due {
-            // The box keeps this future small: a request for markers holds one for each partition.
-            Box::pin(self.logs.flush(partition, end)).await.map_err(|error| error.code())?;
+            self.logs.flush(partition, end).await.map_err(|error| error.code())?;
         }
-        match needs_all && written.awaits_followers {
+        match written.awaits_followers {
             true => partition.wait_for_commit(&self.node.env, written.epoch, end, deadline).await,
             false => Ok(()),
         }

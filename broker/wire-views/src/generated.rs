@@ -109,6 +109,8 @@ mod describe_configs_request;
 mod describe_configs_response;
 mod describe_delegation_token_request;
 mod describe_delegation_token_response;
+mod describe_follower_lag_request;
+mod describe_follower_lag_response;
 mod describe_groups_request;
 mod describe_groups_response;
 mod describe_log_dirs_request;
@@ -413,6 +415,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::DescribeConfigsResponse>(Kind::Response),
     MessageType::of::<wire::DescribeDelegationTokenRequest>(Kind::Request(41)),
     MessageType::of::<wire::DescribeDelegationTokenResponse>(Kind::Response),
+    MessageType::of::<wire::DescribeFollowerLagRequest>(Kind::Request(20014)),
+    MessageType::of::<wire::DescribeFollowerLagResponse>(Kind::Response),
     MessageType::of::<wire::DescribeGroupsRequest>(Kind::Request(15)),
     MessageType::of::<wire::DescribeGroupsResponse>(Kind::Response),
     MessageType::of::<wire::DescribeLogDirsRequest>(Kind::Request(35)),

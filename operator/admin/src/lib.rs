@@ -2,6 +2,7 @@
 //! nothing.
 
 pub mod backup;
+pub mod follower_lag;
 pub mod lag;
 pub mod link;
 pub mod log_range;

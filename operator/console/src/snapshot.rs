@@ -45,6 +45,8 @@ pub struct Snapshot {
     pub reassignments: Result<BTreeMap<TopicPartition, Reassignment>>,
     /// `min.insync.replicas` of the topics that have a replica out of sync.
     pub min_isr: BTreeMap<String, usize>,
+    /// Why replicas are out of sync, failures first.
+    pub follower_lags: Vec<client::FollowerLag>,
     pub groups: Result<Vec<Group>>,
     /// Whether the brokers list only the groups that the user may describe.
     pub hides_groups: bool,

@@ -96,6 +96,8 @@ reasons! {
         AllNodesReady,
         /// Clients can read and write, although a node is down.
         AllPartitionsLed,
+        /// Every replica is in its ISR.
+        AllReplicasInSync,
         /// This area of reconciliation has no work and no problem.
         AsWanted,
         /// `spec.config` has [authorizer keys](../operations/turn-on-authorization.md#super-users) that have no
@@ -119,8 +121,12 @@ reasons! {
         /// No majority of the controllers is in contact. See [An unavailable
         /// cluster](../runbooks/unavailable-cluster.md).
         QuorumLost,
+        /// The named brokers are catching up, or do not respond.
+        ReplicasBehind,
         /// One Kubernetes node runs several replicas of a partition.
         ReplicasShareNode,
+        /// A broker cannot copy from a leader. The message has [the cause](../operations/networks.md#a-replica-stays-behind).
+        ReplicationFailing,
         /// No Kubernetes node runs a majority of the voters or several replicas of a partition.
         Spread,
         /// A PVC is [80% full](../runbooks/full-disk.md).
@@ -511,6 +517,9 @@ reasons! {
         GroupSyncFailed,
         /// The worker's file, or a file that it names, is invalid. Fix the named line.
         InvalidConfig,
+        /// A partition has records to copy, and [its copy does not advance](mirror-links.md#slow-and-distant-networks).
+        /// Check the network between the worker and the brokers that the message names.
+        NoProgress,
         /// A transaction on the source holds back a promotion, or has held back the copy for a minute. Commit
         /// or abort it, or wait for its timeout.
         OpenTransaction,
@@ -551,6 +560,9 @@ reasons! {
         TargetUnavailable,
         /// The target cannot keep offsets. Upgrade all its nodes, or use mode `MirrorMaker2`.
         TargetUnsupported,
+        /// The promotion of a link back waits, because a compacted topic [may still have deleted
+        /// keys](../operations/disaster-recovery.md#compacted-topics). Approve a new copy, or accept the warning.
+        TombstonesAtRisk,
         /// The topic would be copied back to its origin, or its copy has another origin. Exclude it from one
         /// link, or use `naming: Prefixed`.
         TopicHasAnotherOrigin,

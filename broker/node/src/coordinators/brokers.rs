@@ -9,7 +9,7 @@ use env::Env;
 use model::NodeId;
 use parking_lot::Mutex;
 
-use crate::context::NodeContext;
+use crate::context::{NodeContext, PeerFailures};
 use crate::raft::MetadataCache;
 use crate::replicas::connect_to_broker;
 
@@ -23,6 +23,7 @@ pub(crate) struct BrokerConnections<E: Env> {
     /// The end of the client id.
     purpose: &'static str,
     idle: Mutex<BTreeMap<NodeId, Vec<Connection<E>>>>,
+    failures: PeerFailures,
 }
 
 impl<E: Env> BrokerConnections<E> {
@@ -31,7 +32,13 @@ impl<E: Env> BrokerConnections<E> {
         metadata: &Arc<MetadataCache>,
         purpose: &'static str,
     ) -> Self {
-        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), purpose, idle: Mutex::default() }
+        Self {
+            node: Arc::clone(node),
+            metadata: Arc::clone(metadata),
+            purpose,
+            idle: Mutex::default(),
+            failures: PeerFailures::new(purpose),
+        }
     }
 
     /// Sends the request that `build` makes for the highest common version. It fails as soon as the metadata shows that
@@ -53,7 +60,10 @@ impl<E: Env> BrokerConnections<E> {
         };
         let response = tokio::select! {
             biased;
-            response = exchange => response,
+            response = exchange => {
+                self.failures.record(broker, &response, self.node.env.now());
+                response
+            }
             () = self.fenced(broker) => Err(ClientError::Invalid(format!("broker {broker} is fenced"))),
         };
         // The other connections may lead to a process that is gone too.

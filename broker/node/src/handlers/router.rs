@@ -166,6 +166,7 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::TxnOffsetCommit => respond_with(coordinators, call, body, h::txn_offset_commit::handle),
             ApiKey::DescribeProducers => respond_with(replicas, call, body, h::describe_producers::handle),
             ApiKey::DescribeTraffic => respond_with(replicas, call, body, h::traffic::describe),
+            ApiKey::DescribeFollowerLag => respond_with(replicas, call, body, h::follower_lag::describe),
             ApiKey::DescribeRemoteStorage => {
                 respond(call, body, |call, request| h::remote_storage::describe(self.clone(), call, request))
             }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use client::FailureStreak;
 use controller::{
     decide_broker_heartbeat, decide_register_broker, decide_register_controller, supported_features,
 };
@@ -248,18 +249,26 @@ impl<E: Env> Membership<E> {
             image.cluster.brokers.values().filter(|other| other.in_controlled_shutdown).count()
         };
         let mut known_count = leaving_count();
-        let (mut is_connected, mut is_fenced) = (true, false);
+        let mut is_connected = true;
+        let mut is_fenced = false;
+        let mut streak = FailureStreak::default();
+        let mut pause = interval;
+        let mut limit = interval;
         loop {
             let another_leaves = commits.wait_for(|_| {
                 let before = std::mem::replace(&mut known_count, leaving_count());
                 known_count > before
             });
-            env::timeout(&self.node.env, interval, another_leaves).await;
-            // A heartbeat without a response must not block the next one, which may go to another controller.
-            let result = env::timeout(&self.node.env, interval, self.heartbeat()).await;
+            env::timeout(&self.node.env, pause, another_leaves).await;
+
+            let result = self.heartbeat_within(&mut limit).await;
+            // A heartbeat that timed out has used up the interval, and the session must not expire over it.
+            pause = if result.is_none() { RETRY_BACKOFF } else { interval };
+
             let was_connected = std::mem::replace(&mut is_connected, matches!(result, Some(Ok(_))));
             match result {
                 Some(Ok(response)) => {
+                    streak.record_success();
                     if !was_connected {
                         tracing::info!("heartbeats to the active controller succeed again");
                     }
@@ -275,11 +284,17 @@ impl<E: Env> Membership<E> {
                     tracing::warn!(%error,
                         "failed to send a heartbeat to the active controller; retrying. Check the controller quorum")
                 }
-                None if was_connected => {
-                    tracing::warn!(waited = ?interval,
-                        "heartbeat to the active controller timed out; retrying. Check the controller quorum")
+                None => {
+                    let is_lasting = streak.record_failure(self.node.env.now()).is_some();
+                    if was_connected || is_lasting {
+                        tracing::warn!(
+                            controller = self.controller.describe_target(),
+                            "heartbeat to the active controller timed out; retrying on a new connection. Check the controller quorum"
+                        )
+                    }
                 }
-                _ => {}
+                // The controller channel reports errors that last.
+                Some(Err(_)) => {}
             }
         }
     }
@@ -294,14 +309,37 @@ impl<E: Env> Membership<E> {
         }
         self.is_leaving.store(true, Ordering::Release);
         let end = self.node.env.now() + self.node.config.cluster.broker_session_timeout;
+        let mut limit = self.node.config.cluster.broker_heartbeat_interval;
         loop {
             let has_timed_out = self.node.env.now() >= end;
-            match self.heartbeat().await {
-                Ok(response) if response.should_shut_down || has_timed_out => return Ok(()),
-                Err(error) if !error.is_controller_unavailable() || has_timed_out => return Err(error),
+            let result = if has_timed_out {
+                Some(self.heartbeat().await)
+            } else {
+                self.heartbeat_within(&mut limit).await
+            };
+            match result {
+                Some(Ok(response)) if response.should_shut_down || has_timed_out => return Ok(()),
+                Some(Err(error)) if !error.is_controller_unavailable() || has_timed_out => return Err(error),
                 _ => self.node.env.sleep(RETRY_BACKOFF).await,
             }
         }
+    }
+
+    /// Sends one heartbeat; `None` if it times out. The next then uses a new connection, long before the request timeout
+    /// would close a dead one. It also gets a longer `limit`, because connecting and logging in may be what takes long.
+    async fn heartbeat_within(
+        &self,
+        limit: &mut Duration,
+    ) -> Option<Result<wire::BrokerHeartbeatResponse, RecordError>> {
+        let config = &self.node.config.cluster;
+        let result = env::timeout(&self.node.env, *limit, self.heartbeat()).await;
+        if result.is_some() {
+            *limit = config.broker_heartbeat_interval;
+        } else {
+            *limit = (*limit * 2).min(config.broker_session_timeout);
+            self.controller.reconnect();
+        }
+        result
     }
 
     /// Sends one heartbeat, which also requests the controlled shutdown once that has begun.

@@ -231,6 +231,7 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::ManageBackup,
     ApiKey::RestoreTopic,
     ApiKey::ListRecoveryPoints,
+    ApiKey::DescribeFollowerLag,
 ];
 
 /// Whether ApiVersions names this API on such a listener.

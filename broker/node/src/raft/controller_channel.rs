@@ -9,7 +9,7 @@ use wire::ApiKey;
 
 use super::log::ConnectionKind;
 use super::{ActiveController, MetadataLog, RecordError};
-use crate::context::NodeContext;
+use crate::context::{NodeContext, PeerFailures};
 
 /// Sends requests to the current leader of the quorum.
 pub(crate) struct ControllerChannel<E: Env> {
@@ -17,6 +17,7 @@ pub(crate) struct ControllerChannel<E: Env> {
     raft: Arc<MetadataLog<E>>,
     /// Handles the requests while this node is the leader.
     pub(crate) local: Arc<ActiveController<E>>,
+    failures: PeerFailures,
 }
 
 impl<E: Env> ControllerChannel<E> {
@@ -25,7 +26,7 @@ impl<E: Env> ControllerChannel<E> {
         raft: Arc<MetadataLog<E>>,
         local: Arc<ActiveController<E>>,
     ) -> Self {
-        Self { node, raft, local }
+        Self { node, raft, local, failures: PeerFailures::new("active-controller") }
     }
 
     /// Runs `decide` if this node is the active controller, and otherwise sends `request` to the one that is.
@@ -37,6 +38,22 @@ impl<E: Env> ControllerChannel<E> {
         match self.raft.is_active() {
             true => self.local.decide(decide).await,
             false => self.forward(request).await,
+        }
+    }
+
+    /// Makes later requests open a new connection, because the present one may be dead. The controller may also be only
+    /// slow, so the requests in flight continue.
+    pub(crate) fn reconnect(&self) {
+        mistakes::inject!(HeartbeatsKeepASilentConnection => return);
+        self.raft.retire_connections(ConnectionKind::Controller);
+    }
+
+    /// The active controller and its address, for messages.
+    pub(crate) fn describe_target(&self) -> String {
+        let Some(leader) = self.raft.leader().borrow().node else { return "unknown".to_owned() };
+        match self.raft.address_of(leader) {
+            Some(address) => format!("{leader} at {address}"),
+            None => leader.to_string(),
         }
     }
 
@@ -71,7 +88,10 @@ impl<E: Env> ControllerChannel<E> {
         };
         tokio::select! {
             biased;
-            response = response => response,
+            response = response => {
+                self.failures.record(other, &response, self.node.env.now());
+                response
+            }
             // A former leader may never respond.
             () = replaced => Err(RecordError::NotLeader),
         }

@@ -5,9 +5,11 @@
 //! disk stalls is left out; the others continue.
 
 mod epochs;
+mod failures;
 mod first_copy;
 mod followed;
 mod jobs;
+mod lag;
 mod lanes;
 mod response;
 mod rounds;
@@ -35,7 +37,10 @@ use super::{Logs, Remote};
 use crate::context::NodeContext;
 use crate::logs::{LogOwner, PartitionKey};
 use crate::raft::MetadataCache;
+use failures::FetchFailures;
 use rounds::Rounds;
+
+pub(super) use lag::Lag;
 
 /// A partition's first backoff, which doubles up to `replica.fetch.backoff.ms`. It is short because the new leader
 /// usually just lacks the latest metadata, and writes wait meanwhile.
@@ -82,6 +87,7 @@ pub(super) struct FetcherManager<E: Env> {
     remote: Option<Arc<Remote<E>>>,
     truncations: Arc<Truncations<E>>,
     throttle: ReplicationThrottle<E>,
+    failures: FetchFailures,
     generation: Mutex<Generation<E>>,
 }
 
@@ -101,6 +107,7 @@ impl<E: Env> FetcherManager<E> {
             remote,
             truncations: Arc::clone(truncations),
             throttle: ReplicationThrottle::of_follower(node, metadata),
+            failures: FetchFailures::new(&node.config),
             generation: Mutex::new(Generation { count_per_leader: 1, fetchers, tasks, earlier_tasks }),
         }
     }

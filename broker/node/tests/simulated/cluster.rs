@@ -1,6 +1,7 @@
 //! A cluster of three combined broker and controller nodes on simulated hosts.
 
 mod addresses;
+mod clock_steps;
 mod compaction;
 mod controller;
 mod coordinator_batches;
@@ -9,6 +10,7 @@ mod crashes;
 mod current_leader;
 mod damage;
 mod disks;
+mod flushes;
 mod full_disks;
 mod grown_internal_topics;
 mod idle_partitions;
@@ -16,7 +18,10 @@ mod liveness;
 mod log_lines;
 mod mirror;
 mod nearest_replica;
+mod network_faults;
 mod offsets;
+mod power_loss;
+mod producer_ids;
 mod quorum;
 mod repair;
 mod replicas;

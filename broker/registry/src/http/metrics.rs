@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use axum::extract::{MatchedPath, Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
+use client::FailureStreak;
 use parking_lot::Mutex;
 use process::http::{self, StatusCode};
 use process::metrics::{self, Text};
@@ -38,6 +39,7 @@ impl App {
     /// Loads the topic, and then follows it while there are no requests.
     pub async fn follow(&self) {
         let (started, mut is_loaded, mut is_failing) = (Instant::now(), false, false);
+        let mut streak = FailureStreak::default();
         loop {
             match self.log.read().await {
                 Ok(view) if !is_loaded => {
@@ -52,7 +54,11 @@ impl App {
                 }
                 Ok(_) => {}
                 Err(error) => {
-                    tracing::warn!(error = error.message, "failed to read the topic; retrying");
+                    let is_lasting =
+                        streak.record_failure(model::Instant::from_origin(started.elapsed())).is_some();
+                    if !is_failing || is_lasting {
+                        tracing::warn!(error = error.message, "failed to read the topic; retrying");
+                    }
                     is_failing = true;
                 }
             }

@@ -138,6 +138,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::ManageBackup, Some((0, 0)), None),
     (ApiKey::RestoreTopic, Some((0, 0)), None),
     (ApiKey::ListRecoveryPoints, Some((0, 0)), None),
+    (ApiKey::DescribeFollowerLag, Some((0, 0)), None),
 ];
 
 #[cfg(test)]

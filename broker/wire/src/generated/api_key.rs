@@ -106,4 +106,5 @@ crate::api_key::api_keys! {
     20011 ManageBackup 0..=0 Some(0);
     20012 RestoreTopic 0..=0 Some(0);
     20013 ListRecoveryPoints 0..=0 Some(0);
+    20014 DescribeFollowerLag 0..=0 Some(0);
 }

@@ -13,10 +13,11 @@ use crate::output::counted;
 pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
     let cluster = client.describe_cluster().await?;
     let metadata = client.all_topics().await?;
-    let (quorum, reassignments, unresponsive, tiering) = tokio::join!(
+    let (quorum, reassignments, unresponsive, lags, tiering) = tokio::join!(
         client.describe_quorum(),
         client.list_partition_reassignments(),
         crate::nodes::unresponsive(client),
+        admin::follower_lag::read(client, &metadata),
         admin::tiering::Tiering::read(client, client::RemoteSelection::None)
     );
     let (mut count, mut offline, mut under_replicated) = (0, Vec::new(), Vec::new());
@@ -79,6 +80,15 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
     let quorum = quorum.ok().map(|quorum| {
         json!({"leader": quorum.leader.0, "voters": quorum.voters.iter().map(|voter| voter.id.0).collect::<Vec<_>>()})
     });
+    let lags = lags.iter().map(|lag| {
+        json!({
+            "follower": lag.follower.0,
+            "leader": lag.leader.0,
+            "partitions": lag.partition_count,
+            "failing": lag.is_failing,
+            "message": lag.to_string(),
+        })
+    });
     Ok(json!({
         "health": health,
         "healthy": health == "Ready",
@@ -92,6 +102,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
             "count": count,
             "offline": offline,
             "underReplicated": under_replicated,
+            "lagCauses": lags.collect::<Vec<_>>(),
             "reassigning": reassignments.ok().map(|all| all.len()),
         },
     }))

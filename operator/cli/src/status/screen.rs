@@ -264,6 +264,11 @@ fn brokers(screen: &mut Screen, cluster: &Value) {
             screen.entry("", &format!("{} {what}: {}", names.len(), list.join(" ")), 3);
         }
     }
+    screen.list(
+        "Behind",
+        items(&partitions["lagCauses"]).iter().map(|lag| text(&lag["message"]).to_owned()),
+        3,
+    );
 }
 
 /// Labelled lines.

@@ -75,7 +75,10 @@ fn health(snapshot: &Snapshot, counts: &BTreeMap<Health, usize>) -> (&'static st
         [one] => Some(format!("broker {one} is down or restarting")),
         several => Some(format!("brokers {} are down or restarting", several.join(", "))),
     };
-    let cause = down.as_ref().map(|down| format!(", because {down}")).unwrap_or_default();
+    let failing = snapshot.follower_lags.iter().find(|lag| lag.is_failing).map(ToString::to_string);
+    let causes: Vec<&str> = down.iter().chain(&failing).map(String::as_str).collect();
+    let cause =
+        if causes.is_empty() { String::new() } else { format!(", because {}", causes.join(", and ")) };
     let partitions =
         |count: usize| format!("{} {}", counted(count, "partition"), if count == 1 { "is" } else { "are" });
     let offline_dirs =

@@ -17,6 +17,7 @@ an event. |
 | `Available` | clusters | `True` when the quorum has a leader, and every partition has a leader that \
 responds, enough in-sync replicas and disk space. An outage is reported after 10 s. |
 | `StorageHealthy` | clusters | `False` while a PersistentVolumeClaim (PVC) is nearly full or full. |
+| `ReplicasInSync` | clusters | `False` while a replica is outside its ISR, with the cause. |
 | `ReplicasSpread` | clusters | `False` while replicas or voters share a Kubernetes node. Only a warning. \
 |
 | `RemoteStorageReady` | clusters | Present with a bucket; `True` when every broker can use it. It affects \

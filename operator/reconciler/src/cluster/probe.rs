@@ -6,11 +6,14 @@ mod bucket;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use client::{BucketState, Client, ClientConfig, ConfigResource, LogDir, Metadata, RemoteSelection};
+use client::{
+    BucketState, Client, ClientConfig, ClientError, ConfigResource, FollowerLag, LogDir, Metadata,
+    RemoteSelection,
+};
 use env::Env;
 use futures::future::join_all;
 use model::{NodeId, TopicPartition};
-use plan::cluster::{DiskSpace, Probe, ProbedPartition, Target};
+use plan::cluster::{DiskSpace, Probe, ProbedLag, ProbedPartition, Target};
 
 /// How long the nodes have to respond, and then one broker to report the partitions.
 const STEP_TIMEOUT: Duration = Duration::from_secs(4);
@@ -23,6 +26,8 @@ pub(super) type Connections<E> = BTreeMap<String, Client<E>>;
 #[derive(Default)]
 struct Responses {
     has_responded: bool,
+    broker_error: Option<String>,
+    lags: Option<Vec<ProbedLag>>,
     voters: Option<BTreeSet<i32>>,
     volumes: Option<Vec<Option<DiskSpace>>>,
     bucket: Option<BucketState>,
@@ -55,6 +60,8 @@ pub(super) async fn probe<E: Env>(
             true => probe.responding.insert(target.node_id),
             false => probe.unresponsive.insert(target.node_id),
         };
+        probe.broker_error = probe.broker_error.or(responses.broker_error);
+        probe.lags.extend(responses.lags.map(|lags| (target.node_id, lags)));
         probe.volumes.extend(responses.volumes.map(|volumes| (target.node_id, volumes)));
         probe
             .buckets
@@ -98,10 +105,15 @@ async fn ask<E: Env>(client: &Client<E>, target: &Target, responses: &mut Respon
             client.describe_quorum().await.err().is_none_or(|error| error.code().is_some());
         return;
     }
-    responses.has_responded = client.describe_cluster().await.is_ok();
-    if !responses.has_responded {
+    if let Err(error) = client.describe_cluster().await {
+        responses.broker_error = Some(match error {
+            ClientError::Deadline { last, .. } => last.to_string(),
+            error => error.to_string(),
+        });
         return;
     }
+    responses.has_responded = true;
+
     let quorum = client.describe_quorum().await.ok();
     responses.voters = quorum.map(|quorum| quorum.voters.iter().map(|voter| voter.id.0).collect());
     let dirs = client.describe_log_dir_space(NodeId(target.node_id)).await.ok();
@@ -110,6 +122,13 @@ async fn ask<E: Env>(client: &Client<E>, target: &Target, responses: &mut Respon
         let described = client.describe_remote_storage(NodeId(target.node_id), RemoteSelection::None).await;
         responses.bucket = described.ok().and_then(|it| it.report()?.bucket.clone());
     }
+
+    let lags = client.describe_follower_lag(NodeId(target.node_id)).await.ok();
+    responses.lags = lags.map(|lags| lags.into_iter().map(probed_lag).collect());
+}
+
+fn probed_lag(lag: FollowerLag) -> ProbedLag {
+    ProbedLag { leader: lag.leader.0, is_failing: lag.is_failing, cause: lag.cause }
 }
 
 fn space(dir: &LogDir) -> Option<DiskSpace> {

@@ -65,6 +65,7 @@ on_cluster!(EnvelopeRequest: ClusterAction);
 
 on_cluster!(DescribeQuorumRequest: Describe, error_message);
 on_cluster!(DescribeTrafficRequest: Describe, error_message);
+on_cluster!(DescribeFollowerLagRequest: Describe, error_message);
 on_cluster!(ManageBackupRequest: Alter, error_message);
 on_cluster!(RestoreTopicRequest: Alter, error_message);
 on_cluster!(ListRecoveryPointsRequest: Describe, error_message);

@@ -18,6 +18,7 @@ use parking_lot::Mutex;
 
 use super::identity::Identity;
 use crate::config::{ControllerAddress, PeerDomain};
+use crate::context::PeerFailures;
 
 /// The purpose of a connection. Responses arrive in order, so the quorum's long polls need their own connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,6 +48,7 @@ pub(super) struct Peers<E: Env> {
     domain: PeerDomain,
     learned: Mutex<BTreeMap<NodeId, ControllerAddress>>,
     outcomes: Mutex<BTreeMap<NodeId, Outcome>>,
+    pub(super) failures: PeerFailures,
     connections: Mutex<BTreeMap<(NodeId, ConnectionKind), Connected<E>>>,
 }
 
@@ -81,6 +83,7 @@ impl<E: Env> Peers<E> {
             domain,
             learned: Mutex::default(),
             outcomes: Mutex::default(),
+            failures: PeerFailures::new("metadata-quorum"),
             connections: Mutex::default(),
         }
     }
@@ -186,6 +189,10 @@ impl<E: Env> Peers<E> {
         }
         Err(failure
             .unwrap_or_else(|| ClientError::Invalid(format!("the address of controller {node} is unknown"))))
+    }
+
+    pub(super) fn retire(&self, kind: ConnectionKind) {
+        self.connections.lock().retain(|(_, other), _| *other != kind);
     }
 
     /// The open connection of this kind, unless the node's `addresses` make it doubtful.

@@ -522,6 +522,11 @@ impl<E: Env> MetadataLog<E> {
         self.peers.connection(to, kind, self.address_in_quorum(to)).await
     }
 
+    /// Stops sharing the connections of one kind. Each closes when its last request has ended.
+    pub(crate) fn retire_connections(&self, kind: ConnectionKind) {
+        self.peers.retire(kind);
+    }
+
     /// Queries the `kraft.version` range that a voter supports, at its advertised endpoint.
     pub(crate) async fn kraft_versions_of(&self, voter: &Voter) -> Result<RangeInclusive<i16>, ClientError> {
         let no_endpoint = || ClientError::Invalid(format!("controller {} has no endpoint", voter.key.id));
@@ -560,6 +565,10 @@ impl<E: Env> MetadataLog<E> {
         };
         let result: Result<(Reply, Bytes), ClientError> = result.await;
         self.peers.record_outcome(to, result.as_ref().map(|(reply, _)| reply.error).map_err(Clone::clone));
+        // Without a leader, `report_waiting` names the failures of all controllers.
+        if result.is_ok() || *self.has_leader.borrow() {
+            self.peers.failures.record(to, &result, self.env.now());
+        }
         result.inspect_err(|error| tracing::debug!(to = to.0, %error, "request to another controller failed"))
     }
 }

@@ -12,7 +12,7 @@ use wire::{FetchResponse, Records};
 
 use super::FetcherManager;
 use super::followed::{Followed, Requested};
-use super::lanes::Job;
+use super::lanes::{Job, JobKind};
 use super::response::{common_end, process_partition};
 use super::session::FollowerSession;
 use crate::logs::{LogOwner, PartitionKey};
@@ -22,7 +22,7 @@ use crate::replicas::truncation::Truncation;
 /// A partition whose log diverges from the leader's.
 type Diverged<E> = (Arc<Partition<E>>, FollowedLeader, PartitionData);
 
-/// Flushes logs. One that still needs a flush afterwards has failed.
+/// Flushes logs, and checkpoints their start offsets. One that still needs a flush afterwards has failed.
 pub(super) fn flushes<E: Env>(
     manager: &Arc<FetcherManager<E>>,
     followed: &Followed<E>,
@@ -32,11 +32,13 @@ pub(super) fn flushes<E: Env>(
         let requested = followed.get(key)?;
         let (manager, partition) = (Arc::clone(manager), Arc::clone(&requested.partition));
         let work = async move {
-            let has_failed = manager.logs.flush_all(&partition).await.is_err()
-                || partition.with(|log| log.unflushed_count() >= log.config().flush_messages);
+            let needs_flush = || partition.with(|log| log.needs_flush());
+            let is_flushed =
+                !needs_flush() || manager.logs.flush_all(&partition).await.is_ok() && !needs_flush();
+            let has_failed = !is_flushed || partition.checkpoint_log_start(&manager.logs).await.is_err();
             Vec::from_iter(has_failed.then(|| partition.key()))
         };
-        Some(Job { dir: requested.dir, keys: vec![*key], work: work.boxed() })
+        Some(Job { kind: JobKind::Flush, keys: vec![*key], work: work.boxed() })
     };
     keys.iter().filter_map(job).collect()
 }
@@ -76,11 +78,11 @@ pub(super) fn of_response<E: Env>(
     let creations = without_files.into_iter().map(|(dir, partitions)| {
         let manager = Arc::clone(manager);
         let work = async move { manager.logs.create_logs(partitions).map(|()| Vec::new()).await };
-        Job { dir, keys: Vec::new(), work: work.boxed() }
+        Job { kind: JobKind::Write { dir }, keys: Vec::new(), work: work.boxed() }
     });
     let truncations = diverged.into_iter().map(|(dir, partitions)| {
         let keys = partitions.iter().map(|(partition, ..)| partition.key()).collect();
-        Job { dir, keys, work: truncate(Arc::clone(manager), partitions).boxed() }
+        Job { kind: JobKind::Write { dir }, keys, work: truncate(Arc::clone(manager), partitions).boxed() }
     });
     creations.chain(truncations).chain(appends).collect()
 }
@@ -98,9 +100,9 @@ fn append<E: Env>(
     let work = async move {
         let processed =
             process_partition(&manager, &connection, &partition, following, data, precede_marker).await;
-        Vec::from_iter(processed.err().and_then(|reason| failed(&partition, following, &reason)))
+        Vec::from_iter(processed.err().and_then(|reason| failed(&manager, &partition, following, &reason)))
     };
-    Job { dir: requested.dir, keys, work: work.boxed() }
+    Job { kind: JobKind::Write { dir: requested.dir }, keys, work: work.boxed() }
 }
 
 async fn truncate<E: Env>(
@@ -113,7 +115,7 @@ async fn truncate<E: Env>(
         let end = common_end(&partition, &data);
         if let Err(error) = truncation.truncate_to(&manager.node.env, following, end).await {
             manager.logs.failures.log_failed(&partition.at, &error);
-            failures.extend(failed(&partition, following, &error.to_string()));
+            failures.extend(failed(&manager, &partition, following, &error.to_string()));
         }
         manager.logs.failures.queue_corrupt_segments(&*partition);
         truncations.push(truncation);
@@ -123,9 +125,14 @@ async fn truncate<E: Env>(
 }
 
 /// Logs a failure and returns the partition, unless the failure is from an epoch that is over.
-fn failed<E: Env>(partition: &Partition<E>, following: FollowedLeader, reason: &str) -> Option<PartitionKey> {
+fn failed<E: Env>(
+    manager: &FetcherManager<E>,
+    partition: &Partition<E>,
+    following: FollowedLeader,
+    reason: &str,
+) -> Option<PartitionKey> {
     partition.follows(following).then(|| {
-        tracing::debug!(partition = %partition.at, reason, "failed to replicate a partition; backing off");
+        manager.failures.partition_failed(following.leader, &partition.at, reason, manager.node.env.now());
         partition.key()
     })
 }

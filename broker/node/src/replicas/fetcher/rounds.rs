@@ -65,6 +65,7 @@ impl<E: Env> Rounds<E> {
                 continue;
             }
             if self.session.is_empty() {
+                self.manager.failures.forget_requests(self.fetcher.leader);
                 self.wait_for_partitions(&paused).await;
                 continue;
             }
@@ -73,7 +74,7 @@ impl<E: Env> Rounds<E> {
                 Ok(()) if node.env.buggify(50) => node.env.sleep(backoff / 8).await,
                 Ok(()) => {}
                 Err(error) => {
-                    tracing::debug!(leader = self.fetcher.leader.0, %error, "failed to fetch from the leader; retrying");
+                    self.manager.failures.request_failed(self.fetcher.leader, &error, node.env.now());
                     self.connection = None;
                     node.env.sleep(backoff).await;
                 }
@@ -125,6 +126,8 @@ impl<E: Env> Rounds<E> {
             response.error_code,
             None,
         )?;
+        self.manager.failures.request_succeeded(self.fetcher.leader);
+
         let jobs = jobs::of_response(&self.manager, &self.followed, &mut self.session, &connection, response);
         self.run_jobs(jobs).await;
         Ok(())
@@ -141,7 +144,8 @@ impl<E: Env> Rounds<E> {
         let throttled = paused.throttled_until.map(left);
         mistakes::inject!(ThrottledFetchSleepsOn => let throttled = None);
         let backoff = paused.backoff_end.map(|end| left(end).max(BACKOFF_MIN));
-        let pauses = [paused.has_stalled.then_some(STALL_CHECK_INTERVAL), backoff, throttled];
+        let pauses =
+            [paused.has_stalled.then_some(STALL_CHECK_INTERVAL), paused.flush_check, backoff, throttled];
         let wait_max = pauses.into_iter().flatten().fold(config.replica_fetch_wait_max, Duration::min);
         let request = self.session.build_request(FetchRequest {
             replica_state: ReplicaState { replica_id: node.config.node_id.0, replica_epoch: node.epoch().0 },

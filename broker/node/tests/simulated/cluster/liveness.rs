@@ -13,7 +13,7 @@ fn dedicated_controller(node: i32) -> NodeConfig {
 }
 
 /// Whether the committed metadata of any of `hosts` has shown `broker` as fenced, from this call on.
-fn watch_fencing(hosts: &[Host], broker: i32) -> impl Fn() -> bool + use<> {
+pub(super) fn watch_fencing(hosts: &[Host], broker: i32) -> impl Fn() -> bool + use<> {
     let was_fenced = Arc::new(Mutex::new(false));
     for host in hosts {
         let was_fenced = Arc::clone(&was_fenced);

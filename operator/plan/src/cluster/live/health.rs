@@ -7,6 +7,7 @@
 mod availability;
 mod bucket;
 mod recovery;
+mod replication;
 mod space;
 mod spread;
 
@@ -32,6 +33,7 @@ pub(in crate::cluster) use recovery::{
     BACKUP_READY, DRILL, RESTORED, backup_status, makes_backups, recovery_conditions, restore_problem,
 };
 pub use recovery::{ProbedRecovery, RecoveryProblem};
+pub use replication::ProbedLag;
 pub use space::expansions;
 pub(in crate::cluster) use space::full_volumes;
 
@@ -41,8 +43,11 @@ pub const AVAILABLE: &str = "Available";
 const STORAGE_HEALTHY: &str = "StorageHealthy";
 /// The condition that warns of replicas or voters that share a Kubernetes node.
 const REPLICAS_SPREAD: &str = "ReplicasSpread";
+/// The condition that says why replicas are behind.
+const REPLICAS_IN_SYNC: &str = "ReplicasInSync";
 /// The conditions that follow from probes.
-pub(in crate::cluster) const CONDITIONS: [&str; 3] = [AVAILABLE, STORAGE_HEALTHY, REPLICAS_SPREAD];
+pub(in crate::cluster) const CONDITIONS: [&str; 4] =
+    [AVAILABLE, STORAGE_HEALTHY, REPLICAS_SPREAD, REPLICAS_IN_SYNC];
 /// How many pods, PVCs or Kubernetes nodes a message names.
 const NAME_COUNT_MAX: usize = 10;
 
@@ -53,10 +58,14 @@ pub struct Probe {
     pub responding: BTreeSet<i32>,
     /// The nodes that were probed and did not respond.
     pub unresponsive: BTreeSet<i32>,
+    /// Why the first of those brokers did not respond, unless it only timed out.
+    pub broker_error: Option<String>,
     /// The voters, if the active controller responded through a broker.
     pub voters: Option<BTreeSet<i32>>,
     /// The partitions, if a broker that reaches the active controller reported them.
     pub partitions: Option<Vec<ProbedPartition>>,
+    /// Why the replicas of each broker are behind.
+    pub lags: BTreeMap<i32, Vec<ProbedLag>>,
     /// The disk space of each broker's volumes, in their order; `None` for a volume whose space is unknown.
     pub volumes: BTreeMap<i32, Vec<Option<DiskSpace>>>,
     /// The brokers that have checked their bucket.
@@ -184,6 +193,7 @@ pub struct Assessment {
     pub(super) has_topics: bool,
     /// `None` if the probe does not tell.
     spread: Option<Finding>,
+    replication: Finding,
     /// The pods of the responding brokers that have a replica outside its ISR.
     lagging: BTreeSet<String>,
 }
@@ -218,9 +228,6 @@ impl Topology {
     pub fn assess(&self, probe: &Probe, failing_for: Duration) -> Assessment {
         let space = space::report(self, probe);
         let (available, outage) = availability::assess(self, probe);
-        let behind = probe.partitions.iter().flatten().flat_map(|partition| {
-            partition.replicas.iter().filter(|id| !partition.isr.contains(id)).copied()
-        });
         let is_ready = |id: &i32| self.nodes.get(id).is_some_and(|node| node.is_broker && node.is_ready);
         Assessment {
             available,
@@ -240,7 +247,9 @@ impl Topology {
             space,
             spread: spread::assess(self, probe),
             bucket: bucket::report(self, probe),
-            lagging: behind
+            replication: replication::assess(self, probe),
+            lagging: replication::brokers_behind(probe)
+                .into_iter()
                 .filter(|id| probe.responding.contains(id))
                 .filter_map(|id| Some(&self.nodes.get(&id)?.pod))
                 .collect::<BTreeSet<_>>()
@@ -317,9 +326,8 @@ impl Assessment {
     }
 }
 
-/// The conditions `Available`, `StorageHealthy` and `ReplicasSpread`. One that the assessment says nothing about keeps
-/// its previous value.
-pub(in crate::cluster) fn health_conditions(facts: &Facts) -> [Condition; 3] {
+/// The [`CONDITIONS`]. One that the assessment says nothing about keeps its previous value.
+pub(in crate::cluster) fn health_conditions(facts: &Facts) -> [Condition; 4] {
     let (previous, generation) = (&facts.status.conditions, facts.generation);
     let topology = Topology::of(facts);
     // Without a running broker there is nothing to probe.
@@ -340,6 +348,7 @@ pub(in crate::cluster) fn health_conditions(facts: &Facts) -> [Condition; 3] {
         condition(AVAILABLE, restoring.as_ref().or_else(|| assessment?.availability(previous))),
         condition(STORAGE_HEALTHY, assessment.and_then(|assessment| assessment.space.finding.as_ref())),
         condition(REPLICAS_SPREAD, assessment.and_then(|assessment| assessment.spread.as_ref())),
+        condition(REPLICAS_IN_SYNC, assessment.map(|assessment| &assessment.replication)),
     ]
 }
 
@@ -359,7 +368,7 @@ pub(in crate::cluster) fn lags(facts: &Facts, pod: &str) -> bool {
 }
 
 /// The conditions of a new status that deserve a `Warning` event: a volume that fills, replicas that begin to share a
-/// Kubernetes node, the start of an outage, a problem of the bucket, and config keys that have no effect.
+/// Kubernetes node, the start of an outage, failing replication, a problem of the bucket, and config keys that have no effect.
 pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a Condition> {
     let is_new = |now: &&Condition| {
         let was = before.iter().find(|was| was.kind == now.kind);
@@ -368,6 +377,10 @@ pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a
             STORAGE_HEALTHY => now.status == "False" && was.is_none_or(|was| was.message != now.message),
             REPLICAS_SPREAD | REMOTE_STORAGE_READY | BACKUP_READY => {
                 now.status == "False" && was.is_none_or(|was| was.reason != now.reason)
+            }
+            REPLICAS_IN_SYNC => {
+                now.reason == Reason::ReplicationFailing.as_str()
+                    && was.is_none_or(|was| was.reason != now.reason)
             }
             // A stop or the restart of the only broker is planned.
             AVAILABLE => {

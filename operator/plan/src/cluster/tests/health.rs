@@ -41,7 +41,7 @@ fn healthy() -> Probe {
         voters: Some([0, 1, 2].into()),
         partitions: Some(vec![orders]),
         volumes: (0..3).map(|id| (id, space(10))).collect(),
-        buckets: Default::default(),
+        ..Probe::default()
     }
 }
 
@@ -75,6 +75,40 @@ fn assert_condition(world: &World, kind: &str, expected: &str, parts: &[&str]) {
 fn ready_pods_alone_do_not_make_a_cluster_available() {
     assert_ne!(three_nodes().condition(AVAILABLE).unwrap().status, "True");
     assert_condition(&spread_nodes(), AVAILABLE, "True AllNodesReady", &[]);
+}
+
+#[test]
+fn a_replica_that_is_behind_is_reported_with_its_brokers_explanation() {
+    let mut world = spread_nodes();
+    assert_condition(&world, "ReplicasInSync", "True AllReplicasInSync", &[]);
+
+    let lag = |is_failing, cause: &str| vec![ProbedLag { leader: 1, is_failing, cause: cause.to_owned() }];
+    for (mut probe, lags, expected, message) in [
+        (
+            healthy(),
+            lag(true, "no TLS"),
+            "False ReplicationFailing",
+            "nodes-2 is behind pod demo-nodes-1: no TLS",
+        ),
+        (
+            healthy(),
+            lag(false, "it is catching up"),
+            "False ReplicasBehind",
+            "nodes-2 is behind: it is catching up",
+        ),
+        (healthy(), Vec::new(), "False ReplicasBehind", "reports no cause"),
+        (without(&[2]), Vec::new(), "False ReplicasBehind", "does not respond"),
+    ] {
+        probe.partitions.as_mut().unwrap()[0].isr = vec![0, 1];
+        probe.lags.insert(2, lags);
+        observe(&mut world, &probe, Duration::ZERO);
+        assert_condition(&world, "ReplicasInSync", expected, &[message]);
+    }
+
+    let broker_error = Some("the TLS handshake failed".to_owned());
+    observe(&mut world, &Probe { partitions: None, broker_error, ..without(&[0, 1, 2]) }, LONG);
+    assert_condition(&world, "ReplicasInSync", "Unknown NotProbed", &[]);
+    assert_condition(&world, AVAILABLE, "Unknown BrokerUnreachable", &["the TLS handshake failed"]);
 }
 
 #[test]

@@ -52,7 +52,15 @@ pub(super) fn assess(topology: &Topology, probe: &Probe) -> (Finding, Option<Out
     if !brokers().any(|(id, _)| probe.responding.contains(id)) {
         return total(match brokers().any(|(_, node)| node.is_ready) {
             // The fault may be in the operator's own network.
-            true => failure(None, Reason::BrokerUnreachable, "no broker responds to the operator"),
+            true => {
+                let cause =
+                    probe.broker_error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
+                failure(
+                    None,
+                    Reason::BrokerUnreachable,
+                    &format!("no broker responds to the operator{cause}"),
+                )
+            }
             false => Finding::new(false, Reason::NodesNotReady, with_down("no broker is ready")),
         });
     }
