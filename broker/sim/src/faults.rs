@@ -47,6 +47,12 @@ pub(crate) enum Fault {
     PairPartition,
     /// Traffic between two nodes is blocked in one direction.
     OneWayPartition,
+    /// One connection drops all packets, while new ones work.
+    SilentConnection,
+    /// The first address of a node's name drops all packets.
+    DeadAddress,
+    /// The connections between two nodes carry little.
+    SlowLine,
     SlowNetwork,
     SlowDisk,
     HungDisk,
@@ -69,7 +75,7 @@ pub(crate) enum Fault {
 }
 
 /// All faults, with the important ones repeated to give them more weight.
-pub(crate) const FAULTS: [Fault; 35] = [
+pub(crate) const FAULTS: [Fault; 38] = [
     Fault::Kill,
     Fault::Kill,
     Fault::KillAll,
@@ -91,6 +97,9 @@ pub(crate) const FAULTS: [Fault; 35] = [
     Fault::OthersIsolatedFromClients,
     Fault::PairPartition,
     Fault::OneWayPartition,
+    Fault::SilentConnection,
+    Fault::DeadAddress,
+    Fault::SlowLine,
     Fault::SlowNetwork,
     Fault::SlowDisk,
     Fault::HungDisk,
@@ -137,6 +146,7 @@ impl Fault {
                 | Fault::IsolatedFromNodes
                 | Fault::PairPartition
                 | Fault::OneWayPartition
+                | Fault::SlowLine
                 | Fault::OthersIsolatedFromClients
                 | Fault::CorruptRecords
                 | Fault::LostSegment
@@ -396,6 +406,25 @@ fn start_fault(
                 _ => world.partition_one_way(&host, other),
             }
             return heal;
+        }
+        Fault::SilentConnection => {
+            let host = if plan.brokers_count == 1 || rng.one_in(4) { clients.clone() } else { host };
+            let connections = host.outgoing_connections();
+            if !connections.is_empty() {
+                let (id, _) = *rng.choose(&connections);
+                host.silence_connection(id);
+                return Box::new(move || host.end_silence(id));
+            }
+        }
+        Fault::DeadAddress => {
+            host.set_dead_first_address(true);
+            host.reset_connections();
+            return Box::new(move || host.set_dead_first_address(false));
+        }
+        Fault::SlowLine => {
+            let other = rng.choose(&others()).clone();
+            host.limit_line(&other, Some(rng.range(20_000..300_000)));
+            return Box::new(move || host.limit_line(&other, None));
         }
         Fault::SlowNetwork => {
             world.slow_network(rng.range(2..60) as u32);

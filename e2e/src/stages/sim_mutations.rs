@@ -32,6 +32,7 @@ const MISTAKES: &[Mistake] = &[
     Mistake::ControllerWaitsForItsBroker,
     Mistake::RetentionAbortsTheCleaner,
     Mistake::ThrottledFetchSleepsOn,
+    Mistake::HeartbeatsKeepASilentConnection,
     Mistake::HeadIsWrittenUnconditionally,
     Mistake::ObjectsAreDeletedBeforeTheHeadWrite,
     Mistake::HeadForgetsItsManifests,

@@ -1,5 +1,7 @@
-//! Checks on a healthy cluster that work finishes in time: beside a stalled partition, beside retention, and under a
-//! throttle. A run makes at most one of them, on topics of its own.
+//! Checks on a healthy cluster that work finishes in time: beside a stalled partition, beside retention, under a throttle,
+//! and [while a fault of the network lasts](network). A run makes at most one of them, on topics of its own.
+
+mod network;
 
 use std::time::Duration;
 
@@ -39,6 +41,13 @@ pub(crate) async fn check_progress(context: &WorkloadContext, cluster: &Cluster,
         2 => check("compaction").cleaner_finishes_beside_retention(&topic).await,
         3 | 4 if plan.brokers_count > plan.replicas_count.into() => {
             check("throttle").throttle_is_a_rate(&topic, plan).await
+        }
+        5 if plan.brokers_count > 1 => {
+            check("silent connection").silence_is_survived(&topic, cluster, plan).await
+        }
+        6 => check("dead address").next_address_is_used(&topic, cluster, plan).await,
+        7 if plan.replicas_count > 1 => {
+            check("slow line").follower_copies_at_the_lines_rate(&topic, cluster).await
         }
         _ => return,
     }
@@ -176,9 +185,13 @@ impl Check<'_> {
     }
 
     async fn write(&self, partition: &TopicPartition) {
+        self.expect(self.try_write(partition, -1).await);
+    }
+
+    async fn try_write(&self, partition: &TopicPartition, acks: i16) -> Result<(), client::ClientError> {
         let mut batch = BatchBuilder::new();
         batch.push(self.context.env.wall_clock(), Some(b"key"), Some(&[0; RECORD_BYTES as usize]), &[]);
-        self.expect(produce(&self.client, partition, None, batch.build(), -1).await);
+        produce(&self.client, partition, None, batch.build(), acks).await.map(drop)
     }
 
     async fn configure(&self, resource: ConfigResource, configs: &[(&str, &str)]) {

@@ -24,7 +24,6 @@ use futures::future::join_all;
 use model::{Offset, TopicPartition};
 
 use super::{SharedTopic, WorkloadContext, await_empty_group};
-use crate::faults::Fault;
 use crate::plan::Plan;
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
@@ -65,8 +64,6 @@ pub(crate) struct Transactions {
     has_version_2: Arc<AtomicBool>,
     /// Whether the cluster has `group.version` 1.
     has_consumer_protocol: bool,
-    /// Whether transactions time out during the run. As in Kafka, a jump of the wall clock can postpone that by hours.
-    has_reliable_timeouts: bool,
     is_healed: Arc<AtomicBool>,
 }
 
@@ -81,7 +78,6 @@ impl Transactions {
             ledger: SharedTopic { name: LEDGER_TOPIC.to_owned(), partitions_count: 1 },
             has_version_2: Arc::new(AtomicBool::new(plan.transaction_version >= 2)),
             has_consumer_protocol: plan.group_version >= 1,
-            has_reliable_timeouts: !plan.faults.contains(&Fault::ClockJump),
             is_healed: Arc::default(),
         }
     }

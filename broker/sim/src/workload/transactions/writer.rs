@@ -111,7 +111,7 @@ impl Writer {
     /// Writes under a transactional id that no successor will ever use, so only the broker can prevent a hanging
     /// transaction: by its timeout, or by rejecting a write to a partition that is not in the transaction.
     async fn write_and_disappear(&mut self) {
-        let is_added = self.shared.has_reliable_timeouts && self.rng.one_in(2);
+        let is_added = self.rng.one_in(2);
         let protocol = if is_added { Protocol::any(&self.shared, &mut self.rng) } else { Protocol::V1 };
         let transactional_id = format!("once-{:x}", self.rng.next_u64());
         let mut producer =
