@@ -16,7 +16,9 @@ pub struct TransactionCoordinator {
     pub(crate) config: Arc<TransactionConfig>,
     pub(crate) ids: BTreeMap<Arc<str>, TransactionMetadata>,
     /// The ongoing transactions, in the order in which they time out.
-    pub(crate) ongoing: BTreeSet<(TimestampMs, Arc<str>)>,
+    pub(crate) ongoing: BTreeSet<(Instant, Arc<str>)>,
+    /// For each id, when its ongoing transaction times out, or else when it expires.
+    pub(crate) deadlines: BTreeMap<Arc<str>, Instant>,
     /// The transactions that wait for their markers.
     pub(crate) prepared: BTreeSet<Arc<str>>,
     pub(crate) timers: Timers,
@@ -54,29 +56,19 @@ pub struct Markers {
 impl TransactionCoordinator {
     /// The coordinator of an empty partition.
     pub fn new(config: Arc<TransactionConfig>) -> Self {
-        let (ids, ongoing, prepared, timers) = Default::default();
-        Self { config, ids, ongoing, prepared, timers }
+        let (ids, ongoing, deadlines, prepared, timers) = Default::default();
+        Self { config, ids, ongoing, deadlines, prepared, timers }
     }
 
-    /// Applies a record of the log.
+    /// Applies a record of the log. Call [`TransactionCoordinator::on_loaded`] after the last.
     pub fn apply(&mut self, record: TransactionRecord) {
         let TransactionRecord { transactional_id: id, metadata } = record;
-        match self.ids.get(&id) {
-            Some(old) if old.state == State::Ongoing => {
-                self.ongoing.remove(&(old.timeout_at(), Arc::clone(&id)));
-            }
-            Some(old) if old.state.is_prepared() => {
-                self.prepared.remove(&id);
-            }
-            _ => {}
-        }
+        self.prepared.remove(&id);
         let Some(metadata) = metadata else {
             self.ids.remove(&id);
             return;
         };
-        if metadata.state == State::Ongoing {
-            self.ongoing.insert((metadata.timeout_at(), Arc::clone(&id)));
-        } else if metadata.state.is_prepared() {
+        if metadata.state.is_prepared() {
             self.prepared.insert(Arc::clone(&id));
         }
         self.ids.insert(id, metadata);
@@ -87,7 +79,10 @@ impl TransactionCoordinator {
         if let Some(check) = decision.check {
             self.on_checked(check, &decision.records);
         }
-        decision.records.into_iter().for_each(|record| self.apply(record));
+        for record in decision.records {
+            self.reschedule(&record, now);
+            self.apply(record);
+        }
         self.start_timers(now);
     }
 

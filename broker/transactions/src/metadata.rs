@@ -149,11 +149,6 @@ impl TransactionMetadata {
         }
     }
 
-    /// The last moment at which an ongoing transaction has not timed out.
-    pub(crate) fn timeout_at(&self) -> TimestampMs {
-        TimestampMs(self.started.0.saturating_add(self.timeout_ms.into()))
-    }
-
     /// Adds partitions, which begins a transaction if none is ongoing.
     pub(crate) fn with_partitions(
         &self,

@@ -30,6 +30,16 @@ impl TransactionRecord {
         self.metadata.as_ref().is_some_and(|metadata| metadata.state.is_prepared())
     }
 
+    /// Whether the record gives a new producer its epoch, which fences the earlier ones.
+    pub fn is_initialization(&self) -> bool {
+        self.metadata.as_ref().is_some_and(|metadata| metadata.state == State::Empty)
+    }
+
+    /// The topics of the transaction, until it is complete.
+    pub fn topics(&self) -> impl Iterator<Item = &str> {
+        self.metadata.iter().flat_map(|metadata| metadata.partitions.0.keys()).map(String::as_str)
+    }
+
     /// Decodes a record's key and value.
     ///
     /// # Errors

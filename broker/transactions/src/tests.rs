@@ -25,6 +25,8 @@ struct World {
     coordinator: TransactionCoordinator,
     log: Vec<(Bytes, Option<Bytes>)>,
     elapsed: Duration,
+    /// How far the wall clock has been set forward.
+    step_ms: i64,
     version: TransactionVersion,
     id: String,
     producer_id_count: i64,
@@ -38,7 +40,15 @@ impl World {
     fn new(version: TransactionVersion) -> Self {
         let coordinator = TransactionCoordinator::new(Arc::default());
         let id = "shop".to_owned();
-        Self { coordinator, log: Vec::new(), elapsed: Duration::ZERO, version, id, producer_id_count: 0 }
+        Self {
+            coordinator,
+            log: Vec::new(),
+            elapsed: Duration::ZERO,
+            step_ms: 0,
+            version,
+            id,
+            producer_id_count: 0,
+        }
     }
 
     /// A world whose producer has the last epoch that a client gets.
@@ -54,7 +64,7 @@ impl World {
     }
 
     fn wall_clock(&self) -> TimestampMs {
-        TimestampMs(1_000_000 + self.elapsed.as_millis() as i64)
+        TimestampMs(1_000_000 + self.step_ms + self.elapsed.as_millis() as i64)
     }
 
     fn accept(&mut self, decision: Decision) {
@@ -114,7 +124,7 @@ impl World {
         for (key, value) in self.log.clone() {
             self.coordinator.apply(TransactionRecord::decode(key, value).unwrap());
         }
-        self.coordinator.start_timers(self.now());
+        self.coordinator.on_loaded(self.now(), self.wall_clock());
     }
 
     fn state(&self) -> Result<String, ErrorCode> {
@@ -361,4 +371,41 @@ fn lists_are_filtered_and_counts_find_the_oldest_open_transaction() {
     let mut counts = TransactionCounts::default();
     world.coordinator.count(&mut counts);
     assert_eq!(counts, TransactionCounts { ids: 2, open: 2, oldest_start: Some(started) });
+}
+
+#[test]
+fn a_step_of_the_clock_moves_no_timeout_and_no_expiry() {
+    const DAY_SECONDS: u64 = 24 * 3600;
+    for step_ms in [-900_000, 30 * 24 * 3_600_000] {
+        let mut world = World::new(V2);
+        let producer = world.begin();
+        world.step_ms += step_ms;
+        world.advance(50);
+        world.add(producer, 1).unwrap();
+        world.advance(20);
+        assert_eq!(world.state().unwrap(), "PrepareAbort");
+
+        world.complete();
+        world.step_ms += step_ms;
+        world.advance(6 * DAY_SECONDS);
+        assert_eq!(world.state().unwrap(), "CompleteAbort");
+        world.advance(DAY_SECONDS);
+        assert_eq!(world.state(), Err(ErrorCode::TransactionalIdNotFound));
+    }
+}
+
+#[test]
+fn a_new_coordinator_waits_for_the_rest_of_a_timeout_and_never_longer_than_all_of_it() {
+    for (step_ms, rest_seconds) in [(0, 30), (-900_000, 60)] {
+        let mut world = World::new(V2);
+        world.begin();
+        world.advance(30);
+        world.step_ms = step_ms;
+        world.reload();
+
+        world.advance(rest_seconds - 1);
+        assert_eq!(world.state().unwrap(), "Ongoing");
+        world.advance(10);
+        assert_eq!(world.state().unwrap(), "PrepareAbort");
+    }
 }

@@ -1,14 +1,16 @@
 //! The two periodic checks: aborting transactions that have timed out, and deleting transactional ids that have expired.
 //!
 //! A check is scheduled only while it has something to examine, so an idle coordinator has no deadline.
+//! Both use the monotonic clock. The timestamps of records only tell a new coordinator how much time has already passed.
 
 use std::ops::Bound;
 use std::sync::Arc;
+use std::time::Duration;
 
 use model::{Instant, TimestampMs};
 
 use crate::coordinator::{Decision, TransactionCoordinator};
-use crate::metadata::TransactionVersion;
+use crate::metadata::{State, TransactionMetadata, TransactionVersion};
 use crate::record::TransactionRecord;
 
 /// The size at which a batch of tombstones ends; far below the default `max.message.bytes`.
@@ -31,8 +33,53 @@ pub(crate) struct Timers {
 }
 
 impl TransactionCoordinator {
-    /// Schedules the checks that are needed and not yet scheduled. Call it once the log is loaded.
-    pub fn start_timers(&mut self, now: Instant) {
+    /// Starts the timers, once the log is loaded.
+    pub fn on_loaded(&mut self, now: Instant, wall_clock: TimestampMs) {
+        for (id, metadata) in &self.ids {
+            let is_ongoing = metadata.state == State::Ongoing;
+            let since = if is_ongoing { metadata.started } else { metadata.updated };
+            // A timestamp in the future counts as now.
+            let elapsed = Duration::from_millis(wall_clock.0.saturating_sub(since.0).max(0).unsigned_abs());
+
+            let deadline = now + self.lifetime(metadata).saturating_sub(elapsed);
+            self.deadlines.insert(Arc::clone(id), deadline);
+            if is_ongoing {
+                self.ongoing.insert((deadline, Arc::clone(id)));
+            }
+        }
+        self.start_timers(now);
+    }
+
+    /// Sets the deadline for a record that is about to be applied.
+    pub(crate) fn reschedule(&mut self, record: &TransactionRecord, now: Instant) {
+        let id = &record.transactional_id;
+        let was_ongoing = self.ids.get(id).is_some_and(|old| old.state == State::Ongoing);
+        let is_ongoing = record.metadata.as_ref().is_some_and(|new| new.state == State::Ongoing);
+        if was_ongoing && is_ongoing {
+            return;
+        }
+
+        if let Some(deadline) = self.deadlines.remove(id) {
+            self.ongoing.remove(&(deadline, Arc::clone(id)));
+        }
+        let Some(metadata) = &record.metadata else { return };
+        let deadline = now + self.lifetime(metadata);
+        self.deadlines.insert(Arc::clone(id), deadline);
+        if is_ongoing {
+            self.ongoing.insert((deadline, Arc::clone(id)));
+        }
+    }
+
+    /// How long an id may stay in its state.
+    fn lifetime(&self, metadata: &TransactionMetadata) -> Duration {
+        match metadata.state {
+            State::Ongoing => Duration::from_millis(u64::try_from(metadata.timeout_ms).unwrap_or(0)),
+            _ => self.config.id_expiration,
+        }
+    }
+
+    /// Schedules the checks that are needed and not yet scheduled.
+    pub(crate) fn start_timers(&mut self, now: Instant) {
         if !self.ongoing.is_empty() {
             self.timers.timeouts.get_or_insert(now + self.config.timeout_check_interval);
         }
@@ -55,11 +102,11 @@ impl TransactionCoordinator {
     ) -> Option<Decision> {
         let is_due = |deadline: Option<Instant>| deadline.is_some_and(|deadline| deadline <= now);
         if is_due(self.timers.timeouts) {
-            let records = self.abort_timed_out(wall_clock, cluster_version).into_iter().collect();
+            let records = self.abort_timed_out(now, wall_clock, cluster_version).into_iter().collect();
             return Some(Decision { records, check: Some(Check::Timeouts) });
         }
         is_due(self.timers.expiration)
-            .then(|| Decision { records: self.delete_expired(wall_clock), check: Some(Check::Expiration) })
+            .then(|| Decision { records: self.delete_expired(now), check: Some(Check::Expiration) })
     }
 
     /// Continues a check after the step that appended `records`, or ends it if there were none.
@@ -79,19 +126,23 @@ impl TransactionCoordinator {
         }
     }
 
-    fn abort_timed_out(&self, now: TimestampMs, version: TransactionVersion) -> Option<TransactionRecord> {
+    fn abort_timed_out(
+        &self,
+        now: Instant,
+        wall_clock: TimestampMs,
+        version: TransactionVersion,
+    ) -> Option<TransactionRecord> {
         let (_, id) = self.ongoing.first().filter(|(timeout_at, _)| *timeout_at < now)?;
-        let metadata = Some(self.ids.get(id)?.fenced(version, now));
-        mistakes::inject!(TimedOutTransactionCommits => let metadata = Some(self.ids.get(id)?.prepared(true, version, now)));
+        let metadata = Some(self.ids.get(id)?.fenced(version, wall_clock));
+        mistakes::inject!(TimedOutTransactionCommits => let metadata = Some(self.ids.get(id)?.prepared(true, version, wall_clock)));
         Some(TransactionRecord { transactional_id: Arc::clone(id), metadata })
     }
 
-    fn delete_expired(&self, now: TimestampMs) -> Vec<TransactionRecord> {
-        let expiration_ms = i64::try_from(self.config.id_expiration.as_millis()).unwrap_or(i64::MAX);
+    fn delete_expired(&self, now: Instant) -> Vec<TransactionRecord> {
         let after = self.timers.expired_up_to.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
         let (mut records, mut bytes) = (Vec::new(), 0);
-        for (id, metadata) in self.ids.range::<str, _>((after, Bound::Unbounded)) {
-            if !metadata.state.is_open() && now.0.saturating_sub(metadata.updated.0) >= expiration_ms {
+        for (id, deadline) in self.deadlines.range::<str, _>((after, Bound::Unbounded)) {
+            if *deadline <= now && !self.ids[id].state.is_open() {
                 records.push(TransactionRecord { transactional_id: Arc::clone(id), metadata: None });
                 bytes += id.len() + TOMBSTONE_OVERHEAD_BYTES;
                 if bytes >= TOMBSTONE_BATCH_BYTES {

@@ -86,7 +86,9 @@ impl<E: Env> Log<E> {
                 }
                 let cursor = view.cursor.map(|(cursor, _)| cursor).unwrap_or_default();
                 let is_old = view.cursor.is_some_and(|(_, time)| {
-                    self.client().env().wall_clock().0.saturating_sub(time.0) > CURSOR_AGE_MAX_MS
+                    // After the clock has stepped back, the age is unknown.
+                    self.client().env().wall_clock().0.saturating_sub(time.0).saturating_abs()
+                        > CURSOR_AGE_MAX_MS
                 });
                 if is_old && !std::mem::replace(&mut is_refreshed, true) {
                     self.append(&view, cursor, &[Change::MaxIds]).await?;

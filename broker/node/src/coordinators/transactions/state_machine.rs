@@ -116,7 +116,7 @@ impl StateMachine for TransactionShard {
     fn replay_marker(&mut self, _: ProducerId, _: bool) {}
 
     fn on_loaded(&mut self, now: Now) {
-        self.coordinator.start_timers(now.instant);
+        self.coordinator.on_loaded(now.instant, now.wall);
         mistakes::inject!(PreparedTransactionsAreNotResumed => return);
         for id in self.coordinator.prepared().cloned().collect::<Vec<_>>() {
             self.start_completion(id, now.instant);

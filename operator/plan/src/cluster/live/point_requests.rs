@@ -228,9 +228,9 @@ fn waiting_since(facts: &Facts) -> Option<&str> {
     (scale.reason == Reason::WaitingForBackup.as_str()).then_some(scale.last_transition_time.as_str())
 }
 
-/// A time that cannot be parsed has passed, so that it blocks no stop.
+/// A time that cannot be parsed has passed, so that it blocks no stop. Neither does a clock that steps back.
 fn has_passed(facts: &Facts, since: &str, limit: SignedDuration) -> bool {
-    time_between(since, &facts.now).is_none_or(|waited| waited >= limit)
+    time_between(since, &facts.now).is_none_or(|waited| waited.abs() >= limit)
 }
 
 fn time_between(start: &str, end: &str) -> Option<SignedDuration> {
