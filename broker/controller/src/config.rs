@@ -10,6 +10,7 @@ use std::sync::LazyLock;
 
 mod backup;
 mod broker_rules;
+mod durability;
 mod effective;
 mod group_limits;
 mod key;
@@ -19,6 +20,7 @@ mod topic_rules;
 
 pub(crate) use broker_rules::validate_broker_change;
 pub use broker_rules::{connection_overrides, is_security_key};
+pub use durability::{DURABILITY_KEY, FlushedTopics, is_fsync_durability};
 pub use effective::{ConfigEntry, ConfigSource, EffectiveConfig, NodeConfigs, Synonym};
 pub use group_limits::validate_group_configs;
 pub use key::{ConfigDefault, ConfigKey, InvalidValue, UpdateMode, Valid, reset_duration_ms};

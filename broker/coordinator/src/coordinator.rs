@@ -286,6 +286,12 @@ impl GroupCoordinator {
         self.timers.next().map(|(deadline, _)| deadline)
     }
 
+    /// `offsets.retention.minutes`, if the earliest timer is the check for expired offsets.
+    pub fn next_retention(&self) -> Option<Duration> {
+        let (_, timer) = self.timers.next()?;
+        matches!(timer, Timer::OffsetExpiry { .. }).then_some(self.config.offsets_retention)
+    }
+
     /// Decides the earliest timer, if it has expired. Call it, and accept its decision, until it returns `None`.
     pub fn on_timer(&self, now: Now) -> Option<Decision> {
         let (_, timer) = self.timers.next().filter(|(deadline, _)| *deadline <= now.instant)?;

@@ -10,9 +10,11 @@ mod directories;
 mod directory_report;
 mod failure;
 mod file_check;
+mod flush_rules;
 mod flusher;
 mod housekeeping;
 mod open;
+mod producers;
 mod relocation;
 mod remove;
 mod retention;
@@ -29,7 +31,7 @@ use std::sync::atomic::AtomicBool;
 
 use env::Env;
 use model::{TopicPartition, Uuid};
-use storage::{FileCache, Log, LogAccess};
+use storage::{FileCache, Log, LogAccess, ProducerPool};
 
 use crate::context::NodeContext;
 use crate::raft::MetadataCache;
@@ -40,6 +42,7 @@ use unopened::Unopened;
 pub(crate) use changes::{ChangeEntry, ChangedLogs, Visits};
 pub(crate) use directories::{Directory, LogDirs, LogPlacement, lock_directories};
 pub(crate) use failure::{CorruptSegment, DiskFailures};
+pub(crate) use flush_rules::TOPICS_WITH_FLUSH_RULES;
 pub(crate) use open::{Opening, create_files, create_files_with};
 pub(crate) use remove::Retired;
 pub(crate) use shutdown_state::ShutdownState;
@@ -76,6 +79,9 @@ pub(crate) struct LogManager<E: Env, P> {
     pub(crate) failures: Arc<DiskFailures<E>>,
     files: Arc<FileCache<E>>,
     flusher: Flusher<P>,
+    pub(crate) producers: Arc<ProducerPool>,
+    /// `ottla.durability=fsync`.
+    pub(crate) flushes_every_write: bool,
     /// Whether any log has ever had `flush.ms`.
     has_timed_flushes: AtomicBool,
 }
@@ -88,8 +94,24 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         files: Arc<FileCache<E>>,
     ) -> Self {
         let failures = Arc::new(DiskFailures::new(Arc::clone(&node)));
-        let (table, changed, unopened, flusher, has_timed_flushes) = Default::default();
-        Self { node, metadata, dirs, table, changed, unopened, failures, files, flusher, has_timed_flushes }
+        let flusher = Flusher::new(&dirs);
+        let producers = Arc::new(ProducerPool::new(node.config.memory.producer_state_bytes));
+        let flushes_every_write = controller::config::is_fsync_durability(&node.config.static_config);
+        let (table, changed, unopened, has_timed_flushes) = Default::default();
+        Self {
+            node,
+            metadata,
+            dirs,
+            table,
+            changed,
+            unopened,
+            failures,
+            files,
+            flusher,
+            producers,
+            flushes_every_write,
+            has_timed_flushes,
+        }
     }
 
     pub(crate) fn open_file_count(&self) -> usize {

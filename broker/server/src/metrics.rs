@@ -587,6 +587,19 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
     text.counter("ottla_lock_waits_total", "How often a thread has waited for a lock that partitions share.")
         .sample(&[("lock", &"open_files")], view.file_lock_wait_count)
         .sample(&[("lock", &"fetch_sessions")], view.session_lock_wait_count);
+    text.gauge(
+        "ottla_producer_ids",
+        "Producer ids in memory; each counts once for every partition that it wrote to.",
+    )
+    .sample(&[], view.producers.entries);
+    text.counter(
+        "ottla_producer_ids_throttled_total",
+        "Batches of new producers that were refused for lack of memory.",
+    )
+    .sample(&[], view.producers.throttled);
+    text.counter("ottla_producer_ids_evicted_total", "Producer ids that were evicted before they expired.")
+        .sample(&[("reason", &"idle")], view.producers.evicted)
+        .sample(&[("reason", &"overflow")], view.producers.dropped);
     let mut of_pools = |name, help, value: fn(&MemoryPoolView) -> usize| {
         let mut family = text.gauge(name, help);
         for pool in &view.memory_pools {

@@ -72,6 +72,8 @@ pub(crate) struct DiskState {
     refused_opens: Option<(&'static str, u32)>,
     /// Syncs do nothing.
     ignores_syncs: bool,
+    /// How often each directory, or a file in it, was synced.
+    sync_counts: BTreeMap<PathBuf, u64>,
     /// Writes are dropped at random in logs whose directory name has this prefix.
     lossy_dirs: Option<&'static str>,
     locks: BTreeMap<PathBuf, ProcessId>,
@@ -86,6 +88,7 @@ impl DiskState {
         Self {
             files: FileSystem::new(),
             slow_factor: 1,
+            sync_counts: BTreeMap::new(),
             hung: false,
             hung_wakers: Vec::new(),
             stalled_log: None,
@@ -338,6 +341,13 @@ impl crate::Host {
         self.shared.lock().hosts[self.id].disk.files.flip_bits(path, position as usize, mask);
     }
 
+    /// The number of fsyncs of the directories whose paths start with `prefix`, and of their open files.
+    pub fn sync_count(&self, prefix: &str) -> u64 {
+        let state = self.shared.lock();
+        let counts = state.hosts[self.id].disk.sync_counts.iter();
+        counts.filter(|(dir, _)| dir.to_string_lossy().starts_with(prefix)).map(|(_, count)| count).sum()
+    }
+
     /// The names in a directory; none if it does not exist.
     pub fn file_names(&self, dir: &Path) -> Vec<String> {
         let entries = self.shared.lock().hosts[self.id].disk.files.list(dir).unwrap_or_default();
@@ -441,6 +451,7 @@ impl Disk for SimDisk {
         self.shared.lock().hosts[self.host].disk.check_handles(Some(dir))?;
         self.pass_time(SYNC, 0).await;
         let ignores_syncs = self.shared.lock().hosts[self.host].disk.ignores_syncs;
+        *self.shared.lock().hosts[self.host].disk.sync_counts.entry(dir.to_owned()).or_default() += 1;
         self.blocking("sync-dir", |files| if ignores_syncs { Ok(()) } else { files.sync_dir(dir) }).await
     }
 
@@ -627,6 +638,7 @@ impl File for SimFile {
             disk.files.fail_sync(self.id, point);
             return Err(input_output_error("sync"));
         }
+        *disk.sync_counts.entry(self.dir.to_path_buf()).or_default() += 1;
         let synced = if disk.ignores_syncs { Ok(()) } else { disk.files.end_sync(self.id, point) };
         state.event("sync", &[self.disk.process, dirty_bytes]);
         synced

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use env::{Env, FileOf};
 use model::{LeaderEpoch, Offset, TimestampMs};
+use tokio::sync::Semaphore;
 
 use crate::aborted_transaction::AbortedTransaction;
 use crate::error::{AppendError, LogError, ReadError, StorageError};
@@ -18,6 +19,15 @@ use crate::produced_batch::ProducedBatch;
 
 /// An operation that needs more attempts than this, without getting to a later segment, is not making progress.
 const ATTEMPT_COUNT_MAX: usize = 1000;
+
+/// What a flush must make durable.
+#[derive(Clone, Copy, Debug)]
+pub enum FlushScope {
+    /// As [`flush`].
+    UpTo(Offset),
+    /// As [`flush_all`].
+    All,
+}
 
 /// A log protected by its owner's lock, which is only held briefly.
 pub trait LogAccess<E: Env>: Send + Sync {
@@ -124,13 +134,27 @@ pub async fn flush_all<E: Env>(log: &impl LogAccess<E>) -> Result<(), LogError> 
     flush_now(log).await
 }
 
+/// Flushes while it holds one of `slots`, which limit the files and threads that the flushes of many logs use. A log takes at
+/// most one slot, however many callers wait for it.
+pub async fn flush_in_slot<E: Env>(
+    log: &impl LogAccess<E>,
+    scope: FlushScope,
+    slots: &Semaphore,
+) -> Result<(), LogError> {
+    let locks = log.with(|log| log.file_locks());
+    let _guard = locks.io.lock().await;
+    if matches!(scope, FlushScope::UpTo(end) if log.with(|log| log.is_flushed(end))) {
+        return Ok(());
+    }
+
+    let _slot = slots.acquire().await;
+    flush_now(log).await
+}
+
 async fn flush_now<E: Env>(log: &impl LogAccess<E>) -> Result<(), LogError> {
     let Some(job) = log.with(Log::begin_flush)? else { return Ok(()) };
     let result = job.run().await;
-    log.with(|log| {
-        let now = log.env.wall_clock();
-        log.finish_flush(&job, result, now)
-    })
+    log.with(|log| log.finish_flush(&job, result))
 }
 
 /// Waits until no operation is using the log's files outside the log's lock.

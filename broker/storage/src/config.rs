@@ -1,6 +1,9 @@
 //! The topic-level configuration of a log, as plain values. Kafka's keys are parsed elsewhere.
 
-use records::{Compression, TimestampType};
+use std::fmt;
+use std::sync::Arc;
+
+use records::{BatchHeader, Compression, TimestampType};
 
 use crate::memory::LogMemory;
 
@@ -43,6 +46,31 @@ pub struct Tiering {
     pub upload_interval: std::time::Duration,
     /// `remote.log.copy.disable`.
     pub is_copy_disabled: bool,
+}
+
+/// Selects the batches that must be flushed before they are committed, because flushed records of other logs depend on them.
+#[derive(Clone)]
+pub struct FlushRule(Arc<BatchPredicate>);
+
+type BatchPredicate = dyn Fn(&BatchHeader, &[u8]) -> bool + Send + Sync;
+
+impl FlushRule {
+    /// `selects` gets the header and the stored records of each batch, under the log's lock, on the leader and its followers.
+    pub fn new(selects: impl Fn(&BatchHeader, &[u8]) -> bool + Send + Sync + 'static) -> Self {
+        Self(Arc::new(selects))
+    }
+}
+
+impl fmt::Debug for FlushRule {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("FlushRule")
+    }
+}
+
+impl PartialEq for FlushRule {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
 }
 
 /// Settings of one log. The defaults are Kafka's.
@@ -88,6 +116,8 @@ pub struct LogConfig {
     pub flush_messages: i64,
     /// `flush.ms`: records are flushed at the latest after this time.
     pub flush_ms: i64,
+    /// The batches that are flushed regardless of these two.
+    pub flush_rule: Option<FlushRule>,
     /// `preallocate`: disk space for a whole segment is reserved at once instead of in steps.
     pub preallocate: bool,
     /// `producer.id.expiration.ms`: how long an idle producer's state is kept.
@@ -97,7 +127,7 @@ pub struct LogConfig {
     /// The broker's limits on buffers.
     pub memory: LogMemory,
     /// The only mirror link that may append as a client; producers are refused while it is set.
-    pub mirror_link: Option<std::sync::Arc<str>>,
+    pub mirror_link: Option<Arc<str>>,
     /// `None` unless the log may start before its first segment.
     pub tiering: Option<Tiering>,
     /// With `ottla.remote.backup.enable`, the topic's `ottla.remote.upload.interval.ms`.
@@ -115,7 +145,16 @@ impl LogConfig {
 
     /// Whether records must survive a power loss without relying on replicas.
     pub fn has_flush_policy(&self) -> bool {
-        self.flush_messages < i64::MAX || self.flush_ms < i64::MAX
+        self.flush_messages < i64::MAX || self.flush_ms < i64::MAX || self.flush_rule.is_some()
+    }
+
+    /// Whether a batch must be flushed before it is committed, however few records are unflushed.
+    pub(crate) fn must_flush(&self, header: &BatchHeader, body: &[u8]) -> bool {
+        // A coordinator never repeats an acknowledged marker, so flushed records would get the outcome of a later one.
+        if header.attributes.is_control() {
+            return self.has_flush_policy();
+        }
+        self.flush_rule.as_ref().is_some_and(|FlushRule(selects)| selects(header, body))
     }
 }
 
@@ -143,6 +182,7 @@ impl Default for LogConfig {
             compression: None,
             flush_messages: i64::MAX,
             flush_ms: i64::MAX,
+            flush_rule: None,
             preallocate: false,
             producer_id_expiration_ms: DAY_MS,
             produce_validation: ProduceValidation::default(),

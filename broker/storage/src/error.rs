@@ -145,6 +145,15 @@ pub enum AppendError {
         /// The last one appended, -1 for none.
         last_sequence: i32,
     },
+    /// The producer is new to the log, and the broker has no memory for its state.
+    #[error(
+        "the broker has too many producer ids to accept the new producer {producer_id} until others have been idle for 15 \
+         minutes; retry, and reuse producers or raise the broker's memory limit"
+    )]
+    TooManyProducers {
+        /// The producer.
+        producer_id: ProducerId,
+    },
     /// A transactional batch has no transaction in this partition.
     #[error(
         "producer {producer_id} has no open transaction that includes the partition; abort the transaction"
@@ -255,6 +264,8 @@ impl AppendError {
             AppendError::TransactionNotOpen { .. } | AppendError::TransactionOpen { .. } => {
                 ErrorCode::InvalidTxnState
             }
+            // Producers retry this error after a backoff, and keep their sequence numbers.
+            AppendError::TooManyProducers { .. } => ErrorCode::NotEnoughReplicas,
             AppendError::TransactionEnding { .. } => ErrorCode::ConcurrentTransactions,
             AppendError::LateMarker { .. } => ErrorCode::InvalidProducerEpoch,
             AppendError::CoordinatorFenced { .. } => ErrorCode::TransactionCoordinatorFenced,

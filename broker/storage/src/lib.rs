@@ -18,7 +18,6 @@ mod config;
 mod disk_space;
 mod error;
 mod file_cache;
-mod flushed_offset;
 mod format;
 mod index_file;
 mod large_records;
@@ -28,9 +27,11 @@ mod log_dir;
 mod memory;
 mod meta_properties;
 mod mirrored_batches;
+mod offset_file;
 mod pages;
 mod partition_metadata;
 mod produced_batch;
+mod producer_pool;
 mod producer_state;
 mod quorum_state_file;
 mod read_only;
@@ -50,15 +51,15 @@ mod verified_ranges;
 
 pub use aborted_transaction::AbortedTransaction;
 pub use access::{
-    LogAccess, append_as_follower, append_as_leader, append_mirrored, create, delete_old_segments,
-    delete_old_segments_after, dirtiness, flush, flush_all, read, read_committed, restart_after, retire,
-    truncate_fully_and_start_at, truncate_to, wait_for_file_io,
+    FlushScope, LogAccess, append_as_follower, append_as_leader, append_mirrored, create,
+    delete_old_segments, delete_old_segments_after, dirtiness, flush, flush_all, flush_in_slot, read,
+    read_committed, restart_after, retire, truncate_fully_and_start_at, truncate_to, wait_for_file_io,
 };
 pub use bootstrap_file::{read_bootstrap, write_bootstrap};
 pub use checkpoint::OffsetCheckpoint;
 pub use clean_shutdown::CleanShutdown;
 pub use cleaner::{CleanerConfig, CleanerPace, clean, clean_at_pace};
-pub use config::{BrokerCompression, CleanupPolicy, LogConfig, ProduceValidation, Tiering};
+pub use config::{BrokerCompression, CleanupPolicy, FlushRule, LogConfig, ProduceValidation, Tiering};
 pub use disk_space::{DiskSpace, ReserveAccess, SpaceMeasurement, default_reserve_bytes};
 pub use error::{AppendError, LogError, OpenError, ReadError, StorageError, TimestampedOffset};
 pub use file_cache::{FileCache, OPEN_FILE_COUNT_MAX_DEFAULT};
@@ -80,6 +81,7 @@ pub use mirrored_batches::MirroredBatches;
 pub use pages::{Missing, Pages};
 pub use partition_metadata::{read_partition_metadata, write_partition_metadata};
 pub use produced_batch::ProducedBatch;
+pub use producer_pool::{PRODUCER_IDLE_MIN, ProducerCounts, ProducerPool};
 pub use producer_state::{PRODUCER_COUNT_MAX, ProducedRange, ProducerEntry, ProducerState, SnapshotError};
 pub use quorum_state_file::{read_quorum_state, write_quorum_state};
 pub use read_only::ReadOnly;

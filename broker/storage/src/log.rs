@@ -19,6 +19,7 @@ mod lost_in_use;
 mod mirror;
 mod missing;
 mod open;
+mod producer_limit;
 mod read;
 mod rebuild;
 mod recovery;
@@ -40,7 +41,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use env::{Disk, Env, OpenMode};
-use model::{Instant, LeaderEpoch, Offset, TimestampMs, Uuid};
+use model::{Instant, LeaderEpoch, Offset, Uuid};
 
 use crate::config::LogConfig;
 use crate::error::{LogError, StorageError};
@@ -57,6 +58,7 @@ pub(crate) use lost_in_use::replace_lost_files;
 pub use lost_in_use::segments_without_files;
 pub use open::OpenLog;
 pub(crate) use open::{is_leftover, parse_offset};
+use producer_limit::ProducerLimit;
 pub(crate) use read::{FoundBatch, SearchRange};
 pub use read::{ReadRequest, ReadSlice};
 pub(crate) use rederive::{Reach, derive_transactions};
@@ -94,6 +96,8 @@ pub struct Log<E: Env> {
     high_watermark: Offset,
     log_end_offset: Offset,
     recovery_point: Offset,
+    /// The end of the last batch that [must be flushed](LogConfig::must_flush).
+    required_flush_end: Offset,
     /// The offset up to which the log is cleaned.
     first_dirty_offset: Offset,
     /// Where the last cleaning pass would have ended if all keys had fitted into its offset map.
@@ -101,6 +105,7 @@ pub struct Log<E: Env> {
     /// The base offset of the first segment whose complete indexes have not been flushed.
     unsynced_base: Offset,
     producers: ProducerState,
+    producer_limit: ProducerLimit,
     recent_markers: RecentMarkers,
     epochs: LeaderEpochs,
     /// The offsets for which a producer snapshot file may exist.
@@ -118,7 +123,9 @@ pub struct Log<E: Env> {
     unsynced: Unsynced,
     /// What the last flush had to write, until it succeeds. Otherwise the next flush writes it too.
     syncing: Unsynced,
-    last_flush: TimestampMs,
+    last_flush: Instant,
+    /// The segment and the generation in which the directory entry of a transaction index was last flushed.
+    linked_transaction_index: Option<(Offset, u64)>,
     file_locks: Arc<FileLocks>,
     /// Incremented by each truncation and segment replacement, which invalidate file positions.
     pub(crate) generation: u64,
@@ -149,6 +156,8 @@ struct Unsynced {
     epochs: bool,
     /// The transaction index of the active segment.
     aborted: bool,
+    /// The offset of the oldest producer snapshot that has been written.
+    snapshots_from: Option<Offset>,
 }
 
 /// Serializes work on the log's files that runs outside the log's lock.
@@ -173,6 +182,7 @@ impl Unsynced {
             parent: self.parent || other.parent,
             epochs: self.epochs || other.epochs,
             aborted: self.aborted || other.aborted,
+            snapshots_from: self.snapshots_from.into_iter().chain(other.snapshots_from).min(),
         }
     }
 }
@@ -219,6 +229,10 @@ impl<E: Env> Log<E> {
     /// Changes the settings, from the next operation on.
     pub fn set_config(&mut self, config: Arc<LogConfig>) {
         self.config = config;
+        if self.config.flush_rule.is_some() {
+            // The new rule may select batches that the old one did not.
+            self.required_flush_end = self.log_end_offset;
+        }
         if self.config.tiering.is_none() {
             self.set_uploaded(self.uploaded());
             self.local_retention_end = Offset(0);
@@ -309,12 +323,6 @@ impl<E: Env> Log<E> {
     /// The producers that wrote to this log.
     pub fn producers(&self) -> &ProducerState {
         &self.producers
-    }
-
-    /// Forgets producers that were idle too long.
-    pub fn remove_expired_producers(&mut self, now: TimestampMs) {
-        self.producers.remove_expired(now, self.config.producer_id_expiration_ms);
-        self.recent_markers.remove_expired(now);
     }
 
     /// The leader epochs of the records here.

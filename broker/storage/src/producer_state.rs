@@ -8,8 +8,9 @@
 mod snapshot;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
 
-use model::{CoordinatorEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
+use model::{CoordinatorEpoch, Instant, Offset, ProducerEpoch, ProducerId, TimestampMs};
 use records::{BatchHeader, ControlRecordType, EndTxnMarker, RecordViews};
 
 use crate::aborted_transaction::AbortedTransaction;
@@ -20,7 +21,7 @@ pub use snapshot::SnapshotError;
 
 /// How many batches per producer are kept for duplicate detection.
 const BATCH_COUNT_MAX: usize = 5;
-/// The maximum number of producers per log. Beyond it, those that were idle longest are evicted as if they had expired.
+/// The maximum number of producers per log. A broker's leaders admit no more; otherwise the oldest are evicted.
 pub const PRODUCER_COUNT_MAX: usize = 100_000;
 
 /// One batch of a producer.
@@ -61,6 +62,8 @@ pub struct ProducerEntry {
     pub coordinator_epoch: CoordinatorEpoch,
     /// Where its open transaction starts, if one is open.
     pub transaction_first_offset: Option<Offset>,
+    /// The first check since its last batch or marker, or since it was loaded.
+    idle_since: Option<Instant>,
 }
 
 impl ProducerEntry {
@@ -71,6 +74,7 @@ impl ProducerEntry {
             last_timestamp: TimestampMs::NONE,
             coordinator_epoch: CoordinatorEpoch(-1),
             transaction_first_offset: None,
+            idle_since: None,
         }
     }
 
@@ -81,6 +85,30 @@ impl ProducerEntry {
             }
             false => Ok(()),
         }
+    }
+
+    /// How long the producer has been idle at least. The first call after a batch or marker starts the measurement.
+    pub(crate) fn measure_idleness(&mut self, now: Instant) -> Duration {
+        now.saturating_since(*self.idle_since.get_or_insert(now))
+    }
+
+    /// The offset after its last batch in this epoch.
+    pub(crate) fn end_offset(&self) -> Option<Offset> {
+        self.batches.back().map(|batch| batch.last_offset.plus(1))
+    }
+
+    /// Whether it has batches in this epoch, all before `end`.
+    pub(crate) fn ends_by(&self, end: Offset) -> bool {
+        self.end_offset().is_some_and(|own| own <= end)
+    }
+
+    /// Adds a batch, and allocates for no more batches than it keeps.
+    fn push(&mut self, batch: ProducedRange) {
+        if self.batches.len() == BATCH_COUNT_MAX {
+            self.batches.pop_front();
+        }
+        self.batches.reserve_exact(1);
+        self.batches.push_back(batch);
     }
 
     /// The sequence number of its last record in this epoch, -1 for none.
@@ -191,10 +219,7 @@ impl ProducerState {
             return self.apply_marker(batch, body);
         }
         let entry = self.entry(batch.producer_id, batch.producer_epoch);
-        if entry.batches.len() == BATCH_COUNT_MAX {
-            entry.batches.pop_front();
-        }
-        entry.batches.push_back(ProducedRange {
+        entry.push(ProducedRange {
             last_sequence: batch.last_sequence(),
             last_offset: batch.last_offset(),
             offset_delta: batch.last_offset_delta,
@@ -270,9 +295,10 @@ impl ProducerState {
     /// The entry of a producer, created or reset for `epoch` if necessary.
     fn entry(&mut self, id: ProducerId, epoch: ProducerEpoch) -> &mut ProducerEntry {
         if self.producers.len() >= PRODUCER_COUNT_MAX && !self.producers.contains_key(&id) {
-            self.evict_idle_producers();
+            self.evict_oldest(PRODUCER_COUNT_MAX / 10);
         }
         let entry = self.producers.entry(id).or_insert_with(|| ProducerEntry::new(epoch));
+        entry.idle_since = None;
         if entry.epoch != epoch {
             entry.epoch = epoch;
             entry.batches.clear();
@@ -280,17 +306,36 @@ impl ProducerState {
         entry
     }
 
-    /// Evicts a tenth of the maximum number of producers, except for those with open transactions.
-    fn evict_idle_producers(&mut self) {
-        let is_idle = |entry: &ProducerEntry| entry.transaction_first_offset.is_none();
-        let mut idle: Vec<_> = (self.producers.iter())
-            .filter(|(_, entry)| is_idle(entry))
-            .map(|(id, entry)| (entry.last_timestamp, *id))
-            .collect();
-        idle.sort_unstable();
-        for (_, id) in idle.into_iter().take(PRODUCER_COUNT_MAX / 10) {
+    /// Evicts the producers without an open transaction that `is_evicted` selects. Returns their number.
+    pub(crate) fn evict(&mut self, mut is_evicted: impl FnMut(&mut ProducerEntry) -> bool) -> usize {
+        let before = self.producers.len();
+        self.producers.retain(|_, entry| entry.transaction_first_offset.is_some() || !is_evicted(entry));
+        before - self.producers.len()
+    }
+
+    /// Evicts the producers without an open transaction whose batches are all before `end`.
+    pub fn evict_before(&mut self, end: Offset) {
+        self.evict(|entry| entry.ends_by(end));
+    }
+
+    /// Evicts one producer, unless it has an open transaction.
+    pub(crate) fn evict_one(&mut self, id: ProducerId) {
+        if self.get(id).is_some_and(|entry| entry.transaction_first_offset.is_none()) {
             self.producers.remove(&id);
         }
+    }
+
+    /// Evicts up to `count` producers without an open transaction, in the order of their last batches. Returns their number.
+    pub(crate) fn evict_oldest(&mut self, count: usize) -> usize {
+        let closed = self.entries().filter(|(_, entry)| entry.transaction_first_offset.is_none());
+        let mut oldest: Vec<_> = closed.map(|(id, entry)| (entry.end_offset(), id)).collect();
+        oldest.sort_unstable();
+        oldest.truncate(count);
+
+        for (_, id) in &oldest {
+            self.producers.remove(id);
+        }
+        oldest.len()
     }
 
     /// Forgets the batches before `offset`, and the producers that have only such batches and no open transaction.
@@ -323,6 +368,11 @@ impl ProducerState {
     /// The producers, by id.
     pub fn entries(&self) -> impl Iterator<Item = (ProducerId, &ProducerEntry)> {
         self.producers.iter().map(|(id, entry)| (*id, entry))
+    }
+
+    /// How many producers are known.
+    pub fn len(&self) -> usize {
+        self.producers.len()
     }
 
     /// Whether no producer is known.

@@ -246,6 +246,10 @@ impl<'a> NodeConfigs<'a> {
     /// The value that a topic or group inherits for a key: the broker synonym of highest precedence, or else the key's
     /// default. A value that the key rejects (written by another version) is skipped.
     pub(crate) fn inherited(&self, key: &ConfigKey) -> Option<(String, ConfigSource)> {
+        if key.name == "flush.messages" && super::is_fsync_durability(self.file) {
+            return Some(("1".to_owned(), ConfigSource::StaticBroker));
+        }
+
         let sources = [
             (ConfigSource::DynamicBroker, Some(ConfigResource::broker(self.node))),
             (ConfigSource::DynamicDefaultBroker, Some(ConfigResource::cluster_default())),

@@ -60,6 +60,19 @@ impl MachineDisk {
         };
         wait_for_descriptors(attempt).await
     }
+
+    /// Like [`MachineDisk::blocking`], for work that calls fsync.
+    async fn syncing(
+        &self,
+        path: &Path,
+        work: impl FnOnce(PathBuf) -> io::Result<()> + Clone + Send + 'static,
+    ) -> io::Result<()> {
+        let attempt = move || {
+            let (owned, work) = (path.to_path_buf(), work.clone());
+            self.volume(path).syncing(move || work(owned))
+        };
+        wait_for_descriptors(attempt).await
+    }
 }
 
 /// Repeats `attempt` while the process is out of file descriptors. Responses hold some until they are sent, and a step
@@ -132,7 +145,7 @@ impl Disk for MachineDisk {
     }
 
     async fn write_atomic(&self, path: &Path, contents: Bytes) -> io::Result<()> {
-        self.blocking(path, move |path| {
+        self.syncing(path, move |path| {
             let mut temporary = path.clone().into_os_string();
             temporary.push(".tmp");
             let temporary = PathBuf::from(temporary);
@@ -165,7 +178,7 @@ impl Disk for MachineDisk {
     }
 
     async fn sync_dir(&self, dir: &Path) -> io::Result<()> {
-        self.blocking(dir, move |dir| sync_dir(&dir)).await
+        self.syncing(dir, move |dir| sync_dir(&dir)).await
     }
 
     async fn lock(&self, path: &Path) -> io::Result<MachineLock> {
@@ -373,7 +386,7 @@ impl File for MachineFile {
 
     async fn sync(&self) -> io::Result<()> {
         let file = Arc::clone(&self.file);
-        self.volume.blocking(move || file.sync_data()).await
+        self.volume.syncing(move || file.sync_data()).await
     }
 }
 

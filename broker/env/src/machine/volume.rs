@@ -10,11 +10,17 @@ use super::BLOCKING_THREADS_MAX;
 use super::standby::{self, StallCount};
 use super::threads::{Runtimes, blocking_pool};
 
+/// The maximum number of threads for the fsyncs of one volume. It exceeds the number of logs that a node flushes at once, so
+/// that checkpoints and new logs do not queue behind them.
+const SYNC_THREADS_MAX: usize = 40;
+
 /// A directory with everything below it.
 #[derive(Debug)]
 pub(super) struct Volume {
     pub(super) dir: PathBuf,
     pub(super) pool: Handle,
+    /// Fsyncs have their own threads, so that no read waits for them.
+    sync_pool: Handle,
     /// The early write-backs in flight.
     pub(super) write_backs: AtomicU32,
     /// `None` if inline calls may block their worker.
@@ -25,7 +31,14 @@ impl Volume {
     /// With `is_guarded`, a worker whose inline call stalls is [replaced](standby).
     pub(super) fn new(runtimes: &Runtimes, dir: PathBuf, is_guarded: bool) -> io::Result<Self> {
         let pool = runtimes.keep(blocking_pool("ottla-disk", BLOCKING_THREADS_MAX)?);
-        Ok(Self { dir, pool, write_backs: AtomicU32::new(0), stalls: is_guarded.then(StallCount::default) })
+        let sync_pool = runtimes.keep(blocking_pool("ottla-fsync", SYNC_THREADS_MAX)?);
+        Ok(Self {
+            dir,
+            pool,
+            sync_pool,
+            write_backs: AtomicU32::new(0),
+            stalls: is_guarded.then(StallCount::default),
+        })
     }
 
     /// Runs a system call on this thread.
@@ -42,6 +55,14 @@ impl Volume {
         work: impl FnOnce() -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {
         blocking(&self.pool, work).await
+    }
+
+    /// Runs `work`, which calls fsync, on one of the volume's threads.
+    pub(super) async fn syncing(
+        &self,
+        work: impl FnOnce() -> io::Result<()> + Send + 'static,
+    ) -> io::Result<()> {
+        blocking(&self.sync_pool, work).await
     }
 
     pub(super) fn stalled_call_count(&self) -> usize {

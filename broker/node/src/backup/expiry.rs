@@ -82,7 +82,7 @@ impl<E: Env> Backup<E> {
 
         let (pins, _) = self.pins().await?;
         let retention = self.point_retention(&points, pins, &catalog);
-        let expired = retention.expired(&points, self.node.env.wall_clock());
+        let expired = retention.expired(&points, self.node.expiry_time(retention.delay));
 
         catalog.condemned.extend(expired.iter().map(|name| name.to_string()));
         self.remote.revoke_points(&expired, &retention.pins).await?;

@@ -32,6 +32,8 @@ pub struct MemoryConfig {
     pub fetch_session_bytes: usize,
     /// All share sessions, and the records that share groups have in flight.
     pub share_group_bytes: usize,
+    /// The state of idempotent and transactional producers in all logs.
+    pub producer_state_bytes: usize,
     /// `replica.fetch.response.max.bytes`.
     pub replica_response_bytes_max: usize,
     /// The size of the responses from all leaders together.
@@ -58,6 +60,7 @@ impl Default for MemoryConfig {
             unsent_response_bytes: 256 << 20,
             fetch_session_bytes: 64 << 20,
             share_group_bytes: 64 << 20,
+            producer_state_bytes: 1 << 30,
             replica_response_bytes_max: 10 << 20,
             replica_responses_bytes_max: usize::MAX,
             logs: storage::LogMemory::default(),

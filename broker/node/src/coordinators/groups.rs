@@ -291,6 +291,10 @@ impl StateMachine for GroupCoordinator {
         self.next_deadline()
     }
 
+    fn deadline_retention(&self) -> Option<std::time::Duration> {
+        self.next_retention()
+    }
+
     fn on_deadline(&self, now: Now) -> Option<Decision> {
         self.on_timer(now)
     }

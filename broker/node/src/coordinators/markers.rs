@@ -47,9 +47,7 @@ pub(crate) async fn write_markers<E: Env>(
     for (key, appended) in appends {
         commits.push(async move {
             let committed = match appended {
-                Ok((partition, written)) => {
-                    replicas.wait_for_append(&partition, written, true, deadline).await
-                }
+                Ok((partition, written)) => replicas.wait_for_append(&partition, written, deadline).await,
                 Err(error) => Err(error),
             };
             (key, committed.err().unwrap_or(ErrorCode::None))

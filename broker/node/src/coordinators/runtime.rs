@@ -295,6 +295,10 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             error.code()
         })?;
         let end = LogEnd { epoch: written.epoch, offset: written.info.last_offset.plus(1) };
+        if written.info.is_flush_due {
+            // Earlier records are not committed without this flush either, and the caller may never wait for it.
+            drop(self.logs.flush(partition, end.offset));
+        }
         Ok((written.info.first_offset, end))
     }
 
@@ -323,9 +327,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if is_committed(partition, end) {
             return Ok(());
         }
-        let is_flush_due = partition.with(|log| {
-            log.config().flush_messages <= log.unflushed_count() && log.recovery_point() < end.offset
-        });
+        let is_flush_due = partition.with(|log| log.needs_flush() && log.recovery_point() < end.offset);
         if is_flush_due {
             self.logs.flush(partition, end.offset).await.map_err(|error| error.code())?;
         }
@@ -358,9 +360,14 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
                 biased;
                 () = shard.deadlines_changed.notified() => {}
                 // After a failed append, the state machine sets a later deadline.
-                () = sleep => self.write_each(&shard, S::on_deadline).await,
+                () = sleep => self.write_each(&shard, |state, now| self.on_deadline(state, now)).await,
             }
         }
+    }
+
+    fn on_deadline(&self, state: &S, now: Now) -> Option<S::Decision> {
+        let wall = state.deadline_retention().map_or(now.wall, |retention| self.node.expiry_time(retention));
+        state.on_deadline(Now { wall, ..now })
     }
 
     fn now(&self) -> Now {

@@ -74,13 +74,17 @@ fn begin<E: Env>(
     Ok((partition, start?))
 }
 
-/// Waits for the followers until the request's deadline.
+/// Makes the deletion durable if the topic has a flush policy, and waits for the followers until the request's deadline.
 async fn end<E: Env>(
     replicas: &ReplicaManager<E>,
     partition: &Partition<E>,
     start: Offset,
     deadline: Instant,
 ) -> (i64, ErrorCode) {
+    if partition.checkpoint_log_start(&replicas.logs).await.is_err() {
+        return (NO_LOW_WATERMARK, ErrorCode::KafkaStorageError);
+    }
+
     let is_alive = |node: NodeId| {
         replicas.metadata.image().cluster.brokers.get(&node).is_some_and(|other| !other.fenced)
     };

@@ -9,9 +9,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::Env;
+use futures::FutureExt;
+use futures::future::BoxFuture;
 use model::{ErrorCode, Instant, LeaderEpoch, Offset, Uuid};
 use security::quota::QuotaKind;
-use storage::{LogAccess, MirroredBatches};
+use storage::{LogAccess, LogError, MirroredBatches};
 use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendTopic};
 use wire::mirror_append_response::{MirrorAppendPartitionResult, MirrorAppendTopicResult};
 use wire::{MirrorAppendRequest, MirrorAppendResponse, Records};
@@ -31,7 +33,8 @@ struct Pending<E: Env> {
     partition: Arc<Partition<E>>,
     epoch: LeaderEpoch,
     end: Offset,
-    is_flush_due: bool,
+    /// The running flush, if the topic requires one.
+    flush: Option<BoxFuture<'static, Result<(), LogError>>>,
 }
 
 pub(crate) fn handle<E: Env>(
@@ -66,7 +69,7 @@ pub(crate) fn handle<E: Env>(
             let mut partitions = Vec::with_capacity(topic.partitions.len());
             for (data, begun) in topic.partitions.iter().zip(&mut begun) {
                 partitions.push(match begun {
-                    Ok(pending) => match finish(replicas, link, data, &pending, deadline).await {
+                    Ok(mut pending) => match finish(replicas, link, data, &mut pending, deadline).await {
                         Ok(()) => result(data, ErrorCode::None, pending.end.0),
                         Err(code) => result(data, code, UNSET),
                     },
@@ -134,7 +137,7 @@ async fn begin<E: Env>(
     let Some(records) = records.filter(|records| !records.is_empty()) else {
         let expected_end = Some(expected_end).filter(|end| end.0 != UNSET);
         let (epoch, end) = partition.mirror_end(link, expected_end).map_err(failed)?;
-        return Ok(Pending { partition, epoch, end, is_flush_due: false });
+        return Ok(Pending { partition, epoch, end, flush: None });
     };
     let count = |kind, count| replicas.count(Some(&partition), kind, count);
     count(Traffic::Produce, 1);
@@ -158,7 +161,9 @@ async fn begin<E: Env>(
     if info.has_rolled {
         replicas.logs.flush_soon(&partition);
     }
-    Ok(Pending { partition, epoch, end: info.last_offset.plus(1), is_flush_due: info.is_flush_due })
+    let end = info.last_offset.plus(1);
+    let flush = info.is_flush_due.then(|| replicas.logs.flush(&partition, end).boxed());
+    Ok(Pending { partition, epoch, end, flush })
 }
 
 /// Waits until the log end is committed, and then raises the log start offset.
@@ -166,21 +171,22 @@ async fn finish<E: Env>(
     replicas: &ReplicaManager<E>,
     link: &str,
     data: &MirrorAppendPartition,
-    Pending { partition, epoch, end, is_flush_due }: &Pending<E>,
+    Pending { partition, epoch, end, flush }: &mut Pending<E>,
     deadline: Instant,
 ) -> Result<(), ErrorCode> {
-    if *is_flush_due {
-        replicas.logs.flush(partition, *end).await.map_err(|error| error.code())?;
+    if let Some(flush) = flush {
+        flush.await.map_err(|error| error.code())?;
     }
     match partition.wait_for_commit(&replicas.node.env, *epoch, *end, deadline).await {
         // Nothing was written, and the high watermark has reached the log end.
         Err(ErrorCode::NotEnoughReplicasAfterAppend) if data.records.is_none() => {}
         committed => committed?,
     }
-    match data.log_start_offset {
-        ..=0 => Ok(()),
-        start => partition.raise_mirror_start(link, Offset(start)),
+    if data.log_start_offset > 0 {
+        partition.raise_mirror_start(link, Offset(data.log_start_offset))?;
+        partition.checkpoint_log_start(&replicas.logs).await.map_err(|_| ErrorCode::KafkaStorageError)?;
     }
+    Ok(())
 }
 
 fn result(data: &MirrorAppendPartition, code: ErrorCode, log_end_offset: i64) -> MirrorAppendPartitionResult {

@@ -11,11 +11,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::Env;
+use futures::FutureExt;
+use futures::future::BoxFuture;
 use model::{ErrorCode, Instant, TimestampMs};
 use records::InvalidProduce;
 use security::acl::Operation;
 use security::quota::QuotaKind;
-use storage::{AppendError, LogAccess, ProducedBatch};
+use storage::{AppendError, LogAccess, LogError, ProducedBatch};
 use wire::frame::RequestHead;
 use wire::produce_response::{BatchIndexAndErrorMessage, PartitionProduceResponse, TopicProduceResponse};
 use wire::{ProduceRequest, ProduceResponse};
@@ -46,12 +48,15 @@ struct AckPolicy {
     deadline: Instant,
 }
 
+/// A flush that has started.
+type Flush = BoxFuture<'static, Result<(), LogError>>;
+
 /// The progress of one partition of a request.
 enum Appended<E: Env> {
     /// The response is known.
     Done(PartitionProduceResponse),
     /// Appended; the response waits for a flush or for followers.
-    ToCommit(Arc<Partition<E>>, LeaderAppend, PartitionProduceResponse),
+    ToCommit(Arc<Partition<E>>, LeaderAppend, Option<Flush>, PartitionProduceResponse),
     /// Parts of the log must be fetched before the append.
     ToAppend(Arc<Partition<E>>, ProducedBatch, i32),
     /// The transaction coordinator must confirm the partition before the append.
@@ -82,7 +87,9 @@ pub(crate) fn handle<E: Env>(
     let RequestContext { head, peer, memory, .. } = call.context;
     let acks = request.acks;
     let timeout = Duration::from_millis(request.timeout_ms.max(0) as u64);
-    let policy = AckPolicy { needs_all: acks == -1, deadline: replicas.node.env.now() + timeout };
+    // After a power loss, any in-sync replica may become the leader.
+    let needs_all = acks == -1 || acks == 1 && replicas.logs.flushes_every_write;
+    let policy = AckPolicy { needs_all, deadline: replicas.node.env.now() + timeout };
     let mut topics = Vec::with_capacity(request.topic_data.len());
     let mut record_error_count = 0;
     for topic in request.topic_data {
@@ -230,8 +237,10 @@ fn appended<E: Env>(
         log_start_offset: info.log_start_offset.0,
         ..PartitionProduceResponse::default()
     };
+    // It starts now, so that the flushes of all partitions overlap.
+    let flush = info.is_flush_due.then(|| replicas.logs.flush(&partition, info.last_offset.plus(1)).boxed());
     match info.is_flush_due || (policy.needs_all && written.awaits_followers) {
-        true => Appended::ToCommit(partition, written, response),
+        true => Appended::ToCommit(partition, written, flush, response),
         false => Appended::Done(response),
     }
 }
@@ -309,14 +318,24 @@ async fn finish<E: Env>(
     appended: Appended<E>,
     policy: AckPolicy,
 ) -> PartitionProduceResponse {
-    let (partition, written, response) = match appended {
+    let (partition, written, flush, response) = match appended {
         Appended::Done(response) => return response,
-        Appended::ToCommit(partition, written, response) => (partition, written, response),
+        Appended::ToCommit(partition, written, flush, response) => (partition, written, flush, response),
         Appended::ToAppend(.., index) | Appended::ToVerify(.., index) | Appended::ToValidate(.., index) => {
             return response_of(index, ErrorCode::UnknownServerError);
         }
     };
-    match replicas.wait_for_append(&partition, written, policy.needs_all, policy.deadline).await {
+    if let Some(flush) = flush
+        && let Err(error) = flush.await
+    {
+        return response_of(response.index, error.code());
+    }
+    if !policy.needs_all || !written.awaits_followers {
+        return response;
+    }
+
+    let end = written.info.last_offset.plus(1);
+    match partition.wait_for_commit(&replicas.node.env, written.epoch, end, policy.deadline).await {
         Ok(()) => response,
         Err(error) => response_of(response.index, error),
     }

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use controller::config::{NodeConfigs, broker_key_of_name, is_ignored};
+use controller::config::{
+    ConfigValue, DURABILITY_KEY, NodeConfigs, broker_key_of_name, is_fsync_durability, is_ignored,
+};
 use image::{ConfigResourceType, MetadataDelta};
 
 /// Says what remains to be done in a cluster that got its bucket later.
@@ -36,6 +38,9 @@ pub(super) fn log(before: &NodeConfigs<'_>, now: &NodeConfigs<'_>, delta: &Metad
                  the topic, and will not start again. Delete it, or disable its tiered storage on an Apache Kafka controller"
             );
         }
+        if kind == ConfigResourceType::Topic && is_fsync_durability(now.file) {
+            log_conflicts_with_durability(now, name);
+        }
         let (earlier, is_broker) = (before.image.config(resource), kind == ConfigResourceType::Broker);
         let has_no_effect =
             |key: &str| is_ignored(kind, key) || is_broker && broker_key_of_name(key).is_none();
@@ -45,5 +50,22 @@ pub(super) fn log(before: &NodeConfigs<'_>, now: &NodeConfigs<'_>, delta: &Metad
     }
     if !ignored.is_empty() {
         tracing::info!(keys = ?ignored, "dynamic configs are stored, but have no effect in this version");
+    }
+}
+
+/// Warns about the configs of a topic that ask for less than the broker's durability.
+fn log_conflicts_with_durability(configs: &NodeConfigs<'_>, topic: &str) {
+    if configs.topic_value(topic, "flush.messages") != Some(ConfigValue::Long(1)) {
+        tracing::warn!(
+            topic,
+            "ignoring the topic's flush.messages, because {DURABILITY_KEY}=fsync flushes every write; remove it from the topic"
+        );
+    }
+    if configs.topic_value(topic, "unclean.leader.election.enable") == Some(ConfigValue::Boolean(true)) {
+        tracing::warn!(
+            topic,
+            "the topic can lose acknowledged records despite {DURABILITY_KEY}=fsync, because a replica that lacks them may \
+             become its leader; set unclean.leader.election.enable to false"
+        );
     }
 }

@@ -115,6 +115,8 @@ pub struct NodeView {
     pub request_memory_free_bytes: usize,
     /// The budgets for requests and responses.
     pub memory_pools: Vec<MemoryPoolView>,
+    /// The producer ids in all logs.
+    pub producers: storage::ProducerCounts,
     /// Open files of logs.
     pub open_file_count: usize,
     /// How many may be open.
@@ -280,6 +282,14 @@ impl<E: Env> Node<E> {
             // What does not fit is refused.
             waiting_count: 0,
         });
+        let producers = self.logs.producers.counts();
+        let producer_pool = self.broker.is_some().then_some(MemoryPoolView {
+            name: "producers",
+            bytes_max: self.context.config.memory.producer_state_bytes,
+            used_bytes: producers.entries * storage::ProducerPool::ENTRY_BYTES,
+            // What does not fit is refused.
+            waiting_count: 0,
+        });
         let backup = self.broker.as_ref().and_then(|broker| broker.backup.as_ref());
         NodeView {
             backup: backup.map(|it| it.backup_status()),
@@ -316,7 +326,9 @@ impl<E: Env> Node<E> {
                 .into_iter()
                 .chain(remote_pool)
                 .chain(share_pool)
+                .chain(producer_pool)
                 .collect(),
+            producers,
             open_file_count: self.logs.open_file_count(),
             open_file_count_max: self.logs.open_file_count_max(),
             file_lock_wait_count: self.logs.file_lock_wait_count(),

@@ -1,34 +1,40 @@
 //! Flushing: on request, and in the background after a segment roll, which keeps recovery after a crash short.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
 use model::Offset;
 use parking_lot::Mutex;
-use storage::LogError;
-use tokio::sync::Notify;
+use storage::{FlushScope, LogError};
+use tokio::sync::{Notify, Semaphore};
 
-use super::{LogManager, LogOwner, PartitionKey};
+use super::{LogDirs, LogManager, LogOwner, PartitionKey};
 use crate::context::spawn_detached;
 
 /// How long a background flush may hold up the next one.
 const FLUSH_WAIT_MAX: Duration = Duration::from_secs(10);
+/// How many logs of one directory are flushed at once. Each takes a thread, and keeps its files open.
+const FLUSH_CONCURRENCY: usize = 32;
 
-/// The logs that wait for a background flush. Each is listed at most once.
+/// The flushes that wait.
 pub(super) struct Flusher<P> {
+    /// The logs that wait for a background flush.
     queue: Mutex<BTreeMap<PartitionKey, Arc<P>>>,
     work: Notify,
-}
-
-impl<P> Default for Flusher<P> {
-    fn default() -> Self {
-        Self { queue: Mutex::default(), work: Notify::new() }
-    }
+    /// The slots for the flushes of each log directory.
+    slots: Arc<BTreeMap<PathBuf, Semaphore>>,
 }
 
 impl<P> Flusher<P> {
+    pub(super) fn new<E: Env>(dirs: &LogDirs<E>) -> Self {
+        let slots =
+            dirs.all.iter().map(|dir| (dir.log_dir.path().to_owned(), Semaphore::new(FLUSH_CONCURRENCY)));
+        Self { queue: Mutex::default(), work: Notify::new(), slots: Arc::new(slots.collect()) }
+    }
+
     pub(super) fn clear(&self) {
         self.queue.lock().clear();
     }
@@ -36,30 +42,45 @@ impl<P> Flusher<P> {
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Makes the records before `end` durable. A disk error is reported as well as returned.
-    pub(crate) async fn flush(&self, partition: &Arc<P>, end: Offset) -> Result<(), LogError> {
-        let owner = Arc::clone(partition);
-        self.run_flush(partition, async move { storage::flush(&*owner, end).await }).await
-    }
-
-    /// As [`LogManager::flush`], for the whole log.
-    pub(crate) async fn flush_all(&self, partition: &Arc<P>) -> Result<(), LogError> {
-        let owner = Arc::clone(partition);
-        self.run_flush(partition, async move { storage::flush_all(&*owner).await }).await
-    }
-
-    async fn run_flush(
+    ///
+    /// The flush starts at once, and goes on if the future is dropped. So a caller can start many before it waits for any.
+    pub(crate) fn flush(
         &self,
         partition: &Arc<P>,
-        flush: impl Future<Output = Result<(), LogError>> + Send + 'static,
-    ) -> Result<(), LogError> {
-        let (owner, failures) = (Arc::clone(partition), Arc::clone(&self.failures));
-        let flush = async move {
-            flush
+        end: Offset,
+    ) -> impl Future<Output = Result<(), LogError>> + use<E, P> {
+        self.start_flush(partition, FlushScope::UpTo(end))
+    }
+
+    /// Makes the whole log durable. A disk error is reported as well as returned.
+    pub(crate) async fn flush_all(&self, partition: &Arc<P>) -> Result<(), LogError> {
+        self.start_flush(partition, FlushScope::All).await
+    }
+
+    /// Starts the flush that the high watermark may wait for after a change of the log's role or config.
+    pub(crate) fn flush_if_needed(&self, partition: &Arc<P>) {
+        if let Some(Some(end)) = partition.try_with(|log| log.needs_flush().then(|| log.log_end_offset())) {
+            drop(self.flush(partition, end));
+        }
+    }
+
+    fn start_flush(
+        &self,
+        partition: &Arc<P>,
+        scope: FlushScope,
+    ) -> impl Future<Output = Result<(), LogError>> + use<E, P> {
+        let owner = Arc::clone(partition);
+        let failures = Arc::clone(&self.failures);
+        let all_slots = Arc::clone(&self.flusher.slots);
+
+        spawn_detached(&self.node.env, "flush", async move {
+            let slots =
+                owner.with(|log| all_slots.get(log.dir().parent()?)).expect("a log is in a log directory");
+            storage::flush_in_slot(&*owner, scope, slots)
                 .await
                 .inspect(|()| owner.on_flushed())
                 .inspect_err(|error| failures.log_failed(owner.at(), error))
-        };
-        spawn_detached(&self.node.env, "flush", flush).await
+        })
     }
 
     /// Queues a background flush of everything that is in the log now.

@@ -1,4 +1,4 @@
-//! The background tasks of the log manager, and the short periodic ones: `flush.ms` and producer expiry.
+//! The background tasks of the log manager, and the one for `flush.ms`.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -33,6 +33,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         node.spawn("flush", Arc::clone(self).flush_on_time());
         let expiry = config.producer_expiration_check_interval;
         node.spawn_periodic("producers", expiry, self, Self::expire_producers);
+        node.spawn("producer-limit", Arc::clone(self).limit_producers());
         for (which, interval) in [
             (OffsetCheckpoint::HighWatermark, config.high_watermark_checkpoint_interval),
             (OffsetCheckpoint::RecoveryPoint, config.recovery_point_checkpoint_interval),
@@ -55,8 +56,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             if !self.has_timed_flushes.load(Ordering::Relaxed) {
                 continue;
             }
-            let now = env.wall_clock();
-            for key in visits.take_due(&self.changed, now) {
+            let now = env.now();
+            let mut flushes = Vec::new();
+            for key in visits.take_due(&self.changed, env.wall_clock()) {
                 turn.step().await;
                 let Some(partition) = self.table.by_id(key.0, key.1) else { continue };
                 if partition.try_with(|log| log.config().flush_ms == i64::MAX || log.unflushed_count() == 0)
@@ -66,19 +68,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 }
                 visits.repeat(key);
                 let end = partition.try_with(|log| log.is_flush_due(now).then(|| log.log_end_offset()));
-                if let Some(end) = end.flatten() {
-                    // A slow flush goes on by itself. A failure is reported, and the next check tries again.
-                    env::timeout(env, interval, self.flush(&partition, end)).await;
-                }
+                flushes.extend(end.flatten().map(|end| self.flush(&partition, end)));
             }
-        }
-    }
-
-    async fn expire_producers(self: Arc<Self>) {
-        let (now, mut turn) = (self.node.env.wall_clock(), Turn::default());
-        for partition in self.table.all() {
-            turn.step().await;
-            partition.try_with(|log| log.remove_expired_producers(now));
+            // A slow flush goes on by itself. A failure is reported, and the next check tries again.
+            env::timeout(env, interval, futures::future::join_all(flushes)).await;
         }
     }
 }

@@ -74,6 +74,11 @@ impl<P> LogTable<P> {
             .insert(number, partition);
     }
 
+    /// How many partitions there are.
+    pub(crate) fn len(&self) -> usize {
+        self.table.read().by_id.values().map(|topic| topic.partitions.len()).sum()
+    }
+
     /// How many partitions have ever been added.
     pub(crate) fn insert_count(&self) -> u64 {
         self.table.read().insert_count

@@ -10,6 +10,7 @@ use image::MetadataImage;
 use records::{Compression, TimestampType};
 use storage::{BrokerCompression, CleanupPolicy, LogConfig, LogMemory, ProduceValidation, Tiering};
 
+use super::flush_rules::flush_rule;
 use super::{LogManager, LogOwner};
 
 /// The registry would give the id of a lost schema to another one, so its topic is backed up almost at once.
@@ -26,9 +27,15 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             _ => LogConfig::default().producer_id_expiration_ms,
         };
         let (validation, link) = (self.node.config.produce_validation, image.mirror_mark(topic).link);
-        let memory = self.node.config.memory.logs.clone();
+        let memory = self.node.config.memory.logs.with_producers(&self.producers);
         let effective = configs.topic(topic);
         let mut config = log_config(&effective, producer_id_expiration_ms, validation, memory, link);
+        if self.flushes_every_write {
+            config.flush_messages = 1;
+        }
+        if config.flush_messages > 1 {
+            config.flush_rule = flush_rule(&configs, topic);
+        }
         if configs.is_tiered(topic) {
             config.tiering = Some(tiering(&effective));
             // A broker default must not make the local records differ from the uploaded ones.
@@ -87,6 +94,7 @@ fn log_config(
         compression: compression(topic),
         flush_messages: topic.long("flush.messages"),
         flush_ms: topic.long("flush.ms"),
+        flush_rule: None,
         preallocate: topic.boolean("preallocate"),
         producer_id_expiration_ms,
         produce_validation,

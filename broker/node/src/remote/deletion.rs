@@ -110,6 +110,6 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
     /// Whether the deletion delay has passed since then.
     pub(super) fn has_delay_passed(&self, since: TimestampMs) -> bool {
-        self.node.env.wall_clock().max(since) >= self.end_of_delay(since)
+        self.node.expiry_time(self.delete_delay()).max(since) >= self.end_of_delay(since)
     }
 }

@@ -284,7 +284,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         {
             self.partition.remote().progress.lock().suspect = Some(damage.offset);
         }
-        if remote.node.env.wall_clock() < self.head.protected_until {
+        if remote.node.expiry_time(remote.delete_delay()) < self.head.protected_until {
             return Ok(Leftover::KeptObjects);
         }
 

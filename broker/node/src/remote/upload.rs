@@ -233,7 +233,9 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
     /// The producers and aborted transactions at the head's end.
     async fn state_at_end(&self) -> Result<EndState, RemoteError> {
         if let Some(last) = self.head.objects.last() {
-            return self.remote.store.end_state(&self.folder, last).await;
+            let mut state = self.remote.store.end_state(&self.folder, last).await?;
+            state.producers.evict_before(with_log(self.partition, |log| log.evicted_producers_end())?);
+            return Ok(state);
         }
 
         // The log start offset may be within a batch.

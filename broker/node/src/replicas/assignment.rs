@@ -24,7 +24,7 @@ use tokio::sync::Notify;
 use super::changes::log_changes;
 use super::{Partition, ReplicaManager};
 use crate::context::{STALL_CHECK_INTERVAL, Turn};
-use crate::logs::{LogOwner, Opening, PartitionKey, ShutdownState};
+use crate::logs::{LogOwner, Opening, PartitionKey, ShutdownState, TOPICS_WITH_FLUSH_RULES};
 use crate::raft::Applying;
 
 /// Receives each partition's role changes, so that it can keep state in the partitions that this broker leads.
@@ -262,6 +262,7 @@ impl<E: Env> Assigner<E> {
                 && partition.lead(own_id, registration, self.isr_min(image, topic), node.env.now());
             if leads && !was_leader {
                 replicas.isr.changes.add(partition.key());
+                replicas.logs.flush_if_needed(partition);
                 self.listener.on_elected(partition);
             }
             if leads
@@ -316,19 +317,27 @@ impl<E: Env> Assigner<E> {
             return table.all();
         }
         let topics = delta.configs.iter().filter(|resource| resource.kind == ConfigResourceType::Topic);
-        topics
-            .filter_map(|resource| image.topic(&resource.name))
+        let mut names: BTreeSet<&str> = topics.map(|resource| resource.name.as_str()).collect();
+        let is_flushed = |image, topic| self.replicas.node.configs(image).has_flush_policy(topic);
+        if names.iter().any(|topic| is_flushed(before, topic) != is_flushed(image, topic)) {
+            names.extend(TOPICS_WITH_FLUSH_RULES);
+        }
+        names
+            .into_iter()
+            .filter_map(|name| image.topic(name))
             .flat_map(|topic| table.of_topic(topic.id))
             .collect()
     }
 
     /// Applies its topic's config to a partition, unless its role is outdated.
-    fn reconfigure(&self, changes: &mut Changes<E>, partition: &Partition<E>) {
+    fn reconfigure(&self, changes: &mut Changes<E>, partition: &Arc<Partition<E>>) {
         if self.postponed.lock().contains(&partition.key()) {
             return;
         }
         let (config, isr_min) = self.config_of(changes, partition.topic_id, &partition.at.topic);
-        if !partition.reconfigure(config, isr_min) {
+        if partition.reconfigure(config, isr_min) {
+            self.replicas.logs.flush_if_needed(partition);
+        } else {
             self.postpone(partition);
         }
     }

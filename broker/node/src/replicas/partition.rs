@@ -1,6 +1,7 @@
 //! One partition on this node: its log, whether this node leads or follows, and the requests that wait for it.
 
 mod locked;
+mod log_start;
 mod mirror;
 mod refusals;
 mod role;
@@ -76,6 +77,8 @@ pub(crate) struct Partition<E: Env> {
 pub(super) struct PartitionState<E: Env> {
     log: Log<E>,
     role: Role,
+    /// No restart finds a log start offset before this one; see [`log_start`].
+    checkpointed_start: Offset,
     /// `min.insync.replicas`.
     isr_min: usize,
     refusals: Refusals,
@@ -139,6 +142,7 @@ impl<E: Env> Partition<E> {
             topic_id,
             published: PublishedOffsets::default(),
             state: StallLock::new(PartitionState {
+                checkpointed_start: log.log_start_offset(),
                 log,
                 role: Role::Idle,
                 isr_min: 1,
@@ -527,6 +531,11 @@ impl<E: Env> PartitionState<E> {
         if matches!(error, PartitionError::NotEnoughReplicas) {
             self.on_batch_waiting(batch, self.log.log_end_offset());
         }
+        // The log itself keeps the order behind a throttled first batch, without memory for each producer.
+        let is_throttled = matches!(error, PartitionError::Append(AppendError::TooManyProducers { .. }));
+        if is_throttled && batch.header().base_sequence == 0 {
+            return error;
+        }
         if !matches!(error, PartitionError::BehindRefusedBatch(_)) {
             self.refusals.record(batch.header(), error.code(), self.log.env().now());
         }
@@ -549,7 +558,7 @@ impl<E: Env> PartitionState<E> {
         let own = LeaderLog {
             end: log.log_end_offset(),
             recovery_point: log.recovery_point(),
-            is_flush_due: log.unflushed_count() >= log.config().flush_messages,
+            is_flush_due: log.needs_flush(),
         };
         let end = view.high_watermark(own, self.isr_min)?;
         let before = log.high_watermark();

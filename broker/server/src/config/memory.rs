@@ -206,6 +206,8 @@ pub(super) fn node_limits(entries: &Entries<'_>, budget: Option<MemoryBudget>) -
         unsent_response_bytes: budget.share(16).min(unlimited.unsent_response_bytes),
         fetch_session_bytes: budget.share(32).min(unlimited.fetch_session_bytes),
         share_group_bytes: budget.share(64).min(unlimited.share_group_bytes),
+        // Like metadata and groups, producers use what the other pools leave free, and grow with the cluster.
+        producer_state_bytes: budget.share(8),
         replica_response_bytes_max,
         replica_responses_bytes_max: unless_given(REPLICA_RESPONSE, budget.share(32)),
         logs: LogMemory::new(budget.decompression_bytes(), budget.scan_count()),

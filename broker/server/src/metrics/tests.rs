@@ -159,6 +159,7 @@ fn view() -> NodeView {
         fenced_broker_count: 1,
         fetch_session_count: 4,
         request_memory_free_bytes: 1000,
+        producers: storage::ProducerCounts { entries: 41, throttled: 42, evicted: 43, dropped: 44 },
         memory_pools: vec![MemoryPoolView {
             name: "logins",
             bytes_max: 900,
@@ -274,6 +275,10 @@ fn a_busy_node() {
     page.check("ottla_worker_busy_seconds_total", 1.5);
     page.check("ottla_request_memory_free_bytes", 1000.0);
     page.check("ottla_request_memory_bytes_max", 2000.0);
+    page.check("ottla_producer_ids", 41.0);
+    page.check("ottla_producer_ids_throttled_total", 42.0);
+    page.check(r#"ottla_producer_ids_evicted_total{reason="idle"}"#, 43.0);
+    page.check(r#"ottla_producer_ids_evicted_total{reason="overflow"}"#, 44.0);
     page.check(r#"ottla_memory_pool_bytes_max{pool="logins"}"#, 900.0);
     page.check(r#"ottla_memory_pool_used_bytes{pool="logins"}"#, 800.0);
     page.check(r#"ottla_memory_pool_waiting_requests{pool="logins"}"#, 7.0);

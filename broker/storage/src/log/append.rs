@@ -7,7 +7,7 @@ use env::{Disk, Env, File, OpenMode};
 use model::{LeaderEpoch, Offset, TimestampMs};
 use records::{BATCH_HEADER_SIZE_BYTES, Batch, BatchError, BatchHeader};
 
-use super::{Log, LogState};
+use super::{Log, LogState, Unsynced};
 use crate::error::{AppendError, LogError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
 use crate::pages::{Missing, Pages};
@@ -28,7 +28,7 @@ pub struct AppendInfo {
     pub log_start_offset: Offset,
     /// Whether the batch is a duplicate, so that nothing was written.
     pub is_duplicate: bool,
-    /// Whether `flush.messages` requires a flush up to the log end offset before the response.
+    /// Whether the log [needs a flush](Log::needs_flush) up to the log end offset before the response.
     pub is_flush_due: bool,
     /// Whether a new segment was rolled; flushing the old ones soon keeps recovery short.
     pub has_rolled: bool,
@@ -63,10 +63,12 @@ impl<E: Env> Log<E> {
                 log_start_offset: self.log_start_offset,
                 is_duplicate: true,
                 // The first attempt may still wait for its flush: its retry is not acknowledged before that either.
-                is_flush_due: range.last_offset >= self.recovery_point
-                    && self.unflushed_count() >= self.config.flush_messages,
+                is_flush_due: range.last_offset >= self.recovery_point && self.needs_flush(),
                 has_rolled: false,
             });
+        }
+        if matches!(batch.origin, Origin::Client) {
+            self.admit_producer(&batch.header)?;
         }
         if batch.header.attributes.is_transactional() {
             self.check_transaction(batch, epoch)?;
@@ -267,7 +269,8 @@ impl<E: Env> Log<E> {
         };
         // A partly written file must also be removed together with its offsets.
         self.snapshots.insert(offset);
-        self.unsynced.dir = true;
+        self.unsynced =
+            self.unsynced.union(Unsynced { dir: true, snapshots_from: Some(offset), ..Unsynced::default() });
         self.intact_snapshot = None;
         write().map_err(StorageError::of("write", &path))?;
         self.intact_snapshot = Some(offset);
@@ -288,10 +291,16 @@ impl<E: Env> Log<E> {
 
     pub(super) fn on_appended(&mut self, header: &BatchHeader, body: &[u8]) {
         self.log_end_offset = header.next_offset();
+        if self.config.must_flush(header, body) {
+            self.required_flush_end = self.log_end_offset;
+        }
+
         if let Some(aborted) = self.producers.apply(header, body) {
             self.active().transactions.push(aborted);
             self.unsynced.aborted = true;
         }
+        self.count_producers();
+
         let is_new_epoch = self.epochs.assign(header.leader_epoch, header.base_offset);
         mistakes::inject!(FetchedEpochsAreNotFlushed => let is_new_epoch = false);
         self.unsynced.epochs |= is_new_epoch;
@@ -304,14 +313,13 @@ impl<E: Env> Log<E> {
         log_append_time: Option<TimestampMs>,
         has_rolled: bool,
     ) -> AppendInfo {
-        let unflushed = self.log_end_offset.0 - self.recovery_point.0;
         AppendInfo {
             first_offset,
             last_offset: self.log_end_offset.plus(-1),
             log_append_time: log_append_time.unwrap_or(TimestampMs::NONE),
             log_start_offset: self.log_start_offset,
             is_duplicate: false,
-            is_flush_due: unflushed >= self.config.flush_messages,
+            is_flush_due: self.needs_flush(),
             has_rolled,
         }
     }

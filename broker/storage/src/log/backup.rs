@@ -71,6 +71,7 @@ impl<E: Env> Log<E> {
         let own = self.leader_epochs().entries().iter().find(|(epoch, _)| *epoch >= first_epoch);
         let own_start = own.map_or(self.log_end_offset, |(_, start)| *start);
         self.producers.forget_before(own_start);
+        self.count_producers();
     }
 
     /// The first of these segments that the cleaner must leave for now, or their end.

@@ -43,6 +43,8 @@ pub(super) struct LogFiles<E: Env> {
     pub snapshots: BTreeSet<Offset>,
     pub first_dirty: Offset,
     high_watermark: Offset,
+    /// See [`Log::evicted_producers_end`].
+    evicted_end: Offset,
     /// See [`Log::set_aside`].
     set_aside: BTreeSet<Offset>,
 }
@@ -79,6 +81,8 @@ pub(super) struct Derivation {
     start: ProducerState,
     from: Offset,
     high_watermark: Offset,
+    /// See [`Log::evicted_producers_end`].
+    evicted_end: Offset,
     producers: ProducerState,
     aborted: Vec<AbortedTransaction>,
     next_offset: Offset,
@@ -99,12 +103,14 @@ pub(crate) struct Derived {
 }
 
 impl Derivation {
-    fn new(start: ProducerState, from: Offset, high_watermark: Offset) -> Self {
+    fn new(mut start: ProducerState, from: Offset, high_watermark: Offset, evicted_end: Offset) -> Self {
+        start.evict_before(evicted_end);
         let (producers, aborted) = (start.clone(), Vec::new());
         Self {
             start,
             from,
             high_watermark,
+            evicted_end,
             producers,
             aborted,
             next_offset: from,
@@ -115,7 +121,7 @@ impl Derivation {
 
     /// Forgets the batches that were applied.
     fn restart(self) -> Self {
-        Self::new(self.start, self.from, self.high_watermark)
+        Self::new(self.start, self.from, self.high_watermark, self.evicted_end)
     }
 
     /// Applies the next intact batch, unless it is before the start.
@@ -129,6 +135,9 @@ impl Derivation {
             let is_certain = self.skipped_end.is_none_or(|end| end <= aborted.first_offset);
             self.certain_aborts.extend(is_certain.then_some(aborted.last_offset));
             self.aborted.push(aborted);
+        }
+        if header.last_offset() < self.evicted_end {
+            self.producers.evict_one(header.producer_id);
         }
         if header.attributes.is_control() && header.last_offset() < self.high_watermark {
             self.producers.commit(self.high_watermark);
@@ -171,6 +180,7 @@ impl<E: Env> Log<E> {
             snapshots: self.snapshots.clone(),
             first_dirty: self.first_dirty_offset,
             high_watermark: self.high_watermark,
+            evicted_end: self.evicted_producers_end(),
             set_aside: self.set_aside.clone(),
         }
     }
@@ -197,13 +207,15 @@ impl<E: Env> Log<E> {
         self.producers = producers;
         self.producers.end_transactions_before(self.first_dirty_offset);
         self.producers.commit(self.high_watermark);
+        self.producers.evict_before(self.evicted_producers_end());
+        self.count_producers();
     }
 }
 
 impl<E: Env> LogFiles<E> {
     /// Starts a derivation with the state at `from`, for a caller that scans the segment itself.
     pub fn begin(&self, producers: ProducerState, from: Offset) -> Derivation {
-        Derivation::new(producers, from, self.high_watermark)
+        Derivation::new(producers, from, self.high_watermark, self.evicted_end)
     }
 
     /// The producer state at `end`, from the newest intact snapshot at or before it and the later batches. Also returns that

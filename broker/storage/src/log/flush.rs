@@ -11,14 +11,14 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use env::{Disk, Env, File, OpenMode};
-use model::{Offset, TimestampMs};
+use model::{Instant, Offset};
 
 use super::segment_list::{ListState, ListUpdate};
 use super::{FileLocks, Log, LogCheckpoint, LogState, Unsynced};
 use crate::error::{LogError, StorageError};
 use crate::file_cache::FileKind;
-use crate::flushed_offset;
 use crate::leader_epochs::LeaderEpochs;
+use crate::offset_file::FLUSHED_OFFSET;
 use crate::segment::NamedFile;
 
 /// A flush in progress.
@@ -30,9 +30,11 @@ pub(crate) struct FlushJob<E: Env> {
     dirs: Vec<PathBuf>,
     list: Option<ListUpdate<E>>,
     end_offset: Offset,
-    /// The log's directory, if it has a [`flushed_offset`] file.
+    /// The log's directory, if it has a [`FLUSHED_OFFSET`] file.
     flushed_offset_dir: Option<PathBuf>,
     active_base: Offset,
+    /// Whether it covers the transaction index of the active segment.
+    has_aborted: bool,
     generation: u64,
     locks: Arc<FileLocks>,
 }
@@ -45,9 +47,14 @@ pub(crate) struct Flushed {
 
 impl<E: Env> Log<E> {
     /// Whether `flush.ms` requires a flush.
-    pub fn is_flush_due(&self, now: TimestampMs) -> bool {
-        self.recovery_point < self.log_end_offset
-            && now.0.saturating_sub(self.last_flush.0) >= self.config.flush_ms
+    pub fn is_flush_due(&self, now: Instant) -> bool {
+        let elapsed_ms = now.saturating_since(self.last_flush).as_millis() as i64;
+        self.recovery_point < self.log_end_offset && elapsed_ms >= self.config.flush_ms
+    }
+
+    /// Whether the records after the recovery point must be flushed before this replica counts as having them.
+    pub fn needs_flush(&self) -> bool {
+        self.unflushed_count() >= self.config.flush_messages || self.recovery_point < self.required_flush_end
     }
 
     /// Whether everything before `end` is durable. False for a failed or retired log, so that the caller's flush returns
@@ -90,8 +97,11 @@ impl<E: Env> Log<E> {
         }
         let dir = &self.location.dir;
         let parent = unsynced.parent.then(|| dir.parent().map(PathBuf::from)).flatten();
-        let snapshots = self.snapshots.range(self.unsynced_base..).map(|offset| self.snapshot_path(*offset));
-        let log_dir = (unsynced.dir || has_aborted).then(|| dir.clone());
+        let snapshots_from = unsynced.snapshots_from.unwrap_or(Offset(i64::MAX)).max(self.unsynced_base);
+        let snapshots = self.snapshots.range(snapshots_from..).map(|offset| self.snapshot_path(*offset));
+        let has_new_index =
+            has_aborted && self.linked_transaction_index != Some((active_base, self.generation));
+        let log_dir = (unsynced.dir || has_new_index).then(|| dir.clone());
         mistakes::inject!(FlushForgetsTheDirectory => let log_dir = None);
         let job = FlushJob {
             env: self.env.clone(),
@@ -102,6 +112,7 @@ impl<E: Env> Log<E> {
             end_offset: self.log_end_offset,
             flushed_offset_dir: self.config.has_flush_policy().then(|| dir.clone()),
             active_base,
+            has_aborted,
             generation: self.generation,
             locks: self.file_locks(),
             list: self.begin_listing(),
@@ -117,7 +128,6 @@ impl<E: Env> Log<E> {
         &mut self,
         job: &FlushJob<E>,
         result: Result<Flushed, StorageError>,
-        now: TimestampMs,
     ) -> Result<(), LogError> {
         if self.is_retired() {
             return Err(LogError::NotLeader);
@@ -132,7 +142,10 @@ impl<E: Env> Log<E> {
             self.recovery_point = self.recovery_point.max(job.end_offset);
             mistakes::inject!(FlushCoversWhatCameMeanwhile => self.recovery_point = self.recovery_point.max(self.log_end_offset));
             self.unsynced_base = self.unsynced_base.max(job.active_base);
-            self.last_flush = now;
+            self.last_flush = self.env.now();
+            if job.has_aborted {
+                self.linked_transaction_index = Some((job.active_base, job.generation));
+            }
         }
         self.assert_invariants();
         Ok(())
@@ -161,8 +174,7 @@ impl<E: Env> Log<E> {
         if let Some(mut job) = self.begin_flush()? {
             job.files.extend(self.active().files_to_sync(&location, false)?);
             let flushed = job.run().await?;
-            let now = self.env.wall_clock();
-            self.finish_flush(&job, Ok(flushed), now)?;
+            self.finish_flush(&job, Ok(flushed))?;
         }
         Ok(self.checkpoint())
     }
@@ -195,7 +207,7 @@ impl<E: Env> FlushJob<E> {
             disk.sync_dir(dir).await.map_err(failed_fsync(dir))?;
         }
         if let Some(dir) = &self.flushed_offset_dir {
-            flushed_offset::write(&self.env, dir, self.end_offset);
+            FLUSHED_OFFSET.write(&self.env, dir, self.end_offset);
         }
         let list_state = match &self.list {
             Some(update) => Some(update.write().await?),

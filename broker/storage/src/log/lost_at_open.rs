@@ -18,8 +18,9 @@ use super::scan::scan_segment;
 use super::segment_list::{ListState, SegmentList};
 use crate::error::StorageError;
 use crate::leader_epochs::LeaderEpochs;
+use crate::offset_file::FLUSHED_OFFSET;
 use crate::segment::Segment;
-use crate::{flushed_offset, small_file};
+use crate::small_file;
 
 /// How the last process ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -109,7 +110,7 @@ impl<E: Env> Log<E> {
 
         let all = expected | &present;
         let deleted_end = self.deleted_end().await?;
-        let recorded_end = flushed_offset::read(&self.env, &self.location.dir).await.unwrap_or_default();
+        let recorded_end = FLUSHED_OFFSET.read(&self.env, &self.location.dir).await.unwrap_or_default();
         let flushed_end = self.recovery_point.max(recorded_end);
 
         let mut lost = Vec::new();

@@ -18,6 +18,7 @@ use super::corruption::{CORRUPT_SUFFIX, SET_ASIDE_SUFFIX, scan_for_indexes};
 use super::derivation::{IndexState, Span};
 use super::lost_at_open::Shutdown;
 use super::missing::is_placeholder;
+use super::producer_limit::ProducerLimit;
 use super::replacement::{CLEANED_SUFFIX, finish_replacement};
 use super::retention::{DELETED_SUFFIX, ignore_missing};
 use super::scan::{ScanRange, scan_segment};
@@ -27,8 +28,8 @@ use crate::config::LogConfig;
 use crate::disk_space::ReserveAccess;
 use crate::error::{OpenError, StorageError};
 use crate::file_cache::{FileCache, FileKind};
-use crate::flushed_offset;
 use crate::leader_epochs::LeaderEpochs;
+use crate::offset_file::{EVICTED_PRODUCERS, FLUSHED_OFFSET};
 use crate::producer_state::ProducerState;
 use crate::salvage::{Bounds, Piece, Salvage};
 use crate::segment::{LogLocation, Segment, file_path};
@@ -68,6 +69,7 @@ pub(super) struct Listing {
     /// See [`TRUNCATING_FILE_NAME`].
     pub was_truncating: bool,
     pub has_flushed_offset: bool,
+    has_evicted_producers: bool,
     pub has_segment_list: bool,
     /// The segments whose log files were renamed for deletion.
     deleted: BTreeSet<Offset>,
@@ -104,8 +106,15 @@ impl<E: Env> OpenLog<E> {
             space: Arc::default(),
             reserve_access: ReserveAccess::None,
         };
+        let evicted_end = match listing.has_evicted_producers {
+            true => EVICTED_PRODUCERS.read(&self.env, &location.dir).await.unwrap_or_default(),
+            false => Offset(0),
+        };
         let mut log = Log {
-            last_flush: self.env.wall_clock(),
+            last_flush: self.env.now(),
+            linked_transaction_index: None,
+            required_flush_end: Offset(0),
+            producer_limit: ProducerLimit::new(&self.config, evicted_end),
             env: self.env,
             location,
             config: self.config,
@@ -155,9 +164,10 @@ impl<E: Env> OpenLog<E> {
                     "a log has no segments: it was truncated just before the shutdown, or files were removed; starting it empty");
             }
             if listing.has_flushed_offset {
-                log.remove_marker(flushed_offset::FILE_NAME).await?;
+                log.remove_marker(FLUSHED_OFFSET.name).await?;
             }
             log.begin_empty().await?;
+            log.finish_loading_producers().await?;
             log.env.expose(&log);
             return Ok(log);
         }
@@ -184,6 +194,7 @@ impl<E: Env> OpenLog<E> {
             log.remove_marker(FAILED_FSYNC_FILE_NAME).await?;
         }
         log.clamp_offsets().await?;
+        log.finish_loading_producers().await?;
         if !is_clean && log.config.has_flush_policy() {
             log.flush_recovered().await?;
         }
@@ -205,7 +216,8 @@ impl Listing {
                 continue;
             }
             listing.was_truncating |= entry.name == TRUNCATING_FILE_NAME;
-            listing.has_flushed_offset |= entry.name == flushed_offset::FILE_NAME;
+            listing.has_flushed_offset |= entry.name == FLUSHED_OFFSET.name;
+            listing.has_evicted_producers |= entry.name == EVICTED_PRODUCERS.name;
             listing.has_segment_list |= entry.name == segment_list::FILE_NAME;
             if entry.name == SUPERSEDES_FILE_NAME {
                 listing.leftovers.push(path());
@@ -494,8 +506,7 @@ impl<E: Env> Log<E> {
     async fn flush_recovered(&mut self) -> Result<(), OpenError> {
         let Some(job) = self.begin_flush()? else { return Ok(()) };
         let result = job.run().await;
-        let now = self.env.wall_clock();
-        Ok(self.finish_flush(&job, result, now)?)
+        Ok(self.finish_flush(&job, result)?)
     }
 
     /// Clamps the checkpointed offsets to the records that exist.

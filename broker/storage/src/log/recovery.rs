@@ -19,8 +19,8 @@ use super::retention::ignore_missing;
 use super::scan::{ScanRange, scan_segment};
 use super::{Log, Unsynced};
 use crate::error::{OpenError, StorageError};
-use crate::flushed_offset;
 use crate::leader_epochs::LeaderEpochs;
+use crate::offset_file::FLUSHED_OFFSET;
 use crate::producer_state::ProducerState;
 use crate::salvage::Bounds;
 use crate::segment::Segment;
@@ -99,7 +99,7 @@ impl<E: Env> Log<E> {
         let first = self.first_unclean(self.recovery_point);
         let start = self.segments[first].base;
         let recorded = match listing.has_flushed_offset {
-            true => flushed_offset::read(&self.env, &self.location.dir).await.unwrap_or_default(),
+            true => FLUSHED_OFFSET.read(&self.env, &self.location.dir).await.unwrap_or_default(),
             false => Offset(0),
         };
         // The cleaner flushes first, and its checkpoint is written more promptly than the recovery point.
@@ -113,7 +113,13 @@ impl<E: Env> Log<E> {
         let written = self.epochs.clone();
         // Epochs before the recovery point are durable, and their first batches may have been compacted away.
         self.epochs.truncate_to(start.max(self.recovery_point).max(flushed_end));
-        self.unsynced = Unsynced { dir: true, parent: true, epochs: true, aborted: true };
+        self.unsynced = Unsynced {
+            dir: true,
+            parent: true,
+            epochs: true,
+            aborted: true,
+            snapshots_from: Some(Offset(0)),
+        };
         self.unsynced_base = start;
         let mut replay = Replay {
             written: &written,
@@ -207,7 +213,7 @@ impl<E: Env> Log<E> {
                 "the log ends before its last flush: it was truncated just before the shutdown, or files were removed");
         }
         if end < recorded {
-            self.remove_marker(flushed_offset::FILE_NAME).await?;
+            self.remove_marker(FLUSHED_OFFSET.name).await?;
         }
         if is_torn || listing.has_failed_fsync || kept < self.segments.len() || end < recorded {
             self.remove_segments_from(kept.max(1)).await?;

@@ -6,9 +6,10 @@
 //! the batch; for other markers, the log remembers their offsets and compares them with the batch's [`VerificationGuard`].
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use env::Env;
-use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
+use model::{Instant, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use super::Log;
 use crate::error::AppendError;
@@ -16,7 +17,7 @@ use crate::produced_batch::ProducedBatch;
 use crate::transaction_marker::TransactionMarker;
 
 /// How long a marker is remembered: far longer than a request to the transaction coordinator may take.
-const MARKER_MEMORY_MS: i64 = 10 * 60 * 1000;
+const MARKER_MEMORY: Duration = Duration::from_mins(10);
 
 /// Why a transactional batch may be appended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,11 +41,11 @@ pub struct VerificationGuard {
 
 /// For each producer, the offset and time of its last marker that does not fence late batches by its epoch.
 #[derive(Debug, Default)]
-pub(super) struct RecentMarkers(BTreeMap<ProducerId, (Offset, TimestampMs)>);
+pub(super) struct RecentMarkers(BTreeMap<ProducerId, (Offset, Instant)>);
 
 impl RecentMarkers {
-    pub(super) fn remove_expired(&mut self, now: TimestampMs) {
-        self.0.retain(|_, (_, written)| now.0.saturating_sub(written.0) < MARKER_MEMORY_MS);
+    pub(super) fn remove_expired(&mut self, now: Instant) {
+        self.0.retain(|_, (_, written)| now.saturating_since(*written) < MARKER_MEMORY);
     }
 }
 
@@ -104,6 +105,6 @@ impl<E: Env> Log<E> {
 
     /// Notes a marker that is about to be appended, for the verifications that are in progress.
     pub(super) fn remember_marker(&mut self, marker: &TransactionMarker) {
-        self.recent_markers.0.insert(marker.producer_id, (self.log_end_offset, self.env.wall_clock()));
+        self.recent_markers.0.insert(marker.producer_id, (self.log_end_offset, self.env.now()));
     }
 }

@@ -15,8 +15,8 @@ use super::retention::ignore_missing;
 use super::segment_list::ListUpdate;
 use super::{FAILED_FSYNC_FILE_NAME, Log, LogState, RemoteHistory, Removal, TRUNCATING_FILE_NAME};
 use crate::error::{LogError, StorageError};
-use crate::flushed_offset;
 use crate::leader_epochs::LeaderEpochs;
+use crate::offset_file::{EVICTED_PRODUCERS, FLUSHED_OFFSET};
 use crate::segment::{NamedFile, Segment};
 
 /// A truncation in progress.
@@ -28,6 +28,8 @@ pub(crate) struct Truncation<E: Env> {
     removed: Vec<PathBuf>,
     /// The segment list without the removed segments.
     list: Option<ListUpdate<E>>,
+    /// Whether [`EVICTED_PRODUCERS`] names an offset that the log no longer has.
+    outdates_evictions: bool,
     /// The files that must be durable before the new segment exists, because no local record has their content.
     created: Vec<(PathBuf, bytes::Bytes)>,
 }
@@ -105,7 +107,8 @@ impl<E: Env> Log<E> {
             pending: last.transactions.pending().to_vec(),
             ..Span::whole(last.base, last.size_bytes, offset)
         });
-        Ok(Truncation { files: self.files(), last, removed, list, created: Vec::new() })
+        let outdates_evictions = self.producer_limit.end_at(offset);
+        Ok(Truncation { files: self.files(), outdates_evictions, last, removed, list, created: Vec::new() })
     }
 
     /// The log file of the last segment, and its path.
@@ -119,6 +122,7 @@ impl<E: Env> Log<E> {
         self.backup.end_at(offset);
         self.high_watermark = self.high_watermark.min(offset);
         self.recovery_point = self.recovery_point.min(offset);
+        self.required_flush_end = self.required_flush_end.min(offset);
         self.first_dirty_offset = self.first_dirty_offset.min(offset);
     }
 
@@ -201,8 +205,12 @@ impl<E: Env> Truncation<E> {
         if let Some(list) = &self.list {
             list.write_or_remove().await?;
         }
-        let flushed = self.files.location.dir.join(flushed_offset::FILE_NAME);
+        let flushed = self.files.location.dir.join(FLUSHED_OFFSET.name);
         ignore_missing(disk.remove_file(&flushed).await).map_err(StorageError::of("remove", &flushed))?;
+        if self.outdates_evictions {
+            let evicted = self.files.location.dir.join(EVICTED_PRODUCERS.name);
+            ignore_missing(disk.remove_file(&evicted).await).map_err(StorageError::of("remove", &evicted))?;
+        }
         if self.last.is_some() {
             // Without it, a power loss in the middle looks like corruption, which a repair or the next truncation removes.
             let _ = disk.open(&self.files.location.dir.join(TRUNCATING_FILE_NAME), OpenMode::Create);

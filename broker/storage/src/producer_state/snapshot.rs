@@ -8,12 +8,12 @@
 //! client then writes again. Here the earlier batches have their own entries, oldest first. Apache Kafka can read such a
 //! file, because it uses the last entry of each producer.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use model::{CoordinatorEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
 
-use super::{BATCH_COUNT_MAX, ProducedRange, ProducerEntry, ProducerState};
+use super::{ProducedRange, ProducerEntry, ProducerState};
 
 const VERSION: i16 = 1;
 const HEADER_BYTES: usize = 10;
@@ -92,23 +92,17 @@ impl ProducerState {
             let coordinator_epoch = CoordinatorEpoch(entry.get_i32());
             let transaction = entry.get_i64();
             let earlier = producers.remove(&id).filter(|earlier| earlier.epoch == epoch);
-            let mut batches = VecDeque::new();
-            // A producer that has only written a marker has no batch.
-            if last_offset.0 >= 0 {
-                batches = earlier.map(|earlier| earlier.batches).unwrap_or_default();
-                if batches.len() == BATCH_COUNT_MAX {
-                    batches.pop_front();
-                }
-                batches.push_back(ProducedRange { last_sequence, last_offset, offset_delta, timestamp });
-            }
-            let transaction_first_offset = (transaction >= 0).then_some(Offset(transaction));
-            let entry = ProducerEntry {
-                epoch,
-                batches,
+            let mut entry = ProducerEntry {
                 last_timestamp: timestamp,
                 coordinator_epoch,
-                transaction_first_offset,
+                transaction_first_offset: (transaction >= 0).then_some(Offset(transaction)),
+                ..ProducerEntry::new(epoch)
             };
+            // A producer that has only written a marker has no batch.
+            if last_offset.0 >= 0 {
+                entry.batches = earlier.map(|earlier| earlier.batches).unwrap_or_default();
+                entry.push(ProducedRange { last_sequence, last_offset, offset_delta, timestamp });
+            }
             producers.insert(id, entry);
         }
         let open_transactions = (producers.iter())

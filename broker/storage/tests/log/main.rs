@@ -8,6 +8,7 @@ mod faults;
 mod log_model;
 mod lost_segments;
 mod markers;
+mod producer_limit;
 mod repair;
 mod retired;
 mod transaction_state;
@@ -458,12 +459,12 @@ fn a_flush_is_due_by_messages_and_by_time() {
         let log = open(&env, &config, START, false).await;
         assert!(!log.append(&[1, 2]).await.is_flush_due);
         assert!(log.append(&[3]).await.is_flush_due);
-        let opened = env.wall_clock();
+        let opened = env.now();
         assert!(!log.log.lock().is_flush_due(opened));
-        assert!(log.log.lock().is_flush_due(TimestampMs(opened.0 + 500)));
+        assert!(log.log.lock().is_flush_due(opened + std::time::Duration::from_millis(500)));
         ottla_storage::flush(&log.log, Offset(3)).await.unwrap();
         assert_eq!(log.log.lock().recovery_point(), Offset(3));
-        assert!(!log.log.lock().is_flush_due(TimestampMs(i64::MAX)));
+        assert!(!log.log.lock().is_flush_due(opened + std::time::Duration::MAX));
         assert_eq!(&contents(&env, "leader-epoch-checkpoint").await[..], b"0\n1\n4 0\n");
     });
 }
@@ -677,5 +678,31 @@ fn recovery_keeps_an_epoch_that_begins_in_a_hole() {
         let log = open(&env, &config(), START, false).await;
         let expected = [(LeaderEpoch(4), Offset(0)), (LeaderEpoch(5), Offset(1))];
         assert_eq!(log.log.lock().leader_epochs().entries(), expected);
+    });
+}
+
+#[test]
+fn a_flush_syncs_only_what_has_changed() {
+    let world = World::new(1);
+    let host = world.host("node");
+    let env = host.boot();
+    let fsyncs_of_write = async |log: &TestLog| {
+        let before = host.sync_count(DIR);
+        log.append(&[1]).await;
+        ottla_storage::flush_all(&log.log).await.unwrap();
+        host.sync_count(DIR) - before
+    };
+    world.block_on(async {
+        let mut log = open(&env, &config(), START, false).await;
+        fsyncs_of_write(&log).await;
+        for _ in 0..2 {
+            log.log.lock().roll().unwrap();
+            // Two segments, two indexes, the new snapshot, the directory, and two for the segment list.
+            assert_eq!(fsyncs_of_write(&log).await, 8);
+            assert_eq!(fsyncs_of_write(&log).await, 1);
+
+            log = open(&env, &config(), log.close().await, true).await;
+            assert_eq!(fsyncs_of_write(&log).await, 1);
+        }
     });
 }

@@ -66,6 +66,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("min.insync.replicas", Int, value("1")).min(1).cluster_wide().doc("Default for the topic config `min.insync.replicas`."),
     key("num.recovery.threads.per.data.dir", Int, value("2")).min(1).cluster_wide().doc("Number of logs that are recovered concurrently, for each log directory. Unless it is set, there is at least one for each worker thread."),
     key("num.replica.alter.log.dirs.threads", Int, NULL),
+    key("ottla.durability", String, value("replication")).valid(Valid::OneOf(&["replication", "fsync"])).internal().doc("With `fsync`, every acknowledged record, offset and transaction [survives a power loss of all nodes](../concepts/durability.md), whatever a topic's `flush.messages` is. Set it on all brokers."),
     key("ottla.remote.backup.enable", Boolean, value("false")).cluster_wide().internal().doc("[Backs up](../concepts/backup.md) the whole cluster to its bucket. Can be changed at run time."),
     key("ottla.remote.backup.exclude.topics", List, value("")).cluster_wide().internal().doc("Topics that the backup leaves out. `*` stands for any characters, as in `*-repartition`. Needs `ottla.remote.version` 2. Can be changed at run time."),
     key("ottla.remote.backup.keep.daily", Int, value("0")).min(0).cluster_wide().internal().doc("For how many days the first recovery point of the day is [kept](../concepts/backup.md#how-long-points-are-kept). Can be changed at run time."),

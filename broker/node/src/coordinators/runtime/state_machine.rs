@@ -1,5 +1,7 @@
 //! What a coordinator implements to run on the shared runtime.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use coordinator::{Now, RecordPosition, RequestToken};
 use model::{ErrorCode, Instant, Offset, PartitionIndex, ProducerId};
@@ -60,6 +62,12 @@ pub(crate) trait StateMachine: Send + Sync + 'static {
 
     /// When the next timer expires.
     fn deadline(&self) -> Option<Instant>;
+
+    /// The age at which the next timer deletes state by its stored timestamps, if it does. That timer stores no timestamp, and
+    /// gets the [time for expiries](crate::context::NodeContext::expiry_time) as its wall clock.
+    fn deadline_retention(&self) -> Option<Duration> {
+        None
+    }
 
     /// The decision for one expired timer, if there is one.
     fn on_deadline(&self, now: Now) -> Option<Self::Decision>;

@@ -55,6 +55,10 @@ impl<E: Env> Assigner<E> {
 
     pub(super) fn start_disk_work(self: &Arc<Self>, changes: Changes<E>) {
         let (node, Changes { image, applying, openings, removals, .. }) = (&self.replicas.node, changes);
+        if !openings.is_empty() || !removals.is_empty() {
+            let logs = &self.replicas.logs;
+            logs.producers.set_log_count(logs.table.len() + openings.len());
+        }
         if !removals.is_empty() {
             node.env.spawn("remove-logs", Arc::clone(self).remove_logs(removals, applying.clone()));
         }

@@ -30,9 +30,10 @@ pub(super) struct Requested<E: Env> {
 /// Why the next request lacks partitions.
 #[derive(Default)]
 pub(super) struct Paused {
-    /// Those that `flush.messages` requires to be flushed, for example after this node was their leader. The leader
-    /// treats everything before a follower's fetch offset as flushed.
+    /// Those that need a flush, or a checkpoint of their start. The leader treats the offsets in a fetch as durable.
     pub(super) unflushed: Vec<PartitionKey>,
+    /// See [`Lanes::flush_check_interval`].
+    pub(super) flush_check: Option<Duration>,
     pub(super) backoff_end: Option<Instant>,
     pub(super) throttled_until: Option<Instant>,
     /// Whether one waits for its disk.
@@ -92,6 +93,8 @@ impl<E: Env> Followed<E> {
         let now = manager.node.env.now();
         let backoff_max = manager.node.config.cluster.replica_fetch_backoff;
         self.backoff.retain(|_, (until, _)| *until + backoff_max > now);
+        // First, so that it covers a flush that ends during this call.
+        let flush_check = lanes.flush_check_interval();
         for (key, has_failed) in lanes.take_ended() {
             self.busy.remove(&key);
             if has_failed {
@@ -103,6 +106,7 @@ impl<E: Env> Followed<E> {
         let mut paused = Paused {
             backoff_end: self.backoff.values().map(|(until, _)| *until).filter(|until| *until > now).min(),
             throttled_until: manager.throttle.throttled_until().filter(|_| !self.out_of_sync.is_empty()),
+            flush_check,
             ..Paused::default()
         };
         let mut due = std::mem::take(&mut self.due);
@@ -113,8 +117,9 @@ impl<E: Env> Followed<E> {
         }
         due.retain(|key| {
             let fetch = self.visit(manager, lanes, *key, now, &mut paused);
-            let stays_due =
-                self.partitions.get(key).is_some_and(|requested| fetch.is_none() || requested.is_full);
+            let stays_due = self.partitions.get(key).is_some_and(|requested| {
+                fetch.is_none() || requested.is_full || self.backoff.contains_key(key)
+            });
             session.set(*key, fetch);
             stays_due
         });
@@ -155,7 +160,9 @@ impl<E: Env> Followed<E> {
         {
             return None;
         }
-        if log.unflushed_count() >= log.config().flush_messages {
+        // A checkpoint that fails on a full disk must not stop the fetches, which may free space.
+        let has_failed_recently = self.backoff.contains_key(&key);
+        if log.needs_flush() || !has_failed_recently && locked.needs_start_checkpoint() {
             paused.unflushed.push(key);
             return None;
         }
@@ -175,12 +182,13 @@ impl<E: Env> Followed<E> {
 
 /// A fetch starts at the log end offset.
 fn offsets<E: Env>(locked: &mut Locked<'_, E>, following: FollowedLeader) -> FetchPartition {
+    let log_start = locked.confirmed_log_start();
     let log = locked.log();
     FetchPartition {
         current_leader_epoch: following.epoch.0,
         fetch_offset: log.log_end_offset().0,
         last_fetched_epoch: log.leader_epochs().latest().unwrap_or(LeaderEpoch::NONE).0,
-        log_start_offset: log.log_start_offset().0,
+        log_start_offset: log_start.0,
         ..FetchPartition::default()
     }
 }

@@ -2,6 +2,9 @@
 //!
 //! Each log directory has a queue of jobs, which one task usually works off while the fetcher waits. A job that takes
 //! too long is left behind, and another task continues. Once several are, the fetcher stops waiting for that directory.
+//!
+//! Flushes bypass the queues and overlap, while the fetcher goes on with its other partitions. Only its next request can report
+//! a finished flush to the leader, so its requests wait briefly meanwhile.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -20,14 +23,24 @@ use crate::logs::{PartitionKey, STALLED_CALL_COUNT_MAX};
 
 /// How long the fetcher waits for one job.
 const JOB_WAIT_MAX: Duration = Duration::from_millis(20);
+/// How long the fetcher waits for flushes. On a fast disk, that saves it a request.
+const FLUSH_WAIT_MAX: Duration = Duration::from_millis(1);
 
 /// Work on some partitions of one log directory.
 pub(super) struct Job {
-    pub(super) dir: usize,
+    pub(super) kind: JobKind,
     /// The partitions that must not be fetched until it has ended.
     pub(super) keys: Vec<PartitionKey>,
     /// Returns the partitions that have failed.
     pub(super) work: BoxFuture<'static, Vec<PartitionKey>>,
+}
+
+/// How a job is run.
+pub(super) enum JobKind {
+    /// In the order of the queue of this log directory.
+    Write { dir: usize },
+    /// At once, in a task of its own.
+    Flush,
 }
 
 /// The jobs of one fetcher.
@@ -40,7 +53,7 @@ pub(super) struct Lanes<E: Env> {
 
 struct Shared {
     state: Mutex<State>,
-    /// Notified when a task has run out of jobs.
+    /// Notified when a task has run out of jobs, and after each flush.
     drained: Notify,
     /// See [`Generation`](super::Generation).
     _generation: watch::Receiver<()>,
@@ -51,6 +64,9 @@ struct State {
     /// The partitions whose jobs have ended, and whether they failed.
     ended: Vec<(PartitionKey, bool)>,
     next_task: u64,
+    /// How many flushes are running.
+    flush_count: usize,
+    last_flush_start: Instant,
 }
 
 #[derive(Default)]
@@ -75,6 +91,8 @@ impl<E: Env> Lanes<E> {
             lanes: (0..dir_count).map(|_| Lane::default()).collect(),
             ended: Vec::new(),
             next_task: 0,
+            flush_count: 0,
+            last_flush_start: Instant::default(),
         };
         let shared = Shared { state: Mutex::new(state), drained: Notify::new(), _generation: generation };
         Self { node: Arc::clone(node), shared: Arc::new(shared), timer: std::future::ready(()).boxed() }
@@ -90,6 +108,13 @@ impl<E: Env> Lanes<E> {
         std::mem::take(&mut self.shared.state.lock().ended)
     }
 
+    /// While flushes run, how long a request may wait at the leader: a quarter of the time that they have taken so far.
+    pub(super) fn flush_check_interval(&self) -> Option<Duration> {
+        let state = self.shared.state.lock();
+        let elapsed = || self.node.env.now().saturating_since(state.last_flush_start);
+        (state.flush_count > 0).then(|| FLUSH_WAIT_MAX.max(elapsed() / 4))
+    }
+
     /// Completes when jobs that were left behind may have ended.
     pub(super) fn drained(&self) -> Notified<'_> {
         self.shared.drained.notified()
@@ -98,15 +123,24 @@ impl<E: Env> Lanes<E> {
     /// Runs the jobs of each directory in order, and waits until all have ended or are left behind. Those of a stalled
     /// directory fail at once, which bounds the responses that are held in memory.
     pub(super) async fn run(&mut self, jobs: Vec<Job>) {
+        let mut flushes = Vec::new();
         {
             let State { lanes, ended, .. } = &mut *self.shared.state.lock();
             for job in jobs {
-                match lanes[job.dir].is_stalled {
-                    true => ended.extend(job.keys.iter().map(|key| (*key, true))),
-                    false => lanes[job.dir].queue.push_back(job),
+                match job.kind {
+                    JobKind::Flush => flushes.push(job),
+                    JobKind::Write { dir } if lanes[dir].is_stalled => {
+                        ended.extend(job.keys.iter().map(|key| (*key, true)))
+                    }
+                    JobKind::Write { dir } => lanes[dir].queue.push_back(job),
                 }
             }
         }
+        if !flushes.is_empty() {
+            let running: Vec<_> = flushes.into_iter().map(|job| self.start_flush(job)).collect();
+            env::timeout(&self.node.env, FLUSH_WAIT_MAX, futures::future::join_all(running)).await;
+        }
+
         while let Some(since) = self.supervise() {
             tokio::select! {
                 biased;
@@ -117,6 +151,23 @@ impl<E: Env> Lanes<E> {
                 }
             }
         }
+    }
+
+    fn start_flush(&self, Job { keys, work, .. }: Job) -> impl Future<Output = ()> + use<E> {
+        {
+            let mut state = self.shared.state.lock();
+            state.flush_count += 1;
+            state.last_flush_start = self.node.env.now();
+        }
+
+        let shared = Arc::clone(&self.shared);
+        self.node.spawn_with_output("replicate", async move {
+            let failed = work.await;
+            let mut state = shared.state.lock();
+            state.flush_count -= 1;
+            state.ended.extend(keys.iter().map(|key| (*key, failed.contains(key))));
+            shared.drained.notify_one();
+        })
     }
 
     /// Leaves slow jobs behind, and starts the tasks that are needed. Returns when the oldest awaited job began.
@@ -188,7 +239,7 @@ mod tests {
             let job = |dir, index: i32, seconds| {
                 let env = env.clone();
                 let work = async move { env.sleep(Duration::from_secs(seconds)).map(|()| Vec::new()).await };
-                Job { dir, keys: vec![(Uuid::ZERO, index)], work: work.boxed() }
+                Job { kind: JobKind::Write { dir }, keys: vec![(Uuid::ZERO, index)], work: work.boxed() }
             };
             let ended = |lanes: &Lanes<_>| {
                 let ended =

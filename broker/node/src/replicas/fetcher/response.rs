@@ -134,8 +134,9 @@ pub(super) async fn process_partition<E: Env>(
             if info.has_rolled {
                 manager.logs.flush_soon(partition);
             }
-            // Epoch starts in offset gaps cannot be recovered from the batches, so they need a flush.
-            match info.is_flush_due || epochs.latest().is_some() {
+            // Epoch starts in offset gaps cannot be recovered from the batches, so they need a flush. The fetcher starts
+            // those that the topic requires.
+            match epochs.latest().is_some() {
                 true => manager
                     .logs
                     .flush(partition, info.last_offset.plus(1))

@@ -194,7 +194,9 @@ impl<E: Env> Locked<'_, E> {
 
     /// Reports what has changed since the last call.
     fn publish(&mut self) {
-        let PartitionState { log, change_entry, role_version, .. } = &mut *self.state;
+        let PartitionState { log, change_entry, role_version, checkpointed_start, .. } = &mut *self.state;
+        // A truncation may have lowered the start.
+        *checkpointed_start = log.log_start_offset().min(*checkpointed_start);
         change_entry.update(self.partition.key(), log, *role_version);
         let log = &self.state.log;
         let now = Position {

@@ -78,7 +78,7 @@ impl Writer {
         (found.error_code == 0).then_some(NodeId(found.node_id))
     }
 
-    async fn ask<R: Request>(
+    pub(super) async fn ask<R: Request>(
         &self,
         target: Target,
         request: &R,

@@ -1,0 +1,135 @@
+//! A log's producers in a pool of limited size.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use ottla_storage::{LogMemory, PRODUCER_IDLE_MIN, ProducerPool, TransactionCheck};
+
+use super::*;
+
+/// Opens the log as after a crash, in a pool for `entry_count` producers.
+async fn open_in_pool(env: &SimEnv, entry_count: usize) -> (TestLog, Arc<ProducerPool>) {
+    let pool = Arc::new(ProducerPool::new(entry_count * ProducerPool::ENTRY_BYTES));
+    let config = LogConfig { memory: LogMemory::default().with_producers(&pool), ..config() };
+    (open(env, &config, START, false).await, pool)
+}
+
+fn batch(producer: i64, sequence: i32) -> BatchBuilder {
+    BatchBuilder::new().producer(ProducerId(producer), ProducerEpoch(0), sequence)
+}
+
+/// Appends a record whose timestamp is an hour old.
+async fn send(log: &TestLog, mut builder: BatchBuilder) -> Result<AppendInfo, AppendError> {
+    let now = log.env.wall_clock();
+    builder.push(TimestampMs(now.0 - 3_600_000), None, Some(b"value"), &[]);
+    let mut batch = ProducedBatch::validate(&builder.build(), 9, &log.config, now).unwrap();
+    batch.set_transaction_check(TransactionCheck::Disabled);
+    ottla_storage::append_as_leader(&log.log, &batch, || Some(LeaderEpoch(4))).await
+}
+
+async fn fill(log: &TestLog, producers: Range<i64>) {
+    for producer in producers {
+        send(log, batch(producer, 0)).await.unwrap();
+    }
+}
+
+async fn is_throttled(log: &TestLog, builder: BatchBuilder) -> bool {
+    matches!(send(log, builder).await, Err(AppendError::TooManyProducers { .. }))
+}
+
+fn evict(log: &TestLog) {
+    log.log.lock().evict_idle_producers(PRODUCER_IDLE_MIN);
+}
+
+fn known(log: &TestLog) -> Vec<i64> {
+    log.log.lock().producers().entries().map(|(id, _)| id.0).collect()
+}
+
+#[test]
+fn only_idle_producers_without_a_transaction_are_evicted_and_recovery_leaves_them_out() {
+    simulate(|env| async move {
+        let (log, pool) = open_in_pool(&env, 16).await;
+        send(&log, batch(0, 0).transactional(true)).await.unwrap();
+        fill(&log, 1..14).await;
+        evict(&log);
+
+        env.sleep(PRODUCER_IDLE_MIN - Duration::from_secs(1)).await;
+        evict(&log);
+        assert!(is_throttled(&log, batch(14, 0)).await);
+        assert!(send(&log, batch(2, 0)).await.unwrap().is_duplicate);
+        send(&log, batch(1, 1)).await.unwrap();
+        send(&log, BatchBuilder::new()).await.unwrap();
+
+        env.sleep(Duration::from_secs(1)).await;
+        evict(&log);
+        assert!(is_throttled(&log, batch(14, 1)).await, "it would overtake the refused batch");
+        send(&log, batch(14, 0)).await.unwrap();
+        assert_eq!(known(&log), [0, 1, 14]);
+        assert_eq!((pool.counts().evicted, pool.counts().throttled), (12, 2));
+
+        drop(log);
+        assert_eq!(pool.counts().entries, 0);
+        let (log, pool) = open_in_pool(&env, 16).await;
+        assert_eq!((known(&log), pool.counts().entries), (vec![0, 1, 14], 3));
+    });
+}
+
+#[test]
+fn a_restart_neither_frees_the_pool_nor_forgets_a_producer() {
+    simulate(|env| async move {
+        fill(&open_in_pool(&env, 16).await.0, 0..14).await;
+
+        let (log, _) = open_in_pool(&env, 16).await;
+        evict(&log);
+        assert!(is_throttled(&log, batch(14, 0)).await);
+        assert!(send(&log, batch(0, 0)).await.unwrap().is_duplicate);
+    });
+}
+
+#[test]
+fn producers_that_reuse_the_truncated_offsets_of_evicted_ones_are_recovered() {
+    simulate(|env| async move {
+        let (log, _) = open_in_pool(&env, 16).await;
+        fill(&log, 0..14).await;
+        evict(&log);
+        env.sleep(PRODUCER_IDLE_MIN).await;
+        evict(&log);
+
+        ottla_storage::truncate_to(&log.log, Offset(2), || true).await.unwrap();
+        fill(&log, 20..21).await;
+        drop(log);
+        assert!(known(&open_in_pool(&env, 16).await.0).contains(&20));
+    });
+}
+
+#[test]
+fn a_log_that_was_written_under_a_higher_limit_keeps_its_newest_producers_and_its_transactions() {
+    simulate(|env| async move {
+        let (log, _) = open_in_pool(&env, 1000).await;
+        send(&log, batch(0, 0).transactional(true)).await.unwrap();
+        fill(&log, 1..100).await;
+        drop(log);
+
+        let (log, pool) = open_in_pool(&env, 16).await;
+        assert_eq!(known(&log), Vec::from_iter([0].into_iter().chain(69..100)));
+        assert_eq!(pool.counts().dropped, 68);
+
+        send(&log, batch(99, 1)).await.unwrap();
+        evict(&log);
+        assert_eq!(known(&log), [0, 99]);
+    });
+}
+
+#[test]
+fn a_producer_expires_after_the_clock_has_stepped_back() {
+    simulate(|env| async move {
+        let log =
+            open(&env, &LogConfig { producer_id_expiration_ms: 60_000, ..config() }, START, false).await;
+        fill(&log, 0..1).await;
+        for expected_count in [1, 1, 0] {
+            log.log.lock().remove_expired_producers(TimestampMs(1));
+            assert_eq!(known(&log).len(), expected_count);
+            env.sleep(Duration::from_secs(30)).await;
+        }
+    });
+}
