@@ -10,6 +10,7 @@ use crate::rule::validations;
 use crate::{ConfigValue, ExtraMetadata, PodTemplate, Quantity};
 
 mod config_rules;
+mod durability;
 mod kerberos;
 mod listener;
 mod listener_rules;
@@ -22,6 +23,7 @@ mod security;
 mod security_rules;
 mod storage;
 
+pub use durability::Durability;
 pub(crate) use kerberos::NOT_A_SERVICE_NAME;
 pub use kerberos::{DEFAULT_SERVICE_NAME, DelegationTokens, KeytabSource};
 pub use listener::*;
@@ -67,6 +69,11 @@ pub struct KafkaClusterSpec {
     /// authentication or authorization it requires the login of a Kafka user.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schema_registry: Option<SchemaRegistry>,
+    /// With `Fsync`, every acknowledged record, offset and transaction survives a power loss of all nodes, and each write
+    /// waits for the disks of all in-sync replicas. A change triggers a rolling restart of the brokers. If not set,
+    /// `Replication`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub durability: Option<Durability>,
     /// Enables tiered storage: the bucket for the records of topics with `remote.storage.enable`. A change triggers a
     /// rolling restart. An existing cluster also needs `ottla.remote.version: 2` in `features`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

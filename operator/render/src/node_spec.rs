@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{KafkaCluster, ListenerType, Pool, Restore, Role};
+use api::{Durability, KafkaCluster, ListenerType, Pool, Restore, Role};
 use serde::{Deserialize, Serialize};
 
 use crate::{NodeRemote, NodeSecurity};
@@ -12,7 +12,8 @@ use crate::{NodeRemote, NodeSecurity};
 /// A field that an older reader may ignore is added without a new version. A change that it must not ignore needs one.
 /// Version 2 added [`NodeSpec::security`], version 3 listeners that refuse TLS 1.2 or accept any audience, version 4
 /// Kerberos and delegation tokens, version 5 [`NodeSpec::remote`], version 6 the backup and [`NodeSpec::restore`], and
-/// version 7 the bucket's proxy and KMS key, and a restore that is exact or conditional, ends at a time or names a pin.
+/// version 7 the bucket's proxy and KMS key, a restore that is exact or conditional, ends at a time or names a pin, and
+/// [`NodeSpec::fsync`].
 pub const NODE_SPEC_VERSION: u32 = 7;
 
 /// The listener of the metadata quorum; no listener of a cluster has this name.
@@ -52,6 +53,9 @@ pub struct NodeSpec {
     /// What a new cluster restores from that bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restore>,
+    /// Whether the brokers flush every write. Controllers always do.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub fsync: bool,
 }
 
 /// The role of a node.
@@ -96,8 +100,11 @@ impl NodeSpec {
             Some(_) => 5,
             None => 1,
         };
+        let fsync = spec.durability == Some(Durability::Fsync) && pool.roles.contains(&Role::Broker);
+        let fsync_version = if fsync { 7 } else { 1 };
         NodeSpec {
-            version: security.version().max(remote_version),
+            version: security.version().max(remote_version).max(fsync_version),
+            fsync,
             restore: spec.restore.as_deref().cloned(),
             remote,
             security,

@@ -126,6 +126,7 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
             .push(("inter.broker.listener.name", upper(replication.unwrap_or(&spec.inter_broker_listener))));
         entries.extend(facts.reloads_addresses.then(|| (RELOAD_ADDRESSES_KEY, "true".to_owned())));
         entries.extend(facts.rack.clone().map(|rack| ("broker.rack", rack)));
+        entries.extend(spec.fsync.then(|| ("ottla.durability", "fsync".to_owned())));
     }
     entries.extend([
         ("controller.listener.names", upper(CONTROLLER_LISTENER)),

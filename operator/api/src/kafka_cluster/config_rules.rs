@@ -38,6 +38,7 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("cordoned.log.dirs", "use spec.pools[].replicas"),
     ("broker.rack", "use spec.rack"),
     ("ottla.http.listener", "remove it"),
+    ("ottla.durability", "use spec.durability"),
     ("ottla.log.level", "use spec.logLevel"),
     ("ottla.peer.domain", "remove it"),
     ("ottla.advertised.listeners.reload", "remove it"),

@@ -6,6 +6,7 @@ mod budgets;
 mod configs;
 mod conflicts;
 mod diagnosis;
+mod durability;
 mod gitops;
 mod health;
 mod interleavings;

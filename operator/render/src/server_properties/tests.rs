@@ -308,3 +308,17 @@ fn a_proxy_and_a_kms_key() {
         assert!(text.contains(line), "{text}");
     }
 }
+
+#[test]
+fn fsync_durability_reaches_only_brokers_and_no_older_agent_ignores_it() {
+    let mut cluster = cluster("{}");
+    assert!(!server_properties(&spec("{}"), &facts()).unwrap().contains("durability"));
+
+    cluster.spec.durability = Some(api::Durability::Fsync);
+    let broker = NodeSpec::of_pool(&cluster, &cluster.spec.pools[0]);
+    assert_eq!(broker.version, 7);
+    assert!(server_properties(&broker, &facts()).unwrap().contains("\nottla.durability=fsync\n"));
+
+    cluster.spec.pools[0].roles.retain(|role| *role == api::Role::Controller);
+    assert!(!NodeSpec::of_pool(&cluster, &cluster.spec.pools[0]).fsync);
+}

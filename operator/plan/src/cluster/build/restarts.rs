@@ -49,6 +49,8 @@ pub enum RestartReason {
     Authorization,
     /// Delegation tokens are enabled or disabled.
     DelegationTokens,
+    /// `spec.durability`.
+    Durability,
     /// The bucket, or how the brokers log in to it.
     RemoteStorage,
     /// A correction of an unfinished restore, or its takeover.
@@ -89,6 +91,7 @@ impl fmt::Display for RestartReason {
             RestartReason::DelegationTokens => f.write_str("delegation tokens"),
             RestartReason::Configuration { key } => write!(f, "config {key}"),
             RestartReason::RemoteStorage => f.write_str("remote storage"),
+            RestartReason::Durability => f.write_str("durability"),
             RestartReason::Restore => f.write_str("restore"),
             RestartReason::Pools => f.write_str("pools"),
             RestartReason::Rack => f.write_str("rack"),
@@ -302,6 +305,9 @@ pub(in crate::cluster) fn reasons(
         // A changed list of controllers needs no restart, because the initial controllers are never removed.
         if (&running.roles, replicas(&running)) != (&wanted.roles, replicas(&wanted)) {
             reasons.push(RestartReason::Pools);
+        }
+        if running.fsync != wanted.fsync {
+            reasons.push(RestartReason::Durability);
         }
         if running.remote != wanted.remote {
             reasons.push(RestartReason::RemoteStorage);

@@ -41,6 +41,8 @@ pub(in crate::cluster) fn plan_status(facts: &Facts, plan: &Plan, progress: &Pro
 /// The effects on clients, apart from unavailable partitions.
 fn client_impact(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String> {
     let brokers = || plan.restarts.iter().filter(|restart| restart.is_broker);
+    let changes_durability = brokers().any(|restart| restart.reasons.contains(&RestartReason::Durability));
+    let is_fsync = facts.cluster.spec.durability == Some(api::Durability::Fsync);
     let all = [
         (brokers().next().is_some(), "see leaders move before each restart, and resume after a brief pause"),
         (
@@ -61,6 +63,8 @@ fn client_impact(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String>
                 && brokers().any(|restart| restart.reasons.contains(&RestartReason::DelegationTokens)),
             "can no longer log in with delegation tokens",
         ),
+        (changes_durability && is_fsync, "wait for the disks of all in-sync replicas, also with acks=1"),
+        (changes_durability && !is_fsync, "can lose acknowledged writes if all replicas lose power"),
         (
             progress.moves.as_ref().is_some_and(|moves| moves.partitions > 0),
             "share disk and network bandwidth with the reassignment, and follow partitions to other brokers",

@@ -1,6 +1,6 @@
 //! What pods need before they are rolled out: their files, and an image that knows the settings.
 
-use api::{DelegationTokens, KafkaClusterSpec, Listener};
+use api::{DelegationTokens, Durability, KafkaClusterSpec, Listener};
 use k8s_openapi::api::core::v1::ContainerStatus;
 use render::{NodeSecurity, RELOAD_ADDRESSES_KEY, TokenKey};
 
@@ -23,7 +23,7 @@ struct Feature {
 }
 
 const ENABLED_PROTOCOLS: &str = "ssl.enabled.protocols";
-const FEATURES: [Feature; 11] = [
+const FEATURES: [Feature; 12] = [
     Feature {
         name: "remoteStorage",
         is_used: |spec| spec.remote_storage.is_some(),
@@ -45,6 +45,12 @@ const FEATURES: [Feature; 11] = [
     Feature {
         name: "restore.exact, restore.until, restore.ifBackupExists, and a pin or a fraction of a second in restore.point",
         is_used: |spec| spec.restore.as_ref().is_some_and(|restore| restore.needs_immutable_points()),
+        is_supported: may_have_immutable_points,
+        refusal: Some(["node spec version 7", "is newer than"]),
+    },
+    Feature {
+        name: "durability: Fsync",
+        is_used: |spec| spec.durability == Some(Durability::Fsync),
         is_supported: may_have_immutable_points,
         refusal: Some(["node spec version 7", "is newer than"]),
     },
