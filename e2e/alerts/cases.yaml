@@ -167,6 +167,23 @@ KafkaMemoryNearLimit:
   series:
     'ottla_process_resident_anonymous_memory_bytes{$broker0}': 95x16
 
+KafkaTooManyProducerIds:
+- name: producers are throttled
+  at: 3m
+  fires: '$pod0'
+  series:
+    'ottla_producer_ids_throttled_total{$broker0}': 0 0 5 9
+- name: recent producers are dropped
+  at: 3m
+  fires: '$pod0'
+  series:
+    'ottla_producer_ids_evicted_total{$broker0, reason="overflow"}': 0 0 5 9
+- name: idle producers are evicted
+  at: 3m
+  series:
+    'ottla_producer_ids_throttled_total{$broker0}': 9x3
+    'ottla_producer_ids_evicted_total{$broker0, reason="idle"}': 0 0 5 9
+
 KafkaWorkersSaturated:
 - name: both threads are busy
   at: 22m

@@ -101,6 +101,16 @@ groups:
       summary: A broker is close to its memory limit.
       description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} uses {{ $value | humanizePercentage }} of its limit, without the page cache.'
       runbook_url: docs/runbooks/alerts.md#kafkamemorynearlimit
+  - alert: KafkaTooManyProducerIds
+    expr: |-
+      sum by (namespace, kafka_cluster, pod) (increase(ottla_producer_ids_throttled_total{ottla_component="broker"}[15m])) > 0
+      or
+      sum by (namespace, kafka_cluster, pod) (increase(ottla_producer_ids_evicted_total{ottla_component="broker", reason="overflow"}[15m])) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: A broker has no memory for new producers.
+      description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} has throttled new producers or dropped the state of recent ones.'
+      runbook_url: docs/runbooks/alerts.md#kafkatoomanyproducerids
   - alert: KafkaWorkersSaturated
     expr: |-
       max by (namespace, kafka_cluster, pod) (
