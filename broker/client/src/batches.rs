@@ -6,8 +6,10 @@ mod routing;
 mod session;
 mod single;
 mod transaction;
+mod window;
 
 pub use fetcher::{BatchFetcher, FetchFailure, FetchPosition};
 pub use producer::{Acknowledged, BatchProducer, IdempotentProducer};
 pub use single::OpenTransaction;
 pub use transaction::{Epoch, TransactionalProducer};
+pub use window::TransferWindow;

@@ -1,6 +1,9 @@
 //! Fetches the committed batches of many partitions, with one fetch session for each leader. When a partition is
 //! assigned, it checks that the leader has what was read (KIP-320). After an error or a change of leader, the partition
 //! fails with [`FetchFailure::Interrupted`] and has to be assigned again.
+//!
+//! A fetch starts where the previous response ended, so each response costs a round trip in which nothing arrives. The size
+//! of responses therefore follows each leader's [`TransferWindow`], within the memory that the caller allows.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,6 +19,7 @@ use wire::fetch_response::PartitionData;
 use wire::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use wire::{FetchRequest, FetchResponse, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse};
 
+use super::TransferWindow;
 use super::routing::{self, by_topic};
 use super::session::Session;
 use crate::{Client, ClientError, FetchedPartition, IsolationLevel, Lane, RetryClass};
@@ -77,6 +81,13 @@ struct Leader {
     unchecked: BTreeSet<TopicPartition>,
     paused: BTreeSet<TopicPartition>,
     is_busy: bool,
+    window: TransferWindow,
+    /// When the running fetch was sent.
+    sent_at: Instant,
+    /// The running fetch's share of [`BatchFetcher::set_backlog_bytes`].
+    backlog_bytes: usize,
+    /// Whether the last response left records behind, or needed its share.
+    has_backlog: bool,
 }
 
 type Checked = BTreeMap<TopicPartition, (FetchPosition, LeaderEpoch)>;
@@ -90,7 +101,9 @@ enum Step {
 /// Fetches whole batches with `read_committed`. It works only while [`BatchFetcher::next`] is polled.
 pub struct BatchFetcher<E: Env> {
     client: Client<E>,
-    response_bytes_max: i32,
+    response_bytes_max: usize,
+    backlog_bytes: usize,
+    retried: BTreeMap<TopicPartition, ClientError>,
     partitions: BTreeMap<TopicPartition, Assigned>,
     paused: BTreeSet<TopicPartition>,
     names: BTreeMap<Uuid, String>,
@@ -105,7 +118,9 @@ impl<E: Env> BatchFetcher<E> {
     pub fn new(client: Client<E>, response_bytes_max: usize) -> Self {
         Self {
             client,
-            response_bytes_max: i32::try_from(response_bytes_max).unwrap_or(i32::MAX),
+            response_bytes_max,
+            backlog_bytes: 0,
+            retried: BTreeMap::new(),
             partitions: BTreeMap::new(),
             paused: BTreeSet::new(),
             names: BTreeMap::new(),
@@ -114,6 +129,16 @@ impl<E: Env> BatchFetcher<E> {
             is_refreshing: false,
             steps: FuturesUnordered::new(),
         }
+    }
+
+    /// Lets the responses of the leaders that have a backlog grow to this size together, even for one partition.
+    pub fn set_backlog_bytes(&mut self, size_bytes: usize) {
+        self.backlog_bytes = size_bytes;
+    }
+
+    /// The last error of each partition that was retried since the previous call.
+    pub fn take_retried(&mut self) -> BTreeMap<TopicPartition, ClientError> {
+        std::mem::take(&mut self.retried)
     }
 
     /// Starts to fetch a partition of the topic with this id, which is zero on a cluster without topic ids.
@@ -229,7 +254,7 @@ impl<E: Env> BatchFetcher<E> {
                 partition: partition.partition.0,
                 current_leader_epoch: epoch.0,
                 fetch_offset: position.offset.0,
-                partition_max_bytes: PARTITION_BYTES_MAX,
+                partition_max_bytes: PARTITION_BYTES_MAX.max(saturated(self.backlog_bytes)),
                 ..Default::default()
             };
             leader.session.set(partition, *topic_id, fetch);
@@ -240,6 +265,12 @@ impl<E: Env> BatchFetcher<E> {
         if !self.leaderless.is_empty() && !std::mem::replace(&mut self.is_refreshing, true) {
             self.steps.push(routing::refresh(&self.client, &self.leaderless, Step::Refreshed));
         }
+
+        let behind = self.leaders.values().filter(|leader| leader.has_backlog && !leader.session.is_empty());
+        let share_bytes = self.backlog_bytes / behind.count().max(1);
+        let taken_bytes = self.leaders.values().map(|leader| leader.backlog_bytes).sum();
+        let mut free_bytes = self.backlog_bytes.saturating_sub(taken_bytes);
+
         for (id, leader) in self.leaders.iter_mut().filter(|(_, leader)| !leader.is_busy) {
             if !leader.unchecked.is_empty() {
                 let position = |partition: &TopicPartition| {
@@ -250,10 +281,16 @@ impl<E: Env> BatchFetcher<E> {
                 self.steps.push(Box::pin(check(self.client.clone(), *id, requested)));
             } else if may_fetch && !leader.session.is_empty() {
                 let wait = if leader.paused.is_empty() { WAIT } else { WAIT_WHILE_PAUSED };
+                if leader.has_backlog {
+                    leader.backlog_bytes = share_bytes.min(free_bytes);
+                    free_bytes -= leader.backlog_bytes;
+                }
+                let allowed_bytes = self.response_bytes_max.max(leader.backlog_bytes);
+                leader.sent_at = self.client.env().now();
                 let request = FetchRequest {
                     max_wait_ms: wait.as_millis() as i32,
                     min_bytes: 1,
-                    max_bytes: self.response_bytes_max,
+                    max_bytes: saturated(leader.window.size_bytes().min(allowed_bytes)),
                     isolation_level: IsolationLevel::ReadCommitted as i8,
                     ..leader.session.request()
                 };
@@ -285,6 +322,7 @@ impl<E: Env> BatchFetcher<E> {
             }
             _ => {
                 if let Some(assigned) = self.partitions.get_mut(&partition) {
+                    self.retried.insert(partition.clone(), error.clone());
                     assigned.failing.get_or_insert((self.client.env().now(), None)).1 = Some(error);
                 }
                 self.unroute(&partition);
@@ -344,10 +382,13 @@ impl<E: Env> BatchFetcher<E> {
     ) {
         let leader = self.leaders.entry(id).or_default();
         leader.is_busy = false;
+        leader.backlog_bytes = 0;
+        leader.has_backlog = false;
         let response = match response {
             Ok(response) => response,
             Err(error) => {
                 leader.session.reset();
+                leader.window.on_failed();
                 let is_on_leader =
                     |assigned: &Assigned| assigned.leader.is_some_and(|(leader, _)| leader == id);
                 let affected = self.partitions.iter().filter(|(_, assigned)| is_on_leader(assigned));
@@ -358,6 +399,10 @@ impl<E: Env> BatchFetcher<E> {
             }
         };
         leader.session.advance(response.session_id);
+        let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
+        let size_bytes = partitions.filter_map(|data| Some(data.records.as_ref()?.as_bytes()?.len())).sum();
+        leader.window.on_transferred(size_bytes, self.client.env().now().saturating_since(leader.sent_at));
+
         for topic in response.responses {
             let name = match topic.topic.is_empty() {
                 true => self.names.get(&topic.topic_id).cloned().unwrap_or_default(),
@@ -370,6 +415,11 @@ impl<E: Env> BatchFetcher<E> {
                 }
             }
         }
+
+        // A steady load that needs the larger responses counts too, although each of them reaches the log end.
+        let is_behind =
+            results.iter().flatten().any(|fetched| fetched.next_offset < fetched.last_stable_offset);
+        self.leaders.entry(id).or_default().has_backlog = is_behind || size_bytes > self.response_bytes_max;
     }
 
     fn on_partition(&mut self, partition: TopicPartition, data: PartitionData, results: &mut Vec<Fetched>) {
@@ -397,6 +447,10 @@ impl<E: Env> BatchFetcher<E> {
             Err(error) => self.fail(partition, FetchFailure::Unreadable(start, error), results),
         }
     }
+}
+
+fn saturated(size_bytes: usize) -> i32 {
+    i32::try_from(size_bytes).unwrap_or(i32::MAX)
 }
 
 /// Takes the whole batches of a response and moves the position past them. What is unreadable is an error only where

@@ -1,5 +1,5 @@
 //! Writes ready-made batches in order, with several requests in flight: by idempotent or transactional Produce, or by
-//! MirrorAppend at their own offsets.
+//! MirrorAppend at their own offsets. The bytes in flight to a leader follow its [`TransferWindow`].
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -17,8 +17,8 @@ use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendRequest, Mi
 use wire::produce_request::{PartitionProduceData, TopicProduceData};
 use wire::{ProduceRequest, ProduceResponse};
 
-use super::TransactionalProducer;
 use super::routing::{self, by_topic};
+use super::{TransactionalProducer, TransferWindow};
 use crate::{Client, ClientError, Connection, Lane, RetryClass};
 
 /// The last version of Produce that names topics.
@@ -27,6 +27,8 @@ pub(super) const NAMED_PRODUCE_VERSION: i16 = 12;
 const TRANSACTIONAL_PRODUCE_VERSION: i16 = 11;
 /// A broker recognises the duplicates of a producer's last five batches.
 const IN_FLIGHT_MAX: usize = 5;
+/// An append names the log end that it expects, so any number can be in flight. A connection has 16 slots by default.
+const APPENDS_IN_FLIGHT_MAX: usize = 15;
 const REQUEST_BYTES: usize = 2 << 20;
 /// A broker that has no state of a producer accepts any sequence number, so a batch could overtake one that failed.
 /// Batches are pipelined only this soon after an acknowledgement.
@@ -81,6 +83,8 @@ struct Leader<E: Env> {
     connection: Option<Connection<E>>,
     is_connecting: bool,
     in_flight: usize,
+    in_flight_bytes: usize,
+    window: TransferWindow,
     /// Partitions that may have something to send, in turn.
     ready: VecDeque<TopicPartition>,
     is_ready: BTreeSet<TopicPartition>,
@@ -88,9 +92,34 @@ struct Leader<E: Env> {
 
 impl<E: Env> Default for Leader<E> {
     fn default() -> Self {
-        let (ready, is_ready) = Default::default();
-        Self { connection: None, is_connecting: false, in_flight: 0, ready, is_ready }
+        let (ready, is_ready, window) = Default::default();
+        Self {
+            connection: None,
+            is_connecting: false,
+            in_flight: 0,
+            in_flight_bytes: 0,
+            window,
+            ready,
+            is_ready,
+        }
     }
+}
+
+impl<E: Env> Leader<E> {
+    fn can_send(&self, in_flight_max: usize) -> bool {
+        let has_capacity = self.in_flight < in_flight_max && self.in_flight_bytes < self.window.size_bytes();
+        has_capacity && !self.ready.is_empty() && !self.is_connecting
+    }
+}
+
+/// A request in flight.
+struct Sent {
+    /// The number of each partition's write.
+    writes: Vec<(TopicPartition, u64)>,
+    at: Instant,
+    size_bytes: usize,
+    /// Its bytes, and those that were in flight before it.
+    queue_bytes: usize,
 }
 
 type Results = BTreeMap<TopicPartition, Result<Offset, ClientError>>;
@@ -99,7 +128,7 @@ type Events<T> = Vec<(TopicPartition, Result<Acknowledged<T>, ClientError>)>;
 enum Step<E: Env> {
     Refreshed,
     Connected(NodeId, Result<Connection<E>, ClientError>),
-    Responded(NodeId, Vec<(TopicPartition, u64)>, Result<Results, ClientError>),
+    Responded(NodeId, Sent, Result<Results, ClientError>),
 }
 
 /// Writes whole batches with `acks=all`. The caller bounds what it queues. It works only while
@@ -112,6 +141,7 @@ pub struct BatchProducer<E: Env, T> {
     retry_limit: Duration,
     queues: BTreeMap<TopicPartition, Queue<T>>,
     queue_count: u64,
+    retried: BTreeMap<TopicPartition, ClientError>,
     leaders: BTreeMap<NodeId, Leader<E>>,
     leaderless: BTreeSet<TopicPartition>,
     is_refreshing: bool,
@@ -128,6 +158,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
             retry_limit,
             queues: BTreeMap::new(),
             queue_count: 0,
+            retried: BTreeMap::new(),
             leaders: BTreeMap::new(),
             leaderless: BTreeSet::new(),
             is_refreshing: false,
@@ -147,6 +178,17 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
     /// The id of the topic for which a partition is open.
     pub fn topic_id(&self, partition: &TopicPartition) -> Option<Uuid> {
         self.queues.get(partition).map(|queue| queue.topic_id)
+    }
+
+    /// The last error of each partition that was retried since the previous call.
+    pub fn take_retried(&mut self) -> BTreeMap<TopicPartition, ClientError> {
+        std::mem::take(&mut self.retried)
+    }
+
+    /// The window of a partition's leader; the initial one while that is not known.
+    pub fn window(&self, partition: &TopicPartition) -> TransferWindow {
+        let leader = self.queues.get(partition).and_then(|queue| self.leaders.get(&queue.leader?));
+        leader.map(|leader| leader.window).unwrap_or_default()
     }
 
     /// Opens a partition. For Produce, `producer` must not have written to it before.
@@ -236,8 +278,18 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     }
                 }
                 Step::Responded(id, sent, mut results) => {
-                    self.leaders.entry(id).or_default().in_flight -= 1;
-                    for (partition, number) in sent {
+                    let leader = self.leaders.entry(id).or_default();
+                    leader.in_flight -= 1;
+                    leader.in_flight_bytes -= sent.size_bytes;
+                    if results.is_ok() {
+                        let time = self.client.env().now().saturating_since(sent.at);
+                        leader.window.on_transferred(sent.queue_bytes, time);
+                    } else if leader.in_flight == 0 {
+                        // The requests of a connection fail together, which counts once.
+                        leader.window.on_failed();
+                    }
+
+                    for (partition, number) in sent.writes {
                         let result = match &mut results {
                             Ok(results) => results.remove(&partition).unwrap_or_else(|| {
                                 Err(ClientError::NotAvailable(format!("the response is missing {partition}")))
@@ -293,6 +345,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
             self.remove(&partition);
             return events.push((partition, Err(error)));
         }
+        self.retried.insert(partition.clone(), error);
         queue.writes.iter_mut().for_each(|write| write.result = None);
         (queue.sent, queue.has_error, queue.acknowledged_at, queue.leader) = (0, false, None, None);
         self.wake(&partition);
@@ -329,8 +382,10 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
             self.steps.push(routing::refresh(&self.client, &self.leaderless, Step::Refreshed));
         }
         let now = self.client.env().now();
+        let in_flight_max = if self.link.is_some() { APPENDS_IN_FLIGHT_MAX } else { IN_FLIGHT_MAX };
+        let in_flight_max = in_flight_max.min(self.client.config().connection.in_flight_max.max(1));
         for (&id, leader) in &mut self.leaders {
-            while !leader.ready.is_empty() && leader.in_flight < IN_FLIGHT_MAX && !leader.is_connecting {
+            while leader.can_send(in_flight_max) {
                 let Some(connection) =
                     leader.connection.as_ref().filter(|connection| !connection.is_closed())
                 else {
@@ -344,13 +399,15 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     }
                     break;
                 };
+                let request_bytes = REQUEST_BYTES.min(leader.window.size_bytes() / 2);
                 let (mut parts, mut size_bytes) = (BTreeMap::new(), 0);
                 for _ in 0..leader.ready.len() {
-                    let Some(partition) = leader.ready.pop_front_if(|_| size_bytes < REQUEST_BYTES) else {
+                    let Some(partition) = leader.ready.pop_front_if(|_| size_bytes < request_bytes) else {
                         break;
                     };
                     let queue = self.queues.get_mut(&partition).filter(|queue| queue.leader == Some(id));
-                    let Some((part, has_more)) = queue.and_then(|queue| queue.take(now)) else {
+                    let Some((part, has_more)) = queue.and_then(|queue| queue.take(now, in_flight_max))
+                    else {
                         leader.is_ready.remove(&partition);
                         continue;
                     };
@@ -363,14 +420,21 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                 }
                 if !parts.is_empty() {
                     leader.in_flight += 1;
-                    let limit = self.client.config().request_timeout;
+                    leader.in_flight_bytes += size_bytes;
+                    let queue_bytes = leader.in_flight_bytes;
+                    let limit = Limit {
+                        request: self.client.config().request_timeout,
+                        transfer: leader.window.time_for(queue_bytes),
+                    };
                     let response = match &self.link {
                         Some(link) => send_append(connection.clone(), link, &parts, limit),
                         None => {
                             send_produce(connection.clone(), self.transactional_id.clone(), &parts, limit)
                         }
                     };
-                    let sent = parts.into_iter().map(|(partition, part)| (partition, part.number)).collect();
+                    let writes =
+                        parts.into_iter().map(|(partition, part)| (partition, part.number)).collect();
+                    let sent = Sent { writes, at: now, size_bytes, queue_bytes };
                     self.steps.push(Box::pin(async move { Step::Responded(id, sent, response.await) }));
                 }
             }
@@ -388,9 +452,9 @@ struct Part {
 
 impl<T> Queue<T> {
     /// The next write that may be sent, and whether more are queued.
-    fn take(&mut self, now: Instant) -> Option<(Part, bool)> {
+    fn take(&mut self, now: Instant, in_flight_max: usize) -> Option<(Part, bool)> {
         let may_pipeline = self.acknowledged_at.is_some_and(|at| now.saturating_since(at) < PIPELINE_WINDOW);
-        if self.has_error || self.sent >= if may_pipeline { IN_FLIGHT_MAX } else { 1 } {
+        if self.has_error || self.sent >= if may_pipeline { in_flight_max } else { 1 } {
             return None;
         }
         let Write { bytes, offsets, .. } = self.writes.get(self.sent)?;
@@ -403,6 +467,14 @@ impl<T> Queue<T> {
 
 type Parts = BTreeMap<TopicPartition, Part>;
 type Responding = BoxFuture<'static, Result<Results, ClientError>>;
+
+/// How long a connection may be silent after a write.
+#[derive(Clone, Copy)]
+struct Limit {
+    request: Duration,
+    /// Socket buffers and proxies take megabytes at once, and the sender cannot see them drain.
+    transfer: Duration,
+}
 
 /// The broker times out before the client, which keeps the connection open and shows which partitions were slow.
 fn broker_timeout_ms(limit: Duration) -> i32 {
@@ -455,18 +527,20 @@ fn send_produce<E: Env>(
     connection: Connection<E>,
     transactional_id: Option<String>,
     parts: &Parts,
-    limit: Duration,
+    limit: Limit,
 ) -> Responding {
     let version_max =
         if transactional_id.is_some() { TRANSACTIONAL_PRODUCE_VERSION } else { NAMED_PRODUCE_VERSION };
     let batches = parts.iter().map(|(partition, part)| (partition, part.bytes.clone()));
-    let request = ProduceRequest { transactional_id, ..produce_request(batches, limit) };
+    let request = ProduceRequest { transactional_id, ..produce_request(batches, limit.request) };
     let version = connection.version_of::<ProduceRequest>(version_max);
     let response = version.and_then(|version| connection.send(&request, version));
-    Box::pin(async move { Ok(produce_results(&connection.wait(response?, limit).await?)) })
+    Box::pin(async move {
+        Ok(produce_results(&connection.wait(response?, limit.request + limit.transfer).await?))
+    })
 }
 
-fn send_append<E: Env>(connection: Connection<E>, link: &str, parts: &Parts, limit: Duration) -> Responding {
+fn send_append<E: Env>(connection: Connection<E>, link: &str, parts: &Parts, limit: Limit) -> Responding {
     let data = |partition: &TopicPartition, part: &Part| MirrorAppendPartition {
         index: partition.partition.0,
         expected_end_offset: part.offsets.0.0,
@@ -477,12 +551,13 @@ fn send_append<E: Env>(connection: Connection<E>, link: &str, parts: &Parts, lim
         by_topic(parts.iter().map(|(at, part)| (at, part.topic_id, data(at, part))).collect()).into_iter();
     let topics =
         topics.map(|(name, topic_id, partitions)| MirrorAppendTopic { name, topic_id, partitions }).collect();
-    let request = MirrorAppendRequest { link: link.to_owned(), timeout_ms: broker_timeout_ms(limit), topics };
+    let request =
+        MirrorAppendRequest { link: link.to_owned(), timeout_ms: broker_timeout_ms(limit.request), topics };
     let version = connection.version_of::<MirrorAppendRequest>(i16::MAX);
     let response = version.and_then(|version| connection.send(&request, version));
     Box::pin(async move {
         let mut results = Results::new();
-        for topic in connection.wait(response?, limit).await?.topics {
+        for topic in connection.wait(response?, limit.request + limit.transfer).await?.topics {
             results.extend(topic.partitions.iter().map(|part| {
                 result(
                     &topic.name,
