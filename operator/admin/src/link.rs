@@ -216,6 +216,9 @@ impl Link {
             reasons
                 .push("consumers on the target could not decode the records (SchemasNotCopied)".to_owned());
         }
+        if report.warnings.iter().any(|warning| warning.reason == Reason::TombstonesAtRisk) {
+            reasons.push("keys that were deleted on the source could return (TombstonesAtRisk)".to_owned());
+        }
         if report.problem_count > 0 {
             let kinds: BTreeSet<_> = report.problems.iter().map(|problem| problem.reason).collect();
             let kinds: Vec<String> = kinds.iter().map(|reason| format!("{reason:?}")).collect();

@@ -18,6 +18,7 @@ use security::acl::{
 
 use crate::link::{Link, Session};
 use crate::problem::{Side, is_denied, is_unsupported, of_link, some_of};
+use crate::retries;
 use crate::route::{Route, Routes};
 
 const SYNC_INTERVAL: Duration = Duration::from_secs(5);
@@ -26,6 +27,7 @@ const COMPARE_INTERVAL: Duration = Duration::from_secs(20);
 const DENIED_INTERVAL: Duration = Duration::from_secs(600);
 /// The start of the names of the users that the operator creates for links.
 const LINK_USERS: &str = "ottla-mirror";
+const COMPARING: &str = "compare users and ACLs";
 
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let link = session.link;
@@ -40,6 +42,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             Ok(found) => {
                 interval = if syncs { SYNC_INTERVAL } else { COMPARE_INTERVAL };
                 warnings = Some(found);
+                retries::note(link, COMPARING, None);
             }
             Err(failure) if syncs => (problems, warnings) = (vec![sync_failed(failure)], Some(Vec::new())),
             Err((_, error)) if is_denied(&error) => {
@@ -51,7 +54,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
                 continue;
             }
             Err((_, error)) => {
-                tracing::debug!(%error, "failed to compare users and ACLs; retrying");
+                retries::note(link, COMPARING, Some(&error));
                 warnings.get_or_insert_default();
             }
         }

@@ -1,26 +1,53 @@
 //! How much of the records a worker holds in memory.
 
+use std::time::Duration;
+
+/// From this round trip on, a cluster counts as distant.
+pub(crate) const DISTANT: Duration = Duration::from_millis(4);
+/// Responses of this size for each millisecond of the round trip keep a network of 1 Gbit/s busy for 90% of the time.
+const BACKLOG_BYTES_PER_MS: usize = 1 << 20;
+
 /// The sizes of a worker's buffers. The default is that of a worker without a memory limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Buffers {
-    /// No fetch is sent while this much is buffered.
-    pub(crate) total_bytes: usize,
+    /// What is buffered while both clusters are near.
+    near_bytes: usize,
+    /// The size of the responses from all brokers with a backlog; 0 while both clusters are near.
+    pub(crate) backlog_bytes: usize,
+    backlog_bytes_max: usize,
 }
 
 impl Buffers {
-    /// The buffers for a process with this memory limit: an eighth of it, between 3 and 12 MiB.
+    /// The buffers for a process with this memory limit: an eighth of it, but at least 3 MiB. They take at most 12 MiB
+    /// between near clusters, and 64 MiB between distant ones.
     pub fn within(limit_bytes: Option<u64>) -> Self {
-        Self { total_bytes: (limit_bytes.unwrap_or(u64::MAX) / 8).clamp(3 << 20, 12 << 20) as usize }
+        let share_bytes = (limit_bytes.unwrap_or(u64::MAX) / 8).clamp(3 << 20, 64 << 20) as usize;
+        Self { near_bytes: share_bytes.min(12 << 20), backlog_bytes: 0, backlog_bytes_max: share_bytes / 2 }
     }
 
-    /// A partition is not fetched while this much of it is buffered.
+    /// The sizes for this round trip to the more distant cluster.
+    pub(crate) fn for_round_trip(self, round_trip: Duration) -> Self {
+        if round_trip < DISTANT {
+            return Self { backlog_bytes: 0, ..self };
+        }
+        let needed_bytes = BACKLOG_BYTES_PER_MS.saturating_mul(round_trip.as_millis() as usize);
+        Self { backlog_bytes: needed_bytes.min(self.backlog_bytes_max), ..self }
+    }
+
+    /// No fetch is sent while this much is buffered.
+    pub(crate) fn total_bytes(self) -> usize {
+        self.near_bytes.max(2 * self.backlog_bytes)
+    }
+
+    /// A partition is not fetched while this much of it is buffered. That is more than one response, so that the next one
+    /// arrives while it is written.
     pub(crate) fn partition_bytes(self) -> usize {
-        self.total_bytes / 4
+        (self.near_bytes / 4).max(self.backlog_bytes + self.backlog_bytes / 4)
     }
 
-    /// The size of a fetch from one broker.
+    /// The size of a fetch from a broker that is near, or has no backlog.
     pub(crate) fn fetch_bytes(self) -> usize {
-        self.total_bytes / 3
+        self.near_bytes / 3
     }
 }
 
@@ -35,10 +62,20 @@ mod tests {
     use super::*;
 
     #[test]
+    fn buffers_grow_with_the_round_trip_within_the_limit() {
+        let mib = |limit_mib: Option<u64>, round_trip_ms| {
+            let buffers = Buffers::within(limit_mib.map(|mib| mib << 20));
+            buffers.for_round_trip(Duration::from_millis(round_trip_ms)).total_bytes() >> 20
+        };
+        assert_eq!([1, 10, 100, 500].map(|ms| mib(None, ms)), [12, 20, 64, 64]);
+        assert_eq!([32, 128, 4096].map(|limit| mib(Some(limit), 100)), [4, 16, 64]);
+    }
+
+    #[test]
     fn buffers_shrink_only_under_a_low_limit() {
         let kib = |limit_mib: Option<u64>| {
             let buffers = Buffers::within(limit_mib.map(|mib| mib << 20));
-            [buffers.total_bytes, buffers.partition_bytes(), buffers.fetch_bytes()].map(|bytes| bytes >> 10)
+            [buffers.total_bytes(), buffers.partition_bytes(), buffers.fetch_bytes()].map(|bytes| bytes >> 10)
         };
         assert_eq!(kib(None), [12 << 10, 3 << 10, 4 << 10]);
         assert_eq!(kib(Some(96)), kib(None));

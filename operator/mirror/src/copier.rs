@@ -27,10 +27,13 @@ use futures::{FutureExt, StreamExt};
 use model::{Instant, Offset, TopicPartition};
 use tokio::sync::watch;
 
+use crate::buffers::Buffers;
+use crate::clock::Now;
 use crate::link::Session;
 use crate::partition::PartitionState;
 use crate::problem::Side;
 use crate::route::{Route, Routes};
+use crate::tombstones::{self, History};
 use crate::transaction::Writer;
 use commit::{Outcome, Stored, Transactions};
 pub(crate) use compare::differing;
@@ -40,7 +43,7 @@ pub(crate) use observe::agrees;
 use start::Started;
 
 /// A partition whose writes are not acknowledged for this long is paused, and its buffer counts against a second
-/// allowance of [`crate::Buffers`], so that it does not hold up the others.
+/// allowance of [`Buffers`], so that it does not hold up the others.
 const STALL: Duration = Duration::from_secs(2);
 /// How long writes to a partition are retried before its buffer is dropped.
 const RETRY_LIMIT: Duration = Duration::from_secs(15);
@@ -115,6 +118,10 @@ struct Copier<'a, E: Env> {
     sources: BTreeMap<TopicPartition, TopicPartition>,
     tasks: FuturesUnordered<BoxFuture<'a, Done<E>>>,
     attempts: u64,
+    /// The sizes for the current round trips.
+    buffers: Buffers,
+    /// How much is converted in a second, at the rate of the last large response. Heartbeats wait for a conversion.
+    convertible_bytes: usize,
     buffered_bytes: usize,
     stalled_bytes: usize,
     bytes_per_second: Option<u64>,
@@ -128,7 +135,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
     let (link, env) = (session.link, session.link.env());
     let limit = link.config.max_bytes_per_second.as_ref();
     let bytes_per_second = limit.map(|limit| (limit.bytes() / u64::from(session.rank.count)).max(1));
-    let (buffer_bytes, fetch_bytes) = (link.buffers.total_bytes, link.buffers.fetch_bytes());
+    let fetch_bytes = link.buffers.fetch_bytes();
     let fetch_bytes =
         bytes_per_second.map_or(fetch_bytes, |rate| (rate / 4).clamp(1, fetch_bytes as u64) as usize);
     let appends_as = link.keeps_offsets().then(|| link.id().to_owned());
@@ -141,6 +148,8 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
         sources: BTreeMap::new(),
         tasks: FuturesUnordered::new(),
         attempts: 0,
+        buffers: link.buffers,
+        convertible_bytes: usize::MAX,
         buffered_bytes: 0,
         stalled_bytes: 0,
         bytes_per_second,
@@ -153,6 +162,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
         copier.begin_if_due();
         let begin_at = copier.transactions.as_ref().and_then(Transactions::due_at);
         let (fetch_at, is_limited) = (copier.fetch_at, copier.fetch_at > env.now());
+        let buffer_bytes = copier.buffers.total_bytes();
         let may_fetch =
             copier.buffered_bytes < buffer_bytes + copier.stalled_bytes.min(buffer_bytes) && !is_limited;
         tokio::select! {
@@ -165,6 +175,8 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
             }
             () = &mut tick => {
                 tick.set(env.sleep_until(env.now() + TICK));
+                copier.resize_buffers();
+                copier.note_retries();
                 copier.pause_stalled();
                 copier.restart_requested();
                 copier.start_due();
@@ -219,6 +231,40 @@ impl<'a, E: Env> Copier<'a, E> {
                     failures: 0,
                 });
             }
+        }
+    }
+
+    fn resize_buffers(&mut self) {
+        let link = self.session.link;
+        let round_trip = link.source_round_trips.least().max(link.target_round_trips.least());
+        self.buffers = link.buffers.for_round_trip(round_trip);
+
+        // A near source fills the larger buffers with responses of the usual size.
+        let needed_bytes = link
+            .buffers
+            .for_round_trip(link.source_round_trips.least())
+            .backlog_bytes
+            .max(link.buffers.fetch_bytes());
+        let mut backlog_bytes = needed_bytes.min(self.buffers.backlog_bytes).min(self.convertible_bytes);
+        if let Some(rate) = self.bytes_per_second {
+            backlog_bytes = backlog_bytes.min((rate as f64 * self.burst().as_secs_f64()) as usize);
+        }
+        self.fetcher.set_backlog_bytes(backlog_bytes);
+    }
+
+    /// For how much time a fetch may take its bytes at once under a bandwidth limit.
+    fn burst(&self) -> Duration {
+        TICK + 4 * self.session.link.source_round_trips.least()
+    }
+
+    /// Keeps the errors that the fetcher and the producer retry by themselves, to explain a lack of progress.
+    fn note_retries(&mut self) {
+        for (at, error) in self.fetcher.take_retried() {
+            self.update(&at, |partition| partition.retried = Some(Side::Source.failed("fetch", &error)));
+        }
+        for (target, error) in self.producer.take_retried() {
+            let Some(at) = self.sources.get(&target) else { continue };
+            self.update(at, |partition| partition.retried = Some(Side::Target.failed("write", &error)));
         }
     }
 
@@ -290,6 +336,7 @@ impl<'a, E: Env> Copier<'a, E> {
         let is_reported = !may_pass || slot.failures > 2;
         self.halt(at, Phase::Waiting(self.session.link.env().now() + backoff));
         self.update(at, |partition| {
+            partition.retried = Some(problem.clone());
             if !is_reported {
                 tracing::info!(partition = %at, "{}", problem.message);
             } else if partition
@@ -307,7 +354,11 @@ impl<'a, E: Env> Copier<'a, E> {
         if let Some(slot) = self.slots.get_mut(at) {
             slot.failures = 0;
         }
-        if self.update(at, |partition| partition.problem.take()).flatten().is_some() {
+        let ended = self.update(at, |partition| {
+            partition.retried = None;
+            partition.problem.take()
+        });
+        if ended.flatten().is_some() {
             tracing::info!(partition = %at, "copying again");
         }
     }
@@ -377,15 +428,18 @@ impl<'a, E: Env> Copier<'a, E> {
                 stored: None,
             })),
         };
+        let now = Now::read(self.session.link.env());
+        let behind_since_ms = started.history.map_or(now.wall_ms, History::behind_since_ms);
         self.update(at, |partition| {
             partition.lag.advance(next);
+            partition.lag.inherit(now.monotonic_ms_at(behind_since_ms));
             partition.is_dirty |= !is_paused;
             (partition.progress, partition.is_copying) = (Some(started.progress), !is_paused);
             (partition.tombstone_ms, partition.follows_log_start) =
                 (started.tombstone_ms, started.log_starts.is_some());
             partition.keeps_history = started.keeps_history;
         });
-        crate::lag::check_tombstones(self.session, at);
+        tombstones::check(self.session, at);
         if is_paused {
             return self.recover(at);
         }

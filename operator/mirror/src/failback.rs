@@ -92,7 +92,7 @@ impl Failback {
     pub(crate) async fn read<E: Env>(
         session: &Session<'_, E>,
         topic: MirrorTopic,
-        info: Info,
+        mut info: Info,
     ) -> Result<Self, Problem> {
         let (link, store) = (session.link, &session.store);
         let ends = final_ends(&link.target, &topic.mark.link, &topic.name).await;
@@ -107,6 +107,11 @@ impl Failback {
                 cuts
             }
         };
+
+        // A partition that was restored from a backup also lacks tombstones from before the switch.
+        if ends.iter().zip(&info.end_offsets).any(|(end, at_switch)| (1..*at_switch).contains(end)) {
+            info.switched_at_ms = None;
+        }
         let is_made =
             |cut: &Cut| ends.get(cut.range.partition as usize).is_some_and(|end| *end <= cut.offset);
         Ok(Self { is_truncated: cuts.iter().all(is_made), topic, info, cuts })
@@ -114,6 +119,13 @@ impl Failback {
 
     pub(crate) fn ranges(&self) -> impl Iterator<Item = RemovedRange> {
         self.cuts.iter().map(|cut| cut.range.clone())
+    }
+
+    /// For each partition, the offset before which the source has had the same records.
+    pub(crate) fn common_ends(&self) -> Vec<i64> {
+        let differs =
+            |index| self.cuts.iter().any(|cut| cut.range.partition == index && cut.differs_before_switch());
+        (0..).zip(&self.info.end_offsets).map(|(index, end)| if differs(index) { 0 } else { *end }).collect()
     }
 
     /// How many records are lost at most, and a text that changes with them.

@@ -36,6 +36,9 @@ pub(crate) struct Finding {
     /// Whether it stays even if the last copied record turns out to be the same on both sides.
     #[serde(default)]
     pub(crate) is_final: bool,
+    /// Whether no promotion begins while it stands, although it is only a warning.
+    #[serde(default)]
+    pub(crate) blocks_promotion: bool,
 }
 
 impl Finding {
@@ -49,7 +52,15 @@ impl Finding {
     }
 
     pub(crate) fn of_topic(reason: Reason, message: String) -> Self {
-        Self { reason, partition: None, message, at_ms: 0, offsets: (0, 0), is_final: false }
+        Self {
+            reason,
+            partition: None,
+            message,
+            at_ms: 0,
+            offsets: (0, 0),
+            is_final: false,
+            blocks_promotion: false,
+        }
     }
 
     pub(crate) fn is_problem(&self) -> bool {

@@ -22,6 +22,7 @@ use env::Env;
 use futures::{FutureExt, StreamExt, stream};
 use model::{ErrorCode, TopicPartition};
 
+use crate::clock::Now;
 use crate::flush::flush;
 use crate::link::caches::Comparisons;
 use crate::link::{Session, has_members, positions_of};
@@ -119,7 +120,7 @@ async fn sync<E: Env>(
         return synced;
     }
     let mut comparisons = session.group_sync.lock().await;
-    let started = link.env().wall_clock().0;
+    let started = Now::read(link.env()).monotonic_ms;
     let pending = if is_final { Pending::read(&link.source).boxed().await } else { Pending::default() };
     match link.source.list_groups(&[], &[]).await {
         Ok(listed) => *groups = listed,
@@ -326,7 +327,7 @@ async fn note<E: Env>(
         .put(&records)
         .await
         .map_err(|error| failure(Side::Target, "write to the state topic", &error))?;
-    let (mut state, now) = (link.monitor.lock(), link.env().wall_clock().0);
+    let (mut state, now) = (link.monitor.lock(), Now::read(link.env()).monotonic_ms);
     for (group, offset) in offsets {
         state
             .checkpoints

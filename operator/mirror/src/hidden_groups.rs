@@ -13,6 +13,7 @@ use security::acl::{AclFilter, ResourceType};
 
 use crate::link::{Link, Session};
 use crate::problem::{is_denied, is_unsupported, of_link, some_of};
+use crate::retries;
 
 /// Brokers log every denial.
 const INTERVAL: Duration = Duration::from_secs(600);
@@ -26,11 +27,9 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     loop {
         let checked = check(link).await;
         let interval = if checked.is_ok() { INTERVAL } else { RETRY };
-        match checked {
-            Ok(warning) => link.monitor.set("hidden groups", Vec::new(), warning.into_iter().collect()),
-            Err(error) => {
-                tracing::debug!(%error, "failed to check the rights on the source's groups; retrying")
-            }
+        retries::note(link, "check the permissions on the source's groups", checked.as_ref().err());
+        if let Ok(warning) = checked {
+            link.monitor.set("hidden groups", Vec::new(), warning.into_iter().collect());
         }
         link.env().sleep(interval).await;
     }

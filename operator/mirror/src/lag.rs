@@ -1,6 +1,7 @@
 //! Measures the lag of a worker's partitions, also of those that are paused or stopped.
 
 mod checks;
+mod stalls;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,11 +11,13 @@ use client::{Client, ClientError, IsolationLevel, OffsetSpec};
 use env::Env;
 use model::TopicPartition;
 
+use crate::clock::Now;
 use crate::link::Session;
 use crate::partition::PartitionState;
 use crate::problem::{Side, of_link, of_partition, some_of};
-pub(crate) use checks::check_tombstones;
+use crate::tombstones;
 use checks::{contradicted, kept_histories, positions};
+use stalls::Stalls;
 
 const INTERVAL: Duration = Duration::from_secs(2);
 /// The interval until every partition has started.
@@ -84,13 +87,14 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let link = session.link;
     session.routes().await;
     let (mut was_failing, mut rounds, mut positions, mut connections) = (false, 0, BTreeMap::new(), None);
+    let mut stalls = Stalls::default();
     loop {
         link.env()
             .sleep(if rounds < 20 && !link.monitor.lock().is_measured { FIRST_INTERVAL } else { INTERVAL })
             .await;
         rounds += 1;
         let partitions: Vec<TopicPartition> = link.monitor.lock().partitions.keys().cloned().collect();
-        let now = link.env().wall_clock().0;
+        let now = Now::read(link.env());
         positions = self::positions(session, &positions);
         // The source may have been restored if it has closed its connections.
         let opened = link.source.connections_opened();
@@ -99,6 +103,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             offsets(&link.source, &partitions, OffsetSpec::Latest),
             contradicted(session, &positions, has_reconnected || rounds % THOROUGH_ROUNDS == 0),
         );
+        let measured = ends.iter().filter(|(_, end)| end.is_ok()).map(|(at, _)| at.clone()).collect();
         let mut problems: Vec<Problem> = Vec::new();
         {
             let mut state = link.monitor.lock();
@@ -119,14 +124,16 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
                 state.partitions.values().all(|state| state.progress.is_some() || state.problem.is_some());
             state.is_measured |= has_started;
         }
-        positions.keys().for_each(|at| check_tombstones(session, at));
+        positions.keys().for_each(|at| tombstones::check(session, at));
         // One failure may be a change of leader.
         let is_lasting = std::mem::replace(&mut was_failing, !problems.is_empty());
         link.monitor.set("lag", if is_lasting { problems } else { Vec::new() }, kept_histories(&positions));
+        link.monitor.set("stalls", stalls.check(link, &measured).await, Vec::new());
+
         let is_behind = |state: &PartitionState| {
             state.is_copying
                 && state.lag.records() > 0
-                && state.lag.seconds(now) > TRANSACTION_PATIENCE_SECONDS
+                && state.lag.seconds(now.monotonic_ms) > TRANSACTION_PATIENCE_SECONDS
         };
         let behind: BTreeMap<TopicPartition, (i64, i64)> = {
             let state = link.monitor.lock();

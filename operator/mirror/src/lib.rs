@@ -10,6 +10,7 @@
 mod acls;
 mod beginning;
 mod buffers;
+mod clock;
 mod configs;
 mod copier;
 mod failback;
@@ -31,11 +32,14 @@ mod problem;
 #[cfg(feature = "program")]
 pub mod program;
 mod promotion;
+mod retries;
 mod returning;
+mod round_trips;
 mod route;
 mod scope;
 mod store;
 mod switch;
+mod tombstones;
 mod topics;
 mod transaction;
 mod worker;

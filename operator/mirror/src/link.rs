@@ -16,6 +16,8 @@ use tokio::sync::watch;
 use crate::filters::Filters;
 use crate::findings::{Finding, Findings};
 use crate::monitor::Monitor;
+use crate::retries::Retries;
+use crate::round_trips::RoundTrips;
 use crate::route::Routes;
 use crate::store::Store;
 
@@ -95,6 +97,9 @@ pub(crate) struct Link<E: Env> {
     pub(crate) monitor: Monitor,
     pub(crate) member: RankedMember<E>,
     pub(crate) buffers: crate::Buffers,
+    pub(crate) source_round_trips: RoundTrips,
+    pub(crate) target_round_trips: RoundTrips,
+    pub(crate) retries: Retries,
 }
 
 impl<E: Env> Link<E> {

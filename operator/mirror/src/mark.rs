@@ -33,6 +33,10 @@ pub(crate) struct Info {
     /// The same for each partition, if they fit. Only then can a link back truncate the former source.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) end_offsets: Vec<i64>,
+    /// After a switch, and on the topic that a link back adopts: when the standby became writable, in milliseconds since
+    /// 1970. It is absent if the former source may lack older records too, and in the marks of releases before 0.4.0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) switched_at_ms: Option<i64>,
     /// While adopting a topic that has diverged: how often it was truncated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) truncations: Option<u32>,

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::mirror_worker::{Problem, Report, TopicReport, TopicState};
-use model::{TimestampMs, TopicPartition};
+use model::{Instant, TopicPartition};
 use parking_lot::{Mutex, MutexGuard};
 
+use crate::clock::Now;
 use crate::meter::{Meter, Summary};
 use crate::partition::PartitionState;
 use crate::problem::of_partition;
@@ -19,11 +20,13 @@ pub struct Monitor {
 
 #[derive(Default)]
 pub(crate) struct State {
-    pub(crate) clock: Option<Box<dyn Fn() -> TimestampMs + Send>>,
+    pub(crate) clock: Option<Box<dyn Fn() -> Now + Send>>,
     /// The report without problems and figures.
     pub(crate) base: Report,
     pub(crate) is_discovered: bool,
     pub(crate) is_measured: bool,
+    /// Until when `maxBytesPerSecond` keeps the worker from fetching.
+    pub(crate) throttled_until: Instant,
     /// The activities that have to report once before the report is current.
     pub(crate) awaited: Vec<&'static str>,
     /// The worker's own partitions, by their names on the source.
@@ -77,8 +80,8 @@ pub struct CheckpointStats {
 }
 
 impl State {
-    fn now(&self) -> i64 {
-        self.clock.as_ref().map_or(0, |clock| clock().0)
+    fn now(&self) -> Now {
+        self.clock.as_ref().map_or_else(Now::default, |clock| clock())
     }
 
     /// Forgets what belongs to a generation of the group. Lag and counters stay.
@@ -119,7 +122,8 @@ impl Monitor {
     /// The worker's report.
     pub fn report(&self) -> Report {
         let state = self.lock();
-        let mut report = Report { time_ms: state.now(), ..state.base.clone() };
+        let now = state.now();
+        let mut report = Report { time_ms: now.wall_ms, ..state.base.clone() };
         report.is_current = state.is_discovered && state.is_measured && state.awaited.is_empty();
         for (problems, warnings) in state.outcomes.values() {
             report.problems.extend(problems.iter().cloned());
@@ -131,11 +135,12 @@ impl Monitor {
                 target: partition.route.target.clone(),
                 ..Default::default()
             });
-            let (lag, seconds) = (&partition.lag, partition.lag.seconds(report.time_ms));
+            let (lag, seconds) = (&partition.lag, partition.lag.seconds(now.monotonic_ms));
             topic.partitions += 1;
             topic.source_records += u64::try_from(lag.source_end - lag.source_start).unwrap_or(0);
             topic.lag_records += lag.records();
-            topic.measured_at_ms = Some(topic.measured_at_ms.unwrap_or(i64::MAX).min(lag.measured_at));
+            topic.measured_at_ms =
+                Some(topic.measured_at_ms.unwrap_or(i64::MAX).min(lag.measured_at.wall_ms));
             topic.lag_seconds = topic.lag_seconds.max(seconds);
             if let Some(problem) = &partition.problem {
                 topic.state = topic.state.max(TopicState::Failed);
@@ -157,7 +162,7 @@ impl Monitor {
     /// The figures of the worker's partitions.
     pub fn partitions(&self) -> Vec<PartitionStats> {
         let state = self.lock();
-        let now = state.now();
+        let now = state.now().monotonic_ms;
         let stats = |(at, partition): (&TopicPartition, &PartitionState)| PartitionStats {
             topic: at.topic.clone(),
             target_topic: partition.route.target.clone(),
@@ -182,7 +187,7 @@ impl Monitor {
             group: group.clone(),
             target_topic: at.topic.clone(),
             partition: at.partition.0,
-            latency_ms: meter.summary(state.now()),
+            latency_ms: meter.summary(state.now().monotonic_ms),
         };
         state.checkpoints.iter().map(stats).collect()
     }

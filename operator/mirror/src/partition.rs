@@ -8,6 +8,7 @@ use env::Env;
 use model::{LeaderEpoch, Uuid};
 use serde::{Deserialize, Serialize};
 
+use crate::clock::Now;
 use crate::meter::Meter;
 use crate::offset_map::OffsetMap;
 use crate::route::Route;
@@ -72,6 +73,11 @@ impl Progress {
     /// Notes that the first copy is complete, if it has just become so.
     pub(crate) fn completes(&mut self) -> bool {
         self.first_end.take_if(|end| self.next >= *end).is_some()
+    }
+
+    /// Whether the copy had records before this link, and has not been complete since.
+    pub(crate) fn is_catching_up_after_adoption(&self) -> bool {
+        self.began_at_ms == 0 && self.first_end.is_some()
     }
 
     /// Whether the copy keeps records from before the source's log start, given both log starts.
@@ -185,6 +191,8 @@ pub(crate) struct PartitionState {
     /// Whether only [`Progress::keeps_history`] keeps it from following the source's log start.
     pub(crate) keeps_history: bool,
     pub(crate) problem: Option<Problem>,
+    /// The last failure that was retried since the copy last advanced.
+    pub(crate) retried: Option<Problem>,
     /// `delete.retention.ms` of a compacted source topic.
     pub(crate) tombstone_ms: Option<i64>,
     pub(crate) lag: Lag,
@@ -214,6 +222,7 @@ impl PartitionState {
             follows_log_start: false,
             keeps_history: false,
             problem: None,
+            retried: None,
             tombstone_ms: None,
             lag,
             record_count: 0,
@@ -223,7 +232,7 @@ impl PartitionState {
     }
 }
 
-/// How far a copy is behind. Times are milliseconds since 1970.
+/// How far a copy is behind. Times are [`Now::monotonic_ms`].
 #[derive(Debug, Default)]
 pub(crate) struct Lag {
     pub(crate) source_start: i64,
@@ -235,15 +244,18 @@ pub(crate) struct Lag {
     /// The latest time at which everything in the source is known to be in the copy.
     complete_at: Option<i64>,
     /// The same by the workers' clocks alone, without the timestamps of records.
-    pub(crate) seen_complete_at: Option<i64>,
+    seen_complete_at: Option<i64>,
+    /// Whether the time before this worker has been counted.
+    has_history: bool,
     /// When the source's end was last seen; 0 if never.
-    pub(crate) measured_at: i64,
+    pub(crate) measured_at: Now,
 }
 
 impl Lag {
     /// Notes the source's high watermark.
-    pub(crate) fn observe(&mut self, end: i64, now: i64) {
+    pub(crate) fn observe(&mut self, end: i64, now: Now) {
         (self.source_end, self.measured_at) = (end, now);
+        let now = now.monotonic_ms;
         self.seen_complete_at.get_or_insert(now);
         self.ends.pop_back_if(|(last, _)| *last >= end);
         if self.ends.len() >= END_SAMPLES_MAX {
@@ -264,9 +276,25 @@ impl Lag {
     }
 
     /// Notes the timestamp of the first record that a worker fetched, which says how old a backlog is.
-    pub(crate) fn backdate(&mut self, timestamp: i64) {
+    pub(crate) fn backdate(&mut self, timestamp: i64, now: Now) {
         if timestamp > 0 && !self.ends.is_empty() {
-            self.complete_at = self.complete_at.map(|at| at.min(timestamp));
+            self.complete_at = self.complete_at.map(|at| at.min(now.monotonic_ms_at(timestamp)));
+        }
+    }
+
+    /// Counts the time for which the copy was behind before this worker started it. Only the first call has an effect.
+    pub(crate) fn inherit(&mut self, behind_since: i64) {
+        if !std::mem::replace(&mut self.has_history, true) && self.records() > 0 {
+            self.complete_at = self.complete_at.map(|at| at.min(behind_since));
+            self.seen_complete_at = Some(behind_since);
+        }
+    }
+
+    /// For how long the copy had been incomplete at the last measurement.
+    pub(crate) fn behind_ms(&self) -> i64 {
+        match self.seen_complete_at {
+            Some(since) if self.records() > 0 => self.measured_at.monotonic_ms - since,
+            _ => 0,
         }
     }
 
@@ -297,7 +325,7 @@ mod tests {
         let mut lag = Lag::default();
         lag.advance(0);
         for (end, at) in [(0, 1000), (10, 2000), (20, 3000), (30, 4000)] {
-            lag.observe(end, at);
+            lag.observe(end, Now { wall_ms: 9000 - at, monotonic_ms: at });
         }
         assert_eq!((lag.records(), lag.seconds(5000)), (30, 4.0));
         lag.advance(25);

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::link::Session;
 use crate::mark::digest;
 use crate::problem::of_link;
+use crate::retries;
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
@@ -102,10 +103,9 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     loop {
         link.env().sleep(INTERVAL).await;
         let Some(own) = own(session, &settings) else { continue };
-        if session.store.get(&key).as_ref() != Some(&own)
-            && let Err(error) = session.store.put(&[session.store.record(key.clone(), &own)]).await
-        {
-            tracing::debug!(%error, "failed to store the state of this worker; retrying");
+        if session.store.get(&key).as_ref() != Some(&own) {
+            let stored = session.store.put(&[session.store.record(key.clone(), &own)]).await;
+            retries::note(link, "store the state of this worker on the target", stored.as_ref().err());
         }
         let others = others(session);
         let message = || {

@@ -162,10 +162,17 @@ impl Promotion {
         }
         problems.extend(holding);
         let is_waiting = |it: &Candidate| it.topic.is_desired && !blocking.contains(&it.copy.name);
-        let blocked = (!blocking.is_empty() && candidates.iter().any(is_waiting)).then(|| {
+        // A problem says by itself that its topic is not promoted, and a warning does not.
+        let has_blocking_warning = |it: &Candidate| {
+            let mut findings = it.route.iter().flat_map(|route| session.findings(&route.copy_id).all());
+            blocking.contains(&it.copy.name) && findings.any(|finding| finding.blocks_promotion)
+        };
+        let is_blocked =
+            !blocking.is_empty() && candidates.iter().any(|it| is_waiting(it) || has_blocking_warning(it));
+        let blocked = is_blocked.then(|| {
             let message = format!(
-                "no topic is promoted while these have problems: {}; fix those, or to promote the others alone, \
-                 exclude these or fail them over in topics.overrides",
+                "no topic is promoted while these have problems or may lack tombstones: {}; fix those, or to \
+                 promote the others alone, exclude these or fail them over in topics.overrides",
                 some_of(&blocking)
             );
             of_link(Reason::PromotionBlocked, message)
@@ -203,12 +210,13 @@ impl Promotion {
             }
             let (fence, problem) =
                 fence::state(link, name, marked.as_ref(), &info, self.refusals.get(name).copied());
+            // A warning must not keep both clusters read-only.
+            let blocks =
+                |finding: &Finding| finding.is_problem() || finding.blocks_promotion && !info.is_promoting;
             let health = match (route, health.get_or_insert_with(|| peers::health(session))) {
                 (None, _) if round.states.get(name) == Some(&TopicState::Pending) => Health::Starting,
                 (None, _) => Health::Stopped,
-                (Some(route), _)
-                    if session.findings(&route.copy_id).all().iter().any(Finding::is_problem) =>
-                {
+                (Some(route), _) if session.findings(&route.copy_id).all().iter().any(blocks) => {
                     Health::Stopped
                 }
                 _ if round.states.get(name) == Some(&TopicState::Failed) => Health::Stopped,
@@ -339,7 +347,9 @@ async fn release<E: Env>(
     }
     let release = |it: &&Candidate| {
         let groups = synced.digests.remove(&it.copy.name).unwrap_or_default();
-        let info = Info { stage: Stage::Promoted, is_promoting: false, groups, ..it.info.clone() };
+        let switched_at_ms = Some(link.env().wall_clock().0);
+        let info =
+            Info { stage: Stage::Promoted, is_promoting: false, groups, switched_at_ms, ..it.info.clone() };
         change(&it.copy, info.ending_at(it.ends.as_deref()).mark(""))
     };
     let releases: Vec<MirrorChange> = topics.iter().map(release).collect();

@@ -15,12 +15,12 @@ use env::Env;
 use futures::{FutureExt, StreamExt, stream};
 use model::{ErrorCode, Offset, TopicPartition, Uuid};
 
-use crate::lag;
-use crate::link::{Link, Session, offsets_of};
+use crate::link::{Link, Session, has_members, offsets_of};
 use crate::mm2::formats::{parse_checkpoint, parse_sync};
 use crate::offset_map::OffsetMap;
 use crate::problem::{is_denied, of_link, some_of};
 use crate::store::{first_partition, read_to_end};
+use crate::{lag, retries};
 
 /// The start of the metadata of an offset that was translated back. Such an offset is not copied forward again.
 ///
@@ -168,13 +168,13 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             }
             vec![failure]
         });
-        let mut rights = BTreeSet::new();
-        for Failure { right, error } in failures {
-            match is_denied(&error) {
-                true => drop(rights.insert(right)),
-                false => tracing::debug!(%error, "failed to translate group offsets back; retrying"),
-            }
-        }
+        let (denials, others): (Vec<_>, Vec<_>) =
+            failures.into_iter().partition(|failure| is_denied(&failure.error));
+        // A group with members on the target keeps its own offsets.
+        let error = others.iter().map(|failure| &failure.error).find(|error| !has_members(error));
+        retries::note(link, "translate group offsets back", error);
+
+        let rights = BTreeSet::from_iter(denials.into_iter().map(|failure| failure.right));
         let warning = (!rights.is_empty()).then(|| {
             let message = format!(
                 "groups that read copies of the target's topics ({}) get no offsets in the originals, and can skip \

@@ -22,6 +22,8 @@ pub(crate) struct Route {
     pub(crate) state: LinkState,
     /// For a topic that was the source of a promotion: [`crate::mark::Info::groups`].
     pub(crate) promoted_groups: Vec<u32>,
+    /// For a former source: [`crate::mark::Info::switched_at_ms`].
+    pub(crate) switched_at_ms: Option<i64>,
 }
 
 impl Route {

@@ -360,7 +360,7 @@ pub async fn links<E: Env>(target: &Client<E>) -> Result<Vec<String>, ClientErro
     Ok(metadata.topics.keys().filter_map(|name| name.strip_prefix(STATE_PREFIX)).map(str::to_owned).collect())
 }
 
-/// The last values of the keys that `selects` accepts, read from the state topic of any link.
+/// The last values of the keys that `selects` accepts, by ascending version, from the state topic of any link.
 pub(crate) async fn read_values<E: Env, T: DeserializeOwned>(
     target: &Client<E>,
     link: &str,
@@ -374,11 +374,17 @@ pub(crate) async fn read_values<E: Env, T: DeserializeOwned>(
     };
     read_to_end(target, &first_partition(&state_topic(link)), &mut Offset(0), visit).await?;
     let stored = latest.values().filter_map(|value| serde_json::from_slice::<Stored<T>>(value).ok());
-    Ok(stored.map(|stored| stored.value).collect())
+    let mut stored = Vec::from_iter(stored);
+    stored.sort_by_key(|stored| stored.version);
+    Ok(stored.into_iter().map(|stored| stored.value).collect())
 }
 
 /// The reports that a link's workers last stored on the target, merged.
 pub async fn read_report<E: Env>(target: &Client<E>, link: &str) -> Result<Report, ClientError> {
-    let reports = read_values(target, link, |key| key.starts_with(REPORT_PREFIX.as_bytes())).await?;
+    let mut reports: Vec<Report> =
+        read_values(target, link, |key| key.starts_with(REPORT_PREFIX.as_bytes())).await?;
+    // After a clock has stepped back, the report of a rank that no longer exists has the latest time.
+    let generation = reports.last().map(|report| report.generation);
+    reports.retain(|report| Some(report.generation) == generation);
     Ok(Report { link: link.to_owned(), ..Report::merge(reports) })
 }

@@ -163,6 +163,8 @@ async fn try_fail_over<E: Env>(
         let info = Info {
             link: link.to_owned(),
             stage: Stage::FailedOver,
+            // The records that a diverged topic has of its own are older than this failover.
+            switched_at_ms: info.truncations.is_none().then(|| target.env().wall_clock().0),
             is_promoting: false,
             groups: Vec::new(),
             ..info.adopted()

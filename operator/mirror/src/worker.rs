@@ -17,6 +17,7 @@ use model::{ErrorCode, Instant};
 use tokio::sync::watch;
 
 use crate::buffers::Buffers;
+use crate::clock::Now;
 use crate::filters::Filters;
 use crate::flush::flush;
 use crate::link::{Link, Session};
@@ -24,7 +25,9 @@ use crate::monitor::{Monitor, State};
 use crate::problem::{Side, of_link};
 use crate::promotion::Promotion;
 use crate::store::{Pair, REPORT_PREFIX};
-use crate::{acls, configs, copier, groups, hidden_groups, lag, mm2, peers, returning, switch, topics};
+use crate::{
+    acls, configs, copier, groups, hidden_groups, lag, mm2, peers, retries, returning, switch, topics,
+};
 use membership::{SESSION_TIMEOUT, heartbeat, is_rebalance, join};
 
 const RETRY: Duration = Duration::from_secs(1);
@@ -58,7 +61,7 @@ pub async fn run_with<E: Env>(
 ) {
     let env = target.env().clone();
     *monitor.lock() = State::default();
-    monitor.lock().clock = Some(Box::new(move || env.wall_clock()));
+    monitor.lock().clock = Some(Box::new(move || Now::read(&env)));
     monitor.lock().base =
         Report { link: config.name.clone(), revision: config.revision.clone(), ..Report::default() };
     let filters = match config.violations().pop().map_or_else(|| Filters::new(&config.settings), Err) {
@@ -70,14 +73,26 @@ pub async fn run_with<E: Env>(
     };
     let member =
         RankedMember::new(target.clone(), state_topic(&config.name), "ottla-mirror", SESSION_TIMEOUT);
-    let link =
-        Link { source, target, mm2: config.mirror_maker2_names(), config, filters, monitor, member, buffers };
+    let link = Link {
+        source,
+        target,
+        mm2: config.mirror_maker2_names(),
+        config,
+        filters,
+        monitor,
+        member,
+        buffers,
+        source_round_trips: Default::default(),
+        target_round_trips: Default::default(),
+        retries: Default::default(),
+    };
     let (stopping, is_stopping) = watch::channel(false);
     let mut work = run_generations(&link, is_stopping).boxed();
     tokio::select! {
         biased;
         () = stop => {}
         () = fail_over(&link).boxed() => {}
+        () = retries::repeat_problems(&link).boxed() => {}
         () = &mut work => {}
     }
     stopping.send_replace(true);
@@ -173,6 +188,8 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
     let mut copying = pin!(maybe_done(copy_while_member(session, is_draining).boxed()));
     let mut activities: Vec<BoxFuture<'_, ()>> = vec![
         follow_topics(session).boxed(),
+        link.source_round_trips.measure(&link.source, Side::Source).boxed(),
+        link.target_round_trips.measure(&link.target, Side::Target).boxed(),
         peers::run(session).boxed(),
         lag::run(session).boxed(),
         groups::run(session).boxed(),

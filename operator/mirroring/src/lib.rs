@@ -6,4 +6,4 @@ mod copies;
 mod reports;
 
 pub use copies::{Copies, Traces};
-pub use reports::fetch_report;
+pub use reports::{Fetched, fetch_report};

@@ -15,20 +15,27 @@ const TIME_MAX: Duration = Duration::from_secs(2);
 const RESPONSE_BYTES_MAX: usize = 8 << 20;
 const READ_BYTES: usize = 16 << 10;
 
-/// The merged report of the workers at these addresses that run `revision`; `None` if none of them responds.
-pub async fn fetch_report<E: Env>(env: &E, addresses: Vec<SocketAddr>, revision: &str) -> Option<Report> {
-    let deadline = env.now() + TIME_MAX;
+/// The responses of a link's workers.
+#[derive(Debug, Default)]
+pub struct Fetched {
+    /// Their merged report; `None` if no worker with the revision has responded.
+    pub report: Option<Report>,
+    /// The first worker whose report could not be fetched, and why.
+    pub failure: Option<(SocketAddr, String)>,
+}
+
+/// Fetches the reports of the workers at these addresses that run `revision`.
+pub async fn fetch_report<E: Env>(env: &E, addresses: Vec<SocketAddr>, revision: &str) -> Fetched {
     let one = |address| async move {
-        let fetched = env::timeout(env, deadline.saturating_since(env.now()), get(env, address)).await;
-        let fetched = fetched.context("no response in time").and_then(|response| parse(&response?));
-        fetched
-            .inspect_err(|error| tracing::debug!(%address, %error, "failed to fetch a worker's report"))
-            .ok()
+        let response = env::timeout(env, TIME_MAX, get(env, address)).await;
+        let response = response.with_context(|| format!("no response within {TIME_MAX:?}"));
+        response.and_then(|response| parse(&response?)).map_err(|error| (address, format!("{error:#}")))
     };
-    let reports = join_all(addresses.into_iter().map(one)).await;
-    let reports: Vec<Report> =
-        reports.into_iter().flatten().filter(|report| report.revision == revision).collect();
-    (!reports.is_empty()).then(|| Report::merge(reports))
+    let results = join_all(addresses.into_iter().map(one)).await;
+
+    let failure = results.iter().filter_map(|result| result.as_ref().err()).min().cloned();
+    let reports = Vec::from_iter(results.into_iter().flatten().filter(|report| report.revision == revision));
+    Fetched { report: (!reports.is_empty()).then(|| Report::merge(reports)), failure }
 }
 
 /// With HTTP/1.0 the body is never chunked, and ends with the connection.

@@ -175,6 +175,8 @@ pub enum Reason {
     RecordTooLarge,
     /// The target refused a topic, a config or records.
     TargetRefused,
+    /// A partition has committed records to copy, and its copy does not advance.
+    NoProgress,
     /// A promotion waits for `writersStopped`.
     WritersNotStopped,
     /// A promotion waits for a transaction on the source.
@@ -189,7 +191,7 @@ pub enum Reason {
     ApprovalIgnored,
     /// Warning: the link continued after records that the source had deleted.
     RecordsSkipped,
-    /// Warning: the lag of a compacted topic has exceeded `delete.retention.ms`.
+    /// Warning: the source of a compacted topic may have removed tombstones before they were copied.
     TombstonesAtRisk,
     /// Warning: the copy may differ from its source, and the link cannot find out.
     CopyMayDiffer,
@@ -249,6 +251,10 @@ pub struct Recopy {
     /// What is removed of the topics that are truncated. The others are deleted.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ranges: Vec<RemovedRange>,
+    /// By topic and partition: the source has, or once had, the records before this offset. It is 0 or absent where that
+    /// is not known, and `i64::MAX` where the source has had them all.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub common_ends: BTreeMap<String, Vec<i64>>,
 }
 
 impl Report {

@@ -77,6 +77,11 @@ fn a_promotion_is_unsafe_for_a_named_reason() {
     assert_eq!(reasons(|report| measured(report, 0)), "no lag was measured for 1 read-only topic (orders)");
     assert!(reasons(|report| measured(report, NOW_MS - 31_000)).contains("in the last 30 s"));
     assert_eq!(reasons(|report| measured(report, NOW_MS - 29_000)), "Safe");
+    let tombstones = reasons(|report| {
+        let reason = Reason::TombstonesAtRisk;
+        report.warnings.push(Problem { reason, topic: None, partition: None, message: String::new() });
+    });
+    assert!(tombstones.starts_with("keys that were deleted"), "{tombstones}");
     let slow = reasons(|report| report.topics.values_mut().for_each(|topic| topic.lag_seconds = 90.0));
     assert!(slow.starts_with("the copy is 90 s behind"), "{slow}");
 }
@@ -87,7 +92,7 @@ fn problems_and_the_approval_are_shown() {
         records_lost(report);
         let topics = [("orders".to_owned(), 7)].into();
         report.recopy =
-            Some(Recopy { approval: "3f9a".to_owned(), topics, records_lost: 7, ranges: Vec::new() });
+            Some(Recopy { approval: "3f9a".to_owned(), topics, records_lost: 7, ..Recopy::default() });
     });
     let text = text(&link);
     for part in

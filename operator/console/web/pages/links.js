@@ -27,6 +27,7 @@ import { badge, card, code, empty, facts, heading, muted, notice, ownerName } fr
  * @property {Figure} reportAgeSeconds
  * @property {number | null} groupsSyncedAtMs
  * @property {{state: string, reasons: string[]}} promotion
+ * @property {{approval: string, recordsLost: number, topics: Record<string, number>} | null} [recopy]
  */
 /** @typedef {{name: string, key?: string}} Side */
 /** @typedef {{source: Side, target: Side, isTarget: boolean, mode: string, state: string, desiredState: string | null, ready: {status: string, message: string} | null}} Resource */
@@ -50,7 +51,7 @@ const problemNotice = (tone) => ({ reason, topic, message }) => notice(tone, h("
  * @param {Report & Figures} report
  * @returns {Content}
  */
-function details(view, { promotion, topics, warnings }) {
+function details(view, { promotion, recopy, topics, warnings }) {
   /** @type {(copy: Copy) => Content} */
   const lag = ({ lag, lastLag }) => (!lag && lastLag ? muted(`was ${number(lastLag.records)}, ${duration(lastLag.ageSeconds)} ago`) : number(lag?.records));
   const withWarnings = notice("warning", h("strong", {}, "Read the warnings before you promote. "), "A promotion would finish soon, but not resolve them.");
@@ -60,6 +61,16 @@ function details(view, { promotion, topics, warnings }) {
   };
   return [
     (promotion.state === "Safe" || promotion.state === "Unsafe") && verdicts[promotion.state],
+    recopy &&
+      notice(
+        "plain",
+        h("strong", {}, "The link offers to copy again: "),
+        `${Object.keys(recopy.topics).join(", ")}. That loses up to ${number(recopy.recordsLost)} records. `,
+        code("ottla mirror status"),
+        " shows what the approval ",
+        code(recopy.approval),
+        " removes.",
+      ),
     topics.count > 0 &&
       pagedTable(
         view,

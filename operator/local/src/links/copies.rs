@@ -22,7 +22,7 @@ pub(crate) async fn wait_for_copies(env: &Machine, links: &mut [ReadyLink], dead
         let mut report = Report::default();
         let poll = async {
             loop {
-                if let Some(fetched) = mirroring::fetch_report(env, addresses.clone(), "").await {
+                if let Some(fetched) = mirroring::fetch_report(env, addresses.clone(), "").await.report {
                     report = fetched;
                 }
                 if is_settled(&report) {

@@ -7,18 +7,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::mirror_worker::Problem;
-use client::Acknowledged;
+use client::{Acknowledged, TransferWindow};
 use env::Env;
 use futures::{FutureExt, StreamExt};
 use model::{Instant, Offset, TopicPartition};
 
 use super::problems::write_problem;
-use super::{Attempt, Copier, Done, Phase, Tag};
+use super::{Attempt, Copier, Done, Phase, Slot, Tag};
 use crate::partition::Progress;
 use crate::transaction::{Failure, Piece, Share, Writer};
 
 /// The time between two transactions, unless a backlog fills the buffers sooner.
 const INTERVAL: Duration = Duration::from_millis(100);
+/// A transaction may take this many times as long as other transfers, because it has about six round trips of its own.
+const WINDOW_PERIODS: u32 = 3;
 const BACKOFF_MAX: Duration = Duration::from_secs(2);
 /// How often a partition's whole offset map is stored. The transactions in between store only its end.
 const WHOLE_INTERVAL: Duration = Duration::from_secs(2);
@@ -37,6 +39,10 @@ pub(super) struct Transactions<E: Env> {
     /// The partitions of the running transaction, in the order of its shares.
     running: BTreeMap<TopicPartition, Member>,
     begin_at: Instant,
+    /// The size of a transaction, which must end well before its timeout on a slow network too.
+    pub(super) window: TransferWindow,
+    /// When the running transaction began.
+    began_at: Instant,
     failures: u32,
     /// Whether the last attempt to start an epoch failed.
     cannot_prepare: bool,
@@ -62,6 +68,8 @@ impl<E: Env> Transactions<E> {
             writer: Some(Writer::new()),
             running: BTreeMap::new(),
             begin_at: Instant::default(),
+            window: TransferWindow::default(),
+            began_at: Instant::default(),
             failures: 0,
             cannot_prepare: false,
             has_ended: false,
@@ -93,6 +101,7 @@ impl<E: Env> Copier<'_, E> {
         let (session, now) = (self.session, self.session.link.env().now());
         let Some(transactions) = &mut self.transactions else { return };
         let Some(mut writer) = transactions.writer.take() else { return };
+        transactions.began_at = now;
         transactions.begin_at = now + INTERVAL;
         if !writer.is_ready() {
             let prepare = async move {
@@ -101,10 +110,18 @@ impl<E: Env> Copier<'_, E> {
             };
             return self.tasks.push(prepare.boxed());
         }
+        let counts = write_counts(&self.slots, transactions.window.size_bytes());
         let (state, mut shares) = (session.link.monitor.lock(), Vec::new());
         for (at, slot) in &mut self.slots {
             let Phase::Copying(copying) = &mut slot.phase else { continue };
-            let next = copying.queued_end;
+            let count = counts.get(at).copied().unwrap_or(0);
+            let next = if count == copying.unsent.len() {
+                copying.queued_end
+            } else if let Some((_, last)) = copying.unsent[..count].last() {
+                last.contents.next
+            } else {
+                continue;
+            };
             if copying.unsent.is_empty() && copying.stored.is_some_and(|stored| stored.next == next) {
                 continue;
             }
@@ -122,7 +139,7 @@ impl<E: Env> Copier<'_, E> {
             };
             let split =
                 |(bytes, tag): (Vec<u8>, Tag)| (Piece { bytes, runs: tag.contents.runs.clone() }, tag);
-            let (batches, tags) = copying.unsent.drain(..).map(split).unzip();
+            let (batches, tags) = copying.unsent.drain(..count).map(split).unzip();
             let (route, progress) = (Arc::clone(&slot.route), Progress { next, ..progress });
             shares.push(Share { source: at.clone(), route, key, progress, batches });
             let member = Member { attempt: slot.attempt, tags, stored: Stored { next, whole } };
@@ -144,6 +161,7 @@ impl<E: Env> Copier<'_, E> {
         let Some(transactions) = &mut self.transactions else { return };
         transactions.writer = Some(writer);
         let members = std::mem::take(&mut transactions.running);
+        let size_bytes = members.values().flat_map(|member| &member.tags).map(|tag| tag.size_bytes).sum();
         let members = members.into_iter().map(|(at, member)| ((at, member.attempt), member));
         match outcome {
             Outcome::Prepared(Ok(())) => {
@@ -156,12 +174,15 @@ impl<E: Env> Copier<'_, E> {
                 self.on_failed(failure, Vec::new());
             }
             Outcome::Committed(Ok(offsets)) => {
+                let time = self.session.link.env().now().saturating_since(transactions.began_at);
+                transactions.window.on_transferred(size_bytes, time / WINDOW_PERIODS);
                 self.note(Ok(()));
                 for ((attempt, member), offsets) in members.zip(offsets) {
                     self.on_committed(&attempt, member, offsets);
                 }
             }
             Outcome::Committed(Err(failure)) => {
+                transactions.window.on_failed();
                 self.on_failed(failure, members.map(|(attempt, _)| attempt).collect());
             }
         }
@@ -239,4 +260,30 @@ impl<E: Env> Copier<'_, E> {
             self.on_done(done);
         }
     }
+}
+
+/// How many unsent writes of each partition make a transaction of about `size_bytes`. The partitions that have waited
+/// longest come first.
+fn write_counts(
+    slots: &BTreeMap<TopicPartition, Slot>,
+    size_bytes: usize,
+) -> BTreeMap<TopicPartition, usize> {
+    let mut waiting = Vec::from_iter(slots.iter().filter_map(|(at, slot)| match &slot.phase {
+        Phase::Copying(copying) if !copying.unsent.is_empty() => Some((at, copying)),
+        _ => None,
+    }));
+    waiting.sort_by_key(|(_, copying)| copying.written_at);
+
+    let mut counts = BTreeMap::new();
+    let mut taken_bytes = 0;
+    for (at, copying) in waiting {
+        for (bytes, _) in &copying.unsent {
+            if taken_bytes >= size_bytes {
+                return counts;
+            }
+            taken_bytes += bytes.len();
+            *counts.entry(at.clone()).or_default() += 1;
+        }
+    }
+    counts
 }

@@ -16,6 +16,9 @@ use crate::mark::digest_bytes;
 use crate::problem::Side;
 
 const PARTITIONS_PER_REQUEST: usize = 256;
+/// How much of each partition is requested in the first, the second and all later passes. Usually one batch is needed, and
+/// no partition is copied before all are compared, which takes long on a slow network.
+const PARTITION_BYTES: [i32; 3] = [20 << 10, 160 << 10, 1 << 20];
 /// How many batches without committed records are passed on the way back to a copy's last record.
 const STEPS_MAX: usize = 8;
 
@@ -27,7 +30,7 @@ pub(super) struct Fingerprint {
     pub(super) offset: i64,
     pub(super) producer_id: i64,
     /// `None` if the target has replaced it.
-    timestamp: Option<i64>,
+    pub(super) timestamp: Option<i64>,
     contents: [Option<u64>; 2],
 }
 
@@ -35,31 +38,40 @@ fn contents(record: &RecordView<'_>) -> [Option<u64>; 2] {
     [record.key.map(digest_bytes), record.value.map(digest_bytes)]
 }
 
-/// Passes what each partition has at an offset to `inspect`. The result is `None` if the offset is not in the log.
+/// Passes what each partition has at an offset to `inspect`: the least that `is_enough`, or else about 1 MiB. The result is
+/// `None` if the offset is not in the log.
 async fn probe<E: Env, T>(
     client: &Client<E>,
     isolation: IsolationLevel,
-    offsets: impl IntoIterator<Item = (TopicPartition, i64)>,
+    mut open: Vec<(TopicPartition, i64)>,
+    is_enough: impl Fn(&FetchedPartition) -> bool,
     inspect: impl Fn(&FetchedPartition) -> T,
 ) -> Results<Option<T>> {
-    let (mut open, mut results) = (Vec::from_iter(offsets), Results::new());
+    let mut results = Results::new();
+    let mut pass = 0;
     while !open.is_empty() {
-        let chunk = open.split_off(open.len().saturating_sub(PARTITIONS_PER_REQUEST));
-        let chunk = chunk.into_iter().map(|(at, offset)| (at, Offset(offset))).collect();
-        let outcomes = client.fetch_each(isolation, &chunk).await;
-        let may_be_full =
-            outcomes.iter().any(|(_, fetched)| fetched.as_ref().is_ok_and(|it| !it.bytes.is_empty()));
-        for (at, fetched) in outcomes {
-            match fetched {
-                Ok(it) if may_be_full && it.bytes.is_empty() && it.first_offset < it.high_watermark => {
-                    open.push((at, it.first_offset.0));
+        let can_grow = pass + 1 < PARTITION_BYTES.len();
+        for chunk in std::mem::take(&mut open).chunks(PARTITIONS_PER_REQUEST) {
+            let chunk = chunk.iter().map(|(at, offset)| (at.clone(), Offset(*offset))).collect();
+            let outcomes = client.fetch_each_up_to(isolation, &chunk, PARTITION_BYTES[pass]).await;
+            let may_be_full =
+                outcomes.iter().any(|(_, fetched)| fetched.as_ref().is_ok_and(|it| !it.bytes.is_empty()));
+            let needs_more = |fetched: &FetchedPartition| {
+                let is_short =
+                    if fetched.bytes.is_empty() { may_be_full } else { can_grow && !is_enough(fetched) };
+                is_short && fetched.next_offset < fetched.high_watermark
+            };
+            for (at, fetched) in outcomes {
+                match fetched {
+                    Ok(fetched) if needs_more(&fetched) => open.push((at, fetched.first_offset.0)),
+                    Err(error) if error.code() == Some(ErrorCode::OffsetOutOfRange) => {
+                        drop(results.insert(at, Ok(None)))
+                    }
+                    fetched => drop(results.insert(at, fetched.map(|fetched| Some(inspect(&fetched))))),
                 }
-                Err(error) if error.code() == Some(ErrorCode::OffsetOutOfRange) => {
-                    drop(results.insert(at, Ok(None)))
-                }
-                fetched => drop(results.insert(at, fetched.map(|fetched| Some(inspect(&fetched))))),
             }
         }
+        pass += usize::from(can_grow);
     }
     results
 }
@@ -69,7 +81,7 @@ pub(super) async fn ends_before<E: Env>(
     client: &Client<E>,
     offsets: Vec<(TopicPartition, i64)>,
 ) -> Results<bool> {
-    let probed = probe(client, IsolationLevel::ReadUncommitted, offsets, |_| ()).await;
+    let probed = probe(client, IsolationLevel::ReadUncommitted, offsets, |_| true, |_| ()).await;
     probed.into_iter().map(|(at, found)| (at, found.map(|found| found.is_none()))).collect()
 }
 
@@ -128,7 +140,7 @@ pub(super) async fn fingerprints<E: Env>(
             };
             last_in_batch(fetched, keeps_offsets).filter(is_usable)
         };
-        for (at, last) in probe(target, isolation, std::mem::take(&mut offsets), inspect).await {
+        for (at, last) in probe(target, isolation, std::mem::take(&mut offsets), |_| true, inspect).await {
             match last.map(Option::flatten) {
                 Ok(Some(Ok(last))) => drop(results.insert(at, Ok(last))),
                 Ok(Some(Err(earlier))) => offsets.push((at, earlier)),
@@ -152,7 +164,10 @@ pub(super) async fn compare<E: Env>(
         (!fetched.bytes.is_empty())
             .then(|| compare_one(fetched, copied, *next).unwrap_or(Comparison::Unknown))
     };
-    let probed = probe(source, IsolationLevel::ReadCommitted, offsets, inspect).await;
+    let is_enough = |fetched: &FetchedPartition| {
+        last.get(&fetched.partition).is_none_or(|(_, next)| fetched.next_offset.0 >= *next)
+    };
+    let probed = probe(source, IsolationLevel::ReadCommitted, offsets, is_enough, inspect).await;
     probed
         .into_iter()
         .map(|(at, found)| (at, found.map(|found| found.unwrap_or(Some(Comparison::Unknown)))))

@@ -14,6 +14,39 @@ use records::{
 const MERGE_UNCOMPRESSED: usize = 4;
 const MERGE_COMPRESSED: (usize, usize) = (64, 1024);
 const MERGED_BYTES: usize = 512 << 10;
+/// The same for a distant target.
+const DISTANT_MERGED_BYTES: usize = 1 << 20;
+/// The size of an append, unless a batch is larger. A response can exceed what the target accepts in one request.
+const APPEND_BYTES: usize = 512 << 10;
+
+/// The network to the target, which decides the size of writes.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct TargetLine {
+    /// A partition can produce only five batches in each round trip, so larger ones are merged for a distant target too.
+    pub(super) is_distant: bool,
+    /// What it carries in a few seconds. Batches are not combined into a larger write.
+    pub(super) window_bytes: usize,
+}
+
+impl TargetLine {
+    const LOCAL: Self = Self { is_distant: false, window_bytes: usize::MAX };
+
+    fn merged_bytes(self) -> usize {
+        self.window_bytes.min(if self.is_distant { DISTANT_MERGED_BYTES } else { MERGED_BYTES })
+    }
+
+    /// Whether a batch is merged with others, in a fetch of `batch_count`.
+    fn merges(self, codec: Compression, size_bytes: usize, batch_count: usize) -> bool {
+        let (count_min, bytes_max) = match (codec, self.is_distant) {
+            (Compression::None, false) => (MERGE_UNCOMPRESSED, MERGED_BYTES / 8),
+            (_, false) => MERGE_COMPRESSED,
+            (Compression::None, true) => (MERGE_UNCOMPRESSED, self.merged_bytes() / 2),
+            // A batch is filled by its size before compression, so merging larger ones could split them.
+            (_, true) => (MERGE_UNCOMPRESSED, self.merged_bytes() / 8),
+        };
+        batch_count >= count_min && size_bytes < bytes_max
+    }
+}
 
 /// What one write contains.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -89,12 +122,35 @@ fn committed(fetched: &FetchedPartition) -> (Vec<Bytes>, Converted) {
     (batches.map_err(|failure| converted.failure = Some(failure)).unwrap_or_default(), converted)
 }
 
-/// Mode OffsetPreserving: one write with all batches at their own offsets, which ends where the fetch did.
-pub(super) fn keeping_offsets(fetched: &FetchedPartition) -> Converted {
+/// Mode OffsetPreserving: writes with all batches at their own offsets, which end where the fetch did.
+pub(super) fn keeping_offsets(fetched: &FetchedPartition, line: TargetLine) -> Converted {
     let (batches, converted) = committed(fetched);
-    keep(&batches, converted, fetched.next_offset.0)
+    keep_in_appends(&batches, converted, fetched.next_offset.0, APPEND_BYTES.min(line.window_bytes))
 }
 
+fn keep_in_appends(
+    mut batches: &[Bytes],
+    mut converted: Converted,
+    end: i64,
+    append_bytes: usize,
+) -> Converted {
+    loop {
+        let mut size_bytes = 0;
+        let fitting = batches.iter().take_while(|batch| {
+            size_bytes += batch.len();
+            size_bytes <= append_bytes
+        });
+        let count = fitting.count().max(1);
+        if count >= batches.len() || converted.failure.is_some() {
+            return keep(batches, converted, end);
+        }
+        let reached = converted.next;
+        converted = keep(&batches[..count], converted, reached);
+        batches = &batches[count..];
+    }
+}
+
+/// Adds one write with the batches, which reaches at least `end`.
 fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
     let mut bytes =
         Vec::with_capacity(batches.iter().map(Bytes::len).sum::<usize>() + records::BATCH_HEADER_SIZE_BYTES);
@@ -144,14 +200,14 @@ fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
 }
 
 /// Mode MirrorMaker2: batches that Produce accepts, of at most `limit` bytes.
-pub(super) fn renumbering(fetched: &FetchedPartition, limit: usize) -> Converted {
+pub(super) fn renumbering(fetched: &FetchedPartition, limit: usize, line: TargetLine) -> Converted {
     let (batches, converted) = committed(fetched);
-    renumber(&batches, converted, fetched.next_offset.0, limit)
+    renumber(&batches, converted, fetched.next_offset.0, limit, line)
 }
 
-fn renumber(batches: &[Bytes], converted: Converted, end: i64, limit: usize) -> Converted {
+fn renumber(batches: &[Bytes], converted: Converted, end: i64, limit: usize, line: TargetLine) -> Converted {
     let from = converted.next;
-    let mut encoder = Encoder { converted, limit, open: None };
+    let mut encoder = Encoder { converted, limit, line, open: None };
     let added = batches.iter().try_for_each(|batch| encoder.add(batch, from, batches.len()));
     let failure = encoder.close().and(added).err();
     let mut converted = encoder.converted;
@@ -165,6 +221,7 @@ fn renumber(batches: &[Bytes], converted: Converted, end: i64, limit: usize) -> 
 struct Encoder {
     converted: Converted,
     limit: usize,
+    line: TargetLine,
     /// The batch that is being built.
     open: Option<(Compression, BatchBuilder, Contents)>,
 }
@@ -174,10 +231,7 @@ impl Encoder {
         let (header, codec) =
             checked(bytes).map_err(|error| Failure::Unreadable(self.converted.next, error))?;
         let count = i64::from(header.record_count);
-        let is_merged = match codec {
-            Compression::None => batch_count >= MERGE_UNCOMPRESSED && bytes.len() < MERGED_BYTES / 8,
-            _ => batch_count >= MERGE_COMPRESSED.0 && bytes.len() < MERGE_COMPRESSED.1,
-        };
+        let is_merged = self.line.merges(codec, bytes.len(), batch_count);
         let fits_whole = header.base_offset.0 >= from
             && count == i64::from(header.last_offset_delta) + 1
             && header.attributes.timestamp_type() == TimestampType::CreateTime
@@ -208,7 +262,7 @@ impl Encoder {
         let headers: usize = record.headers().map(|(key, value)| key.len() + length(value) + 10).sum();
         let size_bytes = OVERHEAD + length(record.key) + length(record.value) + headers;
         // Compression can add a little.
-        let capacity = MERGED_BYTES.min((self.limit - self.limit / 8).saturating_sub(64));
+        let capacity = self.line.merged_bytes().min((self.limit - self.limit / 8).saturating_sub(64));
         if self
             .open
             .as_ref()
@@ -260,7 +314,7 @@ pub(crate) fn fuzz(data: &[u8]) {
     let from =
         || Converted { next: batch.header.base_offset.0.saturating_add(1).max(0), ..Converted::default() };
     if from().next < end {
-        let _ = (keep(&batches, from(), end), renumber(&batches, from(), end, 1024));
+        let _ = (keep(&batches, from(), end), renumber(&batches, from(), end, 1024, TargetLine::LOCAL));
     }
 }
 

@@ -3,18 +3,23 @@
 use std::time::Duration;
 
 use api::mirror_worker::Problem;
-use client::{Acknowledged, ClientError, FetchFailure, FetchedPartition};
+use client::{Acknowledged, ClientError, FetchFailure, FetchedPartition, TransferWindow};
 use env::Env;
 use futures::FutureExt;
 use model::{Instant, Offset, TopicPartition};
 use records::Batches;
 
-use super::convert::{self, Contents};
+use super::convert::{self, Contents, TargetLine};
 use super::problems::{conversion_problem, fetch_problem, write_problem};
-use super::{Copier, Done, Obstacle, Phase, Slot, TICK, Tag};
+use super::{Copier, Done, Obstacle, Phase, Slot, Tag};
+use crate::buffers::DISTANT;
+use crate::clock::Now;
 use crate::findings::{Difference, Finding, finding};
 use crate::flush::progress_record;
 use crate::partition::PartitionState;
+
+/// The conversion of a smaller response is too short to measure.
+const TIMED_BYTES_MIN: usize = 512 << 10;
 
 impl<E: Env> Copier<'_, E> {
     pub(super) fn on_fetched(
@@ -22,6 +27,7 @@ impl<E: Env> Copier<'_, E> {
         results: Vec<Result<FetchedPartition, (TopicPartition, FetchFailure)>>,
     ) {
         let session = self.session;
+        let started = session.link.env().now();
         let (mut records, mut waiting, mut size_bytes) = (Vec::new(), Vec::new(), 0);
         for result in results {
             let fetched = match result {
@@ -71,11 +77,20 @@ impl<E: Env> Copier<'_, E> {
         if !records.is_empty() {
             self.tasks.push(async move { Done::Stored(waiting, session.store.put(&records).await) }.boxed());
         }
+
+        if size_bytes >= TIMED_BYTES_MIN {
+            let time = session.link.env().now().saturating_since(started);
+            self.convertible_bytes = (size_bytes as f64 / time.as_secs_f64()) as usize;
+        }
         if let Some(rate) = self.bytes_per_second {
-            // The time that the fetch itself took counts, up to a tick.
-            let earliest = Instant::from_origin(session.link.env().now().since_origin().saturating_sub(TICK));
+            // The time that the fetch itself took counts, up to a burst.
+            let earliest =
+                Instant::from_origin(session.link.env().now().since_origin().saturating_sub(self.burst()));
             self.fetch_at =
                 self.fetch_at.max(earliest) + Duration::from_secs_f64(size_bytes as f64 / rate as f64);
+            if size_bytes > 0 {
+                session.link.monitor.lock().throttled_until = self.fetch_at;
+            }
         }
     }
 
@@ -106,35 +121,39 @@ impl<E: Env> Copier<'_, E> {
 
     pub(super) fn enqueue(&mut self, fetched: &FetchedPartition) {
         let (at, link) = (&fetched.partition, self.session.link);
+        let line = self.target_line(at);
         let Some(copying) = self.copying(at) else { return };
         let converted = match link.keeps_offsets() {
-            true => convert::keeping_offsets(fetched),
-            false => convert::renumbering(fetched, copying.batch_bytes_max),
+            true => convert::keeping_offsets(fetched, line),
+            false => convert::renumbering(fetched, copying.batch_bytes_max, line),
         };
-        let expected_end = Offset(std::mem::replace(&mut copying.queued_end, converted.next));
+        let mut expected_end = Offset(std::mem::replace(&mut copying.queued_end, converted.next));
         let start = fetched.log_start_offset.0.min(converted.next);
         let has_moved = copying
             .log_start
             .as_mut()
             .is_some_and(|known| std::mem::replace(known, start.max(*known)) < start);
-        let offsets = link
-            .keeps_offsets()
-            .then_some((expected_end, if has_moved { Offset(start) } else { Offset::UNKNOWN }));
+        let log_start = if has_moved { Offset(start) } else { Offset::UNKNOWN };
         let mut pieces = converted.pieces;
         if pieces.is_empty() && has_moved {
             pieces.push((Vec::new(), Contents { next: converted.next, ..Contents::default() }));
         }
         let is_idle = pieces.is_empty() && copying.writes == 0;
         if let Some(timestamp) = pieces.first().and_then(|(_, contents)| contents.max_timestamp) {
-            let now = link.env().wall_clock().0;
+            let now = Now::read(link.env());
             self.update(at, |partition| {
-                partition.meters.age_ms.record(now.saturating_sub(timestamp) as f64, now);
+                partition
+                    .meters
+                    .age_ms
+                    .record(now.wall_ms.saturating_sub(timestamp) as f64, now.monotonic_ms);
                 if partition.record_count == 0 {
-                    partition.lag.backdate(timestamp);
+                    partition.lag.backdate(timestamp, now);
                 }
             });
         }
         for (bytes, contents) in pieces {
+            let offsets = link.keeps_offsets().then_some((expected_end, log_start));
+            expected_end = Offset(contents.next);
             self.write(at, bytes, contents, offsets);
         }
         if is_idle {
@@ -146,6 +165,25 @@ impl<E: Env> Copier<'_, E> {
             None => {}
         }
         self.unbuffer(at, 0);
+    }
+
+    fn target_line(&self, at: &TopicPartition) -> TargetLine {
+        let window = match (&self.transactions, self.slots.get(at).map(|slot| &slot.phase)) {
+            (Some(transactions), _) => transactions.window,
+            (None, Some(Phase::Copying(copying))) => self.producer.window(&copying.target),
+            (None, _) => TransferWindow::default(),
+        };
+        let is_distant = self.session.link.target_round_trips.least() >= DISTANT;
+        TargetLine { is_distant, window_bytes: window.size_bytes() }
+    }
+
+    /// A partition is not fetched while this much of it is buffered.
+    fn partition_bytes(&self, at: &TopicPartition) -> usize {
+        // Writes get their size when they are queued, so a long queue would not follow the network.
+        const QUEUED_WINDOWS: usize = 4;
+        let line = self.target_line(at);
+        let useful_bytes = if line.is_distant { QUEUED_WINDOWS * line.window_bytes } else { usize::MAX };
+        self.buffers.partition_bytes().min(useful_bytes)
     }
 
     pub(super) fn write(
@@ -174,7 +212,7 @@ impl<E: Env> Copier<'_, E> {
     pub(super) fn unbuffer(&mut self, at: &TopicPartition, size_bytes: usize) {
         // After a failure, one fetch shows whether the target takes writes again.
         let has_failed = self.slots.get(at).is_some_and(|slot| slot.failures > 0);
-        let limit = if has_failed { 1 } else { self.session.link.buffers.partition_bytes() };
+        let limit = if has_failed { 1 } else { self.partition_bytes(at) };
         let Some(copying) = self.copying(at) else { return };
         copying.buffered_bytes -= size_bytes;
         let is_full = copying.buffered_bytes >= limit || copying.held.is_some();
@@ -198,7 +236,7 @@ impl<E: Env> Copier<'_, E> {
         &mut self,
         events: Vec<(TopicPartition, Result<Acknowledged<Tag>, ClientError>)>,
     ) {
-        let (now, instant) = (self.session.link.env().wall_clock().0, self.session.link.env().now());
+        let (now, instant) = (Now::read(self.session.link.env()), self.session.link.env().now());
         for (target, result) in events {
             let Acknowledged { tag: Tag { source: at, size_bytes, contents }, offset } = match result {
                 Ok(acknowledged) => acknowledged,
@@ -228,10 +266,13 @@ impl<E: Env> Copier<'_, E> {
                 }
                 partition.record_count += contents.record_count;
                 partition.byte_count += size_bytes as u64;
-                partition.meters.records.record(contents.record_count as f64, now);
-                partition.meters.bytes.record(size_bytes as f64, now);
+                partition.meters.records.record(contents.record_count as f64, now.monotonic_ms);
+                partition.meters.bytes.record(size_bytes as f64, now.monotonic_ms);
                 if let Some(timestamp) = contents.max_timestamp {
-                    partition.meters.latency_ms.record(now.saturating_sub(timestamp) as f64, now);
+                    partition
+                        .meters
+                        .latency_ms
+                        .record(now.wall_ms.saturating_sub(timestamp) as f64, now.monotonic_ms);
                 }
             });
             self.unbuffer(&at, size_bytes);

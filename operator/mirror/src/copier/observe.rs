@@ -12,6 +12,7 @@ use model::{ErrorCode, TopicPartition};
 use super::compare::{Fingerprint, Results, compare, fingerprints};
 use super::resume::{Comparison, Logs};
 use crate::beginning::Beginning;
+use crate::clock::Now;
 use crate::lag::{Offsets, offsets, stable_offsets};
 use crate::link::Session;
 use crate::partition::Progress;
@@ -29,6 +30,8 @@ pub(super) struct Observed {
     pub(super) batch_bytes_max: Option<i64>,
     /// `delete.retention.ms` of a compacted source topic.
     pub(super) tombstone_ms: Option<i64>,
+    /// The timestamp of the copy's last record.
+    pub(super) last_timestamp: Option<i64>,
 }
 
 type Configs = BTreeMap<String, Result<BTreeMap<String, String>, ClientError>>;
@@ -173,7 +176,15 @@ pub(super) async fn observe<E: Env>(
     });
     let comparisons = compare(&link.source, &compared.collect()).await;
 
-    let now = link.env().wall_clock().0;
+    // MirrorMaker 2's last records are not compared, but show since when its copies are behind.
+    let taken_over = sources.iter().zip(&targets).zip(&known).filter_map(|((at, target), known)| {
+        let end = *target_ends.get(target)?.as_ref().ok()?;
+        let is_taken_over = !keeps_offsets && known.is_none() && end > 0;
+        (is_taken_over && is_compacted(&source_configs, &at.topic)?).then(|| (target.clone(), end - 1))
+    });
+    let taken_over = fingerprints(&link.target, taken_over.collect(), true).await;
+
+    let now = Now::read(link.env());
     let mut beginnings = BTreeMap::new();
     let observe_one = |((at, route), mut known): (&(TopicPartition, Arc<Route>), Option<Progress>)| {
         let (target, listing) = (route.target_of(at), |side| (side, "list offsets"));
@@ -197,7 +208,10 @@ pub(super) async fn observe<E: Env>(
         }
         let last_record = readable(&comparisons, at, Side::Source)?.unwrap_or(Some(Comparison::Unknown));
         let mut last_record = last_record.ok_or_else(|| lagging(Side::Source, at))?;
-        let last = readable(&last_records, &target, Side::Target)?.filter(|_| !keeps_offsets);
+        let last = readable(&last_records, &target, Side::Target)?;
+        let last_timestamp =
+            last.or(readable(&taken_over, &target, Side::Target)?).and_then(|last| last.timestamp);
+        let last = last.filter(|_| !keeps_offsets);
         if let Some((known, last)) = known.as_mut().zip(last) {
             match last_record {
                 Comparison::Differs(_) if !known.producers.contains(&last.producer_id) => {
@@ -210,6 +224,12 @@ pub(super) async fn observe<E: Env>(
         if !keeps_offsets {
             found(&target_configs, &target.topic, (Side::Target, "describe the topic's configs"))?;
         }
+        // Otherwise a compacted topic would be copied without the check for missed tombstones.
+        if let Some(Err(error)) = source_configs.get(&at.topic)
+            && !is_denied(error)
+        {
+            return Err(Side::Source.failed("describe the topic's configs", error));
+        }
         let number =
             |configs: &Configs, topic: &str, key: &str| value(configs, topic, key)?.parse::<i64>().ok();
         let retains_as_long = RETENTION.iter().all(|key| {
@@ -221,6 +241,7 @@ pub(super) async fn observe<E: Env>(
         Ok(Observed {
             logs: Logs { source, target: target_log, first, last_record, on_gap, retains_as_long },
             known,
+            last_timestamp,
             batch_bytes_max: number(&target_configs, &route.target, "max.message.bytes")
                 .filter(|_| !keeps_offsets),
             tombstone_ms: number(&source_configs, &at.topic, "delete.retention.ms")

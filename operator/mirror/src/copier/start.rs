@@ -19,6 +19,7 @@ use crate::mm2;
 use crate::partition::Progress;
 use crate::problem::Side;
 use crate::route::Route;
+use crate::tombstones::{self, History};
 
 /// How long the first release reported a skipped range.
 const SKIPPED_MS: i64 = 24 * 3_600_000;
@@ -35,6 +36,8 @@ pub(super) struct Started {
     pub(super) log_starts: Option<(i64, i64)>,
     pub(super) keeps_history: bool,
     pub(super) tombstone_ms: Option<i64>,
+    /// The past of a compacted copy that has records.
+    pub(super) history: Option<History>,
 }
 
 pub(super) async fn start<E: Env>(
@@ -83,13 +86,21 @@ async fn try_start<E: Env>(
     let follows_log_start = link.keeps_offsets() && !RETENTION.iter().any(is_own);
     let mut records = Vec::new();
     let start_one = |((at, route), decided): (&(TopicPartition, Arc<Route>), Decided)| {
-        let (Observed { logs, known, batch_bytes_max, tombstone_ms }, decision) = decided?;
+        let (Observed { logs, known, batch_bytes_max, tombstone_ms, last_timestamp }, decision) = decided?;
         let copied =
             known.as_ref().map(|known| if link.keeps_offsets() { logs.target.end } else { known.next });
         if let Some((partition, copied)) = link.monitor.lock().partitions.get_mut(at).zip(copied) {
             partition.lag.advance(copied);
         }
+        let skipped = skipped_offsets(&decision);
         let mut progress = apply(session, at, route, &logs, decision)?;
+        let history = (tombstone_ms.is_some() && !logs.target.is_empty()).then(|| History {
+            began_at_ms: known.as_ref().map(|known| known.began_at_ms),
+            // A time in the future is from a wrong clock.
+            switched_at_ms: route.switched_at_ms.filter(|time| *time <= link.env().wall_clock().0),
+            lag: link.monitor.lock().base.earlier_lags.get(&at.topic).copied(),
+            last_timestamp,
+        });
         if known.is_none() && logs.target.is_empty() {
             progress.began_at_ms = link.env().wall_clock().0;
         }
@@ -102,6 +113,13 @@ async fn try_start<E: Env>(
             records.push(progress_record(session, route, at, &progress));
         }
         let keeps_history = follows_log_start && progress.keeps_history(logs.target.start, logs.source.start);
+        if let Some(offsets) = skipped
+            && history.is_some()
+            && (keeps_history || !follows_log_start)
+        {
+            let cause = format!("the copy of {at} has skipped records that the source had deleted");
+            session.raise(&route.copy_id, &tombstones::warning(at, offsets, &cause, keeps_history));
+        }
         Ok(Started {
             // A broker may forget the epochs of the records that it has deleted.
             epoch: if progress.next > logs.source.start {
@@ -116,6 +134,7 @@ async fn try_start<E: Env>(
             log_starts: (follows_log_start && !keeps_history)
                 .then_some((logs.target.start, logs.source.start)),
             tombstone_ms,
+            history,
             progress,
         })
     };
@@ -126,6 +145,13 @@ async fn try_start<E: Env>(
         .await
         .map_err(|error| Side::Target.failed("write to the state topic", &error))?;
     Ok(results)
+}
+
+fn skipped_offsets(decision: &Decision) -> Option<(i64, i64)> {
+    match decision.as_ref().ok()?.1.last()? {
+        Difference::RecordsSkipped(from, to) => Some((*from, *to)),
+        _ => None,
+    }
 }
 
 /// Replaces the decisions that take a log for truncated, if only its high watermark is low.
@@ -174,6 +200,7 @@ fn apply<E: Env>(
     let (findings, mode) = (session.findings(&route.copy_id), session.link.config.settings.mode);
     let raise = |difference| session.raise(&route.copy_id, &finding(mode, at, difference));
     let stored = findings.problems(at.partition.0);
+    let skipped = skipped_offsets(&decision);
     let (mut progress, warnings) = match decision {
         Ok(resumed) => resumed,
         Err(difference) => {
@@ -186,10 +213,7 @@ fn apply<E: Env>(
             return Err(new.reported(&at.topic));
         }
     };
-    let next = match warnings.last() {
-        Some(Difference::RecordsSkipped(from, _)) => *from,
-        _ => progress.next,
-    };
+    let next = skipped.map_or(progress.next, |(from, _)| from);
     if let Some(known) = stored.iter().find(|known| !resume::is_resolved(known, next, logs)) {
         return Err(known.reported(&at.topic));
     }

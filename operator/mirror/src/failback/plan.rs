@@ -18,6 +18,9 @@ use crate::mark::DIVERGED_SUFFIX;
 use crate::problem::Side;
 use crate::switch::{final_ends, partitions};
 
+/// A cause of a fresh copy. Stored cuts have this text, so it must not change.
+const RECORD_DIFFERS: &str = "its last copied record differs from the source's";
+
 /// A partition that loses records.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -29,6 +32,12 @@ pub(super) struct Cut {
     pub(super) next: i64,
     /// How many of the removed offsets the source lacks, at most.
     pub(super) records_lost: u64,
+}
+
+impl Cut {
+    pub(super) fn differs_before_switch(&self) -> bool {
+        self.range.cause.as_deref() == Some(RECORD_DIFFERS)
+    }
 }
 
 fn in_order(side: Side, offsets: Offsets) -> Result<Vec<i64>, Problem> {
@@ -97,7 +106,7 @@ pub(super) async fn cuts<E: Env>(
             (starts[index]..ends[index], source_starts[index], common_end(index));
         let offset = if differing.contains(at) {
             common_end = 0;
-            Err("its last copied record differs from the source's")
+            Err(RECORD_DIFFERS)
         } else if common_end == log.end {
             continue;
         } else if common_end < log.start {

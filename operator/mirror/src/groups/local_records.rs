@@ -13,6 +13,7 @@ use crate::findings::Finding;
 use crate::link::Session;
 use crate::partition::Progress;
 use crate::problem::is_denied;
+use crate::retries;
 use crate::route::Route;
 
 /// The first committed record in a range of offsets whose producer is not one of `own`.
@@ -74,7 +75,10 @@ pub(super) async fn search<E: Env>(
     // A range is searched again if the worker has stopped before it stored its progress.
     let accepted = findings.cleared_until(Some(at.partition.0), Reason::LocalRecords);
     let range = (range.0.max(accepted.unwrap_or(0)), range.1);
-    match first_local(&session.link.target, &target, range, own).await {
+    let found = first_local(&session.link.target, &target, range, own).await;
+    let action = format!("search {target} on the target for other producers' records");
+    retries::note(session.link, &action, found.as_ref().err());
+    match found {
         Ok(Some(offset)) => {
             let message = format!(
                 "another producer has written to {target} on the target, first at offset {offset}; the offsets of groups \
@@ -85,10 +89,7 @@ pub(super) async fn search<E: Env>(
             true
         }
         Ok(None) => true,
-        Err(error) => {
-            tracing::debug!(%error, partition = %target, "failed to search the copy for other producers' records; retrying");
-            false
-        }
+        Err(_) => false,
     }
 }
 

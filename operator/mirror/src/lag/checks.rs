@@ -1,4 +1,4 @@
-//! Finds, from offsets and times alone, the partitions whose copies may no longer agree with their sources.
+//! Finds, from offsets alone, the partitions whose copies may no longer agree with their sources.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,6 @@ use env::Env;
 use model::TopicPartition;
 
 use super::{Offsets, offsets};
-use crate::findings::Finding;
 use crate::link::Session;
 use crate::partition::{PartitionState, Progress};
 use crate::problem::of_topic;
@@ -122,28 +121,4 @@ pub(super) fn kept_histories(positions: &BTreeMap<TopicPartition, Position>) -> 
         of_topic(Reason::OlderRecordsKept, topic, message)
     };
     follows.into_iter().map(warning).collect()
-}
-
-/// Stores a warning if the copy of a compacted partition has been behind for so long that it may miss tombstones.
-pub(crate) fn check_tombstones<E: Env>(session: &Session<'_, E>, at: &TopicPartition) {
-    let state = session.link.monitor.lock();
-    let Some(PartitionState { route, lag, progress: Some(progress), tombstone_ms: Some(limit), .. }) =
-        state.partitions.get(at)
-    else {
-        return;
-    };
-    let earlier = state.base.earlier_lags.get(&at.topic).filter(|_| !state.is_measured);
-    let earlier = earlier.map(|lag| lag.measured_at_ms.saturating_sub((lag.seconds * 1000.0) as i64));
-    let since =
-        earlier.into_iter().chain(lag.seen_complete_at).min().unwrap_or(i64::MAX).max(progress.began_at_ms);
-    if lag.records() > 0 && lag.measured_at.saturating_sub(since) > *limit {
-        let message = format!(
-            "the copy of {at} has been further behind than delete.retention.ms ({limit}), so keys that were deleted on the \
-             source may stay in the copy; raise that config, and see docs/concepts/mirroring.md#copying-a-topic-again"
-        );
-        session.raise(
-            &route.copy_id,
-            &Finding::new(Reason::TombstonesAtRisk, at, (progress.next, lag.source_end), message),
-        );
-    }
 }

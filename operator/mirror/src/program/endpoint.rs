@@ -30,10 +30,7 @@ impl FromStr for HttpAddress {
 impl HttpAddress {
     pub async fn bind(&self) -> Result<TcpListener, Failure> {
         let Self { host, port } = self;
-        let bound = match host.is_empty() {
-            true => http::bind_all(*port).await,
-            false => TcpListener::bind((host.as_str(), *port)).await,
-        };
+        let bound = http::bind(host, *port).await;
         let (address, listener) =
             bound.and_then(|listener| Ok((listener.local_addr()?, listener))).map_err(|error| {
                 Failure::new(Exit::Listen, format!("cannot listen on {host}:{port}: {error}; change --http"))

@@ -216,6 +216,7 @@ impl Facts<'_> {
             latest,
             state,
             promoted_groups: info.groups,
+            switched_at_ms: info.switched_at_ms,
         })
     }
 
@@ -298,10 +299,18 @@ impl Facts<'_> {
                     == (&self.target.id, &copy.id.to_string())
                 && upstream.generation > info.as_ref().map_or(0, |info| info.generation)
         });
-        let adopt = |Info { ends, end_offsets, groups, .. }, is_reversal| {
+        let adopt = |Info { ends, end_offsets, groups, switched_at_ms, .. }, is_reversal| {
             let latest = if is_reversal { 0 } else { new.latest };
             Decision::Adopt {
-                info: Info { stage: Stage::Adopting, ends, end_offsets, latest, groups, ..new.clone() },
+                info: Info {
+                    stage: Stage::Adopting,
+                    ends,
+                    end_offsets,
+                    latest,
+                    groups,
+                    switched_at_ms,
+                    ..new.clone()
+                },
                 is_reversal,
             }
         };

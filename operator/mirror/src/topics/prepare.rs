@@ -100,9 +100,16 @@ pub(super) async fn prepare<E: Env>(
         if let (Some(own), Some(copy), Decision::Copy(_) | Decision::Refuse(_)) =
             (copies.get(topic.name.as_str()), copy, decision)
             && own.stage == Stage::Mirroring
-            && session.findings(&own.id).all().iter().any(Finding::is_problem)
         {
-            diverged.push(Diverged { source: topic, copy, cause: Cause::Findings(own.id.clone()) });
+            let findings = session.findings(&own.id).all();
+            let may_lack_tombstones = findings.iter().any(|it| it.reason == Reason::TombstonesAtRisk);
+            // The source is read-only during a promotion, and would stay so for the whole new copy.
+            let is_promoting = facts.target.info(copy).is_some_and(|info| info.is_promoting);
+            if findings.iter().any(Finding::is_problem)
+                || may_lack_tombstones && !is_promoting && matches!(decision, Decision::Copy(_))
+            {
+                diverged.push(Diverged { source: topic, copy, cause: Cause::Findings(own.id.clone()) });
+            }
         }
         if let (Decision::Claim(_) | Decision::Adopt { is_reversal: false, .. }, Some(copy)) =
             (decision, copy)
@@ -140,7 +147,7 @@ pub(super) async fn prepare<E: Env>(
                             Ok(false) => diverged.push(Diverged {
                                 source: topic,
                                 copy,
-                                cause: Cause::Reversal(info.ends),
+                                cause: Cause::Reversal(Box::new(info.clone())),
                             }),
                             fenced => {
                                 is_known = false;

@@ -7,8 +7,9 @@ use env::Env;
 use super::approval;
 use super::prepare::{Prepared, log_offsets};
 use crate::failback::{self, Failback};
+use crate::findings::Finding;
 use crate::link::Session;
-use crate::mark::Ends;
+use crate::mark::{Ends, Info};
 use crate::partition::Progress;
 use crate::problem::{Side, of_topic, some_of};
 
@@ -20,12 +21,29 @@ pub(super) struct Diverged<'a> {
 }
 
 pub(super) enum Cause {
-    /// It is the former source, and was written to after the switch at these ends.
-    Reversal(Option<Ends>),
+    /// It is the former source, and was written to after the switch that the info describes.
+    Reversal(Box<Info>),
     /// The same, but it is read-only and can be truncated.
     Tails(Box<Failback>),
-    /// It is the copy with this id, which has a stored problem.
+    /// It is the copy with this id, which has a stored problem or may lack tombstones.
     Findings(String),
+}
+
+/// Whether a copy with this finding may have records that its source never had, or has lost.
+fn implies_own_records(finding: &Finding) -> bool {
+    finding.reason == Reason::LocalRecords || finding.is_problem()
+}
+
+/// The topic's entry of [`Recopy::common_ends`]; empty if they are not known.
+fn common_ends<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Vec<i64> {
+    match &topic.cause {
+        Cause::Reversal(at_switch) => at_switch.end_offsets.clone(),
+        Cause::Tails(failback) => failback.common_ends(),
+        Cause::Findings(copy_id) if session.findings(copy_id).all().iter().any(implies_own_records) => {
+            Vec::new()
+        }
+        Cause::Findings(_) => vec![i64::MAX; topic.copy.partitions.len()],
+    }
 }
 
 /// How many records only the copy has, at most, and a text that changes with them.
@@ -45,11 +63,11 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
     let present = total.saturating_sub(Ends::of(&starts).sum);
     let mut stopped_ends = ends.clone();
     match &topic.cause {
-        Cause::Reversal(at_switch) => newer = total.saturating_sub(at_switch.map_or(0, |ends| ends.sum)),
+        Cause::Reversal(at_switch) => newer = total.saturating_sub(at_switch.ends.map_or(0, |ends| ends.sum)),
         Cause::Tails(_) => {}
         Cause::Findings(copy_id) => {
             let mut findings = session.findings(copy_id).all();
-            findings.retain(|it| matches!(it.reason, Reason::LocalRecords) || it.is_problem());
+            findings.retain(implies_own_records);
             kept.resize(ends.len(), i64::MAX);
             for (index, first) in (0..).zip(&mut kept) {
                 if findings.iter().any(|it| it.partition.is_none_or(|partition| partition == index)) {
@@ -88,6 +106,7 @@ pub(super) async fn recopy<E: Env>(
         match loss(session, topic).await {
             Ok((count, text)) => {
                 recopy.topics.insert(topic.copy.name.clone(), count);
+                recopy.common_ends.insert(topic.copy.name.clone(), common_ends(session, topic));
                 contents.push(text);
                 if let Cause::Tails(failback) = &topic.cause {
                     recopy.ranges.extend(failback.ranges());

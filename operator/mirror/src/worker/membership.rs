@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 
 use crate::link::{Link, Session};
 use crate::store::{Store, ensure_topic};
-use crate::transaction;
+use crate::{retries, transaction};
 
 pub(super) const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
@@ -86,10 +86,13 @@ pub(super) async fn heartbeat<E: Env>(
 ) -> ClientError {
     loop {
         link.env().sleep(HEARTBEAT_INTERVAL).await;
-        match confirm(link, rank, member_until).await {
-            Ok(()) => {}
-            Err(error) if is_rebalance(&error) || link.env().now() > *member_until.lock() => return error,
-            Err(error) => tracing::debug!(%error, "failed to send a heartbeat; retrying"),
+        let error = confirm(link, rank, member_until).await.err();
+        let failure = error.as_ref().filter(|error| !is_rebalance(error));
+        retries::note(link, "send a heartbeat to the target", failure);
+        if let Some(error) = error
+            && (is_rebalance(&error) || link.env().now() > *member_until.lock())
+        {
+            return error;
         }
     }
 }

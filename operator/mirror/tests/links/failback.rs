@@ -102,6 +102,8 @@ fn a_partition_whose_earlier_records_cannot_be_trusted_is_copied_afresh() {
                 [(0, if case == "purged" { 12 } else { 0 }, 13, true)],
                 "{case}"
             );
+            let common_end = if case == "rewritten" { 0 } else { 10 };
+            assert_eq!(back.report().recopy.unwrap().common_ends[TOPIC], [common_end], "{case}");
             back.approve_recopy().await;
             becomes_identical(&back, a, b, 0).await;
             a.kill();

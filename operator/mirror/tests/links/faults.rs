@@ -116,7 +116,7 @@ impl Workload<'_> {
         let (cluster, node, worker) = ([self.a, self.b][below(2)], below(self.a.hosts.len()), below(WORKERS));
         let host = link.workers[worker].host.clone();
         let lasts = self.pause(SECOND / 10..[2, 12, 30][below(3)] * SECOND);
-        let fault = below(9);
+        let fault = below(12);
         tracing::info!(fault, cluster = cluster.name, node, worker, "injecting a fault");
         match fault {
             0 => {
@@ -164,12 +164,47 @@ impl Workload<'_> {
                 lasts.await;
                 link.restart(json!({"state": "Mirroring"})).await;
             }
+            9 => {
+                let connections = host.outgoing_connections();
+                if !connections.is_empty() {
+                    host.silence_connection(connections[below(connections.len())].0);
+                }
+                self.check_progress(link).await;
+            }
+            10 => {
+                cluster.hosts.iter().for_each(|broker| host.limit_line(broker, Some(30_000)));
+                lasts.await;
+                self.check_progress(link).await;
+                cluster.hosts.iter().for_each(|broker| host.limit_line(broker, None));
+            }
+            11 => {
+                // Brokers refuse records from more than an hour in the future.
+                let step_ms = [1_800_000, -86_400_000][below(2)];
+                host.jump_clock(step_ms);
+                lasts.await;
+                self.check_progress(link).await;
+                host.jump_clock(-step_ms);
+            }
             // Fails for partitions whose preferred replica is not in sync.
             _ => drop(cluster.client.elect_leaders(ElectionType::Preferred, None).await),
         }
         world.heal();
         self.pause(SECOND / 10..5 * SECOND).await;
         check_findings(link);
+    }
+
+    /// What the source acknowledges in the next seconds must reach the copy while a fault lasts.
+    async fn check_progress(&self, link: &Link) {
+        self.a.world.sleep(2 * SECOND).await;
+        let states = ottla_mirror::switched_topics(&self.b.client, &link.config().name).await.unwrap();
+        if states.get(TOPIC) == Some(&TopicState::FailedOver) {
+            return;
+        }
+        let last_numbers = self.acknowledged.borrow().each_ref().map(|all| all.values().last().copied());
+        for (partition, last) in (0..).zip(last_numbers) {
+            let has_last = async || self.b.numbers(&self.copy, partition).await.into_iter().max() >= last;
+            link.expect_within(90 * SECOND, true, has_last).await;
+        }
     }
 
     fn check_positions(&self, partition: usize, source: &[Row], copy: &[Row]) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use api::mirror_worker::{Problem, Reason, Report, TopicState, WorkerConfig};
 use client::Client;
-use ottla_mirror::Monitor;
+use ottla_mirror::{Buffers, Monitor};
 use serde_json::{Value, json};
 use sim::{Host, Process, World};
 use tokio::sync::Notify;
@@ -18,6 +18,8 @@ pub struct Link {
     world: World,
     file: Value,
     pub workers: Vec<Worker>,
+    /// Of the workers that start from now on.
+    pub buffers: Buffers,
 }
 
 pub struct Worker {
@@ -66,7 +68,8 @@ impl Link {
             file["mirrorMaker2"] = json!({"sourceAlias": source.name, "targetAlias": target.name});
         }
         merge(&mut file, settings);
-        let mut link = Self { world: source.world.clone(), file, workers: Vec::new() };
+        let mut link =
+            Self { world: source.world.clone(), file, workers: Vec::new(), buffers: Buffers::default() };
         link.add_worker();
         link
     }
@@ -95,11 +98,20 @@ impl Link {
         let host = self.world.host(&format!("{}-{index}", config.name));
         let (monitor, stop) = (Monitor::default(), Arc::new(Notify::new()));
         let (its_monitor, stopped) = (monitor.clone(), Arc::clone(&stop));
+        let buffers = self.buffers;
         let process = host.start(|env| async move {
             let [source, target] = [&config.source, &config.target].map(|side| {
                 Client::new(env.clone(), ottla_mirror::client_config(side, &config.name)).unwrap()
             });
-            Box::pin(ottla_mirror::run(source, target, config, its_monitor, stopped.notified())).await;
+            Box::pin(ottla_mirror::run_with(
+                buffers,
+                source,
+                target,
+                config,
+                its_monitor,
+                stopped.notified(),
+            ))
+            .await;
         });
         Worker { host, process, monitor, stop }
     }

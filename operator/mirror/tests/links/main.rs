@@ -15,6 +15,7 @@ mod groups;
 mod invariants;
 mod link;
 mod loops;
+mod networks;
 mod origins;
 mod problems;
 mod promotions;
@@ -24,6 +25,7 @@ mod selection;
 mod share_groups;
 mod source_transactions;
 mod switching;
+mod tombstones;
 mod transactor;
 mod way_back;
 

@@ -1,6 +1,7 @@
 //! A link's status and events, from its workers' report and from the state of its topics on the target.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 
 use api::kafka_mirror_link::{
     KafkaMirrorLinkStatus, LinkProblem, LinkState, MirrorMode, ObservedLinkState as State, RecopyStatus,
@@ -82,6 +83,26 @@ impl KafkaMirrorLink {
         }
     }
 
+    /// The verdict about a running worker whose report cannot be fetched, unless the other workers' `report` says more.
+    pub fn unreachable_worker(
+        &self,
+        report: Option<&Report>,
+        address: SocketAddr,
+        cause: &str,
+    ) -> Option<Verdict> {
+        let says_more = report.is_some_and(|report| report.is_current || !report.problems.is_empty());
+        if says_more || self.spec.settings.state == LinkState::FailedOver {
+            return None;
+        }
+        let message = format!(
+            "failed to fetch the report of a worker of Deployment {} from {address}: {}; if this lasts, check the worker's \
+             log, and that NetworkPolicies let the operator reach that port",
+            self.workers_name(),
+            shortened(cause)
+        );
+        Some(Verdict::reconciling(Reason::WorkersStarting, message))
+    }
+
     /// The status and events that report what is observed.
     pub fn outcome(&self, observed: &Observed<'_>, now: Timestamp) -> Outcome {
         let mut status = self.measurements(observed, now);
@@ -97,7 +118,7 @@ impl KafkaMirrorLink {
         }
         if is_switched && self.is_finished(observed) {
             (status.problems, status.problem_count, status.recopy) = (Vec::new(), None, None);
-            status.warnings.clear();
+            status.warnings.retain(is_about_tombstones);
         }
         if state == State::FailedOver || count(&status, TopicState::FailedOver) > 0 {
             let (reason, message) = (Reason::SourceMayAcceptWrites.to_string(), SOURCE_WARNING.to_owned());
@@ -152,7 +173,8 @@ impl KafkaMirrorLink {
         }
         let Some(report) = observed.report else {
             // The workers that report the same gaps again must not cause the same events.
-            status.warnings.extend(self.status.warnings.iter().filter(|one| is_gap(one)).cloned());
+            let is_kept = |one: &&LinkProblem| is_gap(one) || is_about_tombstones(one);
+            status.warnings.extend(self.status.warnings.iter().filter(is_kept).cloned());
             return status;
         };
         status.problems = report.problems.iter().take(PROBLEMS_MAX).map(to_link_problem).collect();
@@ -305,6 +327,11 @@ impl KafkaMirrorLink {
                 .find(|one| one.reason == reason)
                 .map(|one| with_location(&to_link_problem(one)))
         };
+        if let Some(message) =
+            warning(WorkerReason::PromotionBlocked).and(warning(WorkerReason::TombstonesAtRisk))
+        {
+            return Verdict::stalled(Reason::TombstonesAtRisk, message);
+        }
         match state {
             State::Paused => {
                 inactive(Reason::Paused, "the link is paused; its workers report the lag".to_owned())
@@ -430,6 +457,11 @@ fn is_gap(warning: &LinkProblem) -> bool {
     Reason::parse(&warning.reason) == Some(Reason::RecordsSkipped)
 }
 
+/// Whether a warning is about deleted keys in a copy, which a switch does not remove.
+fn is_about_tombstones(warning: &LinkProblem) -> bool {
+    Reason::parse(&warning.reason) == Some(Reason::TombstonesAtRisk)
+}
+
 fn time_of(text: Option<&str>) -> Option<Timestamp> {
     text?.parse().ok()
 }
@@ -471,7 +503,8 @@ fn condition_of(reason: WorkerReason) -> (Reason, Health) {
         };
     }
     by_name! {
-        waits: TargetUnavailable SourceUnavailable OpenTransaction GroupSyncFailed AclSyncFailed WorkersDiffer,
+        waits: TargetUnavailable SourceUnavailable OpenTransaction GroupSyncFailed AclSyncFailed WorkersDiffer
+            NoProgress,
         stalled: InvalidConfig TargetAuthenticationFailed SourceAuthenticationFailed TargetAuthorizationFailed
             SourceAuthorizationFailed TargetUnsupported SourceUnsupported SameCluster SourceChanged SourceTruncated
             RecordsLost Diverged TopicExists TopicHasAnotherOrigin UnsupportedMessageFormat CorruptRecords

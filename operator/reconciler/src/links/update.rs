@@ -71,11 +71,11 @@ async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Out
     let mut live = objects::observe(context, resource).await;
     let deployment = live.as_ref().ok().and_then(|live| Some((live, live.own_deployment(uid)?)));
     // Before a failover, which ends the measuring of lag.
-    let mut report = match deployment {
+    let mirroring::Fetched { mut report, failure } = match deployment {
         Some((live, deployment)) => {
             mirroring::fetch_report(&context.env, live.addresses(uid), revision(deployment)).await
         }
-        None => None,
+        None => mirroring::Fetched::default(),
     };
     let has_workers = deployment.is_some() || live.is_err();
     let (stored, failover_problem) = match switch(context, resource).await {
@@ -119,7 +119,9 @@ async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Out
     let matters = |verdict: &Verdict| {
         verdict.health == Health::Stalled || link.spec.settings.wants(LinkState::FailedOver)
     };
-    let problem = failover_problem.filter(matters).or(problem);
+    let unreachable =
+        failure.and_then(|(address, cause)| link.unreachable_worker(report.as_ref(), address, &cause));
+    let problem = failover_problem.filter(matters).or(problem).or(unreachable);
     let observed =
         Observed { report: report.as_ref(), stored: stored.as_ref(), has_workers, problem: problem.as_ref() };
     Some(link.outcome(&observed, context.timestamp()))

@@ -53,7 +53,7 @@ fn a_corrupt_batch_gets_no_new_crc_and_those_before_it_are_copied() {
     let mut corrupt = batch(Compression::None, &[2, 3], 9).to_vec();
     *corrupt.last_mut().unwrap() ^= 1;
     let batches = [batch(Compression::None, &[0, 1], 9), corrupt.into()];
-    for converted in [keep(&batches, from(0), 4), renumber(&batches, from(0), 4, 1000)] {
+    for converted in [keep(&batches, from(0), 4), renumber(&batches, from(0), 4, 1000, TargetLine::LOCAL)] {
         assert!(matches!(converted.failure, Some(Failure::Unreadable(2, BatchError::Crc { .. }))));
         assert_eq!((converted.next, converted.pieces.len()), (2, 1));
     }
@@ -62,7 +62,13 @@ fn a_corrupt_batch_gets_no_new_crc_and_those_before_it_are_copied() {
 #[test]
 fn only_batches_that_produce_would_refuse_are_opened() {
     let whole = batch(Compression::Lz4, &[0, 1], 9);
-    let converted = renumber(&[whole.clone(), batch(Compression::Lz4, &[5, 6, 9], 9)], from(0), 11, 1000);
+    let converted = renumber(
+        &[whole.clone(), batch(Compression::Lz4, &[5, 6, 9], 9)],
+        from(0),
+        11,
+        1000,
+        TargetLine::LOCAL,
+    );
     let [(first, _), (second, contents)] = &converted.pieces[..] else { panic!("{converted:?}") };
     assert_eq!(Batch::parse(first).unwrap().body(), Batch::parse(&whole).unwrap().body());
     assert_eq!(records_of(second), [(0, 5), (1, 6), (2, 9)]);
@@ -72,7 +78,7 @@ fn only_batches_that_produce_would_refuse_are_opened() {
 #[test]
 fn a_large_batch_is_split_and_a_large_record_is_named() {
     let batches = [batch(Compression::None, &[0, 1, 2], 600), batch(Compression::None, &[3], 2000)];
-    let converted = renumber(&batches, from(0), 4, 1000);
+    let converted = renumber(&batches, from(0), 4, 1000, TargetLine::LOCAL);
     assert_eq!(converted.pieces.iter().map(|(_, contents)| contents.next).collect::<Vec<_>>(), [1, 2, 3]);
     assert!(matches!(converted.failure, Some(Failure::TooLarge { offset: 3, limit: 1000, .. })));
     assert_eq!(converted.next, 3);
@@ -81,9 +87,25 @@ fn a_large_batch_is_split_and_a_large_record_is_named() {
 #[test]
 fn a_backlog_of_small_batches_is_merged() {
     let batches: Vec<Bytes> = (0..100).map(|offset| batch(Compression::Gzip, &[offset], 9)).collect();
-    let converted = renumber(&batches, from(0), 100, 1 << 20);
+    let converted = renumber(&batches, from(0), 100, 1 << 20, TargetLine::LOCAL);
     assert_eq!(
         converted.pieces.iter().map(|(_, contents)| &contents.runs[..]).collect::<Vec<_>>(),
         [[(0, 100)]]
     );
+}
+
+#[test]
+fn a_large_fetch_is_appended_in_parts_that_follow_each_other() {
+    let batches = Vec::from_iter((0..5).map(|index| batch(Compression::None, &[index * 2], 200_000)));
+    let converted = keep_in_appends(&batches, from(0), 12, APPEND_BYTES);
+    let parts = converted.pieces.iter().map(|(bytes, contents)| (records_of(bytes).len(), contents.next));
+    assert_eq!(Vec::from_iter(parts), [(2, 3), (2, 7), (1, 12)]);
+}
+
+#[test]
+fn larger_batches_are_merged_only_for_a_distant_target() {
+    let batches = Vec::from_iter((0..8).map(|offset| batch(Compression::None, &[offset], 100_000)));
+    let distant = |window_bytes| TargetLine { is_distant: true, window_bytes };
+    let count = |line| renumber(&batches, from(0), 8, 1 << 20, line).pieces.len();
+    assert_eq!([TargetLine::LOCAL, distant(usize::MAX), distant(250_000)].map(count), [8, 1, 4]);
 }

@@ -73,6 +73,7 @@ fn a_link_is_ready_only_while_it_copies() {
             Some(failing(Reason::SourceAuthenticationFailed, false)),
             "Pending SourceAuthenticationFailed Stalled",
         ),
+        ("", Some(failing(Reason::NoProgress, true)), "Mirroring NoProgress Reconciling"),
         ("", Some(deleted), "Mirroring SourceChanged Stalled"),
         ("", Some(failing(Reason::SourceChanged, true)), "Mirroring SourceChanged Stalled"),
         ("", Some(failing(Reason::TargetTruncated, true)), "Mirroring TargetTruncated Stalled"),
@@ -239,4 +240,28 @@ fn a_reverted_switch_stalls_a_link_that_copies_other_topics() {
         let mut declared = link(&format!("topics: {{overrides: [{{name: orders, state: {state:?}}}]}}"));
         assert_eq!(summary(&observe(&mut declared, 0, Some(&both), Some(state))), "Mirroring Ready Ready");
     }
+}
+
+#[test]
+fn a_warning_about_tombstones_explains_a_blocked_promotion_and_outlasts_a_failover() {
+    let warnings = vec![problem(Reason::PromotionBlocked, "x"), problem(Reason::TombstonesAtRisk, "y")];
+    let blocked = Report { warnings, ..report(Promoting, 0) };
+    let outcome = observe(&mut link("state: Promoted"), 0, Some(&blocked), Some(Mirroring));
+    assert_eq!(summary(&outcome), "Promoting TombstonesAtRisk Stalled");
+
+    let mut link = link("state: FailedOver");
+    for report in [Some(&blocked), None] {
+        let warnings = observe(&mut link, 0, report, Some(FailedOver)).status.warnings;
+        assert_eq!(
+            Vec::from_iter(warnings.iter().map(|one| &one.reason)),
+            ["SourceMayAcceptWrites", "TombstonesAtRisk"]
+        );
+    }
+}
+
+#[test]
+fn an_unreachable_worker_is_named_unless_the_others_have_taken_its_partitions() {
+    let verdict = |report| link("").unreachable_worker(report, ([10, 0, 0, 7], 9406).into(), "timed out");
+    assert!(verdict(None).unwrap().message.contains("10.0.0.7:9406: timed out"));
+    assert_eq!(verdict(Some(&report(Mirroring, 0))), None);
 }
