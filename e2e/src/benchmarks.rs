@@ -7,6 +7,7 @@ mod cases;
 mod chart;
 mod cluster;
 mod connections;
+mod distant_link;
 mod events;
 mod first_start;
 pub mod fleet;

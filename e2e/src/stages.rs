@@ -4,6 +4,7 @@
 //! three-node Kubernetes share [`scenarios`].
 
 mod acl_oracle;
+mod active_directory;
 mod agent;
 mod alerts;
 mod all_features;
@@ -92,6 +93,7 @@ mod topics;
 mod up;
 mod upgrades;
 mod users;
+mod wan;
 
 use std::time::Instant;
 

@@ -9,9 +9,9 @@ use super::load::{self, Load};
 use super::replication::{self, Batches};
 use super::report::Metric;
 use super::{
-    Reading, Scale, cluster, connections, events, first_start, isolation, logs, mirror, nearest_replica,
-    offsets, partitions, rebalances, registry, security, share_groups, switches, tiered, transactions,
-    validation, warm_broker, workers,
+    Reading, Scale, cluster, connections, distant_link, events, first_start, isolation, logs, mirror,
+    nearest_replica, offsets, partitions, rebalances, registry, security, share_groups, switches, tiered,
+    transactions, validation, warm_broker, workers,
 };
 use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
@@ -226,6 +226,12 @@ pub const CASES: &[Case] = &[
         name: "switches",
         about: "A mirror link between two Ottla brokers. Promotion: 500 topics of 6 partitions with one group each, from the first read-only source topic to the last writable copy. Failback: a topic of 2 GB that got 1,000 records on each side after a failover, from the approval until the copy is complete. MirrorMaker 2 has neither.",
         run: switches::run,
+    },
+    Case {
+        number: "28b",
+        name: "distant-link",
+        about: "A mirror link with default settings copies one partition of 500 MB, in 128 KiB batches, over 200 Mbit/s with a round trip of 100 ms and an MTU of 1500. Rates count from the first copied record, for at most 30 seconds, as shares of a plain TCP stream over the same line.",
+        run: distant_link::run,
     },
     Case {
         number: "29",

@@ -62,6 +62,7 @@ const PARTS: [(&str, &[&str]); 8] = [
             "workers",
             "mirror",
             "switches",
+            "distant-link",
             "registry",
         ],
     ),

@@ -1,8 +1,8 @@
 //! The targets of the benchmarks. No test asserts them.
 
 use super::{
-    connections, events, isolation, logs, mirror, nearest_replica, rebalances, registry, replication,
-    share_groups, switches, tiered, transactions,
+    connections, distant_link, events, isolation, logs, mirror, nearest_replica, rebalances, registry,
+    replication, share_groups, switches, tiered, transactions,
 };
 
 /// The bound for one of Ottla's figures.
@@ -81,6 +81,11 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("28", mirror::MEMORY_TARGET_DOWN[1], Is(64.0)),
     ("28a", switches::OUTAGE, Is(3.0)),
     ("28a", switches::COPIED, Is(1100.0)),
+    ("28b", distant_link::SHARE[0], AtLeast(70.0)),
+    ("28b", distant_link::SHARE[1], AtLeast(70.0)),
+    ("28b", distant_link::SHARE[2], AtLeast(70.0)),
+    ("28b", distant_link::SHARE[3], AtLeast(70.0)),
+    ("28b", distant_link::KAFKA_SHARE[0], AtLeast(70.0)),
     ("29", rebalances::LARGE_GROUP_AT_DEFAULTS[0], TimesKafka(1.0)),
     ("30", isolation::LATENCY_RATIO, Is(1.5)),
     ("30", isolation::CPU_RATIO, Is(1.5)),

@@ -3,7 +3,7 @@
 use super::Stage;
 use crate::harness::need::Need::{
     Browser, Clippy, Cmake, Curl, Cxx, Git, Go, Java, Kerberos, Kubernetes, Lua, Micromamba, Openssl, Podman,
-    Prometheus, Python, Root, Rustfmt, ShellCheck,
+    Prometheus, Python, Root, Rustfmt, Samba, ShellCheck,
 };
 
 // Name, seconds on two cores, description, needs, function. The gate's seconds are from one run, with the tests compiled
@@ -48,6 +48,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("mirror", 38, "mirror links from Apache Kafka: offsets, promotion, MirrorMaker 2's formats", &[Java], super::mirror::run),
     Stage::extra("mirror-drill", 100, "promotion, failover and both ways back under a Kafka Streams application", &[Java], super::mirror_drill::run),
     Stage::extra("kerberos-migration", 120, "a link migrates from a Kerberised Apache Kafka: expiring tickets, a KDC outage, a new keytab", &[Java, Kerberos], super::kerberos_migration::run),
+    Stage::extra("active-directory", 40, "Samba as a domain controller: a keytab that names the account; a link to another realm", &[Kerberos, Samba, Root], super::active_directory::run),
     Stage::extra("mirror-peers", 240, "mirror links with MirrorMaker 2, Kafka 2.8, Apache Kafka as the target, TLS and killed workers", &[Java], super::mirror_peers::run),
     Stage::extra("compat-librdkafka", 100, "librdkafka's own tests; with --full also those of its share consumer", &[Cmake, Root], super::compat_librdkafka::run),
     Stage::extra("compat-franz-go", 90, "franz-go's own tests", &[Go, Root], super::compat_franz_go::run),
@@ -56,6 +57,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("tiered", 28, "tiered storage on MinIO: reads, a new replica, an outage; with --full also a directory and Azurite (Node.js)", &[Java, Curl, Micromamba], super::tiered::run),
     Stage::gate("backup", 15, "a cluster is restored from its bucket alone; with --full also MinIO, kills, a takeover and corrupt objects", &[Java, Curl, Micromamba], super::backup::run),
     Stage::gate("slow-disks", 18, "stalled writes delay only their partitions, and cause no election", &[Root], super::slow_disks::run),
+    Stage::gate("wan", 27, "three nodes and two mirror links across delay and packet loss; with --full also kills, an outage and 300 kB/s", &[Root], super::wan::run),
     Stage::extra("cluster", 380, "three nodes under kills, partitions, power cuts and bad disks; mixed with Apache Kafka", &[Java, Root], super::cluster::run),
     Stage::extra("streams", 180, "a Kafka Streams word count stays exact with both group protocols, while its instances and the brokers are killed", &[Java, Root], super::streams::run),
     Stage::extra("connect", 90, "an exactly-once source of Kafka Connect, while its workers and the brokers are killed", &[Java, Root], super::connect::run),

@@ -27,8 +27,13 @@ impl Network {
         let network = Network { holder: hold(context, "network")? };
         let lines = "link set lo up\nlink add bridge type bridge\naddress add 10.0.0.254/24 dev bridge\n\
                      link set bridge up\n";
-        ip(network.command("ip"), lines)?;
+        network.configure(lines)?;
         Ok(network)
+    }
+
+    /// Runs commands of `ip`, one on each line, in this network.
+    pub fn configure(&self, lines: &str) -> Result<()> {
+        ip(self.command("ip"), lines)
     }
 
     /// A command that runs in this network.
@@ -85,7 +90,7 @@ impl Host {
         let lines = format!(
             "link add {veth} type veth peer name eth0 netns {holder}\nlink set {veth} master bridge up\n"
         );
-        ip(network.command("ip"), &lines)?;
+        network.configure(&lines)?;
         let lines = format!("address add {}/24 dev eth0\nlink set lo up\nlink set eth0 up\n", host.address());
         ip(host.command("ip"), &lines)?;
         let rules = "add table ip faults\nadd chain ip faults input { type filter hook input priority 0; }\n";
