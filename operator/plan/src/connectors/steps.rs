@@ -91,11 +91,13 @@ impl KafkaConnector {
     fn changes(&self, live: &Live, is_valid: bool, workers: &Workers, now: Timestamp) -> Vec<Step> {
         let wanted = self.spec.state;
         let configures = is_valid && live.config() != self.config(workers);
+        // A longer wait than any backoff means that the clock has stepped back.
+        let is_due = |due: Timestamp| due <= now || due.duration_since(now) > BACKOFF_MAX;
         let restarts = is_valid
             && !configures
             && self.restarts_failures()
             && live.has(FAILED)
-            && next_restart(&self.status).is_none_or(|due| due <= now);
+            && next_restart(&self.status).is_none_or(is_due);
         let halts = match wanted {
             ConnectorState::Running => false,
             // What has failed cannot pause, but starts paused the next time.

@@ -144,6 +144,15 @@ fn restarts_back_off_until_the_connector_has_recovered() {
 }
 
 #[test]
+fn a_clock_that_steps_back_does_not_postpone_a_restart() {
+    let mut case = Case::ready();
+    case.report("RUNNING", &["FAILED"], "x");
+    assert_eq!(case.after(1).0, [Step::RestartFailed]);
+    assert_eq!(case.after(-3600).0, [Step::RestartFailed]);
+    assert_eq!(case.after(1).0, []);
+}
+
+#[test]
 fn a_failed_connector_with_an_invalid_config_can_be_stopped() {
     let mut case = Case::ready();
     case.report("FAILED", &["FAILED"], "x");

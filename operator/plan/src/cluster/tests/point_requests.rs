@@ -148,6 +148,15 @@ fn a_stop_gives_up_and_says_what_the_backup_lacks() {
 }
 
 #[test]
+fn a_clock_that_steps_back_does_not_block_a_stop() {
+    let mut world = stopping(backed_up());
+    for (minute, health) in [(50, WAITS), (1, STOPPED)] {
+        settle(&mut world, minute, &accepted());
+        assert_eq!(world.health(), health);
+    }
+}
+
+#[test]
 fn a_stop_waits_only_briefly_for_brokers_that_are_down() {
     let mut world = stopping(backed_up());
     lose_pods(&mut world);
