@@ -205,6 +205,17 @@ spec:
                 - Retain
                 - Delete
                 type: string
+              durability:
+                description: |-
+                  With `Fsync`, every acknowledged record, offset and transaction survives a power loss of all nodes, and each write
+                  waits for the disks of all in-sync replicas. A change triggers a rolling restart of the brokers. If not set,
+                  `Replication`.
+                  Replication: With `acks=all`, all in-sync replicas have the write in memory, as in Apache Kafka.
+                  Fsync: All in-sync replicas have the write on their disks.
+                enum:
+                - Replication
+                - Fsync
+                type: string
               features:
                 additionalProperties:
                   maximum: 255
@@ -301,6 +312,13 @@ spec:
                     authentication:
                       description: How clients authenticate. If not set, every client is the user `ANONYMOUS`.
                       properties:
+                        account:
+                          description: |-
+                            For `kerberos`: the Active Directory account that has the brokers' service principal names, without its realm. The
+                            keytab then needs only that account's keys.
+                          maxLength: 64
+                          minLength: 1
+                          type: string
                         allowUnverifiedAudience:
                           description: |-
                             For `oauth`, instead of `audience`: if true, tokens are accepted with any `aud` claim or none. That
@@ -472,6 +490,10 @@ spec:
                         message: 'use only the first part of the brokers'' principals, such as kafka: letters, digits, ''.'', ''_'' and ''-'''
                         reason: FieldValueForbidden
                         rule: '!has(self.serviceName) || self.serviceName.matches(''^[A-Za-z0-9._-]*$'')'
+                      - fieldPath: .account
+                        message: set it only for type kerberos, to an account's name without its realm, such as svc-kafka
+                        reason: FieldValueForbidden
+                        rule: '!has(self.account) || self.type == ''kerberos'' && self.account.matches(''^[A-Za-z0-9._-]*[$]?$'')'
                       - fieldPath: .principalToLocalRules
                         message: write one rule in each entry, DEFAULT or RULE:[n:format](regex)s/from/to/, without a comma
                         reason: FieldValueForbidden
