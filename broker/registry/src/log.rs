@@ -32,7 +32,7 @@ struct Shared<E: Env> {
     partition: TopicPartition,
     replication_factor: Option<i16>,
     /// The view that is being brought up to date, and the number of the last round that did so.
-    reading: tokio::sync::Mutex<(View, u64)>,
+    reading: Arc<tokio::sync::Mutex<(View, u64)>>,
     rounds_begun: AtomicU64,
     /// The view at the end of the last round; `None` before the first.
     published: Mutex<Option<Arc<View>>>,
@@ -114,10 +114,21 @@ impl<E: Env> Log<E> {
     /// Concurrent callers share a round, but only one that began after they arrived.
     async fn catch_up(&self) -> std::result::Result<Arc<View>, ClientError> {
         let begun_before = self.0.rounds_begun.load(Ordering::SeqCst);
-        let mut reading = self.0.reading.lock().await;
+        let mut reading = Arc::clone(&self.0.reading).lock_owned().await;
         if let Some(view) = self.last_view().filter(|_| reading.1 > begun_before) {
             return Ok(view);
         }
+
+        // The round outlives its caller. On a slow line, one fetch can take longer than any caller waits.
+        let (sender, ended) = tokio::sync::oneshot::channel();
+        let log = self.clone();
+        self.client().env().spawn("registry-read", async move {
+            let _ = sender.send(log.run_round(&mut reading).await);
+        });
+        ended.await.unwrap_or(Err(ClientError::ShutDown))
+    }
+
+    async fn run_round(&self, reading: &mut (View, u64)) -> std::result::Result<Arc<View>, ClientError> {
         let round = self.0.rounds_begun.fetch_add(1, Ordering::SeqCst) + 1;
         self.read_to_end(&mut reading.0).await?;
         reading.1 = round;

@@ -69,6 +69,9 @@ impl<E: Env> Log<E> {
             let position = self.offset(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
             *view = View { topic_id: Some(topic_id), position, ..View::default() };
         }
+
+        let env = self.client().env();
+        let mut advanced_at = env.now();
         while view.position < end {
             let fetched = self.client().fetch_batches(&self.0.partition, view.position).await?;
             let corrupt = |error: records::BatchError| ClientError::Corrupt {
@@ -78,10 +81,18 @@ impl<E: Env> Log<E> {
             for batch in fetched.committed_batches().map_err(corrupt)? {
                 self.apply_batch(view, &batch);
             }
-            if fetched.next_offset <= view.position {
-                self.client().env().sleep(RETRY_INTERVAL).await;
+
+            if fetched.next_offset > view.position {
+                view.position = fetched.next_offset;
+                advanced_at = env.now();
+            } else if env.now() < advanced_at + super::READ_LIMIT {
+                env.sleep(RETRY_INTERVAL).await;
+            } else {
+                return Err(ClientError::NotAvailable(format!(
+                    "its leader returns no records at offset {}, although it ended at {end}",
+                    view.position
+                )));
             }
-            view.position = view.position.max(fetched.next_offset);
         }
         Ok(())
     }

@@ -127,6 +127,22 @@ fn a_registry_writes_after_a_pause_and_after_its_records_were_deleted() {
 }
 
 #[test]
+fn a_registry_loads_its_topic_over_a_line_on_which_one_fetch_outlasts_a_request() {
+    with_clusters(1, 1, async |a, _| {
+        let near = replica(a, "near");
+        for number in 0..200 {
+            add(&near, number).await.unwrap();
+        }
+
+        let distant = replica(a, "distant");
+        a.world.host("distant").limit_line(&a.hosts[0], Some(2000));
+        assert!(ids(&distant).await.is_err(), "the line is too fast to show anything");
+        a.world.sleep(60 * SECOND).await;
+        assert_eq!(ids(&distant).await.unwrap().len(), 200);
+    });
+}
+
+#[test]
 fn a_standby_serves_the_copy_and_takes_writes_after_a_switch() {
     for (state, reached) in [("Promoted", TopicState::Promoted), ("FailedOver", TopicState::FailedOver)] {
         with_clusters(1, 1, async |a, b| {
