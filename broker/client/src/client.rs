@@ -24,7 +24,7 @@ pub(crate) use calls::{Outcomes, Route};
 pub use pool::Lane;
 
 use crate::metadata::{Metadata, Topic};
-use crate::retry::{Attempts, LastRetried};
+use crate::retry::{Attempts, LastRetried, RECEIVING_PAUSE_MAX};
 use crate::{ClientConfig, ClientError, Connection};
 use pool::Pool;
 
@@ -309,7 +309,16 @@ impl<E: Env> Client<E> {
 
     /// The attempts of a call that has its own deadline.
     pub(crate) fn attempts_within(&self, what: &'static str, limit: Duration) -> Attempts {
-        Attempts::new(self.env(), self.config(), what, limit, Arc::clone(&self.inner.last_retried))
+        let inner = Arc::clone(&self.inner);
+        let is_receiving = Box::new(move || inner.pool.is_receiving(RECEIVING_PAUSE_MAX));
+        Attempts::new(
+            self.env(),
+            self.config(),
+            what,
+            limit,
+            Arc::clone(&self.inner.last_retried),
+            is_receiving,
+        )
     }
 
     /// The timeout of the next request of a call.

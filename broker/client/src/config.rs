@@ -17,8 +17,8 @@ pub struct ClientConfig {
     pub request_timeout: Duration,
     /// How long a call with all its retries may take.
     pub deadline: Duration,
-    /// How long after the deadline a running attempt is abandoned. With `None` it runs until its own connection and
-    /// request timeouts.
+    /// How long after the deadline a running attempt is abandoned, unless a response is arriving. With `None` it runs
+    /// until its own connection and request timeouts.
     pub deadline_grace: Option<Duration>,
     /// How long connecting to any broker waits for one address before it also tries the next. With `None` it tries one
     /// at a time.
@@ -40,6 +40,16 @@ pub struct ClientConfig {
     pub lower_epochs_after: Duration,
     /// The most coordinators in the cache.
     pub coordinators_max: usize,
+}
+
+impl ClientConfig {
+    /// The request timeout, shortened so that a silent connection is replaced well within `deadline`.
+    pub fn request_timeout_within(&self, deadline: Duration) -> Duration {
+        const ATTEMPT_COUNT: u32 = 3;
+        const SHORTENED_MIN: Duration = Duration::from_secs(5);
+
+        self.request_timeout.min((deadline / ATTEMPT_COUNT).max(SHORTENED_MIN))
+    }
 }
 
 impl Default for ClientConfig {

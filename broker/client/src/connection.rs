@@ -25,6 +25,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::{Conn, Env, Net};
+use futures::FutureExt;
+use model::Instant;
 use tokio::sync::{OwnedSemaphorePermit, TryAcquireError, mpsc, oneshot};
 use wire::{Chunk, frame};
 
@@ -32,12 +34,14 @@ pub use sasl::{Sasl, TicketSource, TokenSource};
 pub use versions::ApiVersions;
 
 use crate::ClientError;
-use shared::{Pending, Shared};
+use shared::{OneWay, Pending, Shared};
 use silence::Timeout;
 use tasks::{read_frames, write_frames};
 
 /// How long a connection may stay silent after [`Connection::send`] has found all its in-flight slots taken.
 const FULL_SILENCE_MAX: Duration = Duration::from_secs(30);
+/// A request without a response gets a timeout if it has not been written after this time.
+const WRITE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The settings of a connection.
 #[derive(Clone, Debug)]
@@ -228,6 +232,18 @@ impl<E: Env> Connection<E> {
         self.handle.shared.state.lock().closed.is_some()
     }
 
+    /// When bytes last arrived, or a backlog of written bytes last shrank.
+    pub(crate) fn last_progress(&self) -> Instant {
+        self.handle.shared.state.lock().silence.last_progress()
+    }
+
+    /// Whether a response is arriving: it is incomplete, and has grown within `period`.
+    pub fn is_receiving(&self, period: Duration) -> bool {
+        let now = self.handle.env.now();
+        let state = self.handle.shared.state.lock();
+        state.is_mid_response && now <= state.silence.last_progress() + period
+    }
+
     /// Closes the connection. In-flight requests fail with [`ClientError::Closed`].
     pub fn close(&self) {
         self.handle.shared.close("closed by this client");
@@ -279,10 +295,41 @@ impl<E: Env> Connection<E> {
         request: &R,
         version: i16,
     ) -> Result<(), ClientError> {
+        self.send_one_way(request, version).map(drop)
+    }
+
+    /// Like [`Connection::send_without_response`]. The result is for [`Connection::wait_until_written`].
+    pub(crate) fn send_one_way<R: wire::Request>(
+        &self,
+        request: &R,
+        version: i16,
+    ) -> Result<oneshot::Receiver<()>, ClientError> {
         let slot = self.handle.try_slot::<R>(FULL_SILENCE_MAX)?;
+        let (written, is_written) = oneshot::channel();
+
         let mut state = self.handle.shared.state.lock();
         let chunks = self.handle.encode(request, version, state.next_correlation_id)?;
-        state.push(chunks, Some(slot))
+        state.push(chunks, Some(OneWay { slot, written }))?;
+        Ok(is_written)
+    }
+
+    /// Waits until the kernel has a request, and so sends it even if this process exits. The connection is closed if it
+    /// stays silent for `limit` before that.
+    pub(crate) async fn wait_until_written<R: wire::Request>(
+        &self,
+        is_written: oneshot::Receiver<()>,
+        limit: Duration,
+    ) -> Result<(), ClientError> {
+        let Handle { env, shared, .. } = &*self.handle;
+        let mut is_written = is_written.fuse();
+        loop {
+            futures::select_biased! {
+                written = is_written => return written.map_err(|_| shared.close_reason()),
+                () = shared.closed().fuse() => return Err(shared.close_reason()),
+                // Each request before this one ends that timeout, so it is set repeatedly.
+                () = env.sleep(WRITE_CHECK_INTERVAL).fuse() => shared.limit_wait_for_slot(self.handle.timeout::<R>(limit)),
+            }
+        }
     }
 
     /// The former name of [`Connection::send_without_response`].

@@ -380,7 +380,8 @@ impl<E: Env> Heartbeats<E> {
             ..self.request.clone()
         };
         let route = Route::Coordinator(&self.config.group_id, Lane::Group);
-        let limit = self.config.session_timeout.min(self.client.config().request_timeout);
+        let session_timeout = self.config.session_timeout;
+        let limit = self.client.config().request_timeout_within(session_timeout).min(session_timeout);
         let response = self.client.call_once(route, i16::MAX, build, limit).await?;
         ClientError::check(|| format!("group {}", self.config.group_id), response.error_code, None)
     }

@@ -64,7 +64,8 @@ pub struct ProducerConfig {
     pub buffer_bytes_max: usize,
     /// The most in-flight requests per broker, at most 5.
     pub in_flight_max: usize,
-    /// How long a record may take after [`Producer::send`], including retries.
+    /// How long a record may take after [`Producer::send`], including retries. The time does not count in
+    /// which it waits behind requests that are moving.
     pub delivery_timeout: Duration,
 }
 

@@ -14,6 +14,9 @@ use crate::{ClientConfig, ClientError, RetryClass};
 /// The most recent error that any call of a client retried.
 pub(crate) type LastRetried = Arc<Mutex<Option<ClientError>>>;
 
+/// A response is arriving if it has grown within this time.
+pub(crate) const RECEIVING_PAUSE_MAX: Duration = Duration::from_secs(2);
+
 /// The attempts of one call: counts them, backs off between them, and stops at the deadline.
 pub(crate) struct Attempts {
     what: &'static str,
@@ -27,6 +30,8 @@ pub(crate) struct Attempts {
     /// The error of the previous attempt.
     previous: Option<ClientError>,
     last_retried: LastRetried,
+    /// Whether a response is arriving on one of the client's connections.
+    is_receiving: Box<dyn Fn() -> bool + Send + Sync>,
 }
 
 impl Attempts {
@@ -37,6 +42,7 @@ impl Attempts {
         what: &'static str,
         limit: Duration,
         last_retried: LastRetried,
+        is_receiving: Box<dyn Fn() -> bool + Send + Sync>,
     ) -> Self {
         Self {
             what,
@@ -49,6 +55,7 @@ impl Attempts {
             grace: config.deadline_grace,
             previous: None,
             last_retried,
+            is_receiving,
         }
     }
 
@@ -68,13 +75,21 @@ impl Attempts {
     pub(crate) async fn bounded<E: Env, T>(
         &self,
         env: &E,
-        step: Pin<&mut impl Future<Output = T>>,
+        mut step: Pin<&mut impl Future<Output = T>>,
     ) -> Option<T> {
         let Some(grace) = self.grace else { return Some(step.await) };
         if self.previous.is_some() && env.now() >= self.deadline {
             return None;
         }
-        env::timeout(env, (self.deadline + grace).saturating_since(env.now()), step).await
+
+        let mut limit = (self.deadline + grace).saturating_since(env.now());
+        loop {
+            let output = env::timeout(env, limit, step.as_mut()).await;
+            if output.is_some() || !(self.is_receiving)() {
+                return output;
+            }
+            limit = RECEIVING_PAUSE_MAX;
+        }
     }
 
     /// The time until the deadline, at most `limit`.
@@ -128,7 +143,14 @@ mod tests {
         let run = |env| async move {
             let config = ClientConfig { deadline_grace: Some(Duration::ZERO), ..Default::default() };
             let limit = Duration::from_millis(1);
-            let mut attempts = Attempts::new(&env, &config, "OffsetFetch", limit, LastRetried::default());
+            let mut attempts = Attempts::new(
+                &env,
+                &config,
+                "OffsetFetch",
+                limit,
+                LastRetried::default(),
+                Box::new(|| false),
+            );
             let route = Route::Coordinator("g", crate::Lane::Shared);
             let error =
                 attempts.run::<_, ()>(&env, route, std::pin::pin!(std::future::pending())).await.unwrap_err();

@@ -163,7 +163,9 @@ async fn consume(env: Machine, args: &Consume) -> Outcome {
     #[cfg(feature = "schemas")]
     let decoding =
         registry.map(|registry| Decoding::new(registry, args.keys || args.output != RecordFormat::Text));
-    let client = args.connect.client(env.clone())?;
+    let client = args.connect.client_with(env.clone(), |config| {
+        config.request_timeout = config.request_timeout_within(config.deadline);
+    })?;
     let subject = format!(
         "the metadata and offsets of {} from {}",
         args.topics.join(","),

@@ -62,6 +62,14 @@ impl<E: Env> Pool<E> {
         self.opened.load(Ordering::Relaxed)
     }
 
+    /// Whether any connection [is receiving](Connection::is_receiving).
+    pub(super) fn is_receiving(&self, period: Duration) -> bool {
+        let slots = self.slots.lock();
+        // A slot that is locked is connecting.
+        let mut connections = slots.values().filter_map(|slot| slot.try_lock().ok()?.connection.clone());
+        connections.any(|connection| connection.is_receiving(period))
+    }
+
     pub(super) async fn node(&self, broker: &Broker, lane: Lane) -> Result<Connection<E>, ClientError> {
         self.get(Target::Node(broker.id, lane), &broker.host, broker.port).await
     }

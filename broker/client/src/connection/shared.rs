@@ -28,9 +28,11 @@ pub(super) struct Shared {
 pub(super) struct State {
     pub(super) next_correlation_id: i32,
     pub(super) pending: VecDeque<Pending>,
-    /// The timeout of a request that has found all slots taken, until one is free.
+    /// The timeout of a request that has found all slots taken, or that waits to be written. It ends when a slot is free.
     pub(super) slot_timeout: Option<Timeout>,
     pub(super) silence: Silence,
+    /// Whether a part of a response has arrived, and the rest has not.
+    pub(super) is_mid_response: bool,
     /// `None` once closed.
     outgoing: Option<mpsc::Sender<Outgoing>>,
     pub(super) closed: Option<ClientError>,
@@ -45,10 +47,16 @@ pub(super) struct Pending {
     pub(super) _slot: OwnedSemaphorePermit,
 }
 
-/// A frame queued for writing. A request that gets no response holds its slot until it is written.
+/// A frame queued for writing.
 pub(super) struct Outgoing {
     pub(super) chunks: Vec<Chunk>,
-    pub(super) slot: Option<OwnedSemaphorePermit>,
+    pub(super) one_way: Option<OneWay>,
+}
+
+/// A request that gets no response. It holds its slot until it is written.
+pub(super) struct OneWay {
+    pub(super) slot: OwnedSemaphorePermit,
+    pub(super) written: oneshot::Sender<()>,
 }
 
 impl Shared {
@@ -180,18 +188,14 @@ impl Shared {
 
 impl State {
     /// Queues a frame for the writer and advances the correlation id.
-    pub(super) fn push(
-        &mut self,
-        chunks: Vec<Chunk>,
-        slot: Option<OwnedSemaphorePermit>,
-    ) -> Result<(), ClientError> {
+    pub(super) fn push(&mut self, chunks: Vec<Chunk>, one_way: Option<OneWay>) -> Result<(), ClientError> {
         let Some(outgoing) = &self.outgoing else {
             return Err(self.closed.clone().unwrap_or(ClientError::ShutDown));
         };
 
         // Each queued frame holds an in-flight slot, and the channel has the same capacity, so it is never full. It is
         // closed only if the environment dropped the writer task.
-        outgoing.try_send(Outgoing { chunks, slot }).map_err(|_| ClientError::ShutDown)?;
+        outgoing.try_send(Outgoing { chunks, one_way }).map_err(|_| ClientError::ShutDown)?;
         self.next_correlation_id = self.next_correlation_id.wrapping_add(1) & i32::MAX;
         self.slot_timeout = None;
         Ok(())

@@ -33,6 +33,10 @@ impl Silence {
         self.next_check
     }
 
+    pub(super) fn last_progress(&self) -> Instant {
+        self.last_progress
+    }
+
     pub(super) fn record_progress(&mut self, now: Instant) {
         self.last_progress = now;
     }

@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use wire::Chunk;
 use wire::frame::{self, SIZE_PREFIX_BYTES};
 
-use super::shared::{Outgoing, Shared};
+use super::shared::{OneWay, Outgoing, Shared};
 use super::tls_failure;
 use crate::ClientError;
 
@@ -53,7 +53,7 @@ async fn write_until_closed<E: Env>(
     mut writer: Writer<E>,
     frames: &mut mpsc::Receiver<Outgoing>,
 ) -> io::Result<()> {
-    while let Some(Outgoing { chunks, slot }) = frames.recv().await {
+    while let Some(Outgoing { chunks, one_way }) = frames.recv().await {
         let parts = chunks.into_iter().map(|chunk| match chunk {
             Chunk::Bytes(bytes) => Ok(Part::Bytes(bytes)),
             Chunk::External { .. } => Err(io::Error::other("records outside memory in a request")),
@@ -61,9 +61,10 @@ async fn write_until_closed<E: Env>(
         let parts = parts.collect::<io::Result<Vec<_>>>()?;
         writer.write(parts).await?;
 
-        if let Some(slot) = slot {
+        if let Some(OneWay { slot, written }) = one_way {
             drop(slot);
             shared.state.lock().slot_timeout = None;
+            let _ = written.send(());
         }
     }
     Ok(())
@@ -125,6 +126,7 @@ impl<E: Env> Responses<E> {
                 Ok(missing_bytes) => missing_bytes,
                 Err(error) => return error,
             };
+            shared.state.lock().is_mid_response = !self.buffer.is_empty();
             if self.buffer.capacity() - self.buffer.len() < missing_bytes {
                 self.buffer.reserve(missing_bytes.clamp(READ_BYTES_MIN, READ_AHEAD_BYTES_MAX));
             }

@@ -110,6 +110,8 @@ struct Queue {
     /// Batches from this id on need a new epoch.
     gap: Option<u64>,
     not_before: Instant,
+    /// When the batches ahead of the waiting ones last moved. The delivery timeout counts from then.
+    last_progress: Instant,
     /// The most recent failure since the last acknowledgement.
     last_error: Option<ClientError>,
     /// The last time that a batch was due, the partition had no known leader.
@@ -317,6 +319,7 @@ impl Accumulator {
             Action::Acked(acked) => {
                 queue.is_acknowledged = self.config.idempotent;
                 queue.last_error = None;
+                queue.last_progress = now;
                 self.released_bytes += batch.finish(Ok(acked));
             }
             Action::Retry(error) => {
@@ -368,12 +371,30 @@ impl Accumulator {
         }
     }
 
+    /// Records when the requests to each partition's leader last moved, so that no batch expires only because it waits for
+    /// its turn on a slow line. That does not help a partition whose last attempt has failed.
+    pub(super) fn record_progress(
+        &mut self,
+        progress_of_leader: impl Fn(&TopicPartition) -> Option<Instant>,
+    ) {
+        for (partition, queue) in &mut self.queues {
+            let is_waiting = !queue.waiting.is_empty() || queue.collecting.is_some();
+            if is_waiting
+                && queue.last_error.is_none()
+                && let Some(progress) = progress_of_leader(partition)
+            {
+                queue.last_progress = queue.last_progress.max(progress);
+            }
+        }
+    }
+
     /// Fails the batches that exceed the delivery timeout. In-flight batches are skipped, since their requests time out.
     pub(super) fn expire(&mut self, now: Instant) {
         let limit = self.config.delivery_timeout;
         let lacks_identity = self.config.idempotent && self.identity.is_none();
         for (partition, queue) in &mut self.queues {
-            let is_expired = |batch: &Batch| batch.created_at + limit <= now;
+            let last_progress = queue.last_progress;
+            let is_expired = |batch: &Batch| batch.created_at.max(last_progress) + limit <= now;
             let expired = |queue: &Queue| ClientError::DeliveryTimeout {
                 partition: partition.to_string(),
                 limit,
@@ -405,7 +426,8 @@ impl Accumulator {
         let of_queue = |queue: &Queue| {
             let linger = queue.collecting.as_ref().map(|batch| batch.created_at + self.config.linger);
             let oldest = queue.waiting.front().or(queue.collecting.as_ref());
-            let expiry = oldest.map(|batch| batch.created_at + self.config.delivery_timeout);
+            let expiry =
+                oldest.map(|batch| batch.created_at.max(queue.last_progress) + self.config.delivery_timeout);
             let backoff = oldest.map(|_| queue.not_before);
             [linger, expiry, backoff].into_iter().flatten().filter(|at| *at > now).min()
         };

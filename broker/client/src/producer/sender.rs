@@ -99,13 +99,19 @@ impl<E: Env> Sender<E> {
     fn start_ready(&mut self, now: Instant) -> Option<Instant> {
         let shared = Arc::clone(&self.shared);
         let mut state = shared.state.lock();
+        let metadata = shared.client.metadata();
+        state.accumulator.record_progress(|partition| {
+            let (leader, _) = metadata.leader(&partition.topic, partition.partition)?;
+            let node = self.nodes.get(&leader).filter(|node| node.in_flight_count > 0)?;
+            Some(node.connection.as_ref()?.last_progress())
+        });
         state.accumulator.expire(now);
+
         if state.accumulator.needs_identity(now) && !self.is_initializing {
             self.is_initializing = true;
             self.events.push(init_producer_id(Arc::clone(&shared)));
         }
         let due = state.accumulator.due(now);
-        let metadata = shared.client.metadata();
         let mut leaderless: BTreeSet<String> = BTreeSet::new();
         let mut by_leader: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
         for partition in due {
@@ -270,7 +276,7 @@ fn send<E: Env>(
 ) -> BoxFuture<'static, Event<E>> {
     let metadata = shared.client.metadata();
     let acks = shared.config.acks;
-    let limit = shared.client.config().request_timeout;
+    let limit = shared.client.config().request_timeout_within(shared.config.delivery_timeout);
     let mut sent = Sent { node, batches: Vec::new(), names: BTreeMap::new() };
     let mut topics: BTreeMap<String, TopicProduceData> = BTreeMap::new();
     for batch in batches {
@@ -295,8 +301,12 @@ fn send<E: Env>(
     let version_max = if sent.names.contains_key(&Uuid::ZERO) { NAMED_VERSION_MAX } else { i16::MAX };
     let version = connection.version_of::<ProduceRequest>(version_max);
     if acks == Acks::None {
-        let result = version.and_then(|version| connection.send_without_response(&request, version));
-        return async move { Event::Responded(sent, result.map(|()| ProduceResponse::default())) }.boxed();
+        let queued = version.and_then(|version| connection.send_one_way(&request, version));
+        let connection = connection.clone();
+        let written = async move { connection.wait_until_written::<ProduceRequest>(queued?, limit).await };
+        return written
+            .map(|result| Event::Responded(sent, result.map(|()| ProduceResponse::default())))
+            .boxed();
     }
     let response = version.and_then(|version| connection.send(&request, version));
     let connection = connection.clone();
