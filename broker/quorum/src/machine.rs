@@ -176,6 +176,8 @@ pub enum Event {
     SnapshotInstalled(SnapshotId, VoterSet),
     /// The given node's port no longer accepts connections: its process has exited.
     ProcessExited(NodeId),
+    /// A response of the given node is arriving. On a slow line, that takes longer than the fetch timeout.
+    ResponseArriving(NodeId),
     /// A bootstrap server has named the leader of its epoch. Ignored unless that epoch is newer than this node's.
     LeaderFound {
         /// The bootstrap server's epoch.
@@ -445,6 +447,13 @@ impl Quorum {
             Event::SnapshotFetched { is_complete: false, .. } => self.finish_fetch(true, now),
             Event::SnapshotPartFetched => {
                 if let Role::Follower(follower) = &mut self.role {
+                    follower.until = now + self.config.timeouts.fetch;
+                }
+            }
+            Event::ResponseArriving(from) => {
+                if let Role::Follower(follower) = &mut self.role
+                    && follower.leader == from
+                {
                     follower.until = now + self.config.timeouts.fetch;
                 }
             }

@@ -280,6 +280,12 @@ impl<E: Env> Membership<E> {
                         );
                     }
                 }
+                Some(Err(RecordError::NotLeader)) if was_connected => {
+                    tracing::warn!(
+                        error = "it has changed, or this node has lost contact with it",
+                        "failed to send a heartbeat to the active controller; retrying. Check the controller quorum"
+                    )
+                }
                 Some(Err(error)) if was_connected => {
                     tracing::warn!(%error,
                         "failed to send a heartbeat to the active controller; retrying. Check the controller quorum")

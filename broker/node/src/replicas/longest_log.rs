@@ -22,7 +22,7 @@ use wire::{AlterPartitionRequest, ListOffsetsRequest};
 use super::peers::connect;
 use super::remote_recovery::RemoteRecovery;
 use super::{ANY_REPLICA, LATEST, Logs};
-use crate::context::NodeContext;
+use crate::context::{NodeContext, PeerFailures};
 use crate::logs::LogOwner;
 use crate::raft::{ControllerChannel, MetadataCache};
 
@@ -44,6 +44,7 @@ pub(super) struct LogComparison<E: Env> {
     controller: Arc<ControllerChannel<E>>,
     /// Notified when a partition waits for a comparison.
     pub(super) due: Notify,
+    failures: PeerFailures,
 }
 
 impl<E: Env> LogComparison<E> {
@@ -61,6 +62,7 @@ impl<E: Env> LogComparison<E> {
             remote_recovery,
             controller: Arc::clone(controller),
             due: Notify::new(),
+            failures: PeerFailures::new("log-comparison"),
         }
     }
 
@@ -103,6 +105,7 @@ impl<E: Env> LogComparison<E> {
         let results = join_all(others.iter().map(|other| self.log_ends(&image, *other))).await;
         let mut ends: BTreeMap<NodeId, LogEnds> = BTreeMap::new();
         for (other, result) in others.iter().zip(results) {
+            self.failures.record(*other, &result, self.node.env.now());
             match result {
                 Ok(result) => drop(ends.insert(*other, result)),
                 Err(error) => {

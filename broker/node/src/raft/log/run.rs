@@ -31,6 +31,12 @@ const WRITE_RETRY: Duration = Duration::from_millis(100);
 /// How long a stopping leader may take to announce its resignation.
 const RESIGNATION_LIMIT: Duration = Duration::from_millis(500);
 
+/// How often the quorum is told that a response is still arriving.
+const ARRIVAL_CHECK_INTERVAL: Duration = Duration::from_millis(300);
+
+/// The backoff after a failed TLS handshake or login. It will fail again, and the peer logs each attempt.
+const AUTHENTICATION_BACKOFF: Duration = Duration::from_secs(1);
+
 /// A message to the quorum task.
 pub(super) enum QuorumInput {
     /// A request from another node.
@@ -347,6 +353,9 @@ impl<E: Env> Driver<E> {
                     if let Err(ClientError::Connect { is_refused: true, .. }) = response {
                         log.enqueue(QuorumInput::Event(Event::ProcessExited(to))).await;
                     }
+                    if let Err(ClientError::Authentication { .. }) = response {
+                        log.env.sleep(AUTHENTICATION_BACKOFF).await;
+                    }
                     log.enqueue(QuorumInput::Response { from: to, id, response: response.ok() }).await;
                     // Injects a delayed duplicate. A duplicate fetch would block later requests on the connection.
                     if !matches!(request, Request::Fetch { .. } | Request::ChangeVoters { .. })
@@ -544,20 +553,37 @@ impl<E: Env> MetadataLog<E> {
         Ok(levels.map_or(0..=0, |levels| levels.min_version..=levels.max_version))
     }
 
+    /// Waits for a response, and keeps the quorum from giving up on its sender while it is arriving.
+    pub(super) async fn await_response<T>(
+        &self,
+        from: NodeId,
+        connection: &Connection<E>,
+        mut response: std::pin::Pin<&mut impl Future<Output = T>>,
+    ) -> T {
+        loop {
+            if let Some(response) = env::timeout(&self.env, ARRIVAL_CHECK_INTERVAL, response.as_mut()).await {
+                return response;
+            }
+            if connection.is_receiving(ARRIVAL_CHECK_INTERVAL) {
+                self.enqueue(QuorumInput::Event(Event::ResponseArriving(from))).await;
+            }
+        }
+    }
+
     async fn send_request(&self, to: NodeId, request: &Request) -> Result<(Reply, Bytes), ClientError> {
         let result = async {
             let connection = self.connection(to, ConnectionKind::Quorum).await?;
             let learn = |node, address| self.peers.learn(node, address);
             let own = self.state.lock().quorum.endpoints().to_vec();
-            let (reply, records) = messages::send_request(
+            let exchange = messages::send_request(
                 &connection,
                 &self.cluster_id,
                 &own,
                 request,
                 self.peers.request_timeout,
                 learn,
-            )
-            .await?;
+            );
+            let (reply, records) = self.await_response(to, &connection, std::pin::pin!(exchange)).await?;
             if matches!(request, Request::Fetch { .. }) && reply.error.is_none() && reply.leader == Some(to) {
                 self.peers.mark_verified(to, &connection);
             }

@@ -137,10 +137,9 @@ impl<E: Env> MetadataLog<E> {
                     partitions: vec![partition],
                 }],
             };
-            let response = connection
-                .request(&request, self.peers.request_timeout)
-                .await
-                .map_err(|error| error.to_string())?;
+            let exchange = std::pin::pin!(connection.request(&request, self.peers.request_timeout));
+            let response =
+                self.await_response(from, &connection, exchange).await.map_err(|error| error.to_string())?;
             let part = response.topics.into_iter().flat_map(|topic| topic.partitions).next();
             let part = part.filter(|part| response.error_code == 0 && part.error_code == 0);
             let part =

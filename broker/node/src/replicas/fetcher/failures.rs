@@ -97,7 +97,7 @@ impl FetchFailures {
         if let Some(duration) = failure.streak.record_failure(now) {
             failure.error = Some(format!("cannot replicate partition {partition}: {error}"));
             tracing::warn!(%partition, leader = leader.0, failing_for_s = duration.as_secs(), error,
-                "cannot replicate a partition, so its replica falls behind; retrying. Check the leader's log");
+                "cannot replicate a partition, so its replica falls behind; retrying. Check the leader's log and its advertised address");
         }
     }
 

@@ -100,7 +100,11 @@ fn append<E: Env>(
     let work = async move {
         let processed =
             process_partition(&manager, &connection, &partition, following, data, precede_marker).await;
-        Vec::from_iter(processed.err().and_then(|reason| failed(&manager, &partition, following, &reason)))
+        let Err(reason) = processed else { return Vec::new() };
+
+        // The address may lead to another broker than the leader.
+        let reason = format!("{reason} (fetching from {})", connection.address());
+        Vec::from_iter(failed(&manager, &partition, following, &reason))
     };
     Job { kind: JobKind::Write { dir: requested.dir }, keys, work: work.boxed() }
 }

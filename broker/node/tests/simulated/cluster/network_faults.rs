@@ -66,6 +66,76 @@ fn a_slow_line_is_no_timeout() {
     });
 }
 
+/// Goal: a node receives a batch of metadata that takes its line many fetch timeouts.
+#[test]
+fn metadata_crosses_a_slow_line() {
+    let (world, hosts) = new_world(1, 300);
+    world.block_on(async {
+        let client = start_all(&world, &hosts).await;
+        let slow = client.describe_quorum().await.unwrap().leader.0 % 3 + 1;
+        hosts.iter().for_each(|other| hosts[slow as usize - 1].limit_line(other, Some(2000)));
+
+        let topic = CreateTopic {
+            name: TOPIC.to_owned(),
+            partition_count: Some(300),
+            replication_factor: Some(1),
+            ..CreateTopic::default()
+        };
+        client.create_topics(&[topic], false).await.remove(0).1.unwrap();
+        let end = client.describe_quorum().await.unwrap().high_watermark;
+        world.sleep(Duration::from_secs(60)).await;
+
+        let voters = client.describe_quorum().await.unwrap().voters;
+        assert!(voters.iter().all(|voter| voter.log_end_offset >= end), "{voters:?}");
+    });
+}
+
+/// Goal: records do not expire while they wait for a slow line, or because one connection has gone silent. With `acks=0`
+/// too, a producer may exit once they are reported.
+#[test]
+fn a_producer_delivers_more_than_its_line_carries_in_one_delivery_timeout() {
+    for acks in [client::Acks::All, client::Acks::None] {
+        let (world, hosts) = new_world(1, 600);
+        world.block_on(async {
+            let client = start_all(&world, &hosts).await;
+            create(&client, TOPIC, 3).await;
+            write(&client, TOPIC, 0..60).await;
+            let host = world.host("distant");
+            hosts.iter().for_each(|broker| host.limit_line(broker, Some(10_000)));
+            let distant = Client::new(host.boot(), client.config().clone()).unwrap();
+            let config = ProducerConfig {
+                acks,
+                delivery_timeout: Duration::from_secs(30),
+                ..ProducerConfig::default()
+            };
+            let producer = Producer::new(distant, config);
+
+            let mut deliveries = Vec::new();
+            for number in 60..300 {
+                let record = ProducerRecord {
+                    topic: TOPIC.to_owned(),
+                    partition: Some(PartitionIndex(number % PARTITION_COUNT)),
+                    key: Some(vec![0; 10_000].into()),
+                    value: Some(number.to_string().into()),
+                    ..ProducerRecord::default()
+                };
+                deliveries.push(producer.send(record).await.unwrap());
+            }
+            if acks == client::Acks::All {
+                world.sleep(Duration::from_secs(40)).await;
+                host.silence_connection(host.outgoing_connections().last().unwrap().0);
+            }
+            for delivery in deliveries {
+                delivery.wait().await.unwrap();
+            }
+
+            // Only what has left the process arrives.
+            host.lose_power();
+            read(&client, TOPIC, 0..300).await;
+        });
+    }
+}
+
 /// Goal: followers name the address that they cannot reach, in their logs and to clients, until it is corrected.
 #[test]
 fn a_follower_reports_why_it_cannot_fetch() {
