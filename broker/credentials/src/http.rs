@@ -2,7 +2,7 @@
 //! connection of its own, with the broker's TLS. It uses no proxy, and leaves timeouts and redirects to its caller.
 
 use bytes::Bytes;
-use env::machine::{Tls, connect_tcp};
+use env::machine::{AddressTrial, Tls, connect_tcp};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper::client::conn::http1::handshake;
@@ -44,7 +44,11 @@ trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// A connection on which nothing has been sent yet.
-pub struct Connection(Box<dyn Stream>);
+pub struct Connection {
+    stream: Box<dyn Stream>,
+    /// It passes with the header of the response.
+    trial: AddressTrial,
+}
 
 impl Connection {
     /// Connects. `tls` comes with the name that the server's certificate must have.
@@ -54,10 +58,13 @@ impl Connection {
     pub async fn open(address: impl ToSocketAddrs, tls: Option<(&Tls, &str)>) -> Result<Self, Error> {
         let addresses = lookup_host(address).await.map_err(Error::Connect)?.collect();
         let stream = connect_tcp(addresses).await.map_err(Error::Connect)?;
-        Ok(Self(match tls {
+
+        let trial = AddressTrial::begin(stream.peer_addr().ok());
+        let stream: Box<dyn Stream> = match tls {
             Some((tls, name)) => Box::new(tls.wrap(name, stream).await.map_err(Error::Connect)?),
             None => Box::new(stream),
-        }))
+        };
+        Ok(Self { stream, trial })
     }
 
     /// Sends a request that has a `Host` header, and reads a body of at most `bytes_max`. The body of a redirect is empty, and
@@ -72,9 +79,10 @@ impl Connection {
         bytes_max: usize,
     ) -> Result<Response<Vec<u8>>, Error> {
         let request = request.header(header::USER_AGENT, AGENT).body(Full::<Bytes>::from(body))?;
-        let (mut sender, connection) = handshake(TokioIo::new(self.0)).await?;
+        let (mut sender, connection) = handshake(TokioIo::new(self.stream)).await?;
         let response = async move {
             let mut response = sender.send_request(request).await?;
+            self.trial.pass();
             let body = match response.status() {
                 status if status.is_redirection() => Vec::new(),
                 status if status.is_success() => read_body(&mut response, bytes_max).await?,

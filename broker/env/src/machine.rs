@@ -31,6 +31,7 @@ use tokio::runtime::Handle;
 use threads::Runtimes;
 use volume::Volume;
 
+pub use address_order::AddressTrial;
 pub use disk::{MachineDisk, MachineFile, MachineLock};
 pub use net::{MachineConn, MachineListener, MachineNet, MachineReader, MachineWriter};
 pub use socket_buffers::{BufferSize, SocketSizes, limit_socket_buffers, set_socket_sizes};

@@ -87,7 +87,7 @@ impl ServicePrincipals {
         let source = listener.keytab().filter(|_| !self.missing.is_empty())?;
         Some(format!(
             "the keytab of listener {} has no AES key for {}, so clients cannot log in there: add the keys to \
-             Secret {}",
+             Secret {}; if they are those of one Active Directory account, name it in authentication.account",
             listener.name,
             listed(&self.missing),
             source.secret_name

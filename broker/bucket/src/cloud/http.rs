@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use credentials::{ReloadingTls, TlsSettings};
-use env::machine::{ClientAuth, Tls, TlsPolicy, connect_tcp};
+use env::machine::{AddressTrial, ClientAuth, Tls, TlsPolicy, connect_tcp};
 use env::{BucketError, WHOLE_OBJECT_BYTES_MAX};
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Body, Incoming};
@@ -116,12 +116,13 @@ impl Http {
             }
         }
 
-        let mut connection = self.open(uri, is_store).await?;
+        let (mut connection, trial) = self.open(uri, is_store).await?;
         let response = connection.send(request).await?;
+        trial.pass();
         Ok((connection, response))
     }
 
-    async fn open(&self, uri: &Uri, is_store: bool) -> Result<Connection, BoxError> {
+    async fn open(&self, uri: &Uri, is_store: bool) -> Result<(Connection, AddressTrial), BoxError> {
         let tls = if is_store {
             self.tls.clone()
         } else {
@@ -136,10 +137,11 @@ impl Http {
             _ => connect(host, port).await?,
         };
         let meter = SocketMeter::new(&stream)?;
+        let trial = AddressTrial::begin(stream.peer_addr().ok());
 
-        let Some(tls) = tls else { return Ok(handshake(stream, meter).await?) };
+        let Some(tls) = tls else { return Ok((handshake(stream, meter).await?, trial)) };
         let stream = tls.wrap(without_brackets(host), stream).await.map_err(with_own_keys)?;
-        Ok(handshake(stream, meter).await?)
+        Ok((handshake(stream, meter).await?, trial))
     }
 
     async fn exchange(

@@ -3,7 +3,7 @@
 use std::io;
 use std::time::Duration;
 
-use env::machine::connect_tcp;
+use env::machine::{AddressTrial, connect_tcp};
 use futures::stream::{FuturesUnordered, StreamExt};
 use security::kerberos::{
     KdcError, KdcOutcome, KdcRequest, Krb5Conf, MESSAGE_BYTES_MAX, Ticket, kdc_address,
@@ -92,8 +92,12 @@ async fn attempt<'a>(entry: &'a str, frame: &[u8]) -> (&'a str, io::Result<Vec<u
     let exchange = async {
         let addresses = lookup_host(kdc_address(entry).map_err(io::Error::other)?).await?.collect();
         let mut stream = connect_tcp(addresses).await?;
+
+        let trial = AddressTrial::begin(stream.peer_addr().ok());
         stream.write_all(frame).await?;
         let size = stream.read_u32().await? as usize;
+        trial.pass();
+
         if size > MESSAGE_BYTES_MAX {
             return Err(io::Error::other(format!(
                 "it is no KDC, or its response exceeds {MESSAGE_BYTES_MAX} bytes"

@@ -13,7 +13,8 @@ const FAILED_COUNT_MAX: usize = 256;
 static FAILED: Mutex<VecDeque<SocketAddr>> = Mutex::new(VecDeque::new());
 
 /// One step towards a working connection. Unless it has passed when it is dropped, its address has failed.
-pub(super) struct AddressTrial(Option<SocketAddr>);
+#[derive(Debug)]
+pub struct AddressTrial(Option<SocketAddr>);
 
 /// Keeps the resolver's order among the addresses that have never failed.
 pub(super) fn sort(addresses: &mut [SocketAddr]) {
@@ -23,11 +24,12 @@ pub(super) fn sort(addresses: &mut [SocketAddr]) {
 
 impl AddressTrial {
     /// `address` is `None` if there is no other to prefer.
-    pub(super) fn begin(address: Option<SocketAddr>) -> Self {
+    pub fn begin(address: Option<SocketAddr>) -> Self {
         Self(address)
     }
 
-    pub(super) fn pass(mut self) {
+    /// Ends the trial, because the peer has responded.
+    pub fn pass(mut self) {
         self.0 = None;
     }
 }

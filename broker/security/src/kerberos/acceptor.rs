@@ -179,6 +179,11 @@ impl Acceptor {
             return Ok(Kind::TicketPart.decode(&plain).ok_or(MALFORMED)?);
         }
         Err(match (exact, entries.first()) {
+            _ if holder.components.len() == 1 && !keytab.has_key_for(holder) => {
+                format!(
+                    "the broker's keytab has no key for its account {holder}; correct that name, or add its keys"
+                )
+            }
             _ if holder.components.len() == 1 => format!(
                 "the keys of account {holder} in the broker's keytab do not decrypt the ticket for {name} ({kind}, key \
                  version {version}); check that this account has that service principal name, and export the keytab again"

@@ -31,7 +31,9 @@ pub(super) fn describe(error: &Error) -> String {
         }
         Error::InvalidCertificate(
             Certificate::NotValidForName | Certificate::NotValidForNameContext { .. },
-        ) => "connect by one of the certificate's subject alternative names, or add this one to it",
+        ) => {
+            "connect by one of the certificate's subject alternative names (its common name, if it has none), or add this one to it"
+        }
         Error::InvalidCertificate(Certificate::ExpiredContext { .. }) => "reissue the peer's certificate",
         Error::InvalidCertificate(Certificate::Other(other)) => {
             return match other.to_string().as_str() {
