@@ -337,9 +337,26 @@ spec:
                         maxLength: 1024
                         minLength: 1
                         type: string
+                      serviceKdcs:
+                        description: 'For `kerberos`: the KDCs of `serviceRealm`.'
+                        items:
+                          maxLength: 260
+                          minLength: 1
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: atomic
                       serviceName:
                         description: 'For `kerberos`: the first part of the brokers'' principals. Defaults to `kafka`.'
                         maxLength: 64
+                        minLength: 1
+                        type: string
+                      serviceRealm:
+                        description: |-
+                          For `kerberos`: the realm of the brokers' principals, if it is not that of `principal`. It must trust that realm
+                          directly.
+                        maxLength: 255
                         minLength: 1
                         type: string
                       type:
@@ -390,6 +407,17 @@ spec:
                       message: write one host or host:port in each entry, as in kdc.example.com:88
                       reason: FieldValueForbidden
                       rule: '!has(self.kdcs) || self.kdcs.all(kdc, kdc.matches(''^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$''))'
+                    - message: set serviceRealm and serviceKdcs together, and only for the type kerberos
+                      reason: FieldValueForbidden
+                      rule: has(self.serviceRealm) == has(self.serviceKdcs) && (self.type == 'kerberos' || !has(self.serviceRealm))
+                    - fieldPath: .serviceRealm
+                      message: 'use the name of one realm, such as EXAMPLE.COM: letters, digits, ''.'', ''_'' and ''-'''
+                      reason: FieldValueForbidden
+                      rule: '!has(self.serviceRealm) || self.serviceRealm.matches(''^[A-Za-z0-9._-]*$'')'
+                    - fieldPath: .serviceKdcs
+                      message: write one host or host:port in each entry, as in kdc.example.com:88
+                      reason: FieldValueForbidden
+                      rule: '!has(self.serviceKdcs) || self.serviceKdcs.all(kdc, kdc.matches(''^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$''))'
                   bootstrapServers:
                     description: Addresses of any Kafka cluster, as `host:port`, separated by commas.
                     maxLength: 4096
@@ -582,9 +610,26 @@ spec:
                         maxLength: 1024
                         minLength: 1
                         type: string
+                      serviceKdcs:
+                        description: 'For `kerberos`: the KDCs of `serviceRealm`.'
+                        items:
+                          maxLength: 260
+                          minLength: 1
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: atomic
                       serviceName:
                         description: 'For `kerberos`: the first part of the brokers'' principals. Defaults to `kafka`.'
                         maxLength: 64
+                        minLength: 1
+                        type: string
+                      serviceRealm:
+                        description: |-
+                          For `kerberos`: the realm of the brokers' principals, if it is not that of `principal`. It must trust that realm
+                          directly.
+                        maxLength: 255
                         minLength: 1
                         type: string
                       type:
@@ -635,6 +680,17 @@ spec:
                       message: write one host or host:port in each entry, as in kdc.example.com:88
                       reason: FieldValueForbidden
                       rule: '!has(self.kdcs) || self.kdcs.all(kdc, kdc.matches(''^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$''))'
+                    - message: set serviceRealm and serviceKdcs together, and only for the type kerberos
+                      reason: FieldValueForbidden
+                      rule: has(self.serviceRealm) == has(self.serviceKdcs) && (self.type == 'kerberos' || !has(self.serviceRealm))
+                    - fieldPath: .serviceRealm
+                      message: 'use the name of one realm, such as EXAMPLE.COM: letters, digits, ''.'', ''_'' and ''-'''
+                      reason: FieldValueForbidden
+                      rule: '!has(self.serviceRealm) || self.serviceRealm.matches(''^[A-Za-z0-9._-]*$'')'
+                    - fieldPath: .serviceKdcs
+                      message: write one host or host:port in each entry, as in kdc.example.com:88
+                      reason: FieldValueForbidden
+                      rule: '!has(self.serviceKdcs) || self.serviceKdcs.all(kdc, kdc.matches(''^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$''))'
                   bootstrapServers:
                     description: Addresses of any Kafka cluster, as `host:port`, separated by commas.
                     maxLength: 4096

@@ -130,7 +130,7 @@ pub struct Plan {
     pub(crate) log_dirs: &'static [&'static str],
     /// The request memory for clients and that for nodes, if it is so small that requests wait for it all the time.
     pool_bytes: Option<usize>,
-    cluster: ClusterConfig,
+    pub(crate) cluster: ClusterConfig,
 }
 
 impl Plan {
