@@ -7,7 +7,10 @@ use std::time::Duration;
 
 use api::kafka_mirror_link::MirrorMode;
 use api::mirror_worker::{Endpoint, MirrorMaker2Names, WorkerConfig};
-use client::{Client, ClientConfig, ClientError, ListedGroup, OffsetCommit, OffsetKind, Rank, RankedMember};
+use client::{
+    Client, ClientConfig, ClientError, FailureStreak, ListedGroup, OffsetCommit, OffsetKind, Rank,
+    RankedMember,
+};
 use env::Env;
 use model::{ErrorCode, Instant, TopicPartition};
 use parking_lot::Mutex;
@@ -16,7 +19,6 @@ use tokio::sync::watch;
 use crate::filters::Filters;
 use crate::findings::{Finding, Findings};
 use crate::monitor::Monitor;
-use crate::retries::Retries;
 use crate::round_trips::RoundTrips;
 use crate::route::Routes;
 use crate::store::Store;
@@ -99,7 +101,8 @@ pub(crate) struct Link<E: Env> {
     pub(crate) buffers: crate::Buffers,
     pub(crate) source_round_trips: RoundTrips,
     pub(crate) target_round_trips: RoundTrips,
-    pub(crate) retries: Retries,
+    /// The actions that are failing without being a problem of the report.
+    pub(crate) retries: Mutex<BTreeMap<String, FailureStreak>>,
 }
 
 impl<E: Env> Link<E> {

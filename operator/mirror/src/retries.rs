@@ -1,19 +1,14 @@
 //! Logs failures that last, at a limited rate.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::{ClientError, FailureStreak};
+use client::ClientError;
 use env::Env;
-use parking_lot::Mutex;
 
 use crate::link::Link;
 use crate::problem::cause;
 
 const REPEAT_INTERVAL: Duration = Duration::from_secs(60);
-
-/// The actions that are failing without being a problem of the report.
-pub(crate) type Retries = Mutex<BTreeMap<String, FailureStreak>>;
 
 /// Notes an attempt at `action`, as in "list the topics", and warns if it keeps failing.
 pub(crate) fn note<E: Env>(link: &Link<E>, action: &str, error: Option<&ClientError>) {
