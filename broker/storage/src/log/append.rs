@@ -295,9 +295,13 @@ impl<E: Env> Log<E> {
             self.required_flush_end = self.log_end_offset;
         }
 
+        let is_forgotten = self.is_marker_of_throttled_producer(header);
         if let Some(aborted) = self.producers.apply(header, body) {
             self.active().transactions.push(aborted);
             self.unsynced.aborted = true;
+        }
+        if is_forgotten {
+            self.forget_marker(header);
         }
         self.count_producers();
 

@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use env::{Disk, Env};
-use model::{Instant, Offset, TimestampMs};
+use model::{Instant, Offset, ProducerId, TimestampMs};
 use records::BatchHeader;
 
 use super::Log;
@@ -31,12 +31,21 @@ pub(super) struct ProducerLimit {
     loaded_end: Offset,
     /// Until when a new producer must begin with sequence number 0, so that it does not overtake its own refused batch.
     ordered_until: Instant,
+    /// The offset after the last marker that has left no entry.
+    unrecorded_markers_end: Offset,
 }
 
 impl ProducerLimit {
     pub fn new(config: &LogConfig, evicted_end: Offset) -> Self {
         let pool = config.memory.producers.clone();
-        Self { pool, counted: 0, evicted_end, loaded_end: Offset(0), ordered_until: Instant::default() }
+        Self {
+            pool,
+            counted: 0,
+            evicted_end,
+            loaded_end: Offset(0),
+            ordered_until: Instant::default(),
+            unrecorded_markers_end: Offset(0),
+        }
     }
 
     /// Applies a new log end offset. Returns whether [`EVICTED_PRODUCERS`] must be removed.
@@ -44,6 +53,7 @@ impl ProducerLimit {
         let is_outdated = self.evicted_end > end;
         self.evicted_end = self.evicted_end.min(end);
         self.loaded_end = self.loaded_end.min(end);
+        self.unrecorded_markers_end = self.unrecorded_markers_end.min(end);
         is_outdated
     }
 }
@@ -122,6 +132,38 @@ impl<E: Env> Log<E> {
         }
         pool.throttled_count.fetch_add(1, Ordering::Relaxed);
         Err(AppendError::TooManyProducers { producer_id: batch.producer_id })
+    }
+
+    /// Whether a batch is the marker of a producer that the pool would not admit. A throttled producer aborts, and must not
+    /// get its entry that way.
+    pub(super) fn is_marker_of_throttled_producer(&self, batch: &BatchHeader) -> bool {
+        batch.attributes.is_control()
+            && self.producers.get(batch.producer_id).is_none()
+            && self.producer_limit.pool.as_ref().is_some_and(|pool| !pool.admits(self.producers.len()))
+    }
+
+    /// Removes what such a marker has left in memory.
+    pub(super) fn forget_marker(&mut self, marker: &BatchHeader) {
+        self.producers.evict_one(marker.producer_id);
+        self.recent_markers.forget(marker.producer_id);
+        self.producer_limit.unrecorded_markers_end = marker.next_offset();
+    }
+
+    /// Refuses a new producer's batch if a forgotten marker may have ended its transaction since its verification began at
+    /// `verified_at`. The retry is verified again.
+    pub(super) fn check_forgotten_markers(
+        &mut self,
+        producer_id: ProducerId,
+        verified_at: Offset,
+    ) -> Result<(), AppendError> {
+        if self.producer_limit.unrecorded_markers_end <= verified_at
+            || self.producers.get(producer_id).is_some()
+        {
+            return Ok(());
+        }
+
+        self.producer_limit.ordered_until = self.env.now() + IN_FLIGHT_MAX;
+        Err(AppendError::TooManyProducers { producer_id })
     }
 
     /// Reports the number of producers to the pool, and drops those that it cannot hold. Called after each change.

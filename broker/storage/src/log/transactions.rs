@@ -44,6 +44,10 @@ pub struct VerificationGuard {
 pub(super) struct RecentMarkers(BTreeMap<ProducerId, (Offset, Instant)>);
 
 impl RecentMarkers {
+    pub(super) fn forget(&mut self, producer_id: ProducerId) {
+        self.0.remove(&producer_id);
+    }
+
     pub(super) fn remove_expired(&mut self, now: Instant) {
         self.0.retain(|_, (_, written)| now.saturating_since(*written) < MARKER_MEMORY);
     }
@@ -68,7 +72,7 @@ impl<E: Env> Log<E> {
 
     /// Checks that a transactional data batch continues an open transaction, or may begin one.
     pub(super) fn check_transaction(
-        &self,
+        &mut self,
         batch: &ProducedBatch,
         leader_epoch: LeaderEpoch,
     ) -> Result<(), AppendError> {
@@ -95,6 +99,8 @@ impl<E: Env> Log<E> {
                 false => AppendError::TransactionNotOpen { producer_id },
             });
         }
+        self.check_forgotten_markers(producer_id, guard.log_end_offset)?;
+
         // A new epoch starts at sequence 0, even if the log does not know the producer.
         let first_sequence = batch.header.base_sequence;
         if guard.bumps_epoch && first_sequence != 0 && self.producers.get(producer_id).is_none() {

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use ottla_storage::{LogMemory, PRODUCER_IDLE_MIN, ProducerPool, TransactionCheck};
+use ottla_storage::{LogMemory, PRODUCER_IDLE_MIN, ProducerPool, TransactionCheck, TransactionMarker};
 
 use super::*;
 
@@ -71,6 +71,46 @@ fn only_idle_producers_without_a_transaction_are_evicted_and_recovery_leaves_the
         assert_eq!(pool.counts().entries, 0);
         let (log, pool) = open_in_pool(&env, 16).await;
         assert_eq!((known(&log), pool.counts().entries), (vec![0, 1, 14], 3));
+    });
+}
+
+#[test]
+fn the_abort_of_a_throttled_producer_takes_no_memory_and_still_fences_its_late_batch() {
+    simulate(|env| async move {
+        let (log, pool) = open_in_pool(&env, 16).await;
+        fill(&log, 0..14).await;
+        let append =
+            async |batch| ottla_storage::append_as_leader(&log.log, &batch, || Some(LeaderEpoch(4))).await;
+        let verified_batch = |producer| {
+            let guard = log.log.lock().begin_verification(
+                (ProducerId(producer), ProducerEpoch(0)),
+                LeaderEpoch(4),
+                true,
+            );
+            let mut builder = batch(producer, 0).transactional(true);
+            builder.push(env.wall_clock(), None, Some(b"value"), &[]);
+            let mut batch =
+                ProducedBatch::validate(&builder.build(), 9, &log.config, env.wall_clock()).unwrap();
+            batch.set_transaction_check(TransactionCheck::Verified(guard.unwrap().unwrap()));
+            batch
+        };
+
+        let late = verified_batch(20);
+        let abort = TransactionMarker {
+            producer_id: ProducerId(20),
+            producer_epoch: ProducerEpoch(1),
+            coordinator_epoch: model::CoordinatorEpoch(0),
+            is_commit: false,
+            has_bumped_epoch: true,
+        };
+        append(ProducedBatch::marker(abort, &log.config, env.wall_clock()).unwrap()).await.unwrap();
+        assert_eq!(pool.counts().entries, 14);
+
+        evict(&log);
+        env.sleep(PRODUCER_IDLE_MIN).await;
+        evict(&log);
+        assert!(matches!(append(late).await, Err(AppendError::TooManyProducers { .. })));
+        append(verified_batch(21)).await.unwrap();
     });
 }
 
