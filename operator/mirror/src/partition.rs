@@ -75,9 +75,14 @@ impl Progress {
         self.first_end.take_if(|end| self.next >= *end).is_some()
     }
 
+    /// Whether the copy had records before this link.
+    pub(crate) fn is_adopted(&self) -> bool {
+        self.began_at_ms == 0
+    }
+
     /// Whether the copy had records before this link, and has not been complete since.
     pub(crate) fn is_catching_up_after_adoption(&self) -> bool {
-        self.began_at_ms == 0 && self.first_end.is_some()
+        self.is_adopted() && self.first_end.is_some()
     }
 
     /// Whether the copy keeps records from before the source's log start, given both log starts.

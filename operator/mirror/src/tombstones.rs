@@ -47,8 +47,9 @@ pub(crate) fn check<E: Env>(session: &Session<'_, E>, partition: &TopicPartition
         return;
     }
 
-    let is_going_back = session.link.keeps_offsets() && progress.is_catching_up_after_adoption();
-    let since = if is_going_back { " since the switch" } else { "" };
+    let is_going_back = session.link.keeps_offsets() && progress.is_adopted();
+    let since =
+        if is_going_back && progress.is_catching_up_after_adoption() { " since the switch" } else { "" };
     let cause = format!(
         "the copy of {partition} has been behind{since} for longer than delete.retention.ms ({limit})"
     );
@@ -69,7 +70,7 @@ pub(crate) fn warning(
 ) -> Finding {
     let message = format!(
         "{cause}, so it may lack tombstones and keep keys that were deleted on the source; approve the new copy that the \
-         link's status offers (docs/concepts/mirroring.md#copying-a-topic-again)"
+         link's status offers until the topic is promoted (docs/concepts/mirroring.md#copying-a-topic-again)"
     );
     Finding {
         blocks_promotion: is_going_back,

@@ -1,5 +1,6 @@
 //! `ottla mirror fail-over` and `release`: the commands that make read-only topics writable.
 
+use api::mirror_worker::Reason;
 use clap::Args;
 use env::Env;
 use env::machine::Machine;
@@ -90,6 +91,12 @@ pub async fn fail_over(env: Machine, args: FailOver) -> Outcome {
         .collect();
     for name in &pending {
         note(&last_known_lag(&link, name));
+    }
+    let at_risk = link.report.warnings.iter().filter(|warning| warning.reason == Reason::TombstonesAtRisk);
+    for warning in
+        at_risk.filter(|warning| warning.topic.as_ref().is_some_and(|topic| pending.contains(&topic)))
+    {
+        note(&format!("warning: {}", warning.message));
     }
     if pending.is_empty() {
         note("the topics are already writable");

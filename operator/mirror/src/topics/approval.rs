@@ -62,7 +62,8 @@ pub(super) fn ignored(approval: Option<&str>, wanted: Option<&str>) -> Option<Pr
         // It has been carried out.
         (Some(_), None) => return None,
         (Some(_), Some(wanted)) => format!(
-            "it is for other topics, or they have got records since; check what is lost now, and approve '{wanted}'"
+            "it has been carried out, or it is for other topics, or they have got records since; check what is lost now, \
+             and approve '{wanted}'"
         ),
         (None, Some(wanted)) => format!("the link asks for '{wanted}'; set exactly that value"),
         (None, None) => {

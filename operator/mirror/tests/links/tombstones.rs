@@ -99,6 +99,22 @@ fn the_promotion_of_a_late_link_back_waits_for_a_new_copy_or_an_acceptance() {
 }
 
 #[test]
+fn the_promotion_also_waits_if_a_link_back_had_caught_up_and_was_then_stopped() {
+    with_clusters(1, 1, async |a, b| {
+        with_table(a, b, PRESERVING, json!({})).await.promote().await;
+        let mut back = Link::start(b, a, PRESERVING, json!({}));
+        back.settled().await;
+        a.world.sleep(20 * SECOND).await;
+        back.stop().await;
+
+        delete_first_key(b).await;
+        back.restart(json!({"state": "Promoted"})).await;
+        back.reports(Reason::PromotionBlocked).await;
+        assert_eq!(invariants::writable_by_marks(a, b).await, [false, true]);
+    });
+}
+
+#[test]
 fn neither_old_records_nor_a_standby_without_writes_cause_a_warning() {
     for is_late in [false, true] {
         with_clusters(1, 1, async |a, b| {
