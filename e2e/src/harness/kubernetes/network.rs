@@ -1,11 +1,15 @@
 //! The network of an instance: a bridge on the host, a veth pair to every node, and routes to the nodes' pods.
+//!
+//! Every other address of the instance, such as a Service IP, is unreachable from the host. A connection to one would
+//! otherwise take the default route and leave the machine.
 
-use std::net::Ipv4Addr;
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, UdpSocket};
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 
 use super::instance::Slot;
 use crate::harness::process;
@@ -23,11 +27,15 @@ pub fn create(slot: Slot, nodes: u8) -> Result<()> {
     let bridge = slot.bridge();
     let mut lines = format!("link add {bridge} type bridge\n");
     lines += &format!("address add {}/24 dev {bridge}\nlink set {bridge} up\n", slot.host());
+    // Narrower routes take precedence, so a stage can still route the Service range to a node.
+    lines += &format!("route add unreachable {}/16\n", slot.network());
     for number in 1..=nodes {
         // The node is unreachable until its veth pair exists, but the bridge makes the route valid.
         lines += &format!("route add {}/24 via {} dev {bridge}\n", slot.pods(number), slot.node(number));
     }
-    ip(Command::new("ip"), &lines)
+    ip(Command::new("ip"), &lines)?;
+
+    check_services_unreachable(slot)
 }
 
 /// Connects the node whose namespaces `holder` holds to the bridge, with `eth0` and routes to the other nodes' pods.
@@ -71,9 +79,23 @@ pub fn remove_veth(slot: Slot, number: u8) -> Result<()> {
     remove_link(&slot.veth(number))
 }
 
-/// Removes the bridge and the veth pairs, and with them all routes.
+/// Removes the bridge, the veth pairs and all routes.
 pub fn remove(slot: Slot) -> Result<()> {
-    links(slot)?.iter().try_for_each(|link| remove_link(link))
+    links(slot)?.iter().try_for_each(|link| remove_link(link))?;
+
+    // This is the only route that belongs to no link.
+    ip(Command::new("ip"), &format!("route flush type unreachable exact {}/16\n", slot.network()))
+}
+
+/// Checks, without sending anything, that the host has no route to the Service range.
+fn check_services_unreachable(slot: Slot) -> Result<()> {
+    let address = slot.api_service();
+
+    // Connecting a UDP socket only looks up the route.
+    let lookup = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?.connect((address, 443));
+    let is_unreachable = lookup.as_ref().is_err_and(|error| error.kind() == ErrorKind::HostUnreachable);
+    ensure!(is_unreachable, "a connection to the Service IP {address} could leave this machine: {lookup:?}");
+    Ok(())
 }
 
 /// The links of a slot on the host.
