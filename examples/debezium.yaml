@@ -6,7 +6,7 @@
 #   CREATE PUBLICATION debezium FOR TABLE orders;
 # Set the password and database.hostname below. Then, on Kubernetes with the operator installed:
 #   kubectl apply -f debezium.yaml
-#   kubectl wait --for=condition=Ready --timeout=10m kafkaconnector/orders
+#   kubectl wait --for=condition=Ready --timeout=10m kafkaconnectors.ottla.dev/orders
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata:

@@ -2,7 +2,7 @@
 #
 # Run it on Kubernetes, with the operator and a load balancer controller installed:
 #   ottla example external-listeners | kubectl apply -f -
-#   kubectl wait kafkauser/partner --for=condition=Ready --timeout=10m
+#   kubectl wait kafkausers.ottla.dev/partner --for=condition=Ready --timeout=10m
 #   kubectl get secret partner -o jsonpath='{.data.client\.properties}' | base64 -d > client.properties
 #   ottla topics list --command-config client.properties
 #

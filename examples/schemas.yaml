@@ -10,7 +10,7 @@
 #
 # Run it on Kubernetes, with the operator installed:
 #   ottla example schemas | kubectl apply -f -
-#   kubectl get kafkaschemas
+#   kubectl get kafkaschemas.ottla.dev
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata:

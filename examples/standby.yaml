@@ -1,6 +1,6 @@
 # Two secured clusters, and a link that keeps the second one ready to take over. On Kubernetes, with the operator:
 #   ottla example standby | kubectl apply -f -
-#   kubectl get kafkamirrorlink dr
+#   kubectl get kafkamirrorlinks.ottla.dev dr
 # The operator gives the link's workers credentials for both clusters, with only the rights that this link needs.
 # docs/operations/disaster-recovery.md promotes the standby, fails over and goes back.
 apiVersion: ottla.dev/v1alpha1

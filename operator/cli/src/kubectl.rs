@@ -91,7 +91,7 @@ impl Kubectl {
 /// The command to try after kubectl has printed `error`; empty if the error says what to change.
 fn hint_after(error: &str) -> &'static str {
     let hints = [
-        ("(NotFound)", "kubectl get kafkaclusters --all-namespaces"),
+        ("(NotFound)", "kubectl get kafkaclusters.ottla.dev --all-namespaces"),
         ("(Forbidden)", "kubectl auth can-i --list"),
         ("doesn't have a resource type", "kubectl get crd kafkaclusters.ottla.dev"),
         ("connection", "kubectl config get-contexts"),

@@ -85,7 +85,7 @@ async fn request_preview(
 ) -> Result<Option<PreviewStatus>, Failure> {
     let mut kubectl = kubectl.clone();
     kubectl.namespace = cluster.metadata.namespace.clone().or(kubectl.namespace);
-    let name = format!("kafkacluster/{}", cluster.metadata.name);
+    let name = format!("kafkaclusters.ottla.dev/{}", cluster.metadata.name);
     if kubectl.run(&["get", &name, "--ignore-not-found", "-o", "name"]).await?.trim().is_empty() {
         return Ok(None);
     }

@@ -32,7 +32,7 @@ pub async fn run(args: Restart) -> Outcome {
     let Restart { cluster, pod, cancel, kubectl } = args;
     let resource = match pod {
         Some(pod) => format!("pod/{pod}"),
-        None => format!("kafkacluster/{cluster}"),
+        None => format!("kafkaclusters.ottla.dev/{cluster}"),
     };
     if cancel {
         kubectl.annotate(&resource, &format!("{RESTART}={CANCEL_RESTART}")).await?;

@@ -70,7 +70,7 @@ impl Recovery {
             let message = format!(
                 "KafkaCluster '{cluster}' is a drill, and its links and connectors could change systems that the original \
                  uses: check all of them, then start their workers with: kubectl annotate --overwrite -n {namespace} \
-                 kafkacluster {cluster} {FIELD_MANAGER_FLAG} {ALLOW_WORKERS}=true"
+                 kafkaclusters.ottla.dev {cluster} {FIELD_MANAGER_FLAG} {ALLOW_WORKERS}=true"
             );
             Verdict::stalled(Reason::RestoreDrill, message)
         });

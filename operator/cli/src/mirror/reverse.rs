@@ -15,7 +15,7 @@ const HELP: &str = "ottla mirror reverse --help";
 /// Print the manifest of the link back, from the manifest or the worker's file of a link.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
-  kubectl get kafkamirrorlink dr -o yaml | ottla mirror reverse -f - --name back | kubectl apply -f -
+  kubectl get kafkamirrorlinks.ottla.dev dr -o yaml | ottla mirror reverse -f - --name back | kubectl apply -f -
   ottla mirror reverse -f link.yaml > back.yaml
 
 The link back has the same filters, and no state or approval. The keys of configs.set were meant for the standby, so it

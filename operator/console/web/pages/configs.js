@@ -55,7 +55,7 @@ function ownership({ owner, isKubernetes }) {
   const owns = h("strong", {}, `${owner.kind} ${ownerName(owner)} owns this topic. `);
   if (owner.kind === "KafkaMirrorLink") return notice("info", owns, "It is a copy: change the source topic, or the link.");
   if (!isKubernetes) return notice("info", owns, "Change its ", code("spec.config"), " in the manifest, and start ", code("ottla up"), " again.");
-  return notice("info", owns, "Change its ", code("spec.config"), " in Git, or with ", code(`kubectl edit kafkatopic ${owner.name} -n ${owner.namespace}`), ".");
+  return notice("info", owns, "Change its ", code("spec.config"), " in Git, or with ", code(`kubectl edit kafkatopics.ottla.dev ${owner.name} -n ${owner.namespace}`), ".");
 }
 
 /**

@@ -21,7 +21,7 @@ impl KafkaMirrorLink {
         let side = Side::BOTH.into_iter().find(is_shared).filter(|_| home != self.namespace)?;
         let message = format!(
             "this link was copied from namespace '{home}', and spec.{side} is outside this namespace, so the original \
-             may use it too: check both sides, then start the link with: kubectl annotate -n {} kafkamirrorlink {} \
+             may use it too: check both sides, then start the link with: kubectl annotate -n {} kafkamirrorlinks.ottla.dev {} \
              {HOME_NAMESPACE}-",
             self.namespace, self.name
         );

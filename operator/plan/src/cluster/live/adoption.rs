@@ -240,7 +240,7 @@ fn unconfirmed(facts: &Facts, volumes: &[Volume<'_>], cluster_id: &str, warning:
         ),
     };
     message += &format!(
-        "; to adopt them, run: kubectl annotate --overwrite -n {} kafkacluster {} {FIELD_MANAGER_FLAG} \
+        "; to adopt them, run: kubectl annotate --overwrite -n {} kafkaclusters.ottla.dev {} {FIELD_MANAGER_FLAG} \
          {ADOPT_VOLUMES}={cluster_id}",
         metadata.namespace.as_deref().unwrap_or("default"),
         metadata.name

@@ -25,7 +25,7 @@ pub(in crate::cluster) fn hold(facts: &Facts) -> Option<Problem> {
     }
     let namespace = metadata.namespace.as_deref().unwrap_or("default");
     let message = format!(
-        "status.plan waits for approval: kubectl annotate --overwrite -n {namespace} kafkacluster {} \
+        "status.plan waits for approval: kubectl annotate --overwrite -n {namespace} kafkaclusters.ottla.dev {} \
          {FIELD_MANAGER_FLAG} {APPROVED}={hash}",
         metadata.name
     );

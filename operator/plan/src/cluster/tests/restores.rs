@@ -104,7 +104,7 @@ fn volumes_that_agree_are_adopted_after_one_confirmation_and_keep_their_image() 
     assert!(world.message().contains("pod demo-nodes-2 to inspect"), "{}", world.message());
     report(&mut world, &[&[logs(RESTORED, 0)], &[logs(RESTORED, 1)], &[logs(RESTORED, 2)]], Some("ottla:0"));
     let command = format!(
-        "kubectl annotate --overwrite -n ns kafkacluster demo --field-manager=ottla-cli {ADOPT_VOLUMES}={RESTORED}"
+        "kubectl annotate --overwrite -n ns kafkaclusters.ottla.dev demo --field-manager=ottla-cli {ADOPT_VOLUMES}={RESTORED}"
     );
     assert_waits(&world, "WaitingForAdoption", &[&command, "keeps its image ottla:0"]);
     confirm(&mut world, "another");

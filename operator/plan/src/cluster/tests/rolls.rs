@@ -175,7 +175,7 @@ fn a_plan_waits_for_approval_and_a_paused_cluster_for_ever() {
         ["config num.io.threads becomes 5", "PersistentVolumeClaim data-demo-nodes-0 grows to 3Gi"]
     );
     assert!(world.message().ends_with(&format!(
-        "kafkacluster demo --field-manager=ottla-cli ottla.dev/approved-plan={}",
+        "kafkaclusters.ottla.dev demo --field-manager=ottla-cli ottla.dev/approved-plan={}",
         told.hash
     )));
 
