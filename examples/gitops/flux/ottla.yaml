@@ -19,6 +19,7 @@ spec:
   chart:
     spec:
       chart: charts/ottla
+      reconcileStrategy: Revision     # otherwise Flux ignores new CRDs and rules until the chart's version changes
       sourceRef: {kind: GitRepository, name: ottla}
   values:
     image:
