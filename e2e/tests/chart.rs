@@ -84,7 +84,7 @@ fn rbac_rules_are_up_to_date() {
 /// A compromised operator must not be able to escalate its permissions, impersonate, exec into pods, or list all Secrets.
 #[test]
 fn the_operator_has_least_privilege() {
-    const DELETED: [&str; 16] = [
+    const DELETED: [&str; 17] = [
         "kafkausers",
         "deployments",
         "services",
@@ -98,6 +98,7 @@ fn the_operator_has_least_privilege() {
         "ingresses",
         "tlsroutes",
         "tcproutes",
+        "routes",
         "endpointslices",
         // Only to change their owner under OwnerReferencesPermissionEnforcement.
         "secrets",
@@ -113,7 +114,7 @@ fn the_operator_has_least_privilege() {
         assert!(!api_groups.iter().any(|group| group == "rbac.authorization.k8s.io"), "{resources:?}");
         for resource in resources {
             let subresource = resource.split_once('/').map_or("status", |(_, name)| name);
-            assert!(["status", "eviction"].contains(&subresource), "{resource}");
+            assert!(["status", "eviction", "custom-host"].contains(&subresource), "{resource}");
             let lists_all = verbs.iter().any(|verb| verb == "list" || verb == "watch");
             assert!(resource != "secrets" || !lists_all, "all secrets can be read");
             let deletes = verbs.iter().any(|verb| verb == "delete");

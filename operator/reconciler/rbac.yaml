@@ -66,6 +66,12 @@ watched:
 - apiGroups: [gateway.networking.k8s.io]
   resources: [tlsroutes, tcproutes]               # listeners of type gateway
   verbs: [get, list, create, patch, delete]
+- apiGroups: [route.openshift.io]
+  resources: [routes]                             # listeners of type route
+  verbs: [get, list, create, patch, delete]
+- apiGroups: [route.openshift.io]
+  resources: [routes/custom-host]                 # Routes whose host is in the spec
+  verbs: [create]
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]                     # the ports of a shared load balancer
   verbs: [get, list, create, patch, delete]

@@ -35,9 +35,9 @@ pub use storage::*;
 
 pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, is_label_key, violations};
 pub use security::{
-    CaSource, CertificateAuthorities, ClusterAuthorization, ClusterAuthorizationType, IssuerRef,
-    ListenerAuthentication, ListenerAuthenticationType, ListenerCertificate, MirrorAccess, MirrorNamespace,
-    TlsVersion, UserNamespace, security_protocol,
+    CaSource, CertificateAuthorities, CertificateSubject, ClusterAuthorization, ClusterAuthorizationType,
+    IssuerRef, ListenerAuthentication, ListenerAuthenticationType, ListenerCertificate, MirrorAccess,
+    MirrorNamespace, TlsVersion, UserNamespace, security_protocol,
 };
 
 /// Desired state of a Kafka cluster.

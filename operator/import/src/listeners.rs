@@ -55,20 +55,19 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
     };
     let kind = match listener.get("type").text().unwrap_or_default() {
         "tlsroute" => "gateway",
-        "route" => {
-            listener
-                .get("type")
-                .changed("it becomes an Ingress, of which OpenShift makes a passthrough Route");
-            "ingress"
-        }
         other => other,
     };
     let config = listener.get("configuration");
-    let is_routed = matches!(kind, "gateway" | "ingress");
-    let is_route = listener.get("type").peek() == "route";
+    let is_routed = matches!(kind, "gateway" | "ingress" | "route");
+    if kind == "route" {
+        listener.get("type").changed(
+            "the Routes have other names than Strimzi's, so the hosts that OpenShift assigns change; a host that \
+             you set is admitted only once Strimzi's Route with that host is deleted",
+        );
+    }
     let template_names = match kind {
         "nodeport" | "loadbalancer" | "cluster-ip" => Some(SERVICE_TEMPLATES),
-        "ingress" if is_route => Some(ROUTE_TEMPLATES),
+        "route" => Some(ROUTE_TEMPLATES),
         "ingress" => Some(INGRESS_TEMPLATES),
         _ => None,
     };
@@ -92,16 +91,14 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
         bootstrap.copy(&["host", "nodePort", "loadBalancerIP"]),
         object(["labels", "annotations"].map(own_or_template)),
     ]);
+    let route_metadata = object(["labels", "annotations"].map(|key| (key, broker_metadata[key].clone())));
     let exposure = match kind {
         "gateway" => object([("gateway", config.copy(&["parentRefs"]))]),
         "ingress" => {
             let class = object([("className", config.get("class").take())]);
-            let passthrough = is_route.then(|| json!({"route.openshift.io/termination": "passthrough"}));
-            let annotations = merged([broker_metadata["annotations"].clone(), passthrough.into()]);
-            let metadata =
-                object([("labels", broker_metadata["labels"].clone()), ("annotations", annotations)]);
-            object([("ingress", merged([class, metadata]))])
+            object([("ingress", merged([class, route_metadata]))])
         }
+        "route" => object([("route", route_metadata)]),
         _ => Value::Null,
     };
     let fields = object([
@@ -280,7 +277,7 @@ fn service(config: &Field<'_>, kind: &str, broker_metadata: &Value) -> Value {
         parts.push(config.copy(&["loadBalancerSourceRanges", "allocateLoadBalancerNodePorts"]));
         parts.push(object([("loadBalancerClass", config.get("class").take())]));
     }
-    if !matches!(kind, "gateway" | "ingress") {
+    if !matches!(kind, "gateway" | "ingress" | "route") {
         let annotations =
             [broker_metadata["annotations"].clone(), config.get("perBrokerAnnotationsTemplate").take()];
         parts.push(object([

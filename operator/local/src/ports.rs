@@ -174,6 +174,7 @@ mod tests {
             service: None,
             gateway: None,
             ingress: None,
+            route: None,
             network_policy_peers: None,
             brokers: Vec::new(),
         };

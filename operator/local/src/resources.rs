@@ -65,7 +65,7 @@ pub(crate) struct Resources {
 }
 
 /// A topic of the manifest.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Topic {
     pub(crate) desired: plan::topics::Topic,
     /// What it is restored from if it does not exist.
@@ -304,6 +304,12 @@ impl Resources {
                 ("service", listener.service.is_some()),
                 ("gateway", listener.gateway.is_some()),
                 ("ingress", listener.ingress.is_some()),
+                ("route", listener.route.is_some()),
+                (
+                    "certificate.commonName",
+                    listener.certificate.as_ref().is_some_and(|it| it.common_name.is_some()),
+                ),
+                ("certificate.subject", listener.certificate.as_ref().is_some_and(|it| it.subject.is_some())),
                 ("networkPolicyPeers", listener.network_policy_peers.is_some()),
             ];
             let set = of_listener.iter().filter(|(_, is_set)| *is_set);

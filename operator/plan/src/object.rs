@@ -2,6 +2,7 @@
 
 mod accessors;
 pub(crate) mod certificate;
+pub(crate) mod openshift;
 mod patch;
 pub(crate) mod route;
 
@@ -19,6 +20,7 @@ use serde_json::{Value, json};
 pub use accessors::ObjectExt;
 pub(crate) use accessors::{PodExt, StatefulSetExt, requested_storage, secret_bytes, termination_messages};
 pub use certificate::Certificate;
+use openshift::Route;
 pub use patch::Patch;
 use route::{AlphaTcpRoute, AlphaTlsRoute, TcpRoute, TlsRoute};
 
@@ -47,6 +49,8 @@ pub enum Kind {
     TcpRoute,
     /// The same objects in version `v1alpha2`.
     AlphaTcpRoute,
+    /// OpenShift's.
+    Route,
 }
 
 impl Kind {
@@ -63,6 +67,7 @@ impl Kind {
             Kind::EndpointSlice => "discovery.k8s.io/v1",
             Kind::TlsRoute | Kind::TcpRoute => "gateway.networking.k8s.io/v1",
             Kind::AlphaTlsRoute | Kind::AlphaTcpRoute => "gateway.networking.k8s.io/v1alpha2",
+            Kind::Route => "route.openshift.io/v1",
         }
     }
 
@@ -83,6 +88,7 @@ impl Kind {
             Kind::EndpointSlice => "EndpointSlice",
             Kind::TlsRoute | Kind::AlphaTlsRoute => "TLSRoute",
             Kind::TcpRoute | Kind::AlphaTcpRoute => "TCPRoute",
+            Kind::Route => "Route",
         }
     }
 
@@ -103,6 +109,7 @@ impl Kind {
             Kind::EndpointSlice => "endpointslices",
             Kind::TlsRoute | Kind::AlphaTlsRoute => "tlsroutes",
             Kind::TcpRoute | Kind::AlphaTcpRoute => "tcproutes",
+            Kind::Route => "routes",
         }
     }
 }
@@ -210,7 +217,8 @@ macro_rules! objects {
 
 objects! {
     Secret, ServiceAccount, Service, PodDisruptionBudget, NetworkPolicy, PersistentVolumeClaim, StatefulSet,
-    Deployment, Pod, Certificate, Ingress, EndpointSlice, TlsRoute, AlphaTlsRoute, TcpRoute, AlphaTcpRoute
+    Deployment, Pod, Certificate, Ingress, EndpointSlice, TlsRoute, AlphaTlsRoute, TcpRoute, AlphaTcpRoute,
+    Route
 }
 
 impl Object {

@@ -89,6 +89,8 @@ reasons! {
         TopicExists,
         /// Kubernetes is still deleting objects of a previous resource with this name.
         WaitingForDeletion,
+        /// A named Secret lacks [the label](../reference/security.md#which-secrets-a-resource-may-read) that admits it.
+        SecretNotLabelled,
     }
 
     "Cluster health" {
@@ -186,6 +188,8 @@ reasons! {
         /// A load balancer has no address. Check the Service's events, and that a load balancer controller
         /// runs.
         WaitingForLoadBalancer,
+        /// No OpenShift router has admitted a listener's Routes. Check that an IngressController selects them.
+        WaitingForRouter,
         /// A restart or a cluster stop waits for replicas or controllers to catch up.
         WaitingForReplicas,
         /// Another cluster is being upgraded to the new image first.
@@ -269,8 +273,12 @@ reasons! {
         ResizeFailed,
         /// A pod did not become ready after its restart. The remaining pods keep running unchanged.
         RollStopped,
+        /// A listener has the type `route`, and the API server does not serve OpenShift's Routes.
+        RouteApiMissing,
         /// The Gateway rejected a route or its backend. Correct `gateway.parentRefs`, or the Gateway's listeners.
         RouteNotAccepted,
+        /// OpenShift's router rejected a Route, usually because an older Route has its host.
+        RouteNotAdmitted,
         /// The pool's [StorageClass](../runbooks/volume-problems.md#the-storage-class-is-wrong) does not exist,
         /// or there is no default.
         StorageClassNotFound,
@@ -390,6 +398,9 @@ reasons! {
         NoLeader,
         /// The replication factor is changing. The cluster's `status.plan.moves` shows what is left to copy.
         ReplicasChange,
+        /// The topic [holds the state](../concepts/topics.md#topics-that-hold-state) of a schema registry, Kafka
+        /// Connect or a link. As an event: it was kept when its resource was deleted.
+        TopicProtected,
         /// Another `KafkaTopic` owns this topic name.
         TopicTaken,
         /// Clients cannot fully use the topic. The cluster's `Available` condition says why.
@@ -445,6 +456,9 @@ reasons! {
         /// The subject has the text, but [not as its latest version](../concepts/schemas.md#changes). `Ready`
         /// is `True`.
         OlderVersion,
+        /// The registry [has lost the id](../concepts/schemas.md#a-changed-id) that the text had, and records with that id
+        /// may be decoded wrongly.
+        SchemaIdChanged,
         /// The resource waits for a subject or version that it refers to.
         ReferenceNotFound,
         /// The resource waits, because the cluster is [a standby](../concepts/schemas.md#standbys) or the
@@ -492,8 +506,6 @@ reasons! {
         Promoting,
         /// A named Secret lacks the key, or its value is empty or larger than 256 KiB.
         SecretInvalid,
-        /// A named Secret lacks the label `ottla.dev/mirror-credentials=true`.
-        SecretNotLabelled,
         /// A warning after a failover, which does not fence the source. Stop its producers.
         SourceMayAcceptWrites,
         /// A promotion cannot finish, because a copy is not selected or not on the source.

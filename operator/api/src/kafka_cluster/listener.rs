@@ -62,6 +62,9 @@ pub struct Listener {
     /// For `ingress`: the Ingresses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ingress: Option<ListenerIngress>,
+    /// For `route`: the OpenShift Routes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub route: Option<ListenerRoute>,
     /// The clients that the cluster's NetworkPolicy admits to this listener. If not set, it admits all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 32), extend("x-kubernetes-list-type" = "atomic"))]
@@ -85,4 +88,6 @@ pub enum ListenerType {
     Gateway,
     /// Outside the Kubernetes cluster, through Ingresses with TLS passthrough.
     Ingress,
+    /// Outside an OpenShift cluster, through Routes with TLS passthrough.
+    Route,
 }

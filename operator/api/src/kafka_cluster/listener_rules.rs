@@ -68,17 +68,29 @@ pub(super) const LISTENER: &[Rule<Listener>] = &[
         holds: |it| it.kind == ListenerType::Ingress || it.ingress.is_none(),
     },
     Rule {
+        field: "route",
+        message: "this field applies only to type route: remove it",
+        cel: "self.type == 'route' || !has(self.route)",
+        holds: |it| it.kind == ListenerType::Route || it.route.is_none(),
+    },
+    Rule {
+        field: "tls",
+        message: "OpenShift's router finds a broker by the TLS server name: set tls: true",
+        cel: "self.tls || self.type != 'route'",
+        holds: |it| it.tls || it.kind != ListenerType::Route,
+    },
+    Rule {
         field: "tls",
         message: "Ingresses and TLSRoutes route by the TLS server name: set tls: true, or use a gateway with routeKind: TCPRoute",
         cel: "self.tls || !(self.type == 'ingress' || (has(self.gateway) && self.gateway.routeKind == 'TLSRoute'))",
-        holds: |it| it.tls || !it.is_routed_by_name(),
+        holds: |it| it.tls || !has_ingresses_or_tls_routes(it),
     },
     Rule {
         field: "bootstrap",
         message: "Ingresses and TLSRoutes need a host name for bootstrapping: set bootstrap.host",
         cel: "(has(self.bootstrap) && has(self.bootstrap.host)) || \
               !(self.type == 'ingress' || (has(self.gateway) && self.gateway.routeKind == 'TLSRoute'))",
-        holds: |it| it.given_bootstrap_host().is_some() || !it.is_routed_by_name(),
+        holds: |it| it.given_bootstrap_host().is_some() || !has_ingresses_or_tls_routes(it),
     },
     Rule {
         field: "advertised",
@@ -309,6 +321,10 @@ pub(super) fn check_listeners(cluster: &KafkaCluster, violations: &mut Vec<Viola
     if violations.len() == before {
         brokers::check(cluster, violations);
     }
+}
+
+fn has_ingresses_or_tls_routes(listener: &Listener) -> bool {
+    listener.kind == ListenerType::Ingress || listener.route_kind() == Some(RouteKind::Tls)
 }
 
 pub(super) fn is_address(text: &str) -> bool {

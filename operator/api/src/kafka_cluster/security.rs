@@ -26,6 +26,45 @@ pub struct ListenerCertificate {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32), inner(length(min = 1, max = 253)), extend("x-kubernetes-list-type" = "set"))]
     pub alternative_names: Vec<String>,
+    /// With `issuerRef`: the common name to request, or `""` for none. Defaults to one of the certificate's
+    /// DNS names that has at most 64 bytes, preferably the bootstrap host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 64))]
+    pub common_name: Option<String>,
+    /// With `issuerRef`: the other attributes of the subject to request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<CertificateSubject>,
+}
+
+impl ListenerCertificate {
+    /// The limit of RFC 5280, as cert-manager enforces it.
+    pub const COMMON_NAME_BYTES_MAX: usize = 64;
+}
+
+/// Attributes of a certificate's subject, as in cert-manager's `Certificate`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CertificateSubject {
+    /// Organizations (O).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 8), inner(length(min = 1, max = 64)), extend("x-kubernetes-list-type" = "atomic"))]
+    pub organizations: Vec<String>,
+    /// Organizational units (OU).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 8), inner(length(min = 1, max = 64)), extend("x-kubernetes-list-type" = "atomic"))]
+    pub organizational_units: Vec<String>,
+    /// Two-letter country codes (C).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 8), inner(length(min = 2, max = 2)), extend("x-kubernetes-list-type" = "atomic"))]
+    pub countries: Vec<String>,
+    /// States or provinces (ST).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 8), inner(length(min = 1, max = 128)), extend("x-kubernetes-list-type" = "atomic"))]
+    pub provinces: Vec<String>,
+    /// Cities (L).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 8), inner(length(min = 1, max = 128)), extend("x-kubernetes-list-type" = "atomic"))]
+    pub localities: Vec<String>,
 }
 
 /// A reference to a cert-manager issuer.

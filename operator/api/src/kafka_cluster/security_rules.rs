@@ -45,6 +45,22 @@ pub(super) const CERTIFICATE: &[Rule<ListenerCertificate>] = &[
               self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')",
         holds: |certificate| certificate.secret_name.as_deref().is_none_or(is_object_name),
     },
+    Rule {
+        field: "",
+        message: "commonName and subject are requested from cert-manager: set issuerRef, or remove them",
+        cel: "has(self.issuerRef) || !(has(self.commonName) || has(self.subject))",
+        holds: |it| it.issuer_ref.is_some() || (it.common_name.is_none() && it.subject.is_none()),
+    },
+    Rule {
+        field: "commonName",
+        message: "a common name has at most 64 bytes in UTF-8: shorten it",
+        cel: "!has(self.commonName) || size(bytes(self.commonName)) <= 64",
+        holds: |it| {
+            it.common_name
+                .as_ref()
+                .is_none_or(|name| name.len() <= ListenerCertificate::COMMON_NAME_BYTES_MAX)
+        },
+    },
 ];
 
 pub(super) const CA_SOURCE: &[Rule<CaSource>] = &[

@@ -160,6 +160,16 @@ impl World {
             {
                 object["spec"]["ports"][0]["nodePort"] = json!(30_000 + id.name.len());
             }
+            // OpenShift assigns a host to a new Route, and the operator may not change it.
+            if id.kind == Kind::Route {
+                let live = self.facts.objects.get(id).map(|live| live.to_json()["spec"]["host"].take());
+                let host = &mut object["spec"]["host"];
+                if host.is_null() {
+                    *host = live.unwrap_or(json!(format!("{}-ns.apps.test", id.name)));
+                } else {
+                    assert!(live.is_none_or(|live| live == *host), "the host of {id} is immutable");
+                }
+            }
             // An apply leaves the status alone.
             if let Some(live) = self.facts.objects.get(id).filter(|_| is_disposable(id.kind)) {
                 object["status"] = live.to_json()["status"].take();

@@ -1,6 +1,6 @@
 //! The fields of cert-manager's `Certificate` that the operator writes or reads.
 
-use api::IssuerRef;
+use api::{CertificateSubject, IssuerRef};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde::{Deserialize, Serialize};
 
@@ -44,6 +44,10 @@ pub(crate) struct CertificateSpec {
     pub(crate) secret_name: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) issuer_ref: Option<IssuerRef>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) common_name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) subject: Option<CertificateSubject>,
     pub(crate) dns_names: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) ip_addresses: Vec<String>,

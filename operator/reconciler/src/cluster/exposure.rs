@@ -18,7 +18,7 @@ pub(super) async fn observe<E: Env>(context: &Context<E>, key: &Key, facts: &mut
     let mut problems = Vec::new();
     if plan::cluster::may_have_routes(facts) {
         let [tls, tcp] = &ROUTE_VERSIONS;
-        for versions in [&[Kind::Ingress][..], &[Kind::EndpointSlice], tls, tcp] {
+        for versions in [&[Kind::Ingress][..], &[Kind::EndpointSlice], &[Kind::Route], tls, tcp] {
             let error = list(context, key, facts, versions).await.err();
             problems.extend(
                 error.map(|error| problem(&format!("failed to list {}", versions[0].plural()), &error)),

@@ -72,11 +72,18 @@ impl Next {
             return Next::AtOnce;
         }
         // Nor are routes and their CRDs.
-        let is_of_gateway = |reason| {
-            matches!(reason, Reason::GatewayApiMissing | Reason::RouteNotAccepted | Reason::WaitingForGateway)
+        let affects_routes = |reason| {
+            matches!(
+                reason,
+                Reason::GatewayApiMissing
+                    | Reason::RouteNotAccepted
+                    | Reason::WaitingForGateway
+                    | Reason::RouteNotAdmitted
+                    | Reason::WaitingForRouter
+            )
         };
         let latest = match plan::cluster::needs_polling(&outcome.facts) {
-            true if outcome.plan.problems.iter().any(|problem| is_of_gateway(problem.reason)) => Next::Soon,
+            true if outcome.plan.problems.iter().any(|problem| affects_routes(problem.reason)) => Next::Soon,
             true => Next::Polled,
             false => Next::Late,
         };

@@ -105,6 +105,9 @@ pub(super) fn write_problem(facts: &Facts, plan: &Plan, id: &ObjectId, error: &k
     {
         problem.message += "; to run without it, set spec.podDisruptionBudget.enabled to false";
     }
+    if id.kind == Kind::Route && problem.message.contains("no more than 63 characters") {
+        problem.message += "; set shorter hosts in the listener's bootstrap.host and advertised.host";
+    }
     problem
 }
 

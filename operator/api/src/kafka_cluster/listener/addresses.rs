@@ -44,7 +44,8 @@ impl Listener {
 
     /// Whether a proxy finds the broker by the TLS server name.
     pub fn is_routed_by_name(&self) -> bool {
-        self.kind == ListenerType::Ingress || self.route_kind() == Some(RouteKind::Tls)
+        matches!(self.kind, ListenerType::Ingress | ListenerType::Route)
+            || self.route_kind() == Some(RouteKind::Tls)
     }
 
     /// Whether a load balancer or a proxy finds the broker by the port.

@@ -18,8 +18,8 @@ pub struct Advertised {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub host: Option<String>,
-    /// Port of every broker. Defaults to the node port for `nodeport`, to 443 for TLSRoutes and `ingress`, and
-    /// otherwise to the listener's port.
+    /// Port of every broker. Defaults to the node port for `nodeport`, to 443 for TLSRoutes, `ingress` and
+    /// `route`, and otherwise to the listener's port.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub port: Option<u16>,
@@ -253,6 +253,19 @@ pub struct ListenerIngress {
     #[schemars(extend("maxProperties" = 64))]
     pub labels: BTreeMap<String, String>,
     /// Annotations of the Ingresses, beside those that request TLS passthrough.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = 64))]
+    pub annotations: BTreeMap<String, String>,
+}
+
+/// The OpenShift Routes of a listener.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ListenerRoute {
+    /// Labels of the Routes, for example those that a router shard selects.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = 64))]
+    pub labels: BTreeMap<String, String>,
+    /// Annotations of the Routes.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 64))]
     pub annotations: BTreeMap<String, String>,

@@ -125,6 +125,7 @@ fn metadata(listener: &Listener) -> Result<(), String> {
     );
     maps.extend(listener.gateway.iter().flat_map(|it| [&it.labels, &it.annotations]));
     maps.extend(listener.ingress.iter().flat_map(|it| [&it.labels, &it.annotations]));
+    maps.extend(listener.route.iter().flat_map(|it| [&it.labels, &it.annotations]));
     let own = ["app.kubernetes.io/name", "app.kubernetes.io/instance", "app.kubernetes.io/managed-by"];
     match maps
         .into_iter()

@@ -1,6 +1,7 @@
 //! How clients reach the listeners: Services, routes, Ingresses, the NetworkPolicy, and the advertised addresses.
 
 pub(in crate::cluster) mod addresses;
+mod openshift;
 pub(in crate::cluster) mod placement;
 pub(in crate::cluster) mod policy;
 pub(in crate::cluster) mod registry;
@@ -73,8 +74,9 @@ pub(in crate::cluster) fn objects(facts: &Facts) -> Vec<Object> {
 /// What keeps clients from reaching a listener. None of it blocks anything else.
 pub(in crate::cluster) fn problems(facts: &Facts) -> impl Iterator<Item = Problem> {
     let of_listener = |listener| {
-        let problem =
-            addresses::balancer_problem(facts, listener).or_else(|| routes::problem(facts, listener));
+        let problem = addresses::balancer_problem(facts, listener)
+            .or_else(|| routes::problem(facts, listener))
+            .or_else(|| openshift::problem(facts, listener));
         problem
             .map(|problem| problem.of(Concern::Objects))
             .or_else(|| listeners::missing_names(facts, listener))

@@ -22,7 +22,7 @@ pub(in crate::cluster) const SOURCES: &str = "ottla.dev/sources";
 /// What was observed for the listeners, apart from the objects in the namespace.
 #[derive(Clone, Debug, Default)]
 pub struct Exposure {
-    /// The kinds of [`ROUTE_VERSIONS`] that the API server does not serve.
+    /// The kinds of routes that the API server does not serve.
     pub missing_kinds: BTreeSet<Kind>,
     /// The addresses of the Kubernetes nodes in [`nodes_with_addresses`], if they could be read.
     pub node_addresses: BTreeMap<String, Vec<NodeAddress>>,

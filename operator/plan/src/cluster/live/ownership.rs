@@ -162,5 +162,5 @@ pub fn is_disposable(kind: Kind) -> bool {
 }
 
 pub(in crate::cluster) fn is_route(kind: Kind) -> bool {
-    kind == Kind::Ingress || ROUTE_VERSIONS.as_flattened().contains(&kind)
+    matches!(kind, Kind::Ingress | Kind::Route) || ROUTE_VERSIONS.as_flattened().contains(&kind)
 }

@@ -65,9 +65,16 @@ impl Reassignment {
 
 /// Whether new reassignments may begin.
 pub fn may_start_reassignments(facts: &Facts, plan: &Plan) -> bool {
-    // Clients outside could not reach a partition on a broker whose load balancer has no address.
-    let lacks_address =
-        |problem: &Problem| matches!(problem.reason, Reason::WaitingForLoadBalancer | Reason::InvalidAddress);
+    // Clients outside could not reach a partition on a broker whose load balancer or Route does not work yet.
+    let lacks_address = |problem: &Problem| {
+        matches!(
+            problem.reason,
+            Reason::WaitingForLoadBalancer
+                | Reason::InvalidAddress
+                | Reason::WaitingForRouter
+                | Reason::RouteNotAdmitted
+        )
+    };
     let is_reachable = !facts.leaving.is_empty() || !plan.problems.iter().any(lacks_address);
     let is_restarting = !plan.restarts.is_empty() && !pods::are_all_ready(facts);
     plan.may_scale && is_reachable && !is_restarting

@@ -1,5 +1,8 @@
 //! The types of listeners: their objects, their addresses, and how those change without a restart.
 
+mod openshift;
+mod subjects;
+
 use k8s_openapi::api::core::v1::NodeAddress;
 
 use super::*;

@@ -95,7 +95,7 @@ impl World {
     }
 
     /// Puts a new certificate of a new CA into a Secret, and returns its serial number.
-    fn give_certificate(&mut self, name: &str, hosts: &[&str]) -> String {
+    pub(super) fn give_certificate(&mut self, name: &str, hosts: &[&str]) -> String {
         let ca = CertifiedKey::new_ca("company", self.time(), 1000).unwrap();
         let hosts: Vec<String> = hosts.iter().map(|host| (*host).to_owned()).collect();
         let leaf = ca.issue("kafka", Usage::Server(&hosts), self.time(), 90).unwrap();

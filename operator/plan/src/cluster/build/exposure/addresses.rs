@@ -6,7 +6,7 @@ use api::{Listener, ListenerType, NodeAddressType, Pool, canonical_host};
 use k8s_openapi::api::core::v1::{Pod, Service};
 use render::Address;
 
-use super::{first_of, placement, spelling};
+use super::{first_of, openshift, placement, spelling};
 use crate::cluster::live::listeners::address_source;
 use crate::cluster::live::ownership::other_cluster;
 use crate::cluster::live::pods;
@@ -23,7 +23,7 @@ pub(super) fn node_address_type(listener: &Listener) -> Option<NodeAddressType> 
 }
 
 /// The address that the operator assigns to a broker; `None` if the broker advertises its pod's name or its node's
-/// address, or while its load balancer has no address.
+/// address, or while its load balancer or Route has no address.
 pub(super) fn of_broker(facts: &Facts, listener: &Listener, pool: &Pool, id: i32) -> Option<Address> {
     let (names, pod) = (Names(&facts.cluster), Names(&facts.cluster).pod(pool, id));
     let applied = || placement::applied(facts, pool)?.listeners.remove(&listener.name);
@@ -37,6 +37,8 @@ pub(super) fn of_broker(facts: &Facts, listener: &Listener, pool: &Pool, id: i32
         ListenerType::NodePort => node_port_of_broker(facts, listener, id)?,
         _ => listener.broker_port(id),
     };
+    // A load balancer or a Route that loses its address may get it back.
+    let last = || Some(applied().filter(|at| at.source == address_source(listener))?.address(id)?.host);
     let host = listener.given_host(id, &pod).or_else(|| match listener.kind {
         ListenerType::Internal => (cluster_domain(listener).is_some() || port != listener.port)
             .then(|| qualified(listener, format!("{pod}.{}", names.domain()))),
@@ -44,11 +46,9 @@ pub(super) fn of_broker(facts: &Facts, listener: &Listener, pool: &Pool, id: i32
         ListenerType::LoadBalancer => {
             let service =
                 if listener.is_shared() { names.shared(listener) } else { names.external(listener, id) };
-            // A load balancer that loses its address may get it back.
-            let last =
-                || Some(applied().filter(|at| at.source == address_source(listener))?.address(id)?.host);
             balancer_host(facts, service).or_else(last)
         }
+        ListenerType::Route => openshift::assigned_host(facts, &names.external(listener, id)).or_else(last),
         ListenerType::NodePort | ListenerType::Gateway | ListenerType::Ingress => None,
     });
     Some(Address::new(host?, port))
@@ -111,6 +111,7 @@ pub(in crate::cluster) fn of_bootstrap(facts: &Facts, listener: &Listener) -> Ve
             [service_host(facts, listener, &service)].into()
         }
         (None, ListenerType::LoadBalancer) => balancer_host(facts, service).into_iter().collect(),
+        (None, ListenerType::Route) => openshift::assigned_host(facts, &service).into_iter().collect(),
         (None, ListenerType::NodePort) if address_source(listener).is_none() => {
             let pods = facts
                 .objects_of::<Pod>()

@@ -104,14 +104,7 @@ pub(super) fn ingress(facts: &Facts) -> Option<Object> {
     );
     spec.tls = (has_tls || settings.secret_name.is_some())
         .then(|| vec![IngressTLS { hosts: Some(vec![settings.host]), secret_name: settings.secret_name }]);
-    Some(
-        Ingress {
-            metadata: meta_with(cluster, settings.labels, annotations),
-            spec: Some(spec),
-            status: None,
-        }
-        .into(),
-    )
+    Some(routes::ingress_object(meta_with(cluster, settings.labels, annotations), spec).into())
 }
 
 /// Opens the API to the registry's clients and to the operator, and the metrics port as the nodes' are opened. `None` if

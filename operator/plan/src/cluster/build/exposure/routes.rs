@@ -8,7 +8,7 @@ use k8s_openapi::api::networking::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use render::Address;
 
-use super::{addresses, first_of, spelling};
+use super::{addresses, first_of, openshift, spelling};
 use crate::cluster::names::{Names, brokers, labels};
 use crate::cluster::{Facts, Problem, ROUTE_VERSIONS};
 use crate::object::route::{BackendRef, RouteRule, RouteSpec};
@@ -23,6 +23,9 @@ pub(super) const PASSTHROUGH: [(&str, &str); 4] = [
     ("haproxy-ingress.github.io/ssl-passthrough", "true"),
 ];
 
+/// On an Ingress: how the Route that OpenShift makes of it treats TLS.
+const OPENSHIFT_TERMINATION: &str = "route.openshift.io/termination";
+
 pub(super) fn all(facts: &Facts) -> impl Iterator<Item = Object> {
     facts.cluster.spec.listeners.iter().flat_map(|listener| of_listener(facts, listener))
 }
@@ -30,16 +33,22 @@ pub(super) fn all(facts: &Facts) -> impl Iterator<Item = Object> {
 /// The kind of a listener's routes; `None` if it has none, or the API server does not serve it.
 fn kind(facts: &Facts, listener: &Listener) -> Option<Kind> {
     let [tls, tcp] = ROUTE_VERSIONS;
-    let versions = match listener.route_kind() {
-        Some(RouteKind::Tls) => tls,
-        Some(RouteKind::Tcp) => tcp,
-        None => return (listener.kind == ListenerType::Ingress).then_some(Kind::Ingress),
+    let versions: &[Kind] = match (listener.kind, listener.route_kind()) {
+        (_, Some(RouteKind::Tls)) => &tls,
+        (_, Some(RouteKind::Tcp)) => &tcp,
+        (ListenerType::Ingress, None) => &[Kind::Ingress],
+        (ListenerType::Route, None) => &[Kind::Route],
+        _ => &[],
     };
-    versions.into_iter().find(|kind| !facts.exposure.missing_kinds.contains(kind))
+    versions.iter().copied().find(|kind| !facts.exposure.missing_kinds.contains(kind))
 }
 
 fn of_listener(facts: &Facts, listener: &Listener) -> Vec<Object> {
     let Some(kind) = kind(facts, listener) else { return Vec::new() };
+    if kind == Kind::Route {
+        return openshift::routes(facts, listener).into_iter().map(Object::from).collect();
+    }
+
     let names = Names(&facts.cluster);
     let bootstrap = addresses::of_bootstrap(facts, listener).into_iter();
     let bootstrap = bootstrap.map(|at| (names.external_bootstrap(listener), at, listener.bootstrap.as_ref()));
@@ -60,7 +69,7 @@ fn of_listener(facts: &Facts, listener: &Listener) -> Vec<Object> {
     routes.collect()
 }
 
-fn route_metadata(
+pub(super) fn route_metadata(
     facts: &Facts,
     listener: &Listener,
     name: &str,
@@ -71,8 +80,11 @@ fn route_metadata(
         string_map(PASSTHROUGH.into_iter().filter(|_| listener.kind == ListenerType::Ingress));
     let of_gateway = listener.gateway.as_ref().map(|it| (&it.labels, &it.annotations));
     let of_ingress = listener.ingress.as_ref().map(|it| (&it.labels, &it.annotations));
+    let of_route = listener.route.as_ref().map(|it| (&it.labels, &it.annotations));
     let of_endpoint = endpoint.map(|it| (&it.labels, &it.annotations));
-    for (more_labels, more_annotations) in [of_gateway, of_ingress, of_endpoint].into_iter().flatten() {
+    for (more_labels, more_annotations) in
+        [of_gateway, of_ingress, of_route, of_endpoint].into_iter().flatten()
+    {
         all_labels.extend(more_labels.clone());
         annotations.extend(more_annotations.clone());
     }
@@ -94,7 +106,26 @@ fn route_spec(listener: &Listener, service: String, at: Address) -> RouteSpec {
 
 fn ingress(listener: &Listener, metadata: ObjectMeta, service: String, host: &str) -> Ingress {
     let class_name = listener.ingress.as_ref().and_then(|ingress| ingress.class_name.clone());
-    Ingress { metadata, spec: Some(ingress_spec(class_name, host, service, listener.port)), status: None }
+    ingress_object(metadata, ingress_spec(class_name, host, service, listener.port))
+}
+
+/// An Ingress. If its annotations request passthrough from OpenShift, it has the only form that OpenShift accepts.
+pub(super) fn ingress_object(metadata: ObjectMeta, mut spec: IngressSpec) -> Ingress {
+    let termination = metadata.annotations.as_ref().and_then(|all| all.get(OPENSHIFT_TERMINATION));
+    if termination.is_some_and(|termination| termination == "passthrough") {
+        // A passthrough Route cannot have a path.
+        let rules = spec.rules.iter_mut().flatten().filter_map(|rule| rule.http.as_mut());
+        for path in rules.flat_map(|http| &mut http.paths) {
+            path.path = None;
+            path.path_type = "ImplementationSpecific".into();
+        }
+
+        // For a host that is listed under `tls`, OpenShift creates no Route until it finds the entry's Secret.
+        for tls in spec.tls.iter_mut().flatten().filter(|tls| tls.secret_name.is_none()) {
+            tls.hosts = None;
+        }
+    }
+    Ingress { metadata, spec: Some(spec), status: None }
 }
 
 /// Sends all TLS connections for `host` to a Service.

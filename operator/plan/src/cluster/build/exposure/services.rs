@@ -91,9 +91,9 @@ fn service(
     let settings = listener.service.clone().unwrap_or_default();
     let (mut labels, mut annotations) = (settings.labels, settings.annotations);
     annotations.extend(own_annotations);
-    if let Some(endpoint) =
-        endpoint.filter(|_| !matches!(listener.kind, ListenerType::Gateway | ListenerType::Ingress))
-    {
+    if let Some(endpoint) = endpoint.filter(|_| {
+        !matches!(listener.kind, ListenerType::Gateway | ListenerType::Ingress | ListenerType::Route)
+    }) {
         labels.extend(endpoint.labels.clone());
         annotations.extend(endpoint.annotations.clone());
     }

@@ -1,6 +1,6 @@
 //! The `Certificate` objects from which cert-manager issues listener certificates.
 
-use api::{IssuerRef, Listener};
+use api::{CertificateSubject, IssuerRef, Listener, ListenerCertificate};
 use render::ListenerFile;
 
 use super::secrets::writable;
@@ -68,15 +68,42 @@ fn certificate(
     let former = live.map_or(&[][..], |live| &live.spec.ip_addresses);
     let (ip_addresses, dns_names): (Vec<String>, Vec<String>) =
         hosts::wanted(facts, listener, former).into_iter().partition(|host| hosts::is_address(host));
-    let spec = CertificateSpec {
+
+    let settings = listener.certificate.clone().unwrap_or_default();
+    let mut spec = CertificateSpec {
         secret_name: id.name.clone(),
         issuer_ref: Some(issuer.clone()),
+        common_name: settings.common_name.clone().filter(|name| !name.is_empty()),
+        subject: settings.subject,
         dns_names,
         ip_addresses,
         usages: strings(["server auth", "digital signature", "key encipherment"]),
         private_key: Some(PrivateKey { encoding: "PKCS8".into(), rotation_policy: "Always".into() }),
     };
+
+    // Releases before 0.4.0 requested no subject. An issuer that has accepted that may have a policy against one.
+    let is_issued = files.get(&listener.name, ListenerFile::Keystore).is_some();
+    let lacks_subject =
+        live.is_some_and(|live| live.spec.common_name.is_none() && live.spec.subject.is_none());
+    if settings.common_name.is_none() && !(is_issued && lacks_subject) {
+        add_default_subject(facts, listener, &mut spec);
+    }
     Ok(Certificate { metadata: metadata(id.name, labels(&facts.cluster)), spec, ..Certificate::default() })
+}
+
+/// Vault's default role needs a common name, and Venafi any attribute of a subject. ACME accepts a common name only if
+/// it is one of the DNS names.
+fn add_default_subject(facts: &Facts, listener: &Listener, spec: &mut CertificateSpec) {
+    let advertised = hosts::advertised(facts, listener);
+    let bootstrap = advertised.first();
+    let fitting =
+        spec.dns_names.iter().filter(|name| name.len() <= ListenerCertificate::COMMON_NAME_BYTES_MAX);
+    spec.common_name = fitting.min_by_key(|name| (Some(*name) != bootstrap, name.starts_with('*'))).cloned();
+
+    if spec.common_name.is_none() && spec.subject.is_none() {
+        let organizational_units = vec![facts.cluster.metadata.name.clone()];
+        spec.subject = Some(CertificateSubject { organizational_units, ..CertificateSubject::default() });
+    }
 }
 
 /// Why the Secret of a listener's Certificate does not exist yet.
@@ -84,6 +111,10 @@ pub(super) fn not_issued(facts: &Facts, listener: &Listener) -> Problem {
     let id = id(facts, &listener.name);
     let ready = facts.own_as(&id).and_then(Certificate::ready_message);
     let reason = ready.unwrap_or("check that cert-manager is running");
-    let message = format!("listener {} is waiting for cert-manager to issue {id}: {reason}", listener.name);
+    let mut message =
+        format!("listener {} is waiting for cert-manager to issue {id}: {reason}", listener.name);
+    if facts.own_as::<Certificate>(&id).is_some_and(|live| live.spec.common_name.is_none()) {
+        message += "; if the issuer needs a common name, set certificate.commonName";
+    }
     Problem::transient(Reason::WaitingForCertificate, message)
 }

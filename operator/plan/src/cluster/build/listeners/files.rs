@@ -280,13 +280,19 @@ fn source(listener: &Listener, file: ListenerFile) -> String {
         return own.into_iter().chain(given).collect::<Vec<_>>().join(" and ");
     }
     let certificate = listener.certificate.clone().unwrap_or_default();
-    let origin = match (certificate.secret_name, certificate.issuer_ref) {
+    let mut origin = match (certificate.secret_name, certificate.issuer_ref) {
         (Some(name), _) => format!("Secret {name}"),
         (None, Some(issuer)) => {
             format!("{CERT_MANAGER} {} {}", issuer.kind.as_deref().unwrap_or("Issuer"), issuer.name)
         }
         (None, None) => "the listener CA".to_owned(),
     };
+    if let Some(name) = certificate.common_name {
+        origin += &format!(", with the common name '{name}'");
+    }
+    if let Some(subject) = certificate.subject {
+        origin += &format!(", with the subject {}", json!(subject));
+    }
     match certificate.alternative_names.is_empty() {
         true => origin,
         false => format!("{origin}, also for {}", certificate.alternative_names.join(", ")),
