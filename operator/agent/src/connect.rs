@@ -15,8 +15,9 @@ use api::ConnectPlugin;
 
 /// The volume that all containers of the pod share.
 const SHARED: &str = "/run/ottla";
-/// Below it: the plugins, and the files of the running worker.
+/// Below it: the plugins, the metrics exporter, and the files of the running worker.
 const PLUGINS: &str = "plugins";
+const EXPORTER: &str = "exporter";
 const WORKER: &str = "worker";
 
 /// Prepare, start and probe a Kafka Connect worker in its pod.
@@ -24,7 +25,7 @@ const WORKER: &str = "worker";
 pub enum Connect {
     /// Copy this program to /run/ottla/bin, and download plugins into /run/ottla/plugins.
     Prepare {
-        /// The entries of spec.plugins that have a URL, as a JSON array.
+        /// The entries of spec.plugins that have no image, as a JSON array.
         #[arg(
             long,
             value_name = "JSON",
@@ -33,7 +34,18 @@ pub enum Connect {
             hide_env_values = true
         )]
         plugins: String,
+        /// The metrics exporter, in the form of such an entry.
+        #[arg(
+            long,
+            value_name = "JSON",
+            default_value = "null",
+            env = "OTTLA_EXPORTER",
+            hide_env_values = true
+        )]
+        exporter: String,
     },
+    /// Wait for SIGTERM, in the pod that only checks the plugins.
+    Wait,
     /// Copy a plugin from this container's image into /run/ottla/plugins.
     Copy {
         /// The plugin's name.
@@ -65,7 +77,8 @@ impl Connect {
     pub fn main(self) -> ExitCode {
         let shared = Path::new(SHARED);
         let result = match self {
-            Self::Prepare { plugins } => until_terminated(prepare(&plugins, shared)),
+            Self::Prepare { plugins, exporter } => until_terminated(prepare(&plugins, &exporter, shared)),
+            Self::Wait => until_terminated(std::future::pending()),
             Self::Copy { name, from } => {
                 plugins::copy(&name, &from, &shared.join(PLUGINS)).map_err(|it| it.to_string())
             }
@@ -91,14 +104,10 @@ fn until_terminated(work: impl Future<Output = Result<(), String>>) -> Result<()
     })
 }
 
-async fn prepare(plugins: &str, shared: &Path) -> Result<(), String> {
-    // The parser's message could quote a URL with its password.
-    let plugins: Vec<ConnectPlugin> = serde_json::from_str(plugins).map_err(|error| {
-        format!(
-            "OTTLA_PLUGINS is not a JSON array of plugins at column {}; let the operator set it",
-            error.column()
-        )
-    })?;
+async fn prepare(plugins: &str, exporter: &str, shared: &Path) -> Result<(), String> {
+    let plugins: Vec<ConnectPlugin> = parse("OTTLA_PLUGINS", plugins)?;
+    let exporter: Option<ConnectPlugin> = parse("OTTLA_EXPORTER", exporter)?;
+
     let bin = shared.join("bin");
     let copy_self = || {
         fs::create_dir_all(&bin)?;
@@ -108,7 +117,16 @@ async fn prepare(plugins: &str, shared: &Path) -> Result<(), String> {
     copy_self().map_err(|error| {
         format!("cannot copy the agent to {}: {error}; check the node's free disk space", bin.display())
     })?;
-    plugins::install_all(&plugins, &shared.join(PLUGINS)).await.map_err(|error| error.to_string())
+
+    plugins::install_all(&plugins, &shared.join(PLUGINS)).await.map_err(|error| error.to_string())?;
+    plugins::install_all(exporter.as_slice(), &shared.join(EXPORTER)).await.map_err(|error| error.to_string())
+}
+
+/// The parser's own message could quote a URL with its password.
+fn parse<T: serde::de::DeserializeOwned>(variable: &str, json: &str) -> Result<T, String> {
+    serde_json::from_str(json).map_err(|error| {
+        format!("{variable} is not valid at column {}; let the operator set it", error.column())
+    })
 }
 
 fn run(host: &str, shared: &Path) -> Result<(), String> {

@@ -1,6 +1,8 @@
 //! `KafkaConnect`: a group of Apache Kafka's Connect workers.
 
 mod config_rules;
+mod logging;
+mod metrics;
 mod rules;
 
 use std::collections::BTreeMap;
@@ -13,7 +15,12 @@ use crate::rule::validations;
 use crate::status::not_observed;
 use crate::{Condition, ConfigValue, PodTemplate, Resources};
 pub use config_rules::{CONNECT_CLIENT_PREFIXES, derived_connect_key, is_connection_key};
+pub use logging::ConnectLogging;
+pub use metrics::ConnectMetrics;
 pub(crate) use rules::{CHANGES, CONNECT, SCHEMA, violations};
+
+/// The repository of a Maven plugin that names none.
+pub const MAVEN_CENTRAL: &str = "https://repo.maven.apache.org/maven2";
 
 /// Desired state of a Kafka Connect cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -47,6 +54,16 @@ pub struct KafkaConnectSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 64), extend("x-kubernetes-list-type" = "atomic"))]
     pub plugins: Vec<ConnectPlugin>,
+    /// Unless this is false, a small pod first tries to install the plugins and to pull the images, and
+    /// running workers restart only if it succeeds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub check_plugins: Option<bool>,
+    /// The workers' log levels. A change needs no restart.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub logging: Option<ConnectLogging>,
+    /// The metrics of the workers and their tasks, such as throughput, errors and lag.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub metrics: Option<ConnectMetrics>,
     /// The Secrets of this namespace that connectors may read, as `${secret:/secrets/NAME:KEY}`. A change of
     /// one restarts the workers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -90,7 +107,7 @@ const fn one() -> u16 {
     1
 }
 
-/// A plugin, from a URL or from an image.
+/// A plugin, from a URL, a Maven repository or an image.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::PLUGIN, &[])))]
 pub struct ConnectPlugin {
@@ -101,7 +118,17 @@ pub struct ConnectPlugin {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 2048))]
     pub url: Option<String>,
-    /// The SHA-256 of that file, in hexadecimal.
+    /// Maven coordinates, as `GROUP:ARTIFACT:VERSION[:TYPE[:CLASSIFIER]]`. A jar is installed with its
+    /// runtime dependencies. With a classifier or another type, only that file is installed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 512))]
+    pub maven: Option<String>,
+    /// The URLs of the Maven repositories to search, in order. Defaults to Maven Central, which is otherwise
+    /// searched only if it is listed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 8), inner(length(max = 2048)), extend("x-kubernetes-list-type" = "atomic"))]
+    pub repositories: Option<Vec<String>>,
+    /// The SHA-256 of the file that `url` or `maven` names, in hexadecimal. It is optional with `maven`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub sha256: Option<String>,

@@ -102,7 +102,7 @@ pub struct KafkaConnectorStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub tasks: Vec<ConnectorTask>,
-    /// The label selector of the workers' pods, for autoscalers.
+    /// A label selector, which autoscalers require. Tasks are not pods, so that of a new connector matches none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub selector: Option<String>,
     /// What deserves attention although it stops nothing, such as a password in the config.
@@ -122,6 +122,9 @@ pub struct KafkaConnectorStatus {
     /// When the last of them was.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_restart_time: Option<String>,
+    /// The last value of the annotation `ottla.dev/restart` that has been handled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_restart_request: Option<String>,
 }
 
 /// One task of a connector.

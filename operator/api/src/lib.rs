@@ -34,8 +34,8 @@ pub use crd::crds;
 pub use file::{Document, FileError, Manifest, ManifestFile, Place, Skipped, read_documents};
 pub use kafka_cluster::*;
 pub use kafka_connect::{
-    CONNECT_CLIENT_PREFIXES, ConnectPlugin, KafkaConnectSpec, KafkaConnectStatus, derived_connect_key,
-    is_connection_key,
+    CONNECT_CLIENT_PREFIXES, ConnectLogging, ConnectMetrics, ConnectPlugin, KafkaConnectSpec,
+    KafkaConnectStatus, MAVEN_CENTRAL, derived_connect_key, is_connection_key,
 };
 pub use kafka_connector::{ConnectorState, ConnectorTask, KafkaConnectorSpec, KafkaConnectorStatus};
 pub use kafka_schema::{Compatibility, KafkaSchemaSpec, KafkaSchemaStatus, SchemaReference, SchemaType};

@@ -1,7 +1,7 @@
 //! Carries out the plan of one `KafkaConnector`.
 
 use jiff::Timestamp;
-use plan::connectors::{Config, Failure, KafkaConnector, Live, Outcome, Plan, Step, Workers};
+use plan::connectors::{Config, Failure, KafkaConnector, Live, Outcome, Plan, RestartScope, Step, Workers};
 
 use crate::{Connect, Error};
 
@@ -76,7 +76,10 @@ impl Connect {
                 Step::Create => self.create(name, config, connector.spec.state).await?,
                 Step::Configure => self.configure(name, config).await?,
                 Step::Set(state) => self.set_state(name, *state).await?,
-                Step::RestartFailed => self.restart(name, true).await?,
+                Step::RestartFailed | Step::Restart(RestartScope::Failed) => self.restart(name, true).await?,
+                Step::Restart(RestartScope::All) => self.restart(name, false).await?,
+                Step::Restart(RestartScope::Task(id)) => self.restart_task(name, *id).await?,
+                Step::SkipRestart(_) => {}
             }
         }
         Ok(())

@@ -44,6 +44,9 @@ pub struct ReadyConnect {
     pub name: String,
     /// The URL of its REST API.
     pub url: String,
+    /// The URL of its metrics, if they are enabled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub metrics: Option<String>,
     /// Its process id.
     pub pid: u32,
     /// Its log file.

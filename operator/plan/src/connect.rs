@@ -1,5 +1,6 @@
 //! The workers of a `KafkaConnect`: their configuration, their rights, their Kubernetes objects and their restarts.
 
+mod check;
 mod config;
 mod inputs;
 mod live;
@@ -7,6 +8,7 @@ mod objects;
 mod pod;
 mod rest;
 mod rights;
+mod secret_names;
 mod status;
 #[cfg(test)]
 mod tests;
@@ -65,12 +67,12 @@ impl KafkaConnect {
         format!("{CONNECT}={}", self.name)
     }
 
-    /// The name of the workers' StatefulSet, headless Service, Secret, PDB and NetworkPolicy.
+    /// The name of the workers' StatefulSet, headless Service, PDB and NetworkPolicy, and usually of their Secret.
     pub fn workers_name(&self) -> String {
         format!("{}-connect", self.name)
     }
 
-    /// The name of the Service of the REST API, and of the Secret with `ca.crt`, `tls.crt` and `tls.key` for its clients.
+    /// The name of the Service of the REST API, and usually of the Secret for its clients.
     pub fn rest_name(&self) -> String {
         format!("{}-connect-api", self.name)
     }

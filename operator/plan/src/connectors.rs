@@ -4,6 +4,7 @@ mod config;
 mod failure;
 mod live;
 mod redact;
+mod restart;
 mod status;
 mod steps;
 #[cfg(test)]
@@ -19,6 +20,7 @@ pub use config::{Config, OWNER_KEY, with_secrets_in};
 pub use failure::Failure;
 pub use live::{Instance, Live, LiveInfo, LiveStatus};
 pub use redact::Redactor;
+pub use restart::RestartScope;
 pub use status::Outcome;
 pub use steps::{Plan, Step};
 pub use trace::summary;

@@ -24,14 +24,29 @@ const REDIRECTS_MAX: u32 = 10;
 enum Failure {
     Transient(String),
     Permanent(String),
+    NotFound,
 }
 
 /// Leaves the verified download in `file`.
 pub(crate) fn fetch(source: &Source, file: &mut File, bytes_max: u64) -> Result<(), String> {
-    let (agent, mut backoffs) = (agent(source), BACKOFFS.into_iter());
+    if fetch_if_present(&agent(source), source, file, bytes_max)? {
+        return Ok(());
+    }
+    Err(format!("cannot download {}: the server responded with 404 Not Found; correct url", source.shown))
+}
+
+/// As [`fetch`], but returns whether the server has the file.
+pub(crate) fn fetch_if_present(
+    agent: &Agent,
+    source: &Source,
+    file: &mut File,
+    bytes_max: u64,
+) -> Result<bool, String> {
+    let mut backoffs = BACKOFFS.into_iter();
     let digests = loop {
-        match (attempt(&agent, source, file, bytes_max), backoffs.next()) {
+        match (attempt(agent, source, file, bytes_max), backoffs.next()) {
             (Ok(digests), _) => break digests,
+            (Err(Failure::NotFound), _) => return Ok(false),
             (Err(Failure::Transient(_)), Some(backoff)) => std::thread::sleep(backoff),
             (Err(Failure::Transient(reason) | Failure::Permanent(reason)), _) => {
                 return Err(format!("cannot download {}: {reason}", source.shown));
@@ -42,19 +57,19 @@ pub(crate) fn fetch(source: &Source, file: &mut File, bytes_max: u64) -> Result<
         let (actual, field) = (hex(digest.finish().as_ref()), checksum.field);
         if actual != checksum.expected {
             return Err(format!(
-                "wrong checksum: the {field} of {} is {actual}, not {}; correct url, or {field} if you trust this file",
-                source.shown, checksum.expected
+                "wrong checksum: the {field} of {} is {actual}, not {}; {}",
+                source.shown, checksum.expected, checksum.remedy
             ));
         }
     }
-    Ok(())
+    Ok(true)
 }
 
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-fn agent(source: &Source) -> Agent {
+pub(crate) fn agent(source: &Source) -> Agent {
     // The checksum vouches for the content, so `SSL_CERT_FILE` adds to the public CAs instead of replacing them.
     let system = rustls_native_certs::load_native_certs().certs;
     let roots = system.iter().chain(webpki_root_certs::TLS_SERVER_ROOT_CERTS);
@@ -102,6 +117,7 @@ fn attempt(agent: &Agent, source: &Source, file: &mut File, bytes_max: u64) -> R
     match response.status().as_u16() {
         200..300 => {}
         401 | 403 => return Err(Failure::Permanent(status("check url and the credentials in it"))),
+        404 => return Err(Failure::NotFound),
         408 | 429 | 500.. => return Err(Failure::Transient(status("check the server, or use a mirror"))),
         _ => return Err(Failure::Permanent(status("correct url"))),
     }

@@ -6,7 +6,9 @@
 mod archive;
 mod destination;
 mod download;
+mod exporter;
 mod image;
+pub mod maven;
 mod source;
 #[cfg(test)]
 mod tests;
@@ -20,21 +22,8 @@ use api::ConnectPlugin;
 
 pub use archive::unpack;
 pub use destination::Destination;
+pub use exporter::exporter_option;
 use source::Source;
-
-/// A worker's Log4j 2 configuration, which logs only to the console. Its file's name must end with `.properties`.
-pub const LOG4J_CONFIG: &str = "\
-status=warn
-appender.console.type=Console
-appender.console.name=console
-appender.console.layout.type=PatternLayout
-appender.console.layout.pattern=[%d] %p %X{connector.context}%m (%c)%n
-rootLogger.level=INFO
-rootLogger.appenderRef.console.ref=console
-# A line for every probe and every request of the operator.
-logger.requests.name=org.apache.kafka.connect.runtime.rest.RestServer
-logger.requests.level=WARN
-";
 
 const MESSAGE_CHARACTERS_MAX: usize = 900;
 
@@ -66,14 +55,14 @@ impl Error {
 /// Downloads a plugin into `plugins_dir/NAME`, beside the files that are there.
 ///
 /// # Errors
-/// The plugin has no URL, or cannot be downloaded, verified or unpacked within the limits.
+/// The plugin is in an image, or cannot be downloaded, verified or unpacked within the limits.
 pub async fn install(plugin: &ConnectPlugin, plugins_dir: &Path) -> Result<(), Error> {
     let owned = plugin.clone();
     exclusively(&plugin.name, plugins_dir, move |dir| install_one(&owned, dir, LIMITS)).await
 }
 
-/// Makes `plugins_dir` hold exactly these plugins. One that is completely installed with the same checksums needs no
-/// network.
+/// Makes `plugins_dir` hold exactly these plugins. One that is completely installed with the same checksums and
+/// coordinates needs no network.
 ///
 /// # Errors
 /// As [`install`], for the first plugin that fails.
@@ -128,7 +117,7 @@ async fn exclusively(
         .unwrap_or_else(|_| Err(Error::new(name, "the installation crashed; report this as a bug of Ottla")))
 }
 
-/// The file that lists a plugin's checksums once all its files are on disk.
+/// The file that lists a plugin's checksums and coordinates once all its files are on disk.
 fn receipt_name(name: &str) -> String {
     format!(".{name}.installed")
 }
@@ -136,8 +125,10 @@ fn receipt_name(name: &str) -> String {
 fn update(name: &str, entries: &[ConnectPlugin], plugins_dir: &Path) -> Result<(), Error> {
     let (dir, receipt) = (plugins_dir.join(name), plugins_dir.join(receipt_name(name)));
     let digests = entries.iter().flat_map(|entry| [&entry.sha256, &entry.sha512]);
-    let digests =
+    let mut digests =
         digests.map(|digest| digest.as_deref().unwrap_or("-").to_lowercase() + "\n").collect::<String>();
+    digests
+        .extend(entries.iter().flat_map(|entry| &entry.maven).map(|coordinates| format!("{coordinates}\n")));
     if dir.is_dir() && fs::read_to_string(&receipt).is_ok_and(|installed| installed == digests) {
         return Ok(());
     }
@@ -152,12 +143,16 @@ fn update(name: &str, entries: &[ConnectPlugin], plugins_dir: &Path) -> Result<(
 fn install_one(plugin: &ConnectPlugin, plugins_dir: &Path, limits: Limits) -> Result<(), Error> {
     check_name(&plugin.name)?;
     let steps = || {
-        let source = Source::of(plugin)?;
         let path = plugins_dir.join(".download");
         // Without a name, the file disappears however the process ends.
         let file = File::options().read(true).write(true).create(true).truncate(true).open(&path);
         let mut file =
             file.and_then(|file| remove(&path).map(|()| file)).map_err(|it| unwritable(plugins_dir, &it))?;
+        if let Some(coordinates) = &plugin.maven {
+            return maven::install(coordinates, plugin, file, &plugins_dir.join(&plugin.name), limits);
+        }
+
+        let source = Source::of(plugin)?;
         download::fetch(&source, &mut file, limits.download_bytes)?;
         unpack(file, &source.file_name, Destination::new(&plugins_dir.join(&plugin.name), limits)?)
     };

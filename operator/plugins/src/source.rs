@@ -21,10 +21,26 @@ pub(crate) struct Source {
     pub checksums: Vec<Checksum>,
 }
 
+#[derive(Clone)]
 pub(crate) struct Checksum {
     pub field: &'static str,
     pub algorithm: &'static Algorithm,
     pub expected: String,
+    /// What to do about a mismatch.
+    pub remedy: String,
+}
+
+impl Checksum {
+    /// The checksums in the spec.
+    pub(crate) fn pinned(plugin: &ConnectPlugin) -> Vec<Self> {
+        let source = if plugin.maven.is_some() { "maven" } else { "url" };
+        let fields = [("sha256", &SHA256, &plugin.sha256), ("sha512", &SHA512, &plugin.sha512)];
+        let checksums = fields.into_iter().filter_map(|(field, algorithm, digest)| {
+            let remedy = format!("correct {source}, or {field} if you trust this file");
+            Some(Self { field, algorithm, expected: digest.as_ref()?.to_lowercase(), remedy })
+        });
+        checksums.collect()
+    }
 }
 
 impl Source {
@@ -33,17 +49,15 @@ impl Source {
             .url
             .as_deref()
             .ok_or("a plugin from an image needs Kubernetes; set url and sha256 instead")?;
-        let checksums = [("sha256", &SHA256, &plugin.sha256), ("sha512", &SHA512, &plugin.sha512)];
-        let checksums: Vec<_> = checksums
-            .into_iter()
-            .filter_map(|(field, algorithm, digest)| {
-                Some(Checksum { field, algorithm, expected: digest.as_ref()?.to_lowercase() })
-            })
-            .collect();
-        let digest = &checksums
-            .first()
-            .ok_or("its url has no checksum; set sha256 to what sha256sum prints")?
-            .expected;
+        let checksums = Checksum::pinned(plugin);
+        if checksums.is_empty() {
+            return Err("its url has no checksum; set sha256 to what sha256sum prints".to_owned());
+        }
+        Self::new(url, checksums)
+    }
+
+    pub(crate) fn new(url: &str, checksums: Vec<Checksum>) -> Result<Self, String> {
+        let digest = checksums.first().map_or("", |checksum| &checksum.expected);
         let (uri, authorization, shown) = parse(url.trim()).ok_or(
             "its url is not valid; write https://HOST/PATH, and percent-encode special characters of a password",
         )?;

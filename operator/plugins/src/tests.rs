@@ -30,7 +30,7 @@ fn serve(responses: Vec<Vec<u8>>) -> (String, Receiver<String>) {
     (address, requests)
 }
 
-fn response(head: &str, body: &[u8]) -> Vec<u8> {
+pub(crate) fn response(head: &str, body: &[u8]) -> Vec<u8> {
     [format!("HTTP/1.1 {head}\r\nConnection: close\r\n\r\n").as_bytes(), body].concat()
 }
 
@@ -65,7 +65,7 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
     encoder.finish().unwrap()
 }
 
-fn zip(name: &str, content: &str) -> Vec<u8> {
+pub(crate) fn zip(name: &str, content: &str) -> Vec<u8> {
     // The writer would normalise the name.
     let placeholder = "#".repeat(name.len());
     let mut archive = rawzip::ZipArchiveWriter::new(Vec::new());
@@ -83,7 +83,7 @@ fn zip(name: &str, content: &str) -> Vec<u8> {
     bytes
 }
 
-fn files(dir: &Path) -> Vec<String> {
+pub(crate) fn files(dir: &Path) -> Vec<String> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir).unwrap().map(Result::unwrap) {
         let (name, path) = (entry.file_name().into_string().unwrap(), entry.path());
@@ -98,7 +98,7 @@ fn files(dir: &Path) -> Vec<String> {
 }
 
 /// The installed files or the error, after checking what holds for every installation.
-fn outcome(plugin: &ConnectPlugin) -> Result<String, String> {
+pub(crate) fn outcome(plugin: &ConnectPlugin) -> Result<String, String> {
     let dir = tempfile::tempdir().unwrap();
     let (result, files) = (install_one(plugin, dir.path(), SMALL), files(dir.path()));
     assert!(files.iter().all(|file| file.starts_with("p/")), "{files:?}");

@@ -45,6 +45,7 @@ impl Kind for Connectors {
     const NAME: &str = "KafkaConnector";
     const PLURAL: &str = "kafkaconnectors";
     const FINALIZER: &str = plan::connectors::FINALIZER;
+    const REQUEST_ANNOTATION: Option<&str> = Some(plan::cluster::RESTART);
 
     fn claim(connector: &KafkaConnector) -> String {
         connector.name.clone()

@@ -4,24 +4,16 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
 
+use api::{ConnectLogging, ConnectMetrics};
 use model::properties::escape_value;
 
-use super::{PLUGINS, WORKER};
+use super::{EXPORTER, PLUGINS, WORKER};
 
 const PROPERTIES: &str = "worker.properties";
 /// The last file to be written.
 const DNS_FILE: &str = "java.security";
 /// A restarted broker or worker keeps its name, but not its address.
 const DNS_SETTINGS: &str = "networkaddress.cache.ttl=5\nnetworkaddress.cache.negative.ttl=1\n";
-/// [`plugins::LOG4J_CONFIG`] for Kafka 3.
-const LOG4J_1_CONFIG: &str = "\
-log4j.rootLogger=INFO, console
-log4j.appender.console=org.apache.log4j.ConsoleAppender
-log4j.appender.console.layout=org.apache.log4j.PatternLayout
-log4j.appender.console.layout.ConversionPattern=[%d] %p %X{connector.context}%m (%c)%n
-log4j.logger.org.apache.kafka.connect.runtime.rest.RestServer=WARN
-log4j.logger.org.reflections=ERROR
-";
 
 pub(super) struct Paths<'a> {
     /// The pod's writable volume.
@@ -71,26 +63,38 @@ impl Paths<'_> {
             }
             write(&name, &content)?;
         }
-        let logging = match self.jar("slf4j-reload4j-").or_else(|| self.jar("slf4j-log4j12-")) {
-            Some(_) if self.jar("log4j-slf4j").is_none() => {
-                format!(
-                    "-Dlog4j.configuration=file:{}",
-                    write("log4j.properties", LOG4J_1_CONFIG.as_bytes())?
-                )
-            }
-            _ => format!(
-                "-Dlog4j2.configurationFile={}",
-                write("log4j2.properties", plugins::LOG4J_CONFIG.as_bytes())?
-            ),
+
+        let (option, name, default) = if self.has_log4j_1() {
+            ("-Dlog4j.configuration=file:", ConnectLogging::LOG4J_1_FILE, ConnectLogging::default().log4j_1())
+        } else {
+            ("-Dlog4j2.configurationFile=", ConnectLogging::LOG4J_2_FILE, ConnectLogging::default().log4j_2())
         };
-        let dns = format!("-Djava.security.properties={}", write(DNS_FILE, DNS_SETTINGS.as_bytes())?);
+        // Log4j follows the mounted file, which an operator before 0.4.0 does not write.
+        let mounted = self.secret.join(name);
+        let file =
+            if mounted.exists() { mounted.display().to_string() } else { write(name, default.as_bytes())? };
+        let logging = format!("{option}{file}");
+
+        let mut options =
+            vec![format!("-Djava.security.properties={}", write(DNS_FILE, DNS_SETTINGS.as_bytes())?)];
+        options.extend(plugins::exporter_option(
+            &self.shared.join(EXPORTER),
+            &ConnectMetrics::PORT.to_string(),
+        )?);
+        // The JVM takes the last value of a property, which is the user's.
+        options.extend(variable("KAFKA_OPTS"));
+
         let mut command = Command::new(script);
         command.arg(dir.join(PROPERTIES));
         command.env("LOG_DIR", variable("LOG_DIR").unwrap_or_else(|| "/tmp".to_owned()));
         command.env("KAFKA_LOG4J_OPTS", variable("KAFKA_LOG4J_OPTS").unwrap_or(logging));
-        // The JVM takes the last value of a property, which is the user's.
-        command.env("KAFKA_OPTS", format!("{dns} {}", variable("KAFKA_OPTS").unwrap_or_default()));
+        command.env("KAFKA_OPTS", options.join(" "));
         Ok(command)
+    }
+
+    fn has_log4j_1(&self) -> bool {
+        let binding = self.jar("slf4j-reload4j-").or_else(|| self.jar("slf4j-log4j12-"));
+        binding.is_some() && self.jar("log4j-slf4j").is_none()
     }
 
     /// The kubelet updates a Secret by pointing `..data` to a new directory, so these files are of one version.

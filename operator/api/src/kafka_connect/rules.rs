@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use serde_json::Value;
 
-use super::{ConnectPlugin, KafkaConnectSpec, config_rules};
+use super::{ConnectLogging, ConnectPlugin, KafkaConnectSpec, config_rules};
 use crate::kafka_cluster::check_resources;
 use crate::resource::is_object_name;
 use crate::rule::{Rule, Transition, check};
@@ -51,6 +51,16 @@ fn is_digest(digest: Option<&String>, digits: usize) -> bool {
     digest.is_none_or(|digest| digest.len() == digits && digest.bytes().all(|byte| byte.is_ascii_hexdigit()))
 }
 
+fn is_http(url: &str) -> bool {
+    url.starts_with("https://") || url.starts_with("http://")
+}
+
+fn are_coordinates(text: &str) -> bool {
+    let parts: Vec<_> = text.split(':').collect();
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-+_.:".contains(&byte));
+    is_plain && (3..=5).contains(&parts.len()) && !parts.contains(&"")
+}
+
 pub(super) const PLUGIN: &[Rule<ConnectPlugin>] = &[
     Rule {
         field: "name",
@@ -63,22 +73,37 @@ pub(super) const PLUGIN: &[Rule<ConnectPlugin>] = &[
     },
     Rule {
         field: "",
-        message: "a plugin has one source: set either url and sha256, or image and path",
-        cel: "has(self.url) != has(self.image) && has(self.image) == has(self.path) && \
-              has(self.url) == (has(self.sha256) || has(self.sha512))",
-        holds: |ConnectPlugin { url, image, path, sha256, sha512, .. }| {
-            url.is_some() != image.is_some()
+        message: "a plugin has one source: set url and sha256, or maven, or image and path",
+        cel: "(has(self.url) ? 1 : 0) + (has(self.maven) ? 1 : 0) + (has(self.image) ? 1 : 0) == 1 && \
+              has(self.image) == has(self.path) && \
+              (has(self.maven) || has(self.url) == (has(self.sha256) || has(self.sha512)))",
+        holds: |ConnectPlugin { url, maven, image, path, sha256, sha512, .. }| {
+            let has_checksum = sha256.is_some() || sha512.is_some();
+            [url, maven, image].into_iter().flatten().count() == 1
                 && image.is_some() == path.is_some()
-                && url.is_some() == (sha256.is_some() || sha512.is_some())
+                && (maven.is_some() || url.is_some() == has_checksum)
+        },
+    },
+    Rule {
+        field: "maven",
+        message: "write GROUP:ARTIFACT:VERSION[:TYPE[:CLASSIFIER]], such as org.apache.kafka:connect-file:4.3.1",
+        cel: "!has(self.maven) || self.maven.matches('^[-+_.a-zA-Z0-9]+(:[-+_.a-zA-Z0-9]+){2,4}$')",
+        holds: |plugin| plugin.maven.as_deref().is_none_or(are_coordinates),
+    },
+    Rule {
+        field: "repositories",
+        message: "use URLs that start with https:// or http://, and only together with maven",
+        cel: "!has(self.repositories) || has(self.maven) && \
+              self.repositories.all(url, url.startsWith('https://') || url.startsWith('http://'))",
+        holds: |plugin| {
+            plugin.repositories.iter().flatten().all(|url| plugin.maven.is_some() && is_http(url))
         },
     },
     Rule {
         field: "url",
         message: "use a URL that starts with https:// or http://",
         cel: "!has(self.url) || self.url.startsWith('https://') || self.url.startsWith('http://')",
-        holds: |plugin| {
-            plugin.url.as_ref().is_none_or(|url| url.starts_with("https://") || url.starts_with("http://"))
-        },
+        holds: |plugin| plugin.url.as_deref().is_none_or(is_http),
     },
     Rule {
         field: "sha256",
@@ -121,12 +146,18 @@ impl KafkaConnectSpec {
         .map(|(topic, suffix)| topic.clone().unwrap_or_else(|| format!("{group}.{suffix}")))
     }
 
-    /// Validates the spec. The rules for config keys, and for the names of topics and objects, have no CEL.
+    /// Validates the spec. The rules for config keys and metrics, and for the names of loggers, topics and objects,
+    /// have no CEL.
     pub fn violations(&self) -> Vec<Violation> {
         let mut violations = schema_violations(&SCHEMA, "spec", self);
         for (index, plugin) in self.plugins.iter().enumerate() {
             check(PLUGIN, &format!("spec.plugins[{index}]"), plugin, &mut violations);
         }
+        if let Some(exporter) = self.exporter() {
+            check(PLUGIN, "spec.metrics", &exporter, &mut violations);
+        }
+        violations.extend(self.logging.iter().flat_map(ConnectLogging::violations));
+
         let secrets =
             self.secrets.iter().enumerate().map(|(index, name)| (format!("secrets[{index}]"), name));
         let others = [("user", &self.user), ("serviceAccountName", &self.service_account_name)];

@@ -13,7 +13,7 @@ use crate::resources::Resources;
 /// A `KafkaConnect` of the manifest.
 #[derive(Debug)]
 pub(crate) struct Declared {
-    pub(super) resource: KafkaConnect,
+    pub(crate) resource: KafkaConnect,
     pub(super) place: Place,
     /// The key of `spec.user` in [`Resources::users`].
     pub(super) user: Option<String>,
@@ -117,7 +117,7 @@ impl Declared {
         let spec = &resource.spec;
         if let Some(index) = spec.plugins.iter().position(|plugin| plugin.image.is_some()) {
             let message = format!(
-                "ottla up cannot take plugin '{}' from an image: give its url and sha256",
+                "ottla up cannot take plugin '{}' from an image: give its url and sha256, or its Maven coordinates",
                 spec.plugins[index].name
             );
             return Err(place.error_at(&format!("spec.plugins[{index}].image"), message));
@@ -179,6 +179,7 @@ impl Declared {
         let fields = [
             ("replicas", spec.replicas > 1),
             ("image", spec.image.is_some()),
+            ("checkPlugins", spec.check_plugins.is_some()),
             ("serviceAccountName", spec.service_account_name.is_some()),
             ("template", spec.template.is_some()),
         ];

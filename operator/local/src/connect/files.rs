@@ -36,6 +36,7 @@ impl LocalConnect<'_> {
         env: &Machine,
         options: &UpOptions,
         address: SocketAddr,
+        metrics: Option<SocketAddr>,
     ) -> Result<(Vec<OsString>, Workers), UpError> {
         let (resource, directory) = (&self.declared.resource, self.directory());
         // These characters end a path in a placeholder or in a list.
@@ -65,10 +66,13 @@ impl LocalConnect<'_> {
         settings.insert("plugin.path".to_owned(), plugin_path.join(","));
         settings.insert("listeners".to_owned(), format!("http://{address}"));
         write_private(config.as_ref(), properties(&settings))?;
-        write_private(logging.as_ref(), plugins::LOG4J_CONFIG)?;
+        write_private(logging.as_ref(), resource.spec.logging.clone().unwrap_or_default().log4j_2())?;
 
         let java = options.connect.java(self.declared)?;
         let mut command = vec![java.program.into(), "-cp".into(), java.class_path];
+        if let Some(address) = metrics {
+            command.extend(self.install_exporter(address).await?.map(OsString::from));
+        }
         command.extend(
             heap_options(self.memory_bytes().unwrap_or(DEFAULT_MEMORY_BYTES)).split(' ').map(OsString::from),
         );
@@ -82,6 +86,18 @@ impl LocalConnect<'_> {
         };
         workers.redactor.add_config(&settings, &[]);
         Ok((command, workers))
+    }
+
+    /// Returns the JVM's option.
+    async fn install_exporter(self, address: SocketAddr) -> Result<Option<String>, UpError> {
+        let directory = self.directory().join("exporter");
+        let failed = |message| self.declared.place.error_at("spec.metrics", message);
+
+        let exporter = self.declared.resource.spec.exporter();
+        plugins::install_all(exporter.as_slice(), &directory)
+            .await
+            .map_err(|error| failed(error.to_string()))?;
+        Ok(plugins::exporter_option(&directory, &address.to_string()).map_err(failed)?)
     }
 
     fn memory_bytes(self) -> Option<u64> {

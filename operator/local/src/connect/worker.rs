@@ -2,7 +2,7 @@
 
 use std::convert::Infallible;
 use std::ffi::OsString;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::time::Duration;
 
 use connectors::Connect;
@@ -70,12 +70,13 @@ struct Worker<'a> {
     connect: LocalConnect<'a>,
     command: Vec<OsString>,
     client: Connect,
+    metrics: Option<SocketAddr>,
     facts: Workers,
     statuses: Statuses<'a>,
 }
 
 impl<'a> Worker<'a> {
-    /// Its port stays bound in `held`.
+    /// The worker's ports stay bound in `held`.
     async fn prepare(
         env: &'a Machine,
         connect: LocalConnect<'a>,
@@ -85,16 +86,23 @@ impl<'a> Worker<'a> {
     ) -> Result<Self, UpError> {
         let bind =
             |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).and_then(|it| Ok((it.local_addr()?, it)));
-        let bound = bind(if options.free_ports { 0 } else { REST_PORT }).or_else(|_| bind(0));
-        let (address, socket) = bound.map_err(|error| {
-            UpError::other(format!("{}: no free port: {error}", connect.label()), "ss -ltn")
-        })?;
-        held.push(socket);
-        let (command, facts) = connect.prepare(env, options, address).await?;
+        let mut reserve = |port| {
+            let bound = bind(if options.free_ports { 0 } else { port }).or_else(|_| bind(0));
+            let (address, socket) = bound.map_err(|error| {
+                UpError::other(format!("{}: no free port: {error}", connect.label()), "ss -ltn")
+            })?;
+            held.push(socket);
+            Ok::<_, UpError>(address)
+        };
+        let address = reserve(REST_PORT)?;
+        let has_metrics = connect.declared.resource.spec.exporter().is_some();
+        let metrics = if has_metrics { Some(reserve(api::ConnectMetrics::PORT)?) } else { None };
+
+        let (command, facts) = connect.prepare(env, options, address, metrics).await?;
         let url = statuses.status.url.insert(format!("http://{address}"));
         let client = Connect::at_url(url, &|_| None, CALL_TIMEOUT)
             .map_err(|error| UpError::other(error.to_string(), ""))?;
-        Ok(Self { env, connect, command, client, facts, statuses })
+        Ok(Self { env, connect, command, client, metrics, facts, statuses })
     }
 
     fn spawn(&self) -> Result<ChildProcess, UpError> {
@@ -113,6 +121,7 @@ impl<'a> Worker<'a> {
         Ok(ReadyConnect {
             name: self.connect.declared.resource.name.clone(),
             url: self.statuses.status.url.clone().unwrap_or_default(),
+            metrics: self.metrics.map(|address| format!("http://{address}/metrics")),
             pid: process.pid(),
             log,
             status: self.connect.status_file(),

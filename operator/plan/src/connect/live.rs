@@ -19,6 +19,8 @@ pub struct Live {
     pub objects: Objects,
     /// The pods with its label.
     pub pods: Vec<Pod>,
+    /// The pods of [`KafkaConnect::check_selector`], while the check's Deployment exists.
+    pub check_pods: Vec<Pod>,
     /// About the [`Live::event_subjects`], oldest first.
     pub events: Vec<ObjectEvent>,
     /// What the namespace requires of new pods.

@@ -1,5 +1,6 @@
 //! The Kubernetes objects of the workers.
 
+use api::{ConnectLogging, ConnectMetrics};
 use aws_lc_rs::hmac;
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec, StatefulSetUpdateStrategy};
 use k8s_openapi::api::core::v1::{PodTemplateSpec, Secret, Service, ServicePort, ServiceSpec};
@@ -29,15 +30,18 @@ const DEFAULT_IMAGE: &str = "apache/kafka:4.3.1";
 const FIRST_DEFAULT_IMAGE: &str = "ottla.dev/default-image";
 /// On the pods: a digest of the spec and the Secrets that they were made from. It leaves out what the operator derives
 /// from these, so an operator that derives something else restarts no worker.
-const REVISION: &str = "ottla.dev/revision";
+pub(super) const REVISION: &str = "ottla.dev/revision";
+/// On the pods whose agent takes the log levels from the workers' Secret, which agents before 0.4.0 do not.
+const READS_LOG_LEVELS: &str = "ottla.dev/reads-log-levels";
 
 impl KafkaConnect {
-    /// All objects of the workers.
+    /// All objects that the workers can have.
     pub fn object_ids(&self) -> Vec<ObjectId> {
-        let of_workers =
-            [Kind::Secret, Kind::Service, Kind::PodDisruptionBudget, Kind::NetworkPolicy, Kind::StatefulSet];
-        let of_api = [Kind::Secret, Kind::Service].map(|kind| ObjectId::new(kind, self.rest_name()));
-        of_api.into_iter().chain(of_workers.map(|kind| ObjectId::new(kind, self.workers_name()))).collect()
+        let of_workers = [Kind::Service, Kind::PodDisruptionBudget, Kind::NetworkPolicy, Kind::StatefulSet];
+        let mut ids = vec![ObjectId::new(Kind::Service, self.rest_name()), self.check_id()];
+        ids.extend(of_workers.map(|kind| ObjectId::new(kind, self.workers_name())));
+        ids.extend(self.possible_secret_names().into_iter().map(|name| ObjectId::new(Kind::Secret, name)));
+        ids
     }
 
     /// The objects to write, in order, and what keeps the spec from being applied. Only the number of existing workers
@@ -51,21 +55,30 @@ impl KafkaConnect {
         if let Some(conflict) = self.conflict(live) {
             return (Vec::new(), Some(conflict));
         }
-        match inputs.map_err(Clone::clone).and_then(|inputs| self.objects(live, inputs, runtime)) {
-            Ok(objects) => (objects, None),
-            Err(verdict) => {
-                let kept = live.stateful_set().and_then(StatefulSet::template);
-                (
-                    kept.map(|pod| self.stateful_set(&live.uid, pod.clone())).into_iter().collect(),
-                    Some(verdict),
-                )
-            }
-        }
+        let (verdict, check) =
+            match inputs.map_err(Clone::clone).and_then(|inputs| self.objects(live, inputs, runtime)) {
+                Ok(objects) => {
+                    let template = objects.iter().find_map(|object| StatefulSet::of(object)?.template());
+                    match template.and_then(|template| self.pending_check(live, template)) {
+                        Some(pending) => pending,
+                        None => return (objects, None),
+                    }
+                }
+                Err(verdict) => (verdict, None),
+            };
+
+        let kept = live.stateful_set().and_then(StatefulSet::template);
+        let scaled = kept.map(|pod| self.stateful_set(&live.uid, pod.clone()));
+        (scaled.into_iter().chain(check).collect(), Some(verdict))
     }
 
     fn conflict(&self, live: &Live) -> Option<Verdict> {
-        let (id, object) =
-            live.objects.iter().find(|(_, object)| !live.owns(object) || object.is_terminating())?;
+        let secrets = [self.rest_secret(live), self.workers_secret(live)];
+        let mut needed = live.objects.iter().filter(|(id, _)| match id.kind {
+            Kind::Secret => secrets.contains(&id.name),
+            _ => **id != self.check_id(),
+        });
+        let (id, object) = needed.find(|(_, object)| !live.owns(object) || object.is_terminating())?;
         let is_former =
             object.owners().iter().any(|it| it.kind == "KafkaConnect" && it.api_version == api::API_VERSION);
         Some(match is_former {
@@ -85,7 +98,8 @@ impl KafkaConnect {
     fn objects(&self, live: &Live, inputs: &Inputs, runtime: &Runtime<'_>) -> Result<Vec<Object>, Verdict> {
         // A worker that started now would fail.
         inputs.missing_rights.clone().map_or(Ok(()), Err)?;
-        let stored = live.objects.get(&ObjectId::new(Kind::Secret, self.rest_name())).and_then(Secret::of);
+        let stored =
+            live.objects.get(&ObjectId::new(Kind::Secret, self.rest_secret(live))).and_then(Secret::of);
         let stored =
             stored.and_then(|it| it.data.clone()).into_iter().flatten().map(|(key, value)| (key, value.0));
         let rest = RestFiles::new(self, stored.collect(), live.now).map_err(|error| {
@@ -98,6 +112,10 @@ impl KafkaConnect {
         settings.extend(rest.settings());
         let mut files = rest.of_workers();
         files.insert("worker.properties".to_owned(), properties(&settings).into_bytes());
+        let logging = self.spec.logging.clone().unwrap_or_default();
+        files.insert(ConnectLogging::LOG4J_1_FILE.to_owned(), logging.log4j_1().into_bytes());
+        files.insert(ConnectLogging::LOG4J_2_FILE.to_owned(), logging.log4j_2().into_bytes());
+
         let of = |name| self.metadata(name, &live.uid);
         let secret = |name, files: &Files| Secret {
             metadata: of(name),
@@ -112,8 +130,8 @@ impl KafkaConnect {
             ..self.service()
         };
         Ok(vec![
-            secret(self.rest_name(), &rest.0).into(),
-            secret(self.workers_name(), &files).into(),
+            secret(self.rest_secret(live), &rest.0).into(),
+            secret(self.workers_secret(live), &files).into(),
             service(self.workers_name(), headless).into(),
             service(self.rest_name(), self.service()).into(),
             PodDisruptionBudget {
@@ -130,7 +148,8 @@ impl KafkaConnect {
     /// The key keeps a revision from revealing a password, and changes with the certificates.
     pub(super) fn revision(&self, inputs: &Inputs, rest: &RestFiles) -> String {
         let secrets: Vec<_> = inputs.secrets.values().map(|secret| secret_data(&secret.data)).collect();
-        let spec = api::KafkaConnectSpec { replicas: 0, ..self.spec.clone() };
+        let spec =
+            api::KafkaConnectSpec { replicas: 0, check_plugins: None, logging: None, ..self.spec.clone() };
         let message = json!([spec, self.derived_settings(&inputs.connection), secrets]).to_string();
         let tag =
             hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, rest.password().as_bytes()), message.as_bytes());
@@ -149,17 +168,28 @@ impl KafkaConnect {
             .flat_map(|spec| spec.init_containers.iter().flatten());
         let has_old_agent =
             installers.any(|it| it.name == PLUGINS && it.image.as_deref() != Some(runtime.image));
+        let ignores_levels = self.spec.logging.is_some() && earlier(READS_LOG_LEVELS).is_none();
+        let secret = self.workers_secret(live);
+        let has_other_secret = before.is_some_and(|pod| !mounts_secret(pod, &secret));
         // The namespace's policy may have changed since the pod was made.
-        let is_due = runtime.upgrades && has_old_agent || live.refusal().is_some();
+        let is_due = runtime.upgrades && has_old_agent
+            || live.refusal().is_some()
+            || ignores_levels
+            || has_other_secret;
         if let Some(kept) =
             before.filter(|_| earlier(REVISION) == Some(&revision) && earlier(RESTART) == request && !is_due)
         {
             return kept.clone();
         }
         let default_image = earlier(FIRST_DEFAULT_IMAGE).unwrap_or(DEFAULT_IMAGE);
-        let mut pod =
-            self.pod_template(self.spec.image.as_deref().unwrap_or(default_image), runtime, &live.policy);
-        let own = [(REVISION, revision.as_str()), (FIRST_DEFAULT_IMAGE, default_image)];
+        let mut pod = self.pod_template(
+            self.spec.image.as_deref().unwrap_or(default_image),
+            &secret,
+            runtime,
+            &live.policy,
+        );
+        let own =
+            [(REVISION, revision.as_str()), (FIRST_DEFAULT_IMAGE, default_image), (READS_LOG_LEVELS, "true")];
         let own = string_map(own.into_iter().chain(request.map(|value| (RESTART, value))));
         pod.metadata.get_or_insert_default().annotations.get_or_insert_default().extend(own);
         pod
@@ -207,15 +237,16 @@ impl KafkaConnect {
         }
     }
 
-    /// Opens the REST port where a namespace denies all traffic. The client certificate guards it.
+    /// Opens the workers' ports where a namespace denies all traffic. The client certificate guards the REST API.
     fn network_policy(&self) -> NetworkPolicySpec {
+        let mut ports = vec![policy_port(REST_PORT)];
+        if self.spec.exporter().is_some() {
+            ports.push(policy_port(ConnectMetrics::PORT));
+        }
         NetworkPolicySpec {
             pod_selector: Some(self.label_selector()),
             policy_types: Some(strings(["Ingress"])),
-            ingress: Some(vec![NetworkPolicyIngressRule {
-                from: None,
-                ports: Some(vec![policy_port(REST_PORT)]),
-            }]),
+            ingress: Some(vec![NetworkPolicyIngressRule { from: None, ports: Some(ports) }]),
             egress: None,
         }
     }
@@ -238,11 +269,16 @@ impl KafkaConnect {
         match_labels(string_map([(CONNECT, self.name.as_str())]))
     }
 
-    fn metadata(&self, name: String, uid: &str) -> ObjectMeta {
+    pub(super) fn metadata(&self, name: String, uid: &str) -> ObjectMeta {
         ObjectMeta {
             namespace: Some(self.namespace.clone()),
             owner_references: Some(vec![controller_reference("KafkaConnect", &self.name, uid)]),
             ..metadata(name, self.labels())
         }
     }
+}
+
+fn mounts_secret(pod: &PodTemplateSpec, name: &str) -> bool {
+    let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
+    volumes.filter_map(|volume| volume.secret.as_ref()?.secret_name.as_deref()).any(|mounted| mounted == name)
 }

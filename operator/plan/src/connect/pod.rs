@@ -1,6 +1,6 @@
 //! A worker's pod. Its first init container provides the agent, which then runs in images that know nothing of Ottla.
 
-use api::{Violation, thousandths};
+use api::{ConnectMetrics, Violation, thousandths};
 use k8s_openapi::api::core::v1::{
     Container, EnvVar, EnvVarSource, ExecAction, ObjectFieldSelector, PodSpec, PodTemplateSpec, Probe,
     Volume, VolumeMount,
@@ -24,7 +24,9 @@ pub(super) const CONTAINER: &str = "connect";
 pub(super) const PLUGINS: &str = "plugins";
 /// Before the index in `spec.plugins`, the name of an init container with a plugin's image.
 pub(super) const PLUGIN_PREFIX: &str = "plugin-";
-const AGENT: &str = "/run/ottla/bin/ottla-agent";
+/// The volume with the agent and the plugins.
+pub(super) const SHARED_VOLUME: &str = "ottla-run";
+pub(super) const AGENT: &str = "/run/ottla/bin/ottla-agent";
 const HEAP_VARIABLE: &str = "KAFKA_HEAP_OPTS";
 const MEMORY_BYTES: u64 = 1 << 30;
 const MEMORY_BYTES_MIN: u64 = 384 << 20;
@@ -58,7 +60,11 @@ fn memory_bytes(container: &Container) -> Option<u64> {
 
 impl KafkaConnect {
     pub(super) fn template_violations(&self) -> Vec<Violation> {
-        let pod = &self.pod("", &Runtime { image: "", upgrades: false, image_pull_secrets: &[] });
+        let pod = &self.pod(
+            "",
+            &self.workers_name(),
+            &Runtime { image: "", upgrades: false, image_pull_secrets: &[] },
+        );
         let resources = self.spec.resources.as_ref();
         let target = Target {
             path: "spec",
@@ -81,10 +87,11 @@ impl KafkaConnect {
     pub(super) fn pod_template(
         &self,
         image: &str,
+        own_secret: &str,
         runtime: &Runtime<'_>,
         policy: &NamespacePolicy,
     ) -> PodTemplateSpec {
-        let (mut spec, wanted) = (self.pod(image, runtime), self.spec.template.as_ref());
+        let (mut spec, wanted) = (self.pod(image, own_secret, runtime), self.spec.template.as_ref());
         let own: Vec<_> = spec.init_containers.iter().flatten().map(|it| it.name.clone()).collect();
         policy.fit_user(&mut spec);
         let annotations = Some(string_map([("kubectl.kubernetes.io/default-container", CONTAINER)]));
@@ -116,10 +123,10 @@ impl KafkaConnect {
         pod
     }
 
-    fn pod(&self, image: &str, runtime: &Runtime<'_>) -> PodSpec {
+    fn pod(&self, image: &str, own_secret: &str, runtime: &Runtime<'_>) -> PodSpec {
         let (mut volumes, mut mounts) = (Vec::new(), Vec::new());
         for (name, path) in
-            [("ottla-run", "/run/ottla"), ("ottla-tmp", "/tmp"), ("ottla-secrets", SECRETS_DIRECTORY)]
+            [(SHARED_VOLUME, "/run/ottla"), ("ottla-tmp", "/tmp"), ("ottla-secrets", SECRETS_DIRECTORY)]
         {
             volumes.push(Volume { empty_dir: Some(Default::default()), ..volume(name) });
             mounts.push(mount(name, path));
@@ -127,7 +134,7 @@ impl KafkaConnect {
         let listed =
             self.spec.secrets.iter().map(|name| (name.clone(), format!("{SECRETS_DIRECTORY}/{name}")));
         for (index, (secret, path)) in
-            [(self.workers_name(), "/etc/ottla-connect".to_owned())].into_iter().chain(listed).enumerate()
+            [(own_secret.to_owned(), "/etc/ottla-connect".to_owned())].into_iter().chain(listed).enumerate()
         {
             let name = format!("ottla-secret-{index}");
             volumes.push(Volume { secret: Some(secret_source(secret)), ..volume(&name) });
@@ -154,9 +161,13 @@ impl KafkaConnect {
             volume_mounts: Some(vec![shared.clone()]),
             ..container(name, image)
         };
-        let archives: Vec<_> = self.spec.plugins.iter().filter(|plugin| plugin.url.is_some()).collect();
+        let downloads: Vec<_> = self.spec.plugins.iter().filter(|plugin| plugin.image.is_none()).collect();
+        let mut variables = vec![variable("OTTLA_PLUGINS", &json!(downloads).to_string())];
+        if let Some(exporter) = self.spec.exporter() {
+            variables.push(variable("OTTLA_EXPORTER", &json!(exporter).to_string()));
+        }
         let first = Container {
-            env: Some(vec![variable("OTTLA_PLUGINS", &json!(archives).to_string())]),
+            env: Some(variables),
             ..installer(PLUGINS, own_image, strings(["ottla-agent", "connect", "prepare"]))
         };
         let copies = self.spec.plugins.iter().enumerate().filter_map(|(index, plugin)| {
@@ -177,12 +188,16 @@ impl KafkaConnect {
         if !wanted.is_some_and(|it| it.requests.contains_key("memory") || it.limits.contains_key("memory")) {
             resources.requests.get_or_insert_default().extend(quantities([("memory", "1Gi")]));
         }
+        let mut ports = vec![container_port("rest", REST_PORT)];
+        if self.spec.exporter().is_some() {
+            ports.push(container_port("ottla-metrics", ConnectMetrics::PORT));
+        }
         let field = ObjectFieldSelector { field_path: "metadata.name".to_owned(), api_version: None };
         let source = EnvVarSource { field_ref: Some(field), ..Default::default() };
         Container {
             command: Some(strings([AGENT, "connect", "run", &format!("--domain={}", self.domain())])),
             env: Some(vec![EnvVar { name: "POD_NAME".to_owned(), value: None, value_from: Some(source) }]),
-            ports: Some(vec![container_port("rest", REST_PORT)]),
+            ports: Some(ports),
             // Scanning many plugins takes minutes on a small share of a CPU.
             startup_probe: probe(&["--alive"], 3, 300),
             liveness_probe: probe(&["--alive"], 20, 6),

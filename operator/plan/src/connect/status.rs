@@ -26,10 +26,12 @@ impl KafkaConnect {
             selector: Some(self.selector()),
             ..self.status.clone()
         };
-        if let Some(pod) = live.and_then(|live| live.stateful_set()?.template()?.spec.as_ref()) {
+        if let Some(live) = live
+            && let Some(pod) = live.stateful_set().and_then(|set| set.template()?.spec.as_ref())
+        {
             status.image = pod.containers.first().and_then(|worker| worker.image.clone());
             status.url = Some(format!("https://{}.{}.svc:{REST_PORT}", self.rest_name(), self.namespace));
-            status.rest_secret = Some(self.rest_name());
+            status.rest_secret = Some(self.rest_secret(live));
             status.group_id = Some(self.group_id());
             status.storage_topics = self.storage_topics().into();
         }
@@ -85,8 +87,16 @@ impl KafkaConnect {
         format!("kubectl logs -n {} {}", self.namespace, pod.name())
     }
 
-    /// It stays while the init container tries again.
     fn plugin_failure(&self, pod: &Pod) -> Option<Verdict> {
+        let cause = self.installation_error(pod)?;
+        Some(Verdict::stalled(
+            Reason::PluginFailed,
+            format!("worker pod {} cannot install {cause}", pod.name()),
+        ))
+    }
+
+    /// Which plugin a pod cannot install, and why. The error stays while the init container tries again.
+    pub(super) fn installation_error(&self, pod: &Pod) -> Option<String> {
         let is_done = |it: &ContainerStatus| {
             it.state.as_ref().and_then(|it| it.terminated.as_ref()).is_some_and(|it| it.exit_code == 0)
         };
@@ -104,10 +114,7 @@ impl KafkaConnect {
             }
             _ => return None,
         };
-        Some(Verdict::stalled(
-            Reason::PluginFailed,
-            format!("worker pod {} cannot install {cause}", pod.name()),
-        ))
+        Some(cause)
     }
 
     fn failure(&self, pod: &Pod, inputs: &Inputs) -> Option<Verdict> {

@@ -245,3 +245,99 @@ fn missing_rights_are_named() {
     acls.insert(acl(ResourceType::Group, Operation::All));
     assert_eq!(connect.missing_rights("u", &acls, &[]), None);
 }
+
+/// Writes the desired objects, which must include a check, and gives its pod this status.
+fn run_check(connect: &KafkaConnect, live: &mut Live, status: &Value) {
+    let (objects, _) = connect.desired(live, Ok(&inputs("hunter2")), &RUNTIME);
+    let check = objects.into_iter().find(|object| object.id() == connect.check_id()).unwrap();
+    let mut pod = check.to_json()["spec"]["template"].take();
+    pod["status"] = status.clone();
+    live.check_pods = vec![serde_json::from_value(pod).unwrap()];
+    live.objects.insert(check.id(), check);
+}
+
+#[test]
+fn a_running_worker_changes_only_after_another_pod_has_installed_its_plugins() {
+    let (mut connect, mut live) = running(&[("new", &ready())]);
+    let before = json!(live.stateful_set())["spec"]["template"].take();
+    let desired =
+        |connect: &KafkaConnect, live: &Live| connect.desired(live, Ok(&inputs("hunter2")), &RUNTIME);
+    let unschedulable =
+        json!({"conditions": [{"type": "PodScheduled", "status": "False", "message": "full"}]});
+
+    connect.spec.plugins[0].image = Some("second".to_owned());
+    for (status, expected) in [
+        (json!({}), "checking the plugins"),
+        (crashing("plugins", "plugin pg: wrong checksum"), "cannot install plugin pg: wrong checksum"),
+        (crashing("plugin-0", ""), "plugin mine: its image does not start"),
+        (unschedulable, "full; correct that, or set spec.checkPlugins"),
+    ] {
+        run_check(&connect, &mut live, &status);
+        let (objects, problem) = desired(&connect, &live);
+        assert!(problem.unwrap().message.contains(expected), "{expected}");
+        assert_eq!(
+            objects.iter().map(Object::kind).collect::<Vec<_>>(),
+            [Kind::StatefulSet, Kind::Deployment]
+        );
+        assert_eq!(objects[0].to_json()["spec"]["template"], before);
+        assert!(connect.finished_check(&live, &objects).is_none());
+    }
+    assert_eq!(live.check_pods[0].label(CONNECT), None);
+    assert!(!json!(live.check_pods).to_string().contains("secretName"));
+
+    run_check(&connect, &mut live, &ready());
+    let (objects, problem) = desired(&connect, &live);
+    assert_eq!(problem, None);
+    assert!(connect.finished_check(&live, &objects).is_some());
+
+    connect.spec.plugins[0].image = Some("third".to_owned());
+    assert!(desired(&connect, &live).1.is_some(), "the check of the second image counts for the third");
+    connect.spec.check_plugins = Some(false);
+    assert_eq!(desired(&connect, &live).1, None);
+}
+
+#[test]
+fn workers_that_do_not_run_are_corrected_without_a_check() {
+    let (mut connect, mut live) = running(&[("new", &crashing("plugins", ""))]);
+    connect.spec.plugins[0].image = Some("corrected".to_owned());
+    assert!(apply(&connect, &mut live, &inputs("hunter2"), &RUNTIME).to_string().contains("corrected"));
+}
+
+#[test]
+fn a_secret_with_the_usual_name_is_left_to_its_owner() {
+    let connect = connect(json!({"user": "cdc-connect"}));
+    let mut live = empty();
+    let taken = ["cdc-connect", "cdc-connect-api"]
+        .map(|name| Object::from_json(Kind::Secret, json!({"metadata": {"name": name}})).unwrap());
+    live.objects.extend(taken.iter().map(|secret| (secret.id(), secret.clone())));
+
+    let template = apply(&connect, &mut live, &inputs(""), &RUNTIME);
+    assert!(template.to_string().contains(r#""secretName":"cdc-connect-ottla""#));
+    let status = connect.status(&Verdict::ready(""), Some(&live), "");
+    assert_eq!(status.rest_secret.as_deref(), Some("cdc-connect-api-ottla"));
+
+    for secret in taken {
+        assert_eq!(live.objects.remove(&secret.id()).unwrap().to_json(), secret.to_json());
+    }
+    assert_eq!(apply(&connect, &mut live, &inputs(""), &RUNTIME), template);
+}
+
+#[test]
+fn log_levels_change_the_secret_but_not_the_pods() {
+    let mut live = empty();
+    let before = apply(&connect(json!({})), &mut live, &inputs(""), &RUNTIME);
+    let verbose = connect(json!({"logging": {"level": "WARN", "loggers": {"io.debezium": "DEBUG"}}}));
+    assert_eq!(apply(&verbose, &mut live, &inputs(""), &RUNTIME), before);
+
+    let secret = Secret::from_json(&live.objects[&ObjectId::new(Kind::Secret, "cdc-connect")].to_json());
+    let file = String::from_utf8_lossy(&secret.data["log4j2.properties"]);
+    assert!(file.contains("rootLogger.level=WARN\nlogger.0.name=io.debezium\nlogger.0.level=DEBUG\n"));
+
+    for name in ["", "root", "a\nb", "${env:HOME}"] {
+        assert_eq!(
+            connect(json!({"logging": {"loggers": {name: "INFO"}}})).spec.violations().len(),
+            1,
+            "{name}"
+        );
+    }
+}

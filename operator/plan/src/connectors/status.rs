@@ -38,7 +38,7 @@ impl KafkaConnector {
     fn remembered(&self) -> KafkaConnectorStatus {
         KafkaConnectorStatus {
             observed_generation: self.generation,
-            selector: Some(format!("{CONNECT}={}", self.spec.connect)),
+            selector: Some(self.selector()),
             warnings: self.warnings(&self.status.password_keys),
             state: None,
             error: None,
@@ -49,6 +49,17 @@ impl KafkaConnector {
             last_change_time: None,
             ..self.status.clone()
         }
+    }
+
+    /// Kubernetes stops all autoscalers whose targets select the same pod, so this selector matches none. A connector
+    /// from before 0.4.0 keeps that of its workers, because an autoscaler may be reading their CPU usage.
+    fn selector(&self) -> String {
+        let of_workers = format!("{CONNECT}={}", self.spec.connect);
+        if self.status.selector.as_ref() == Some(&of_workers) {
+            return of_workers;
+        }
+        // A connector's name can be too long for a label.
+        format!("{of_workers},ottla.dev/connector={:08x}", crc32c::crc32c(self.name.as_bytes()))
     }
 
     /// The outcome of `plan`, which was made for `live`, and was carried out unless there is a `failure`.
@@ -132,11 +143,15 @@ impl KafkaConnector {
             status.tasks.iter().filter(|task| task.state == RUNNING).count().try_into().ok();
     }
 
-    /// Records the ownership and the backoff. A new config or a long run without a failure resets the backoff.
+    /// Records the ownership, a handled request and the backoff. A new config or a long run without a failure resets the backoff.
     fn record(&self, status: &mut KafkaConnectorStatus, done: &[Step], now: Timestamp) {
         let is_configured = done.contains(&Step::Create) || done.contains(&Step::Configure);
         if is_configured {
             status.connector_name = Some(self.name.clone());
+        }
+        if matches!(done, [Step::Create | Step::Restart(_) | Step::SkipRestart(_)]) && self.request.is_some()
+        {
+            status.last_restart_request.clone_from(&self.request);
         }
         let has_recovered = self.is_ready()
             && time(status.last_restart_time.as_ref())
@@ -236,6 +251,14 @@ impl KafkaConnector {
                 (Reason::ConnectorChanging, format!("set the connector's state to {state:?}"))
             }
             Step::RestartFailed => (Reason::ConnectorChanging, "restarted what had failed".to_owned()),
+            Step::Restart(scope) => (Reason::ConnectorChanging, format!("restarted {scope} on request")),
+            Step::SkipRestart(scope) => {
+                let note = format!(
+                    "ignored the request to restart {scope}: the connector is stopped, or has no such task; see \
+                     status.state and status.tasks"
+                );
+                return Some(ResourceEvent { is_warning: true, reason: Reason::ConnectorChanging, note });
+            }
         };
         Some(ResourceEvent { is_warning: false, reason, note })
     }

@@ -4,7 +4,7 @@ use api::ConnectorState;
 use jiff::{SignedDuration, Timestamp};
 
 use super::live::{FAILED, PAUSED, RUNNING, STOPPED};
-use super::{KafkaConnector, Live, Workers};
+use super::{KafkaConnector, Live, RestartScope, Workers};
 use crate::Reason;
 use crate::managed::Verdict;
 
@@ -27,6 +27,10 @@ pub enum Step {
     Set(ConnectorState),
     /// Restart those of the connector and its tasks that have failed.
     RestartFailed,
+    /// Restart on request.
+    Restart(RestartScope),
+    /// Only record the request, because the connector is stopped or has no such task.
+    SkipRestart(RestartScope),
 }
 
 /// What to do about a connector.
@@ -81,7 +85,14 @@ impl KafkaConnector {
         let steps = match live {
             _ if self.is_settling(now) => Vec::new(),
             None => obstacle.is_none().then_some(Step::Create).into_iter().collect(),
-            Some(live) => self.changes(live, obstacle.is_none(), workers, now),
+            Some(live) => {
+                let mut steps = self.changes(live, obstacle.is_none(), workers, now);
+                // A request waits for other changes, which may add or remove tasks.
+                if steps.is_empty() && obstacle.is_none() {
+                    steps.extend(self.requested_restart(live));
+                }
+                steps
+            }
         };
         Plan { steps, obstacle }
     }

@@ -278,3 +278,48 @@ fn a_placeholder_of_an_unknown_provider_causes_a_warning() {
     case.after(1);
     assert!(matches!(&case.connector.status.warnings[..], [only] if only.starts_with("spec.config.b ")));
 }
+
+#[test]
+fn each_value_of_the_annotation_restarts_once() {
+    let mut case = Case::ready();
+    for (value, step) in [
+        ("2026-06-01T10:00:00Z", Step::Restart(RestartScope::All)),
+        ("failed:1", Step::Restart(RestartScope::Failed)),
+        ("task-1:again", Step::Restart(RestartScope::Task(1))),
+        ("task-2", Step::SkipRestart(RestartScope::Task(2))),
+    ] {
+        case.connector.request = Some(value.to_owned());
+        assert_eq!(case.after(10), (vec![step], Reason::ConnectorChanging));
+
+        // A GitOps tool may remove the annotation, and add it again.
+        for request in [Some(value), None, Some(value)] {
+            case.connector.request = request.map(str::to_owned);
+            assert_eq!(case.after(10), (vec![], Reason::Ready));
+        }
+    }
+}
+
+#[test]
+fn a_request_does_not_restart_a_new_or_stopped_connector() {
+    let mut case = Case::new();
+    let created = case.live.take();
+    case.connector.request = Some("1".to_owned());
+    assert_eq!(case.after(0).0, [Step::Create]);
+    case.live = created;
+    assert_eq!(case.after(10), (vec![], Reason::Ready));
+
+    case.edit().state = Stopped;
+    case.report("STOPPED", &[], "");
+    case.connector.request = Some("2".to_owned());
+    assert_eq!(case.after(10).0, [Step::SkipRestart(RestartScope::All)]);
+}
+
+#[test]
+fn only_an_existing_connector_selects_the_workers() {
+    let mut case = Case::ready();
+    assert!(case.status().contains(r#""ottla.dev/connect=cdc,ottla.dev/connector="#));
+
+    case.connector.status.selector = Some("ottla.dev/connect=cdc".to_owned());
+    case.after(10);
+    assert_eq!(case.connector.status.selector.as_deref(), Some("ottla.dev/connect=cdc"));
+}

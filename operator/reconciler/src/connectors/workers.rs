@@ -9,7 +9,7 @@ use env::Env;
 use k8s_openapi::api::core::v1::{self, Namespace, Pod};
 use kube::api::ListParams;
 use kube::{Api, ResourceExt};
-use plan::connect::{KafkaConnect, REST_PORT, SECRETS_DIRECTORY};
+use plan::connect::{CONNECT, KafkaConnect, REST_PORT, SECRETS_DIRECTORY};
 use plan::connectors::{Failure, Live, Workers};
 use plan::users::Secret;
 
@@ -56,13 +56,15 @@ pub(super) async fn reach<E: Env>(
         };
         return Err(Failure::Unavailable(cause.to_owned()));
     }
+    let rest_secret =
+        connect.status.rest_secret.clone().filter(|name| connect.possible_secret_names().contains(name));
+    let rest_secret = rest_secret.unwrap_or_else(|| connect.rest_name());
     // Of the Secrets that users name, only those are read that the workers were given.
-    let names = pods.iter().flat_map(secret_names).chain([connect.rest_name()]).collect();
+    let names = pods.iter().flat_map(secret_names).chain([rest_secret.clone()]).collect();
     let secrets = read_secrets(context, &key.namespace, names).await?;
-    let rest = secrets.get(&connect.rest_name());
-    let rest = rest.ok_or_else(|| {
-        Failure::Unavailable(format!("Secret '{}' does not exist yet", connect.rest_name()))
-    })?;
+    let rest = secrets.get(&rest_secret);
+    let rest =
+        rest.ok_or_else(|| Failure::Unavailable(format!("Secret '{rest_secret}' does not exist yet")))?;
     let client = Connect::at_pods(&addresses, rest, CALL_TIMEOUT)?;
     let workers = facts(&connect, &ready, &secrets, context.timestamp());
     let connectors = client
@@ -136,11 +138,11 @@ fn facts(
         ..Workers::default()
     };
     for (name, secret) in secrets {
-        match [connect.workers_name(), connect.rest_name()].contains(name)
-            || connect.spec.user.as_ref() == Some(name)
-        {
-            true => workers.redactor.add_credentials(secret),
-            false => workers.redactor.add_secret(secret),
+        let is_own = connect.possible_secret_names().contains(name) && secret.labels.contains_key(CONNECT);
+        if is_own || connect.spec.user.as_ref() == Some(name) {
+            workers.redactor.add_credentials(secret);
+        } else {
+            workers.redactor.add_secret(secret);
         }
     }
     workers

@@ -15,6 +15,7 @@ use super::Resource;
 use crate::apply::{FIELD_MANAGER, enforce, objects, to_object};
 use crate::cluster::diagnosis::events_about;
 use crate::context::Context;
+use crate::links::objects::delete;
 use crate::managed::publish_event;
 use crate::resources::of_kind;
 
@@ -31,9 +32,12 @@ pub(super) async fn update<E: Env>(
     };
     let api = |kind| objects(context, &resource.key.namespace, &of_kind(kind));
     let (desired, problem) = resource.object.desired(&live, inputs, &runtime);
-    for object in desired {
-        let written = enforce(&api(object.kind()), &object, live.objects.get(&object.id())).await?;
+    for object in &desired {
+        let written = enforce(&api(object.kind()), object, live.objects.get(&object.id())).await?;
         live.objects.insert(object.id(), written);
+    }
+    if let Some(check) = resource.object.finished_check(&live, &desired) {
+        delete(&api(check.kind()), check.meta()).await?;
     }
     let inputs = match problem.as_ref().map_or(inputs, Err) {
         Ok(inputs) => inputs,
@@ -61,13 +65,17 @@ async fn observe<E: Env>(context: &Context<E>, resource: &Resource) -> kube::Res
         Api::<Pod>::namespaced(context.kube.clone(), namespace),
         ListParams::default().labels(&connect.selector()),
     );
-    let (found, pods, policy) = futures::try_join!(
+    let (found, workers, policy) = futures::try_join!(
         try_join_all(gets),
         pods.list(&labelled),
         crate::namespace_policy::read(context, namespace)
     )?;
     let (uid, objects) = (resource.uid.clone(), found.into_iter().flatten().collect());
-    let live = Live { uid, objects, pods: pods.items, events: Vec::new(), policy, now: context.timestamp() };
+    let mut live =
+        Live { uid, objects, pods: workers.items, policy, now: context.timestamp(), ..Live::default() };
+    if live.objects.contains_key(&connect.check_id()) {
+        live.check_pods = pods.list(&ListParams::default().labels(&connect.check_selector())).await?.items;
+    }
     Ok(Live { events: events_about(context, &resource.key, live.event_subjects()).await, ..live })
 }
 

@@ -27,7 +27,7 @@ pub(super) async fn get(api: &Api<DynamicObject>, name: &str) -> kube::Result<Op
 }
 
 /// Deletes exactly this object, unless it is being deleted already.
-pub(super) async fn delete(api: &Api<DynamicObject>, object: &ObjectMeta) -> kube::Result<()> {
+pub(crate) async fn delete(api: &Api<DynamicObject>, object: &ObjectMeta) -> kube::Result<()> {
     if object.is_terminating() {
         return Ok(());
     }
