@@ -48,6 +48,9 @@ pub struct KafkaSchemaSpec {
     /// If true, the registry normalizes the text, as for serializers with `normalize.schemas=true`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub normalize: bool,
+    /// The value of `status.lostId`, to accept that the registry no longer has the schema under that id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub accept_lost_id: Option<i32>,
     /// What happens to the subject when the `KafkaSchema` is deleted. A deletion is soft: consumers can still
     /// read the schemas by their ids.
     #[serde(default)]
@@ -159,4 +162,11 @@ pub struct KafkaSchemaStatus {
     /// `spec.compatibility`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub owns_compatibility: bool,
+    /// A checksum of the text that has `id`, and of its cluster's id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checksum: Option<String>,
+    /// An id that the text had before the registry lost it. The resource is stalled until the text has this id again,
+    /// or `spec.acceptLostId` names it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost_id: Option<i32>,
 }

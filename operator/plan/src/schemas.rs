@@ -5,6 +5,7 @@
 //! operator is killed in between, the subject is kept.
 
 mod failure;
+mod lost_id;
 mod order;
 mod ownership;
 #[cfg(test)]
@@ -15,6 +16,7 @@ use api::{Condition, KafkaSchemaSpec, KafkaSchemaStatus};
 
 use crate::managed::{Managed, ManagedSpec, ManagedStatus, Verdict};
 pub use failure::Failure;
+pub use lost_id::CheckedVersion;
 pub use order::references_first;
 pub use update::{LevelChange, LiveSubject, Registered, makes_standby};
 
@@ -22,7 +24,7 @@ pub use update::{LevelChange, LiveSubject, Registered, makes_standby};
 pub const FINALIZER: &str = "ottla.dev/schema";
 
 /// The topic in which a registry keeps its schemas.
-pub const TOPIC: &str = "_schemas";
+pub const TOPIC: &str = api::mirror_worker::SCHEMAS_TOPIC;
 
 /// A `KafkaSchema` resource.
 pub type KafkaSchema = Managed<KafkaSchemaSpec, KafkaSchemaStatus>;
@@ -91,6 +93,8 @@ impl KafkaSchema {
             version: registered.map(|it| it.version).or(before.version),
             latest_version: registered.map(|it| it.latest_version).or(before.latest_version),
             owns_compatibility: registered.map_or(self.owns_level(), |_| self.spec.compatibility.is_some()),
+            checksum: before.checksum.clone(),
+            lost_id: before.lost_id,
         }
     }
 }

@@ -9,7 +9,7 @@ use api::{KafkaSchemaSpec, KafkaSchemaStatus};
 use env::Env;
 use plan::cluster::Outage;
 use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
-use plan::schemas::{KafkaSchema, Registered, references_first};
+use plan::schemas::{CheckedVersion, KafkaSchema, references_first};
 
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
@@ -23,7 +23,7 @@ pub(crate) struct Schemas;
 impl Kind for Schemas {
     type Spec = KafkaSchemaSpec;
     type Status = KafkaSchemaStatus;
-    type Observed = Registered;
+    type Observed = CheckedVersion;
 
     const NAME: &str = "KafkaSchema";
     const PLURAL: &str = "kafkaschemas";
@@ -37,10 +37,13 @@ impl Kind for Schemas {
     fn status(
         schema: &KafkaSchema,
         verdict: &Verdict,
-        registered: Option<&Registered>,
+        version: Option<&CheckedVersion>,
         now: &str,
     ) -> KafkaSchemaStatus {
-        schema.status(verdict, registered, now)
+        match version {
+            Some(version) => schema.checked_status(verdict, version, now),
+            None => schema.status(verdict, None, now),
+        }
     }
 
     fn count(metrics: &Metrics, state: &'static str, count: i64) {

@@ -153,3 +153,41 @@ fn references_come_first_and_a_cycle_loses_no_schema() {
         ["b", ":.x:b", ":.x:a", "d", "c"]
     );
 }
+
+/// Reconciles a resource whose text has `id` in the registry of a cluster. Returns the reason of its status.
+fn reconcile(schema: &mut KafkaSchema, id: i32, cluster_id: &str) -> Reason {
+    let version = schema.check_version(Registered { id, version: id, latest_version: id }, Some(cluster_id));
+    let verdict = schema.verdict(&version);
+    schema.status = schema.checked_status(&verdict, &version, "now");
+    verdict.reason
+}
+
+#[test]
+fn a_changed_id_is_reported_until_it_is_restored_or_accepted() {
+    // Its status has no checksum yet.
+    let mut schema = registered(schema("s", json!({})));
+    assert_eq!(reconcile(&mut schema, 1, "a"), Reason::SchemaIdChanged);
+    assert_eq!(reconcile(&mut schema, 1, "a"), Reason::SchemaIdChanged);
+    assert_eq!(reconcile(&mut schema, FIRST.id, "a"), Reason::Ready);
+
+    let outage = Verdict::reconciling(Reason::ClusterNotReady, "down");
+    schema.status = schema.status(&outage, None, "now");
+    assert_eq!(reconcile(&mut schema, 2, "a"), Reason::SchemaIdChanged);
+
+    schema.spec.accept_lost_id = Some(FIRST.id);
+    assert_eq!(reconcile(&mut schema, 2, "a"), Reason::Ready);
+    assert_eq!(reconcile(&mut schema, 3, "a"), Reason::SchemaIdChanged);
+}
+
+#[test]
+fn a_new_text_cluster_or_referenced_version_may_have_a_new_id() {
+    let mut plain = schema("s", json!({}));
+    assert_eq!(reconcile(&mut plain, 1, "a"), Reason::Ready);
+    assert_eq!(reconcile(&mut plain, 2, "b"), Reason::Ready);
+    plain.spec.schema = "\"long\"".to_owned();
+    assert_eq!(reconcile(&mut plain, 3, "b"), Reason::Ready);
+
+    let mut following = schema("s", json!({"references": [{"name": "n", "subject": "other"}]}));
+    assert_eq!(reconcile(&mut following, 1, "a"), Reason::Ready);
+    assert_eq!(reconcile(&mut following, 2, "a"), Reason::Ready);
+}

@@ -68,11 +68,13 @@ async fn update<E: Env>(
         }
     }
     let schema = &resource.object;
+    let version = schema.check_version(registered, batch.cluster.cluster_id.as_deref());
+    let verdict = schema.verdict(&version);
     Ok(Report {
-        observed: Some(registered),
+        observed: Some(version),
         event: schema.registered_event(&registered),
         is_released: !schema.deletes_subject(),
-        ..Report::with_verdict(Arc::clone(resource), schema.ready(&registered), Requeue::Settled)
+        ..Report::with_verdict(Arc::clone(resource), verdict, Requeue::Settled)
     })
 }
 
