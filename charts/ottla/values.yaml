@@ -13,6 +13,8 @@ image:
 # If true, existing clusters without spec.image are also upgraded to this image, one cluster at a time. If
 # false, upgrading the operator does not restart any Kafka pods.
 upgradeClusters: false
+# If true, a KafkaUser or KafkaConnect may read only Secrets with the label ottla.dev/readable=true.
+requireSecretLabel: false
 # Image pull secrets for the operator and the Kafka pods, for example [{name: my-registry}]. Each Secret must
 # also exist in the namespace of every cluster.
 imagePullSecrets: []

@@ -46,6 +46,9 @@ spec:
         - {name: OTTLA_IMAGE_PULL_SECRETS, value: {{ join "," $names | quote }}}
         {{- end }}
         - {name: OTTLA_UPGRADE_CLUSTERS, value: {{ .Values.upgradeClusters | default false | quote }}}
+        {{- if .Values.requireSecretLabel }}
+        - {name: OTTLA_REQUIRE_SECRET_LABEL, value: "true"}
+        {{- end }}
         - {name: OTTLA_LOG, value: {{ .Values.log | quote }}}
         {{- with .Values.watchNamespaces }}
         - {name: OTTLA_NAMESPACES, value: {{ join "," . | quote }}}

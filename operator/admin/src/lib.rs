@@ -11,7 +11,6 @@ pub mod positions;
 pub mod record_line;
 pub mod reset;
 pub mod risks;
-pub mod state_topics;
 pub mod summary;
 pub mod tiering;
 pub mod topic_restore;
@@ -20,3 +19,5 @@ pub mod topic_restore;
 pub fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
+
+pub use plan::state_topics;

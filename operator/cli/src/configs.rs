@@ -189,6 +189,8 @@ pub async fn apply(
     changes: &[AlterConfig],
     validate_only: bool,
 ) -> Outcome {
+    crate::topics::internal::warn_of_ended_compaction(client, resource, changes).await;
+
     let request = BTreeMap::from([(resource.clone(), changes.to_vec())]);
     let outcomes = client.incremental_alter_configs(&request, validate_only).await;
     let is_ignored = |change: &AlterConfig| {

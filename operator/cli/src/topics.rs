@@ -491,17 +491,14 @@ async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
     if names.len() > 1 && !args.if_exists {
         precheck::fail_on(precheck::errors(client.describe_topics(&names).await), "no topic was deleted")?;
     }
-    let mut internal: Vec<String> =
-        names.iter().filter(|name| internal::holds_state(name)).cloned().collect();
-    if !internal.is_empty() {
-        for (name, outcome) in client.describe_topics(&internal).await {
-            if outcome.is_err_and(|error| error.code() == Some(ErrorCode::UnknownTopicOrPartition)) {
-                internal.retain(|other| *other != name);
-            }
-        }
-    }
     let question = format!("Delete {}?", names.join(", "));
-    if internal::is_deletion_declined(internal.iter().map(String::as_str), (!args.yes).then_some(&question)) {
+    if internal::is_deletion_declined(
+        &client,
+        names.iter().map(String::as_str),
+        (!args.yes).then_some(&question),
+    )
+    .await
+    {
         return Err(Failure::new(
             "no topic was deleted",
             format!("ottla topics delete {} --yes", shell::join(&names)),

@@ -310,8 +310,7 @@ impl LocalCluster {
         let links: Vec<_> = links.iter().filter_map(|link| link.with_target(self.name())).collect();
         let grants = (&self.resources.cluster.spec).into();
         let topics =
-            topics::reconcile(&client, &self.resources.topics, &data_dir.state, (&links, &grants), note)
-                .await?;
+            topics::reconcile(&client, &self.resources, &data_dir.state, (&links, &grants), note).await?;
         data_dir.record_topics(topics)?;
         if disables_tiering {
             features::reconcile(&client, &self.resources, note).await?;

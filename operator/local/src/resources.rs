@@ -284,6 +284,12 @@ impl Resources {
             if pool.storage.volume_attributes_class_name.is_some() {
                 fields.push(format!("spec.pools[{index}].storage.volumeAttributesClassName"));
             }
+            if pool.storage.auto_expand.is_some() {
+                fields.push(format!("spec.pools[{index}].storage.autoExpand"));
+            }
+            if pool.storage.auto_replace.is_some() {
+                fields.push(format!("spec.pools[{index}].storage.autoReplace"));
+            }
             if pool.storage.volumes > 1 {
                 fields.push(format!("spec.pools[{index}].storage.volumes"));
             }

@@ -6,17 +6,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::FileError;
+use api::kafka_mirror_link::Side;
 use client::{AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, CreateTopic, NewPartitions};
 use env::machine::Machine;
 use model::{ErrorCode, NodeId, TopicPartition};
 use plan::balance::{self, Moves, PlacedPartition};
 use plan::links::KafkaMirrorLink;
 use plan::managed::Grants;
+use plan::state_topics::StateTopics;
 use plan::topics::{self, Change, CopyOf, refused_by_kafka};
 
 use crate::UpError;
 use crate::data_dir::State;
-use crate::resources::Topic;
+use crate::resources::{Resources, Topic};
 
 /// The controller refuses a request that causes more metadata records than this, as Kafka's does.
 const RECORDS_PER_REQUEST_MAX: usize = 10_000;
@@ -33,17 +35,19 @@ struct TopicsPlan {
     notes: Vec<String>,
 }
 
-/// Makes the cluster's topics match `desired`, and waits until they have leaders. `state` has the topics that
+/// Makes the cluster's topics match `resources`, and waits until they have leaders. `state` has the topics that
 /// manifests have declared so far. Returns the set to record from now on. `links` have this cluster as their target.
 pub(crate) async fn reconcile(
     client: &Client<Machine>,
-    desired: &BTreeMap<String, Topic>,
+    resources: &Resources,
     state: &State,
     (links, grants): (&[&KafkaMirrorLink], &Grants),
     mut note: impl FnMut(String),
 ) -> Result<BTreeSet<String>, UpError> {
+    let desired = &resources.topics;
     let recorded = &state.topics;
     let mut existing = observe(client, desired).await?;
+    let desired = &protected(resources, &existing, links, grants)?;
 
     // The plan does not see inherited configs, and so does not reset them.
     for (name, inherited) in &state.inherited_configs {
@@ -71,6 +75,31 @@ pub(crate) async fn reconcile(
     wait_for_leaders(client, desired.keys().cloned().collect()).await?;
     warnings(client, desired, grants.broker_count).await?.into_iter().for_each(note);
     Ok(desired.keys().cloned().chain(orphaned).collect())
+}
+
+/// The topics of the manifest, with what the owners of state topics need.
+fn protected(
+    resources: &Resources,
+    existing: &BTreeMap<String, topics::Topic>,
+    links: &[&KafkaMirrorLink],
+    grants: &Grants,
+) -> Result<BTreeMap<String, Topic>, FileError> {
+    let mut state_topics = StateTopics::for_cluster(grants);
+    for connect in &resources.connects {
+        state_topics.add_connect(&connect.resource, grants);
+    }
+    for link in links {
+        state_topics.add_link(link, Side::Target, grants);
+    }
+
+    let mut topics = resources.topics.clone();
+    for (name, topic) in &mut topics {
+        let Some(state_topic) = state_topics.get(name) else { continue };
+        topic.desired = state_topic
+            .protect(&topic.desired, existing.get(name))
+            .map_err(|violation| topic.place.error_at(&violation.path, violation.message))?;
+    }
+    Ok(topics)
 }
 
 /// A warning for each risky setting of the desired topics, which exist by now.

@@ -16,6 +16,7 @@ use env::machine::Machine;
 use jiff::Timestamp;
 use plan::Health;
 use plan::managed::{Grants, Verdict};
+use plan::secret_access::SecretRules;
 use plan::users::{ClusterFacts, Facts, KafkaUser, Plan, Secret, refused};
 use serde::Serialize;
 
@@ -91,6 +92,8 @@ pub(crate) async fn reconcile(
             .map(|record| record.status.clone())
             .or(is_restored.then(|| user.restored_status()))
             .unwrap_or_default();
+        let cluster_secrets =
+            if user.resource.is_foreign() { Vec::new() } else { context.facts.secret_names.clone() };
         let plan = KafkaUser { status, ..user.resource.clone() }.plan(&Facts {
             uid: UID,
             cluster: &context.facts,
@@ -98,7 +101,7 @@ pub(crate) async fn reconcile(
             account: &account,
             secret: secret.as_ref(),
             password_secret: user.password_secret.as_ref(),
-            cluster_secrets: if user.resource.is_foreign() { &[] } else { &context.facts.secret_names },
+            secret_rules: &SecretRules::new(cluster_secrets),
             refused: &refused,
             now,
         });

@@ -22,12 +22,11 @@ use crate::Reason;
 use crate::managed::{Managed, ManagedSpec, ManagedStatus, Verdict};
 pub use access::Access;
 pub(crate) use access::link_preference;
-pub(crate) use connection::is_protected;
 pub use connection::{CREDENTIALS_LABEL, Connection, Files};
 pub use restore::HOME_NAMESPACE;
 pub use status::{Observed, Outcome, Stored};
 pub use user::{LINK_UID, LinkUser, UserStep};
-pub(crate) use user::{link_namespace, user_denial};
+pub(crate) use user::{is_link_principal, link_namespace, user_denial};
 pub use workers::{HTTP_PORT, LINK, Runtime, WorkerObjects, revision};
 
 /// The finalizer of a link that may have users.

@@ -86,6 +86,8 @@ pub struct Grants {
     pub is_stopped: bool,
     /// The number of brokers in the spec, which limits the replicas of a topic.
     pub broker_count: usize,
+    /// Whether the schema registry is enabled.
+    pub has_registry: bool,
     /// Whether topics can be tiered.
     pub tiering: crate::topics::Tiering,
     /// What its backup and restore mean for the resources.
@@ -110,6 +112,7 @@ impl From<&KafkaClusterSpec> for Grants {
         Self {
             is_stopped: spec.state == ClusterState::Stopped,
             broker_count: broker_pools.map(|pool| pool.replicas as usize).sum(),
+            has_registry: spec.enabled_registry().is_some(),
             tiering: crate::topics::Tiering::of(spec, None),
             recovery: crate::recovery::Recovery::default(),
             topic_namespaces: spec.topic_namespaces.clone(),
@@ -125,6 +128,12 @@ impl From<&KafkaClusterSpec> for Grants {
 }
 
 impl Grants {
+    /// Whether another namespace than the cluster's may have resources of any kind.
+    pub fn includes(&self, namespace: &str) -> bool {
+        let has_topics = self.topic_namespaces.iter().any(|granted| granted == "*" || granted == namespace);
+        has_topics || self.prefixes(namespace).is_some() || self.mirror_grant(namespace).is_some()
+    }
+
     /// The prefixes of a namespace in `userNamespaces`.
     pub(crate) fn prefixes(&self, namespace: &str) -> Option<&[String]> {
         let grant = self.user_namespaces.iter().find(|grant| grant.namespace == namespace)?;

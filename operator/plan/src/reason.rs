@@ -156,6 +156,9 @@ reasons! {
         RegistryStarting,
         /// Certificates are being rotated. The message names the node that has not loaded them yet.
         RenewingCertificates,
+        /// The Kubernetes Node of a local volume was deleted, and [`storage.autoReplace`](../operations/replace-a-volume.md#local-volumes)
+        /// waits for its return.
+        ReplacingVolume,
         /// A PVC is being expanded.
         Resizing,
         /// A rolling restart is in progress.
@@ -294,7 +297,7 @@ reasons! {
         /// A PVC [takes no more records](../runbooks/full-disk.md), or lacks the space for a partition that is
         /// to be moved to it.
         VolumeFull,
-        /// A node that has had data has an empty volume. Bind the original, or [replace
+        /// A node that has had data has an empty or a lost volume. Bind the original, or [replace
         /// it](../operations/replace-a-volume.md).
         VolumeLost,
         /// A PVC does not get [its VolumeAttributesClass](../runbooks/volume-problems.md#a-volume-is-not-modified).
@@ -662,8 +665,10 @@ reasons! {
         TopicLost,
         /// The topic was deleted and recreated directly in Kafka.
         TopicReplaced,
-        /// `storage.autoExpand` expands a nearly full PVC.
+        /// `storage.autoExpand` expands a PVC that is nearly full, or replaces a larger one.
         VolumeExpanded,
+        /// `storage.autoReplace` has deleted the PVC of a lost local volume.
+        VolumeReplaced,
     }
 }
 

@@ -37,6 +37,11 @@ pub fn clients_ca_certificates(cluster: &str) -> String {
     format!("{cluster}-clients-ca-cert")
 }
 
+/// Whether this is the name of a CA's public Secret.
+pub(crate) fn is_public(secret: &str) -> bool {
+    secret.ends_with(&listener_ca_certificates("")) || secret.ends_with(&clients_ca_certificates(""))
+}
+
 /// The Secret with the files of the listeners, which broker pods mount.
 pub fn listener_files(cluster: &str) -> String {
     format!("{cluster}-listeners")

@@ -8,6 +8,7 @@
 mod batch;
 mod interrupted;
 mod kind;
+mod list;
 mod owners;
 mod queue;
 mod report;
@@ -29,6 +30,7 @@ use crate::resources::RawResource;
 use crate::watch::{self, FirstLists, Update};
 pub(crate) use batch::{Batch, act_in_kafka, check_cluster, concurrently};
 pub(crate) use kind::{InKafka, Kind, Outcomes};
+pub(crate) use list::list;
 pub(crate) use owners::{AllResources, record_owners};
 use queue::WorkQueue;
 pub(crate) use queue::{INTERVAL, Item, Requeue};

@@ -24,6 +24,9 @@ pub struct Options {
     /// The image pull Secrets for --image, separated by commas. Each must exist in the cluster's namespace.
     #[arg(long, env = "OTTLA_IMAGE_PULL_SECRETS", value_delimiter = ',')]
     pub(crate) image_pull_secrets: Vec<String>,
+    /// Let a KafkaUser or KafkaConnect read only Secrets with the label ottla.dev/readable=true.
+    #[arg(long, env = "OTTLA_REQUIRE_SECRET_LABEL")]
+    pub(crate) require_secret_label: bool,
     /// The address of the metrics and health endpoints.
     #[arg(long, env = "OTTLA_HTTP", default_value = "[::]:8080")]
     pub http: SocketAddr,

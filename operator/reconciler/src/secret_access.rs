@@ -3,9 +3,44 @@
 use env::Env;
 use k8s_openapi::api::core::v1;
 use kube::Api;
+use plan::secret_access::{Reader, SecretRules};
 use plan::users::Secret;
 
 use crate::context::Context;
+use crate::links::Links;
+use crate::managed;
+
+/// The rules of a namespace, whose clusters must be known.
+pub(crate) async fn rules<E: Env>(context: &Context<E>, namespace: &str) -> kube::Result<SecretRules> {
+    let mut rules = cluster_rules(context, namespace);
+    for link in managed::list::<E, Links>(context, Some(namespace)).await? {
+        rules.add_link(&link);
+    }
+    Ok(rules)
+}
+
+/// The rules without those about the credentials of links. They suffice for a link, and for a resource that reads no
+/// Secret.
+pub(crate) fn cluster_rules<E: Env>(context: &Context<E>, namespace: &str) -> SecretRules {
+    let mut rules = SecretRules::new(context.clusters.secret_names(namespace));
+    if context.options.require_secret_label {
+        rules.require_label();
+    }
+    rules
+}
+
+/// The Secret that a spec names, if it exists. It has values only if `reader` needs them and may have them.
+pub(crate) async fn get_named<E: Env>(
+    context: &Context<E>,
+    rules: &SecretRules,
+    reader: Reader<'_>,
+    namespace: &str,
+    name: &str,
+) -> kube::Result<Option<Secret>> {
+    let needs_values = !matches!(reader, Reader::ConnectPod { .. });
+    let may_use = |secret: &Secret| needs_values && rules.check(reader, "spec", name, Some(secret)).is_ok();
+    get_if(context, namespace, name, may_use).await
+}
 
 /// The Secret with this name, if it exists. It has values only if `may_use` accepts its metadata.
 pub(crate) async fn get_if<E: Env>(

@@ -4,6 +4,7 @@ mod batch;
 mod copies;
 mod kafka;
 mod last_point;
+mod protection;
 mod restore;
 
 use std::sync::Arc;
@@ -103,8 +104,12 @@ impl InKafka for Topics {
     async fn delete<E: Env>(batch: &Batch<'_, E>, resources: Vec<Arc<Resource<Self>>>) -> Vec<Report<Self>> {
         let (restoring, resources) =
             resources.into_iter().partition(|resource| resource.object.is_restoring());
-        let (resources, mut reports) = batch.due_for_deletion(resources, KafkaTopic::deletion_delayed);
+        let mut reports = Vec::new();
         restore::abandon(batch, restoring, &mut reports).await;
+
+        let resources = protection::deletable(batch, resources, &mut reports).await;
+        let (resources, delayed) = batch.due_for_deletion(resources, KafkaTopic::deletion_delayed);
+        reports.extend(delayed);
 
         let resources = last_point::backed_up(batch, resources, &mut reports).await;
         batch::delete(batch.context, batch.client, resources, &mut reports).await;

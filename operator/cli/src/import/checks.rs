@@ -9,6 +9,8 @@ use plan::cluster::{Facts, Inputs};
 use plan::connect::KafkaConnect;
 use plan::links::CREDENTIALS_LABEL;
 use plan::managed::{Grants, Managed, Verdict};
+use plan::secret_access::SecretRules;
+use plan::state_topics::StateTopics;
 use plan::topics::{Change, KafkaTopic};
 use plan::users::{Account, ClusterFacts, KafkaUser, Secret};
 use plan::{Health, Reason};
@@ -132,6 +134,9 @@ fn of_topic(topic: &KafkaTopic, cluster: Option<&Cluster<'_>>, owners: &mut Owne
     let mut violations = broker_configs::of_topic(&topic.spec, cluster.map(|cluster| cluster.resource));
     if let Some(Cluster { grants, .. }) = cluster {
         violations.extend(stalls(topic.denial(grants)));
+        if let Some(state_topic) = StateTopics::for_cluster(grants).get(topic.topic_name()) {
+            violations.extend(state_topic.protect(&(&topic.spec).into(), None).err());
+        }
         let resize = topic.spec.replicas.map(|to| Change::Resize { from: None, to });
         violations.extend(resize.and_then(|resize| resize.refusal(grants.broker_count)));
     }
@@ -160,7 +165,7 @@ fn of_user(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> Vec<Violation> {
         account: &account,
         secret: None,
         password_secret: None,
-        cluster_secrets: &facts.secret_names,
+        secret_rules: &SecretRules::new(facts.secret_names.clone()),
         refused: &Default::default(),
         now: jiff::Timestamp::now(),
     };
@@ -173,8 +178,7 @@ fn of_user(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> Vec<Violation> {
 
 fn of_link(link: &plan::links::KafkaMirrorLink, clusters: &[Cluster<'_>]) -> Vec<Violation> {
     let beside = clusters.iter().filter(|cluster| cluster.may_be_in(&link.namespace));
-    let cluster_secrets: Vec<String> =
-        beside.flat_map(|cluster| cluster.facts.secret_names.clone()).collect();
+    let rules = SecretRules::new(beside.flat_map(|cluster| cluster.facts.secret_names.clone()).collect());
     // The Secrets are taken to exist, with their label and keys.
     let mut secrets: BTreeMap<String, Secret> = BTreeMap::new();
     let labelled = Secret::from_json(&json!({"metadata": {"labels": {CREDENTIALS_LABEL: "true"}}}));
@@ -182,7 +186,7 @@ fn of_link(link: &plan::links::KafkaMirrorLink, clusters: &[Cluster<'_>]) -> Vec
         let secret = secrets.entry(reference.name.clone()).or_insert_with(|| labelled.clone());
         secret.data.insert(reference.key.clone(), b"value".to_vec());
     }
-    let [source, target] = Side::BOTH.map(|side| link.external_connection(side, &secrets, &cluster_secrets));
+    let [source, target] = Side::BOTH.map(|side| link.external_connection(side, &secrets, &rules));
     let mut verdicts = Vec::from_iter(link.template_problem());
     match (source, target) {
         (Ok(source), Ok(target)) => {

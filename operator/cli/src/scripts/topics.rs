@@ -95,7 +95,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         return add_partitions(&client, &options, &topics).await;
     }
     // Like Kafka's script, it never asks.
-    is_deletion_declined(topics.iter().map(String::as_str), None);
+    is_deletion_declined(&client, topics.iter().map(String::as_str), None).await;
     client.delete_topics(&topics).await.into_iter().try_for_each(|(_, outcome)| Ok(outcome?))
 }
 

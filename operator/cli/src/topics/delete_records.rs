@@ -77,7 +77,7 @@ pub async fn run(env: Machine, args: DeleteRecords) -> Outcome {
     check_cleanup_policy(&client, &topics).await?;
     let mut plan = plan(&client, &partitions, args.before_offset, time).await?;
     let question = (args.execute && !args.yes).then_some("Delete the records?");
-    if internal::is_deletion_declined(topics, question) {
+    if internal::is_deletion_declined(&client, topics, question).await {
         return Err(Failure::new(NOTHING_DELETED, ""));
     }
     let changed = plan.iter().filter(|(_, deletion)| deletion.new_start > deletion.range.start);

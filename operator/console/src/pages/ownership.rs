@@ -38,14 +38,31 @@ impl TopicOwners {
 }
 
 /// Refuses a topic whose records are the state of the cluster or of a well-known application.
-pub fn require_not_internal(topic: &str) -> Result<()> {
-    let Some(contents) = admin::state_topics::contents(topic) else { return Ok(()) };
-    Err(Kind::Refused.error(format!("The console does not change topic {topic}: it holds {contents}.")))
+pub async fn require_not_internal(call: &Call<'_>, topic: &str) -> Result<()> {
+    let refusal = |contents: &str| {
+        Kind::Refused.error(format!("The console does not change topic {topic}: it holds {contents}."))
+    };
+    if let Some(contents) = admin::state_topics::contents(topic) {
+        return Err(refusal(contents));
+    }
+
+    let Some((resources, cluster)) = call.resources() else { return Ok(()) };
+    match resources.state_owner(cluster, topic).await {
+        Ok(Some(Owner { kind, name, .. })) => Err(refusal(&format!("the state of {kind} {name}"))),
+        // A user who may not list that kind can still change the topics whose names are not like Connect's.
+        Err(failure) if admin::state_topics::likely_contents(topic).is_some() => {
+            let message = format!(
+                "A KafkaConnect may own topic {topic}, but the console {failure}. Nothing was changed."
+            );
+            Err(Kind::Unavailable.error(message))
+        }
+        Ok(None) | Err(_) => Ok(()),
+    }
 }
 
 /// Refuses a topic that a resource owns, or that one may own for all the console knows.
 pub async fn require_unowned(call: &Call<'_>, topic: &str) -> Result<()> {
-    require_not_internal(topic)?;
+    require_not_internal(call, topic).await?;
     call.session.snapshots.forget();
     let snapshot = call.snapshot().await?;
     let owners = TopicOwners::read(call, &snapshot, true).await;

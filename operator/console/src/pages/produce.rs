@@ -51,7 +51,7 @@ enum Part {
 pub async fn send(call: &Call<'_>) -> Result<Value> {
     let (form, topic): (Form, _) = (parse_body(&call.body)?, call.topic().await?);
     let name = &topic.name;
-    require_not_internal(name)?;
+    require_not_internal(call, name).await?;
     let partition = form.partition.map(PartitionIndex);
     if let Some(partition) = partition.filter(|index| topic.partition(*index).is_none()) {
         return Err(

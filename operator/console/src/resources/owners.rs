@@ -39,6 +39,16 @@ impl Resources {
         }))
     }
 
+    /// The `KafkaConnect` that keeps its state in a topic.
+    pub async fn state_owner(&self, cluster: &Value, topic: &str) -> Result<Option<Owner>, String> {
+        let list = self.list(ObjectKind::Connect, cluster).await;
+        let mut owners = owners("KafkaConnect", list.as_deref()?, cluster, |connect| {
+            let topics = connect["status"]["storageTopics"].as_array()?;
+            topics.iter().map(text).find(|name| *name == topic)
+        });
+        Ok(owners.remove(topic))
+    }
+
     /// The `KafkaSchema`s of a cluster, by their subjects.
     pub async fn subject_owners(&self, cluster: &Value) -> Owners {
         let list = self.list(ObjectKind::Schema, cluster).await;

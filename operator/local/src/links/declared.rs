@@ -7,6 +7,7 @@ use api::mirror_worker::TopicState;
 use api::{AclOperation, FileError, KafkaCluster, KafkaUserSpec, ListenerStatus, Place};
 use plan::links::{APPROVE_RECOPY, Access, Connection, KafkaMirrorLink};
 use plan::managed::{Grants, Verdict};
+use plan::secret_access::SecretRules;
 use plan::users::{ClusterFacts, Secret};
 
 /// The namespace of a link that names none, as with kubectl.
@@ -23,8 +24,8 @@ pub(crate) struct Link {
     pub(crate) place: Place,
     /// The Secrets of the manifest that it names.
     pub(crate) secrets: BTreeMap<String, Secret>,
-    /// The names of the Secrets that belong to the manifest's clusters.
-    cluster_secrets: Vec<String>,
+    /// Which Secrets it may read.
+    secret_rules: SecretRules,
     /// Whether it gets no workers, because one of its clusters is a drill.
     pub(crate) is_held: bool,
 }
@@ -100,7 +101,8 @@ impl Link {
         };
         let cluster_secrets =
             clusters.iter().flat_map(|cluster| facts_before_start(cluster).secret_names).collect();
-        let mut link = Link { resource, users: Vec::new(), place, secrets, cluster_secrets, is_held: false };
+        let secret_rules = SecretRules::new(cluster_secrets);
+        let mut link = Link { resource, users: Vec::new(), place, secrets, secret_rules, is_held: false };
         let config = link.resource.worker_config(Default::default(), Default::default());
         config.map_err(|verdict| link.error(&verdict))?;
 
@@ -171,7 +173,7 @@ impl Link {
     }
 
     pub(super) fn external_connection(&self, side: Side) -> Result<Connection, FileError> {
-        let connection = self.resource.external_connection(side, &self.secrets, &self.cluster_secrets);
+        let connection = self.resource.external_connection(side, &self.secrets, &self.secret_rules);
         connection.map_err(|verdict| self.error(&verdict))
     }
 

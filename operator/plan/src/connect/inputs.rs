@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::{KafkaConnect, Settings};
 use crate::Reason;
-use crate::links::is_protected;
 use crate::managed::{Approach, ClusterAvailability, Grants, Verdict};
+use crate::secret_access::{Reader, template_secrets};
 use crate::users::{KafkaUser, Secret};
 
 /// What the workers get from other objects.
@@ -52,6 +52,20 @@ impl KafkaConnect {
             self.name_of(other)
         );
         Err(Verdict::stalled(Reason::GroupTaken, message))
+    }
+
+    /// Each Secret that the spec names: what it is read for, the field, and its name.
+    pub fn named_secrets(&self) -> Vec<(Reader<'_>, &'static str, String)> {
+        let user = self.spec.user.as_deref();
+
+        let mut named = Vec::new();
+        for name in &self.spec.secrets {
+            named.push((Reader::Connectors { user }, "spec.secrets", name.clone()));
+        }
+        for name in template_secrets(self.spec.template.as_ref()) {
+            named.push((Reader::ConnectPod { user }, "spec.template", name));
+        }
+        named
     }
 
     /// The verdict while the cluster is not `Reachable`.
@@ -108,22 +122,11 @@ impl KafkaConnect {
     }
 }
 
-/// A Secret of `spec.secrets`. `cluster_secrets` are the names of those of the namespace's clusters.
+/// A Secret of `spec.secrets`.
 ///
 /// # Errors
-/// It does not exist, or is not meant for applications.
-pub fn listed_secret(
-    name: &str,
-    secret: Option<Secret>,
-    cluster_secrets: &[String],
-) -> Result<Secret, Verdict> {
-    if cluster_secrets.iter().any(|it| it == name) || secret.as_ref().is_some_and(is_protected) {
-        let message = format!(
-            "spec.secrets: the Secret '{name}' belongs to a cluster, a CA, a service account or the operator, so connectors \
-             may not read it: put their values into a Secret of their own"
-        );
-        return Err(Verdict::stalled(Reason::SecretForbidden, message));
-    }
+/// It does not exist.
+pub fn listed_secret(name: &str, secret: Option<Secret>) -> Result<Secret, Verdict> {
     secret.ok_or_else(|| {
         Verdict::reconciling(
             Reason::SecretNotFound,

@@ -123,7 +123,7 @@ impl KafkaMirrorLink {
     }
 
     /// The topics of MirrorMaker 2 that the link writes to on one side.
-    pub(super) fn mirror_maker2_topics(&self, side: Side) -> Vec<String> {
+    pub(crate) fn mirror_maker2_topics(&self, side: Side) -> Vec<String> {
         let Some(names) = self.mirror_maker2_names() else { return Vec::new() };
         match (side, names.settings.offset_syncs) {
             (Side::Target, _) => names.target_topics(),

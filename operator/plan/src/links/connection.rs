@@ -7,12 +7,12 @@ use api::kafka_mirror_link::{LinkAuthenticationType, Side};
 use api::mirror_worker::{Endpoint, EndpointAuthentication, EndpointTls};
 use api::{ListenerAuthenticationType, MirrorAccess, SecretKeyRef};
 
-use super::{Access, KafkaMirrorLink, LINK, user};
+use super::{Access, KafkaMirrorLink};
 use crate::Reason;
 use crate::managed::Verdict;
-use crate::security_names::CA_KEY;
-use crate::users::secret::{MANAGED_BY, PASSWORD, USER_CERTIFICATE, USER_KEY, USERNAME};
-use crate::users::{CLIENT_PROPERTIES, Secret};
+use crate::secret_access::{Reader, SecretRules};
+use crate::users::Secret;
+use crate::users::secret::{PASSWORD, USER_CERTIFICATE, USER_KEY, USERNAME};
 
 /// The label, with the value `true`, of a Secret whose keys a link may send to any address.
 pub const CREDENTIALS_LABEL: &str = "ottla.dev/mirror-credentials";
@@ -106,7 +106,7 @@ impl Access {
 
 impl KafkaMirrorLink {
     /// The connection to a side that is given by its bootstrap servers. `secrets` are those that it names, as far as
-    /// they exist; `cluster_secrets` are the names of the Secrets of all clusters in the link's namespace.
+    /// they exist.
     ///
     /// # Errors
     /// A Secret is missing, or may not be sent to that address.
@@ -114,13 +114,12 @@ impl KafkaMirrorLink {
         &self,
         side: Side,
         secrets: &BTreeMap<String, Secret>,
-        cluster_secrets: &[String],
+        rules: &SecretRules,
     ) -> Result<Connection, Verdict> {
         let spec = self.spec.side(side);
         let (mut files, mut names) = (Files::new(), BTreeMap::new());
         for (field, source) in spec.secret_refs() {
-            let value =
-                read(&format!("spec.{side}.{field}"), source, secrets.get(&source.name), cluster_secrets)?;
+            let value = read(&format!("spec.{side}.{field}"), source, secrets.get(&source.name), rules)?;
             if let (KEYTAB, Some(principal)) =
                 (field, spec.authentication.as_ref().and_then(|it| it.principal.as_ref()))
             {
@@ -160,29 +159,12 @@ fn read<'a>(
     field: &str,
     SecretKeyRef { name, key }: &SecretKeyRef,
     secret: Option<&'a Secret>,
-    cluster_secrets: &[String],
+    rules: &SecretRules,
 ) -> Result<&'a [u8], Verdict> {
-    if cluster_secrets.contains(name) || user::is_user_resource(name) || secret.is_some_and(is_protected) {
-        let message = format!(
-            "{field}: the Secret '{name}' belongs to a cluster, a CA, a service account or a link, so no link may use \
-             it: put the value into a Secret of its own"
-        );
-        return Err(Verdict::stalled(Reason::SecretForbidden, message));
-    }
-    let Some(secret) = secret else {
-        let message = format!(
-            "{field}: there is no Secret '{name}' in this namespace: create it, with the label {CREDENTIALS_LABEL}=true"
-        );
-        return Err(Verdict::reconciling(Reason::SecretNotFound, message));
-    };
-    if secret.labels.get(CREDENTIALS_LABEL).is_none_or(|value| value != "true") {
-        let message = format!(
-            "{field}: the Secret '{name}' lacks the label {CREDENTIALS_LABEL}=true: add it if the links of this \
-             namespace may send its values to any address"
-        );
-        return Err(Verdict::stalled(Reason::SecretNotLabelled, message));
-    }
-    let value = secret.data.get(key).filter(|value| (1..=VALUE_BYTES_MAX).contains(&value.len()));
+    rules.check(Reader::Link, field, name, secret)?;
+
+    let value = secret.and_then(|secret| secret.data.get(key));
+    let value = value.filter(|value| (1..=VALUE_BYTES_MAX).contains(&value.len()));
     value.map(Vec::as_slice).ok_or_else(|| {
         let message = format!(
             "{field}: the Secret '{name}' has no key '{key}' with a value of 1 to {VALUE_BYTES_MAX} bytes: correct the \
@@ -190,22 +172,4 @@ fn read<'a>(
         );
         Verdict::stalled(Reason::SecretInvalid, message)
     })
-}
-
-/// Of the Secrets that the operator writes, only that of an ordinary `KafkaUser` is meant for clients.
-pub(crate) fn is_protected(secret: &Secret) -> bool {
-    let is_generated = secret.labels.get(MANAGED_BY.0).is_some_and(|manager| manager == MANAGED_BY.1);
-    // The values of a Secret without the label are not read.
-    is_generated && !secret.data.is_empty() && !secret.data.contains_key(CLIENT_PROPERTIES)
-        || [crate::cluster::CLUSTER, LINK].iter().any(|label| secret.labels.contains_key(*label))
-        || secret.kind == "kubernetes.io/service-account-token"
-        || secret.data.contains_key(CA_KEY)
-        || secret.text(USERNAME).is_some_and(user::is_reserved)
-        || secret.data.contains_key("tls.key") && secret.data.get("tls.crt").is_some_and(|pem| is_ca(pem))
-}
-
-/// Whether the first certificate can sign others, as in the Secret of a cert-manager CA.
-fn is_ca(pem: &[u8]) -> bool {
-    x509_parser::pem::parse_x509_pem(pem)
-        .is_ok_and(|(_, pem)| pem.parse_x509().is_ok_and(|first| first.is_ca()))
 }

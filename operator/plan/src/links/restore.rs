@@ -2,7 +2,7 @@
 
 use api::kafka_mirror_link::Side;
 
-use super::user::is_reserved;
+use super::user::is_link_principal;
 use super::{KafkaMirrorLink, LINK};
 use crate::Reason;
 use crate::managed::Verdict;
@@ -31,7 +31,7 @@ impl KafkaMirrorLink {
     /// Whether a `KafkaUser` with this link's label is that of an earlier link with the same name and namespace.
     pub fn is_former_user(&self, uid: &str, name: &str) -> bool {
         name.split_once('.')
-            .is_some_and(|(principal, namespace)| is_reserved(principal) && namespace == self.namespace)
+            .is_some_and(|(principal, namespace)| is_link_principal(principal) && namespace == self.namespace)
             && Side::BOTH.into_iter().all(|side| self.user_name(uid, side) != name)
     }
 }

@@ -22,7 +22,7 @@ const PREFIX: &str = "ottla-mirror-";
 const UID_LENGTH: usize = 36;
 
 /// Whether only a link may have this user name.
-pub(super) fn is_reserved(name: &str) -> bool {
+pub(crate) fn is_link_principal(name: &str) -> bool {
     let rest = name.strip_prefix(PREFIX);
     let uid = rest.and_then(|rest| rest.strip_suffix("-source").or_else(|| rest.strip_suffix("-target")));
     uid.is_some_and(|uid| {
@@ -30,14 +30,9 @@ pub(super) fn is_reserved(name: &str) -> bool {
     })
 }
 
-/// Whether this is the name of a link's `KafkaUser`, and so of that user's Secret.
-pub(super) fn is_user_resource(name: &str) -> bool {
-    link_namespace(name).is_some()
-}
-
 /// The namespace of the link whose `KafkaUser` has this name.
 pub(crate) fn link_namespace(name: &str) -> Option<&str> {
-    name.split_once('.').filter(|(name, _)| is_reserved(name)).map(|(_, namespace)| namespace)
+    name.split_once('.').filter(|(name, _)| is_link_principal(name)).map(|(_, namespace)| namespace)
 }
 
 /// Why a user may not have its principal, if that is a link's. The grant is checked here as well, so that removing it
@@ -45,7 +40,7 @@ pub(crate) fn link_namespace(name: &str) -> Option<&str> {
 pub(crate) fn user_denial(user: &KafkaUser, grants: &Grants) -> Option<Verdict> {
     let principal = user.principal_name();
     let name = principal.strip_prefix("CN=").unwrap_or(&principal);
-    if !is_reserved(name) {
+    if !is_link_principal(name) {
         return None;
     }
     let link_namespace = user.name.strip_prefix(name).and_then(|rest| rest.strip_prefix('.'));

@@ -17,6 +17,7 @@ use crate::managed::{
     Approach, ClusterAvailability, Grants, Managed, ManagedSpec, ManagedStatus, ResourceEvent, Verdict,
     has_prefix, quoted,
 };
+use crate::state_topics::StateTopics;
 
 /// The finalizer of a resource that owns its topic.
 pub const FINALIZER: &str = "ottla.dev/topic";
@@ -89,6 +90,14 @@ impl KafkaTopic {
 
     /// Why the cluster does not allow this resource, if it does not.
     pub fn denial(&self, grants: &Grants) -> Option<Verdict> {
+        if let Some(denial) = self.missing_grant(grants) {
+            return Some(denial);
+        }
+
+        StateTopics::for_cluster(grants).get(self.topic_name())?.denial(self)
+    }
+
+    fn missing_grant(&self, grants: &Grants) -> Option<Verdict> {
         let is_listed = |granted: &String| granted == "*" || *granted == self.namespace;
         if !self.is_foreign() {
             return None;

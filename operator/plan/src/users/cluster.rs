@@ -128,10 +128,9 @@ impl ClusterFacts {
             security_names::listener_files(name),
         ];
         secret_names.extend(spec.delegation_tokens.as_ref().map(|_| security_names::delegation_tokens(name)));
+        secret_names.extend(crate::secret_access::cluster_credentials(spec));
         for listener in &spec.listeners {
-            secret_names.extend(listener.keytab().map(|source| source.secret_name.clone()));
             secret_names.push(security_names::cert_manager_certificate(name, &listener.name));
-            secret_names.extend(listener.certificate.as_ref().and_then(|source| source.secret_name.clone()));
             let ca = listener.authentication.as_ref().and_then(|authentication| authentication.ca.as_ref());
             secret_names.extend(ca.map(|source| source.secret_name.clone()));
         }

@@ -8,6 +8,7 @@ use super::{Facts, KafkaUser, RENEW_CREDENTIALS, UserListener, account};
 use crate::Reason;
 use crate::managed::{ResourceEvent, Verdict};
 use crate::pki::{self, CertificateInfo, CertifiedKey, PkiError, Usage};
+use crate::secret_access::Reader;
 
 const VALIDITY_DAYS: u16 = 365;
 const RENEWAL_DAYS: u16 = 30;
@@ -59,7 +60,7 @@ impl KafkaUser {
                 event: None,
             });
         }
-        if facts.cluster_secrets.contains(&self.name) || facts.secret.is_some() && live.is_none() {
+        if facts.secret_rules.belongs_to_cluster(&self.name) || facts.secret.is_some() && live.is_none() {
             let message = format!(
                 "the Secret '{}' does not belong to this KafkaUser and is not overwritten: give the resource another \
                  metadata.name, and keep the user's name in spec.userName",
@@ -305,20 +306,8 @@ fn is_usable(password: &str) -> bool {
 fn given_password<'a>(source: &SecretKeyRef, facts: &Facts<'a>) -> Result<&'a str, Verdict> {
     let SecretKeyRef { name, key } = source;
     let field = "spec.authentication.password.valueFrom.secretKeyRef";
-    let is_protected = |secret: &Secret| {
-        secret.labels.get(secret::MANAGED_BY.0).is_some_and(|manager| manager == secret::MANAGED_BY.1)
-            || secret.labels.contains_key(crate::cluster::CLUSTER)
-            || ["kubernetes.io/tls", "kubernetes.io/service-account-token"].contains(&secret.kind.as_str())
-            || secret.data.contains_key(crate::security_names::CA_KEY)
-            || secret.text(key).is_some_and(|value| value.contains("PRIVATE KEY-----"))
-    };
-    if facts.cluster_secrets.contains(name) || facts.password_secret.is_some_and(is_protected) {
-        let message = format!(
-            "{field}: the Secret '{name}' belongs to a cluster, a CA, a service account or another user, or holds a \
-             private key: keep the password in a Secret of its own"
-        );
-        return Err(Verdict::stalled(Reason::PasswordForbidden, message));
-    }
+    facts.secret_rules.check(Reader::Password { key }, field, name, facts.password_secret)?;
+
     let Some(secret) = facts.password_secret.filter(|secret| secret.data.contains_key(key)) else {
         let message =
             format!("{field}: there is no Secret '{name}' with the key '{key}' in this namespace: create it");

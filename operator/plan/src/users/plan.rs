@@ -15,6 +15,7 @@ use super::{ClusterFacts, KafkaUser, Secret};
 use crate::Reason;
 use crate::managed::{Grants, ResourceEvent, Verdict};
 use crate::recovery::Inheritance;
+use crate::secret_access::SecretRules;
 
 /// What is observed for one user.
 #[derive(Clone, Copy, Debug)]
@@ -31,8 +32,8 @@ pub struct Facts<'a> {
     pub secret: Option<&'a Secret>,
     /// The Secret that the spec takes the password from.
     pub password_secret: Option<&'a Secret>,
-    /// The names of the Secrets of all clusters in the resource's namespace.
-    pub cluster_secrets: &'a [String],
+    /// Which Secrets the resources of its namespace may read.
+    pub secret_rules: &'a SecretRules,
     /// The certificates that the cluster refuses.
     pub refused: &'a RefusedList,
     /// The time.

@@ -125,7 +125,11 @@ impl World {
                     .spec
                     .password_ref()
                     .and_then(|source| self.secrets.get(&source.name)),
-                cluster_secrets: if self.user.is_foreign() { &[] } else { &self.cluster.secret_names },
+                secret_rules: &crate::secret_access::SecretRules::new(if self.user.is_foreign() {
+                    Vec::new()
+                } else {
+                    self.cluster.secret_names.clone()
+                }),
                 refused: &refused::RefusedList::parse(&self.refused, self.now),
                 now: self.now,
             },

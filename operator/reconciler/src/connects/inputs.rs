@@ -1,11 +1,13 @@
 //! Reads what the workers need from their cluster, their user and their Secrets.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use env::Env;
 use plan::Reason;
 use plan::connect::{Inputs, KafkaConnect, listed_secret};
 use plan::managed::{ClusterAvailability, Verdict};
+use plan::secret_access::Reader;
 use plan::users::Secret;
 
 use super::Connects;
@@ -13,7 +15,7 @@ use crate::context::Context;
 use crate::links::objects::failed;
 use crate::managed::{Item, Kind, Resource};
 use crate::resources::RawResource;
-use crate::secret_access::get_if;
+use crate::secret_access::{self, get_if, get_named};
 use crate::users::Users;
 
 const RIGHTS_TIME_MAX: Duration = Duration::from_secs(15);
@@ -41,14 +43,7 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
             (principal, connect.user_connection(&secret)?)
         }
     };
-    let cluster_secrets = context.clusters.secret_names(&connect.namespace);
-    for name in &connect.spec.secrets {
-        let found = get_if(context, &connect.namespace, name, |_| !cluster_secrets.contains(name)).await;
-        inputs.secrets.insert(
-            name.clone(),
-            listed_secret(name, found.map_err(|error| failed(&error))?, &cluster_secrets)?,
-        );
-    }
+    inputs.secrets = listed_secrets(context, connect).await?;
     if cluster.users.enforces_acls && !cluster.grants.super_users.contains(&principal) {
         let checked = env::timeout(
             &context.env,
@@ -65,6 +60,32 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
         })?;
     }
     Ok(inputs)
+}
+
+/// Checks every Secret that the spec names, and returns those of `spec.secrets`.
+async fn listed_secrets<E: Env>(
+    context: &Context<E>,
+    connect: &KafkaConnect,
+) -> Result<BTreeMap<String, Secret>, Verdict> {
+    let mut listed = BTreeMap::new();
+    let named = connect.named_secrets();
+    if named.is_empty() {
+        return Ok(listed);
+    }
+
+    let namespace = &connect.namespace;
+    let rules = secret_access::rules(context, namespace).await.map_err(|error| failed(&error))?;
+    for (reader, field, name) in named {
+        let found =
+            get_named(context, &rules, reader, namespace, &name).await.map_err(|error| failed(&error))?;
+        rules.check(reader, field, &name, found.as_ref())?;
+
+        if matches!(reader, Reader::Connectors { .. }) {
+            let secret = listed_secret(&name, found)?;
+            listed.insert(name, secret);
+        }
+    }
+    Ok(listed)
 }
 
 /// The principal's name, and its Secret, which is empty if the operator makes no credentials for it.

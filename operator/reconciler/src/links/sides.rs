@@ -7,8 +7,9 @@ use api::KafkaUserSpec;
 use api::kafka_mirror_link::Side;
 use env::Env;
 use plan::ObjectExt;
-use plan::links::{CREDENTIALS_LABEL, Connection, LinkUser, Stored, UserStep};
+use plan::links::{Connection, LinkUser, Stored, UserStep};
 use plan::managed::Verdict;
+use plan::secret_access::Reader;
 
 use super::Resource;
 use super::objects::{delete, get, kafka_users};
@@ -16,7 +17,7 @@ use crate::apply::{enforce, objects};
 use crate::catalog::{ClusterEntry, Key};
 use crate::context::Context;
 use crate::managed::visible;
-use crate::secret_access::get_if;
+use crate::secret_access::{cluster_rules, get_named};
 use crate::users::secrets;
 
 /// One side of a link, as far as it can be used.
@@ -104,19 +105,15 @@ pub(super) async fn set_user<E: Env>(
 
 async fn external<E: Env>(context: &Context<E>, resource: &Resource, side: Side) -> kube::Result<Prepared> {
     let link = &resource.object;
-    let cluster_secrets = context.clusters.secret_names(&link.namespace);
+    let rules = cluster_rules(context, &link.namespace);
     let mut secrets = BTreeMap::new();
     for (_, source) in link.spec.side(side).secret_refs() {
         if !secrets.contains_key(&source.name)
-            && !cluster_secrets.contains(&source.name)
-            && let Some(secret) = get_if(context, &link.namespace, &source.name, is_labelled).await?
+            && let Some(secret) =
+                get_named(context, &rules, Reader::Link, &link.namespace, &source.name).await?
         {
             secrets.insert(source.name.clone(), secret);
         }
     }
-    Ok(link.external_connection(side, &secrets, &cluster_secrets).into())
-}
-
-fn is_labelled(secret: &plan::users::Secret) -> bool {
-    secret.labels.get(CREDENTIALS_LABEL).is_some_and(|value| value == "true")
+    Ok(link.external_connection(side, &secrets, &rules).into())
 }

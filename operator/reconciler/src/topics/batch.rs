@@ -10,7 +10,7 @@ use plan::topics::{self, Change, LiveTopic, Topic, TopicAction};
 use plan::{Health, Reason};
 
 use super::kafka::{self, Failure, Found};
-use super::{Topics, copies, restore};
+use super::{Topics, copies, protection, restore};
 use crate::context::Context;
 use crate::managed::{self, Batch, Requeue, add_finalizer, concurrently};
 
@@ -81,7 +81,7 @@ pub(super) async fn reconcile<E: Env>(
         Ok(copies) => copies,
         Err(error) => return reports.extend(Report::unreachable(resources, &error)),
     };
-    let (unknown, resources): (Vec<_>, Vec<_>) =
+    let (unknown, mut resources): (Vec<_>, Vec<_>) =
         resources.into_iter().partition(|resource| copies.unknown.contains_key(resource.object.topic_name()));
     if let Some(error) = copies.unknown.values().next() {
         tracing::warn!(
@@ -96,13 +96,22 @@ pub(super) async fn reconcile<E: Env>(
     }
 
     let all = resources.clone();
+    let state_topics = protection::retain_harmless(batch, &mut resources, &found, reports).await;
     let resources = restore::reconcile(batch, resources, &found, reports).await;
 
     let mut tasks = Vec::new();
     for resource in resources {
         let found = found.remove(resource.object.topic_name());
-        let wanted = resource.object.wanted(found.as_ref().map(|found| &found.live));
-        let next = resource.object.next_with(found.as_ref().map(|found| &found.live), batch.inheritance);
+        let applied = match protection::as_applied(&state_topics, &resource, found.as_ref()) {
+            Ok(applied) => applied,
+            Err(verdict) => {
+                reports.push(Report::with_verdict(resource, verdict, Requeue::Settled));
+                continue;
+            }
+        };
+
+        let wanted = applied.wanted(found.as_ref().map(|found| &found.live));
+        let next = applied.next_with(found.as_ref().map(|found| &found.live), batch.inheritance);
         match (next, found) {
             (TopicAction::Keep(drift), Some(found)) => {
                 let on_copy = resource.object.verdict_on_copy(&found.live);

@@ -6,12 +6,13 @@ use kube::Api;
 use kube::api::{Patch, PatchParams, PostParams};
 use plan::Reason;
 use plan::managed::Verdict;
+use plan::secret_access::{Reader, SecretRules};
 use plan::users::Secret;
 
 use super::Resource;
 use crate::apply::FIELD_MANAGER;
 use crate::context::Context;
-use crate::secret_access::get_if;
+use crate::secret_access::{self, get_if};
 
 pub(super) fn api<E: Env>(context: &Context<E>, namespace: &str) -> Api<v1::Secret> {
     Api::namespaced(context.kube.clone(), namespace)
@@ -42,14 +43,20 @@ pub(super) async fn own<E: Env>(context: &Context<E>, resource: &Resource) -> ku
     get_if(context, &user.namespace, &user.name, may_use).await
 }
 
-/// The Secret that the spec takes the password from. One that the operator wrote has no values.
+/// The rules of the user's namespace, and the Secret that the spec takes the password from.
 pub(super) async fn password<E: Env>(
     context: &Context<E>,
     resource: &Resource,
-) -> kube::Result<Option<Secret>> {
-    let Some(source) = resource.object.spec.password_ref() else { return Ok(None) };
-    let may_use = |secret: &Secret| !is_generated(secret) && !is_of_cluster(secret);
-    get_if(context, &resource.key.namespace, &source.name, may_use).await
+) -> kube::Result<(SecretRules, Option<Secret>)> {
+    let namespace = &resource.key.namespace;
+    let Some(source) = resource.object.spec.password_ref() else {
+        return Ok((secret_access::cluster_rules(context, namespace), None));
+    };
+
+    let rules = secret_access::rules(context, namespace).await?;
+    let reader = Reader::Password { key: &source.key };
+    let secret = secret_access::get_named(context, &rules, reader, namespace, &source.name).await?;
+    Ok((rules, secret))
 }
 
 fn is_generated(secret: &Secret) -> bool {

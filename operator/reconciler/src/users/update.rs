@@ -83,6 +83,14 @@ impl<E: Env> Shared<'_, E> {
     async fn reconcile_one(&self, resource: Arc<Resource>) -> Result<Report, Box<Report>> {
         let Batch { context, client, cluster, .. } = *self.batch;
         let user = &resource.object;
+
+        // The given password could be in a Secret of a cluster that is not known yet.
+        if user.spec.password_ref().is_some() && !context.clusters.knows(&user.namespace) {
+            let is_unlisted = context.clusters.is_unlisted(&user.namespace);
+            let verdict = is_unlisted.then(|| Verdict::unlisted("KafkaCluster", &user.namespace));
+            return Ok(Report { verdict, ..Report::unchanged(resource, Requeue::Blocked) });
+        }
+
         let name = user.principal_name();
         let account = match self.catalog.account(client, &name).await {
             Ok(account) => account,
@@ -91,7 +99,7 @@ impl<E: Env> Shared<'_, E> {
         };
         let read =
             futures::try_join!(secrets::own(context, &resource), secrets::password(context, &resource));
-        let (live, password_secret) = match read {
+        let (live, (secret_rules, password_secret)) = match read {
             Ok(secrets) => secrets,
             Err(error) => {
                 let verdict = secrets::failed("read the user's Secrets", &error);
@@ -105,7 +113,7 @@ impl<E: Env> Shared<'_, E> {
             account: &account,
             secret: live.as_ref(),
             password_secret: password_secret.as_ref(),
-            cluster_secrets: &context.clusters.secret_names(&user.namespace),
+            secret_rules: &secret_rules,
             refused: &self.refused,
             now: context.timestamp(),
         };

@@ -28,7 +28,11 @@ pub async fn alter(
         op: AlterConfigOp::Set,
         value: Some(value.clone()),
     });
-    let request = [(ConfigResource { kind, name: name.to_owned() }, deleted.chain(added).collect())].into();
+    let resource = ConfigResource { kind, name: name.to_owned() };
+    let alterations: Vec<AlterConfig> = deleted.chain(added).collect();
+    crate::topics::internal::warn_of_ended_compaction(client, &resource, &alterations).await;
+
+    let request = [(resource, alterations)].into();
     client
         .incremental_alter_configs(&request, false)
         .await

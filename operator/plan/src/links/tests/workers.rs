@@ -22,7 +22,11 @@ fn login(password: &str) -> Secret {
 fn external(link: &KafkaMirrorLink, secret: Option<Secret>) -> Result<Connection, Verdict> {
     let name = &link.spec.source.secret_refs().next().unwrap().1.name;
     let secrets: BTreeMap<_, _> = secret.map(|secret| (name.clone(), secret)).into_iter().collect();
-    link.external_connection(Side::Source, &secrets, &["standby-certificates".to_owned()])
+    link.external_connection(
+        Side::Source,
+        &secrets,
+        &crate::secret_access::SecretRules::new(vec!["standby-certificates".to_owned()]),
+    )
 }
 
 fn objects(
