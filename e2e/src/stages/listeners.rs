@@ -4,6 +4,8 @@
 mod client;
 mod cluster;
 mod example;
+mod haproxy;
+mod openshift;
 mod policy;
 mod proxies;
 mod services;
@@ -30,6 +32,10 @@ pub fn run(context: &Context) -> Result<Tally> {
                 .isolated("listeners-balancers"),
             scenario("clients connect through TLSRoutes, TCPRoutes and Ingresses of Traefik", proxies::run)
                 .isolated("listeners-proxies"),
+            scenario("Routes and Certificates are written for stand-ins of their APIs", openshift::run)
+                .isolated("listeners-openshift"),
+            scenario("clients connect through HAProxy's TLS passthrough", haproxy::run)
+                .isolated("listeners-haproxy"),
             scenario("scaling creates and deletes a broker's Service", services::scaling)
                 .isolated("listeners-scaling"),
             scenario("the example accepts a client outside Kubernetes", example::run)

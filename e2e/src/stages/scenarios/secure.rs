@@ -184,7 +184,7 @@ pub fn cert_manager_is_missing(lab: &Lab) -> Result<()> {
 }
 
 /// cert-manager's API, without a controller behind it.
-const CERTIFICATE_CRD: &str = "
+pub const CERTIFICATE_CRD: &str = "
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: certificates.cert-manager.io}

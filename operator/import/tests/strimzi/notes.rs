@@ -197,3 +197,20 @@ fn tiered_storage_names_its_bucket_but_no_secret_and_topics_keep_their_key() {
     let result = import(&document("KafkaTopic", "t", "config: {remote.storage.enable: true}"));
     assert_eq!(resources(&result)[0]["spec"]["config"]["remote.storage.enable"], "true");
 }
+
+#[test]
+fn a_route_listener_stays_one_and_needs_no_hosts() {
+    let template = "template: {perPodRoute: {metadata: {labels: {shard: kafka}}}}";
+    for (configuration, host) in
+        [("", None), ("configuration: {hostTemplate: 'k{nodeId}.test'}", Some("k{nodeId}.test"))]
+    {
+        let input = kafka(configuration, template, "").replace("type: internal", "type: route") + &nodes();
+        let result = import(&input);
+        assert_eq!(fields(&result, Outcome::NeedsEdit), [""; 0]);
+
+        let listener = &resources(&result)[0]["spec"]["listeners"][0];
+        assert_eq!(listener["type"], "route");
+        assert_eq!(listener["route"]["labels"]["shard"], "kafka");
+        assert_eq!(listener["advertised"]["host"].as_str(), host);
+    }
+}

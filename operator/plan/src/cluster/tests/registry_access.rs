@@ -79,6 +79,18 @@ fn a_load_balancer_is_published_and_certified_once_it_has_an_address() {
 }
 
 #[test]
+fn openshift_gets_a_passthrough_ingress_without_a_path() {
+    let ingress = "{host: a.test, annotations: {route.openshift.io/termination: passthrough}}";
+    let mut world = World::with_registry(SCRAM);
+    world.set_spec(SCRAM, &format!("schemaRegistry: {{enabled: true, ingress: {ingress}}}"));
+
+    let spec = &world.get(Kind::Ingress, NAME)["spec"];
+    assert_eq!(spec["rules"][0]["http"]["paths"][0]["pathType"], "ImplementationSpecific");
+    assert_eq!(spec["tls"], json!([{}]));
+    assert_eq!(external_url(&world), Some("https://a.test"));
+}
+
+#[test]
 fn an_ingress_passes_tls_through_unless_it_has_a_certificate() {
     for (listener, secret, url, passes) in [
         ("", "", "http://a.test", None),

@@ -1,0 +1,10 @@
+# refused: spec.listeners[1].route: this field applies only to type route
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: demo}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  - {name: external, port: 9094, type: nodeport, route: {labels: {shard: kafka}}}
