@@ -15,7 +15,7 @@ use render::{NodeRole, NodeSpec, Placement};
 
 use super::exposure::placement;
 use crate::cluster::Facts;
-use crate::cluster::live::configuration::{is_live, running_spec};
+use crate::cluster::live::configuration::{is_live_in, running_spec};
 use crate::cluster::live::fence::is_fenced;
 use crate::cluster::live::pods::{BrokerRequest, PodState, find, is_broker_running, is_ready, state};
 use crate::cluster::live::{restore, rollout};
@@ -322,7 +322,8 @@ pub(in crate::cluster) fn reasons(
         let differing = keys.filter(|key| running.config.get(*key) != wanted.config.get(*key));
         // A ready but unreachable broker may be able to apply the value dynamically.
         let is_known = facts.configs.is_some() || !is_ready(pod);
-        let waiting = differing.filter(|key| is_known && !is_live(facts, key, wanted.config.get(*key)));
+        let waiting =
+            differing.filter(|key| is_known && !is_live_in(facts, pod, key, wanted.config.get(*key)));
         reasons.extend(waiting.map(|key| RestartReason::Configuration { key: key.clone() }));
     }
     reasons.sort();

@@ -3,28 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::LogLevel;
+use k8s_openapi::api::core::v1::Pod;
 use model::ConfigType;
 use render::NodeSpec;
 
-use super::pods;
+use super::{image, pods};
 use crate::cluster::Facts;
-use crate::cluster::names::NODE_SPEC;
+use crate::cluster::names::{NODE_SPEC, Names, brokers};
 use crate::object::ObjectExt;
 
-/// Keys that brokers accept dynamically, but apply only at startup (docs/reference/configuration.md). That includes
-/// the keys for which it is true of brokers up to 0.2.0, which this operator also runs.
-pub(in crate::cluster) const LATE_KEYS: [&str; 30] = [
-    "group.consumer.assignment.interval.ms",
+/// Keys that brokers accept dynamically, but apply only at startup (docs/reference/configuration.md).
+pub(in crate::cluster) const LATE_KEYS: [&str; 21] = [
     "listener.security.protocol.map",
     "listeners",
-    "log.cleaner.backoff.ms",
-    "log.cleaner.dedupe.buffer.size",
-    "log.cleaner.io.max.bytes.per.second",
-    "max.connection.creation.rate",
-    "max.connections",
-    "max.connections.per.ip",
-    "max.connections.per.ip.overrides",
-    "num.recovery.threads.per.data.dir",
     "sasl.enabled.mechanisms",
     "sasl.jaas.config",
     "sasl.kerberos.principal.to.local.rules",
@@ -45,6 +36,20 @@ pub(in crate::cluster) const LATE_KEYS: [&str; 30] = [
     "ssl.truststore.password",
     "ssl.truststore.type",
 ];
+/// Keys that brokers apply only at startup up to 0.2.0, and while they run since 0.3.0. Both report them as dynamic.
+pub(in crate::cluster) const LIVE_SINCE_0_3: [&str; 9] = [
+    "group.consumer.assignment.interval.ms",
+    "log.cleaner.backoff.ms",
+    "log.cleaner.dedupe.buffer.size",
+    "log.cleaner.io.max.bytes.per.second",
+    "max.connection.creation.rate",
+    "max.connections",
+    "max.connections.per.ip",
+    "max.connections.per.ip.overrides",
+    "num.recovery.threads.per.data.dir",
+];
+/// A key that no older release documents, by which a broker shows that it applies [`LIVE_SINCE_0_3`].
+const EFFECTIVE_SINCE_0_3: &str = "log.local.retention.ms";
 /// Once it is a default of the whole cluster, a cluster with eligible leader replicas refuses to remove it (KIP-966).
 pub(in crate::cluster) const MIN_ISR: &str = "min.insync.replicas";
 /// Prefixes of per-broker keys, which cannot be cluster-wide defaults.
@@ -74,10 +79,47 @@ pub(in crate::cluster) fn running_spec(facts: &Facts, pod_name: &str) -> Option<
     NodeSpec::from_json(pods::find(facts, pod_name)?.annotation(NODE_SPEC)?).ok()
 }
 
-/// Whether a running broker can apply a key's new value. A removal needs a restart, because the file still has the key.
+/// Whether the reporting broker can apply a key's new value. A removal needs a restart, because the file still has the key.
 pub(in crate::cluster) fn is_live(facts: &Facts, key: &str, wanted: Option<&String>) -> bool {
-    let is_dynamic = facts.configs.as_ref().is_some_and(|configs| configs.dynamic_keys.contains(key));
-    is_dynamic && wanted.is_some() && !LATE_KEYS.contains(&key) && !has_prefix(key, &PER_BROKER)
+    let Some(configs) = &facts.configs else { return false };
+    let Some(value) = wanted else { return false };
+    if LIVE_SINCE_0_3.contains(&key) && !configs.effective_keys.contains(EFFECTIVE_SINCE_0_3) {
+        return false;
+    }
+    configs.dynamic_keys.contains(key)
+        && !LATE_KEYS.contains(&key)
+        && !has_prefix(key, &PER_BROKER)
+        && !is_only_for_files(facts, key, value)
+}
+
+/// Whether brokers start with this value, but refuse it as a dynamic change.
+fn is_only_for_files(facts: &Facts, key: &str, value: &str) -> bool {
+    let Ok(number) = value.trim().parse::<u64>() else { return false };
+    match key {
+        "max.connection.creation.rate" | "max.connections" | "max.connections.per.ip" => number == 0,
+        "log.cleaner.dedupe.buffer.size" => {
+            let threads = facts.cluster.spec.config.get("log.cleaner.threads");
+            let threads: u64 = threads.and_then(|count| count.to_string().parse().ok()).unwrap_or(1);
+            number / threads.max(1) <= 1 << 20
+        }
+        _ => false,
+    }
+}
+
+/// [`is_live`] for one pod. A pod with another image than the reporting broker's may be of an older release.
+pub(in crate::cluster) fn is_live_in(facts: &Facts, pod: &Pod, key: &str, wanted: Option<&String>) -> bool {
+    if LIVE_SINCE_0_3.contains(&key)
+        && reporting_pod(facts).and_then(image::requested) != image::requested(pod)
+    {
+        return false;
+    }
+    is_live(facts, key, wanted)
+}
+
+/// The pod of the broker that reports its configuration, which is the first ready one.
+pub(in crate::cluster) fn reporting_pod(facts: &Facts) -> Option<&Pod> {
+    let names = brokers(&facts.cluster).map(|(pool, id)| Names(&facts.cluster).pod(pool, id));
+    names.filter_map(|name| pods::find(facts, &name)).find(|pod| pods::is_ready(pod))
 }
 
 /// Whether the broker stores the key of `spec.logLevel` without knowing it, as one of an older release does. It then hides the value.

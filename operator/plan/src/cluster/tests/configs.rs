@@ -192,6 +192,56 @@ fn keys_that_cannot_be_cluster_defaults_restart_the_pod() {
     }
 }
 
+/// Three brokers that report `key` as dynamic, as all releases do.
+fn with_dynamic_key(key: &str, is_since_0_3: bool) -> World {
+    let mut world = World::new(demo());
+    world.facts.cluster.spec.pools[0].replicas = 3;
+    world.reconcile();
+    (0..3).for_each(|id| world.start_node("demo", id));
+
+    let configs = world.facts.configs.as_mut().unwrap();
+    configs.dynamic_keys.insert(key.to_owned());
+    configs.known_keys.insert(key.to_owned(), None);
+    if is_since_0_3 {
+        configs.effective_keys.insert("log.local.retention.ms".to_owned());
+    }
+    world.reconcile();
+    world
+}
+
+#[test]
+fn the_keys_that_became_dynamic_restart_only_older_brokers() {
+    for key in configuration::LIVE_SINCE_0_3 {
+        for (is_since_0_3, restart_count, default) in [(true, 0, Some("5000000")), (false, 3, None)] {
+            let mut world = with_dynamic_key(key, is_since_0_3);
+            world.set_config(key, Some("5000000"));
+            assert_eq!(world.reconcile().restarts.len(), restart_count, "{key}");
+            assert_eq!(world.facts.configs.unwrap().defaults.get(key).map(String::as_str), default, "{key}");
+        }
+    }
+}
+
+#[test]
+fn a_value_that_brokers_accept_only_at_startup_still_restarts_them() {
+    for (key, value) in [("max.connections.per.ip", "0"), ("log.cleaner.dedupe.buffer.size", "1048576")] {
+        let mut world = with_dynamic_key(key, true);
+        world.set_config(key, Some(value));
+        assert_eq!(world.reconcile().restarts.len(), 3, "{key}");
+        assert_eq!(world.facts.configs.unwrap().defaults, BTreeMap::new());
+    }
+}
+
+#[test]
+fn a_broker_does_not_vouch_for_pods_with_another_image() {
+    let mut world = with_dynamic_key("max.connections", true);
+    world.facts.cluster.spec.image = Some("ottla:older".to_owned());
+    world.reconcile();
+    world.start_node("demo", 2);
+
+    world.set_config("max.connections", Some("500"));
+    assert_eq!(restarts(&world.reconcile())[2], "demo-nodes-2: config max.connections");
+}
+
 #[test]
 fn late_keys_include_the_documented_ones() {
     let page = include_str!("../../../../../docs/reference/configuration.md");

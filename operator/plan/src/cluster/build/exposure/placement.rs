@@ -14,7 +14,7 @@ use render::{Address, ListenerPlacement, Placement, RELOAD_ADDRESSES_KEY};
 use super::{addresses, spelling};
 use crate::cluster::Facts;
 use crate::cluster::change::ObjectChange;
-use crate::cluster::live::{image, listeners, pods};
+use crate::cluster::live::{configuration, image, listeners, pods};
 use crate::cluster::names::{Names, PLACEMENT, broker_pools, brokers, node_ids};
 use crate::object::{ObjectExt, Patch, PodExt, StatefulSetExt, string_map};
 use crate::{Kind, ObjectId};
@@ -118,8 +118,7 @@ fn follows(facts: &Facts, pod: &Pod, placement: &Placement) -> Option<bool> {
         return Some(true);
     }
     let Some(configs) = &facts.configs else { return (!pods::is_ready(pod)).then_some(false) };
-    // The first ready broker is the one that reports its configuration.
-    let (.., reporting) = broker_pods(facts).find(|(.., pod)| pods::is_ready(pod))?;
+    let reporting = configuration::reporting_pod(facts)?;
     Some(
         configs.known_keys.contains_key(RELOAD_ADDRESSES_KEY)
             && image::requested(reporting) == image::requested(pod),
