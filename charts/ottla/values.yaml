@@ -22,9 +22,9 @@ imagePullSecrets: []
 # Namespaces that the operator watches. If empty, it watches all namespaces. If set, the operator gets a Role
 # in each listed namespace instead of a ClusterRole. The namespaces must already exist.
 watchNamespaces: []
-# With watchNamespaces, adds a ClusterRole that only allows the operator to get Nodes and CRDs. Clusters with
-# spec.rack or a listener's nodeAddressType require it. Without watchNamespaces, the operator always has these
-# permissions.
+# With watchNamespaces, adds a ClusterRole that only allows the operator to read Nodes, PersistentVolumes and CRDs.
+# Clusters with spec.rack, storage.autoReplace or a listener's nodeAddressType require it. Without watchNamespaces,
+# the operator always has these permissions.
 readNodes: false
 # Grants the operator `delete` on Secrets and ServiceAccounts. It deletes none, but OpenShift requires the
 # permission to change their owner, as after a restore. You can set it to false unless the API server has the

@@ -89,6 +89,9 @@ nodes:
   verbs: [get]
 - apiGroups: [""]
   resources: [nodes]                              # the label that names the rack of a broker; nodeAddressType
+  verbs: [get, list]                              # list: whether the machine of a local volume exists
+- apiGroups: [""]
+  resources: [persistentvolumes]                  # storage.autoReplace: the machine of a local volume
   verbs: [get]
 
 # In the operator's own namespace: the lease by which one of several operators leads.

@@ -4,7 +4,9 @@
 //! `docs/runbooks`.
 
 mod cluster;
+mod copies;
 mod disks;
+mod limits;
 mod outages;
 mod pods;
 mod volumes;
@@ -42,6 +44,15 @@ pub fn run(context: &Context) -> Result<Tally> {
             scenario("a lower retention frees three full volumes", disks::all_full).isolated("all-full"),
             scenario("a volume grows on request, and automatically up to its maximum", disks::growing)
                 .isolated("growing"),
+            scenario(
+                "a scale-down copies nothing until a quota lets the volume grow",
+                copies::expanded_first,
+            )
+            .isolated("expanded-first"),
+            scenario("a restarted operator keeps the balancer's cooldowns and budget", copies::remembered)
+                .isolated("remembered"),
+            scenario("a connection limit changes without a restart", limits::changed_live)
+                .isolated("live-limits"),
             scenario("replicas and voters on one Kubernetes node are reported", outages::shared_node)
                 .isolated("shared-node"),
             scenario(
@@ -51,6 +62,11 @@ pub fn run(context: &Context) -> Result<Tally> {
             .isolated("hanging"),
             scenario("the loss of two of three machines is reported, with their names", outages::lost_quorum)
                 .isolated("lost-quorum"),
+            scenario(
+                "the volume of a deleted machine is replaced once nothing would be lost",
+                copies::replaced,
+            )
+            .isolated("replaced"),
         ],
     )
 }

@@ -18,6 +18,45 @@ pub struct BalancingStatus {
     pub warnings: Vec<String>,
 }
 
+/// The recent rebalances that limit the next ones.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct BalancingHistory {
+    /// The copies that count against `rebalance.trafficBytesPerDay`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub traffic_copies: Vec<TrafficCopy>,
+    /// The partitions that stay where they were moved.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub cooldowns: Vec<Cooldown>,
+    /// Replaces `cooldowns` if they are too many to list: a restarted operator leaves all partitions in place
+    /// until this time, in RFC 3339.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cooldown_until: Option<String>,
+}
+
+/// What one rebalance has copied to even out traffic.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TrafficCopy {
+    /// Number of bytes.
+    pub bytes: u64,
+    /// Until when they count, in RFC 3339.
+    pub until: String,
+}
+
+/// Partitions of one topic that were moved recently.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Cooldown {
+    /// Name of the topic.
+    pub topic: String,
+    /// Indexes of the partitions.
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub partitions: Vec<i32>,
+    /// Until when they stay, in RFC 3339.
+    pub until: String,
+}
+
 /// The partitions that move for one reason.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct MoveReasonStatus {

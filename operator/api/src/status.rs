@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{BalancingStatus, BrokerLoadStatus, MoveReasonStatus};
+use crate::{BalancingHistory, BalancingStatus, BrokerLoadStatus, MoveReasonStatus};
 
 pub use recovery::{
     BackupStatus, BucketWait, PointRequestState, PointRequestStatus, RestoreStatus, TopicRestoreStatus,
@@ -109,11 +109,18 @@ pub struct KafkaClusterStatus {
     /// Present if the cluster is balanced with the strategy `Load`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub balancing: Option<BalancingStatus>,
+    /// The recent rebalances that limit the next ones. A restarted operator continues from it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub balancing_history: Option<BalancingHistory>,
     /// Volumes whose I/O errors have stopped a node. Each is listed until 15 minutes after that node has
     /// last stopped and is running again, or until its pod is replaced.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pvc"]))]
     pub failed_volumes: Vec<FailedVolume>,
+    /// With `storage.autoReplace`: the local volumes whose Kubernetes Nodes were deleted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pvc"]))]
+    pub lost_volumes: Vec<LostVolume>,
 }
 
 /// What clients need to connect to the schema registry, and the number of its pods.
@@ -144,6 +151,19 @@ pub struct FailedVolume {
     pub pod: String,
     /// The error with which the container exited.
     pub message: String,
+}
+
+/// A local volume whose Kubernetes Node was deleted.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LostVolume {
+    /// Name of the PersistentVolumeClaim.
+    pub pvc: String,
+    /// Name of the pod that needs it.
+    pub pod: String,
+    /// The Kubernetes node, as the PersistentVolume's node affinity names it.
+    pub machine: String,
+    /// When the operator first found the Node missing, in RFC 3339.
+    pub since: String,
 }
 
 /// What clients need to connect to a listener.

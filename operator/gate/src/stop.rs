@@ -188,9 +188,13 @@ pub async fn may_shut_down<E: Env>(
     Ok(MayShutDown(()))
 }
 
+/// The proof that other nodes have all the data of a node.
+#[derive(Debug)]
+pub struct MayStartEmpty(());
+
 /// Checks whether a node that lost its volume may start with an empty one: each of its partitions must have another
 /// leader, and the quorum must have a majority without it.
-pub async fn may_start_empty<E: Env>(client: &Client<E>, node: NodeId) -> Result<(), Refusal> {
+pub async fn may_start_empty<E: Env>(client: &Client<E>, node: NodeId) -> Result<MayStartEmpty, Refusal> {
     let metadata = client.all_topics().await.map_err(Refusal::Unknown)?;
     for (name, topic) in &metadata.topics {
         let hosted = topic.partitions.iter().filter(|partition| partition.replicas.contains(&node));
@@ -208,7 +212,7 @@ pub async fn may_start_empty<E: Env>(client: &Client<E>, node: NodeId) -> Result
         is_any_ready: true,
         allows_unavailable: true,
     };
-    may_stop(Some(client), &stop).await.map(drop)
+    may_stop(Some(client), &stop).await.map(|_| MayStartEmpty(()))
 }
 
 /// The partitions that are unwritable whenever one of `nodes` is down, because they have no more replicas than

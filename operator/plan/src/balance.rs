@@ -7,6 +7,7 @@
 mod balancer;
 mod draft;
 mod explain;
+mod history;
 mod leaders;
 mod level;
 mod log_dirs;

@@ -32,6 +32,7 @@ pub use compare::node_ports::node_port_conflict;
 pub use compare::racks::nodes_of_rackless_pods;
 pub use compare::revisions::{revised_pods, rolled_out_sets};
 pub use decide::features::{FeatureChange, strandable_group_types};
+pub use decide::replacements::{Replacement, replacements};
 pub use facts::{Facts, Inputs};
 pub use live::certificates::{Certificates, Issued, Step};
 pub use live::configuration::BrokerConfigs;
@@ -43,6 +44,8 @@ pub use live::health::{
 };
 pub use live::identity::{Identity, nodes_with_new_volumes};
 pub use live::listeners::{Exposure, ROUTE_VERSIONS};
+pub use live::lost_volumes::{Machine, unschedulable_volumes};
+pub use live::new_volumes::{awaited_expansion, needs_replica_bytes};
 pub use live::ownership::{Owner, is_disposable, owner};
 pub use live::pods::{
     Broker, are_all_ready, are_all_serving, brokers, internal_addresses, ready_brokers, were_all_nodes_ready,
@@ -58,8 +61,14 @@ pub use live::volume_attributes::dropped_attributes_class;
 pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};
 pub use problem::{Concern, Problem, summarize_partitions};
 pub use roll::{restart_candidates, restart_group};
-pub use scale::balancing::{adjust_volumes, balancing_status, measured_brokers, moves, rebalances};
-pub use scale::batches::{PartitionState, batch_bytes, no_disk_space, reassignment_batch, relocation_batch};
+pub use scale::balancing::{
+    adjust_volumes, balancing_history, balancing_status, measured_brokers, moves, rebalances,
+    resumed_balancer,
+};
+pub use scale::batches::{
+    PartitionState, batch_bytes, no_disk_space, reassignment_batch, relocation_batch, without_copies,
+};
+pub use scale::expansion::{Shortage, shortage};
 pub use scale::reassignment::{Backlog, Reassignment, may_start_reassignments};
 pub use scale::{
     Retired, Shrink, balanced_brokers, controllers, has_enough_brokers, lost_rack, may_need_reassignment,

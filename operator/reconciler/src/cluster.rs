@@ -13,6 +13,7 @@ mod exposure;
 mod features;
 mod interrupted;
 mod listeners;
+mod lost_volumes;
 mod monitor;
 mod observe;
 mod probe;

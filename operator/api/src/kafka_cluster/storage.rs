@@ -34,9 +34,24 @@ pub struct Storage {
     /// Labels and annotations of the PVCs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metadata: Option<ExtraMetadata>,
-    /// Expands a broker's PVC by half when it is 80% full. The StorageClass must allow volume expansion.
+    /// Expands a broker's PVC by half when it is 80% full, and before replicas are copied to it that would
+    /// fill it that far. The StorageClass must allow volume expansion.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub auto_expand: Option<AutoExpand>,
+    /// Replaces a local volume whose Kubernetes Node was deleted, if other nodes have all of its data.
+    /// `{}` enables it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub auto_replace: Option<AutoReplace>,
+}
+
+/// Automatic replacement of the lost local volumes of a pool.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct AutoReplace {
+    /// How long the Node must stay deleted. A machine that registers again in this time keeps its volumes.
+    #[serde(default = "ten_minutes")]
+    #[schemars(range(min = 10, max = 604_800))]
+    pub after_seconds: u32,
 }
 
 /// Automatic expansion of the PVCs of a pool.
@@ -45,6 +60,10 @@ pub struct Storage {
 pub struct AutoExpand {
     /// The size beyond which a PVC is not expanded.
     pub max_size: Quantity,
+}
+
+const fn ten_minutes() -> u32 {
+    600
 }
 
 const fn one() -> u8 {

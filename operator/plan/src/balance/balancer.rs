@@ -1,13 +1,15 @@
 //! Decides when a cluster gets a new plan, and keeps a plan unchanged from its first move to its last.
 //!
-//! Nothing here must survive the operator. A new process has no traffic for a window, and so moves nothing for it.
+//! Only the history survives the operator. A new process has no traffic for a window, and so moves nothing for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use api::{BalancingStatus, BrokerLoadStatus, MoveReasonStatus, RebalanceStrategy};
+use api::{BalancingHistory, BalancingStatus, BrokerLoadStatus, MoveReasonStatus, RebalanceStrategy};
+use jiff::Timestamp;
 use model::{ClientTraffic, Instant, NodeId, TopicPartition};
 
+use super::history::History;
 use super::traffic::WINDOW;
 use super::volumes::FULL_PERCENT;
 use super::{
@@ -16,9 +18,6 @@ use super::{
 };
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(60);
-/// How long a partition stays where it was moved.
-const PINNED_FOR: Duration = Duration::from_secs(6 * 3600);
-const BUDGET_PERIOD: Duration = Duration::from_secs(24 * 3600);
 /// How long the files of a moved replica may remain on its old volume. Brokers before 0.3 report them as used.
 const DELETION_DELAY: Duration = Duration::from_secs(300);
 
@@ -33,8 +32,10 @@ pub struct Observed {
     pub partitions: Partitions,
     /// The replicas in each log directory.
     pub log_dirs: LogDirs,
-    /// The volumes of the log directories.
+    /// The volumes of the log directories, at the largest size that they can be expanded to.
     pub volumes: Volumes,
+    /// The volumes that can be expanded, at their present size.
+    pub expandable_volumes: Volumes,
     /// Whether a replica is moving between brokers or log directories.
     pub is_moving: bool,
     /// The brokers with a replica that is out of sync.
@@ -74,9 +75,7 @@ pub struct Balancer {
     current: Option<Current>,
     /// False while a rebalance that was interrupted, or begun by an earlier process, may have to be completed.
     has_caught_up: bool,
-    pinned_until: BTreeMap<TopicPartition, Instant>,
-    /// When bytes were spent on traffic.
-    spent: Vec<(Instant, u64)>,
+    history: History,
     /// The volumes as they were before the last copies, and until when they count.
     settled_volumes: (Volumes, Instant),
     warnings: Vec<String>,
@@ -93,6 +92,16 @@ struct Current {
 }
 
 impl Balancer {
+    /// The balancer of a new process. `now` and `wall_clock` are the same moment.
+    pub fn resume(stored: &BalancingHistory, now: Instant, wall_clock: Timestamp) -> Self {
+        Self { history: History::from_status(stored, now, wall_clock), ..Self::default() }
+    }
+
+    /// What the next process needs for [`Self::resume`].
+    pub fn history(&self, now: Instant) -> BalancingHistory {
+        self.history.to_status(now)
+    }
+
     /// Whether the brokers' traffic should be requested now. The next time is in a minute, whatever comes of this one.
     pub fn take_sampling_turn(&mut self, now: Instant) -> bool {
         let is_due = now >= self.next_sample;
@@ -121,6 +130,7 @@ impl Balancer {
         is_rolling: bool,
     ) -> Result<Moves, TooFewBrokers> {
         let Observed { now, partitions, log_dirs, .. } = observed;
+        self.history.expire(*now);
         self.has_caught_up |= !is_under_way;
         let mut options = self.options(observed, &policy);
         let before = loads(partitions, &policy.brokers, &options, &Moves::default());
@@ -136,21 +146,17 @@ impl Balancer {
             if let Some(mut moves) = remainder {
                 moves.choose_log_dirs(partitions, log_dirs, &options, !current.moves.relocations.is_empty());
                 if observed.is_moving || !moves.partitions().is_empty() {
+                    // The operator may restart before the plan ends.
+                    self.history.pin(current.moved(partitions), *now);
                     self.current = Some(current);
                     return Ok(moves);
                 }
             }
             // Counted from the end of the plan, and only for what has moved.
-            let moved = current.moves.targets.into_iter().filter(|(partition, target)| {
-                let cause = current.moves.causes[partition];
-                (cause.copies() || cause == Cause::LeaderTraffic)
-                    && partitions.get(partition).is_some_and(|it| it.replicas == *target)
-            });
-            self.pinned_until.extend(moved.map(|(partition, _)| (partition, *now + PINNED_FOR)));
+            self.history.pin_again(current.moved(partitions), *now);
         }
 
-        self.pinned_until.retain(|_, until| *until > *now);
-        options.pinned = self.pinned_until.keys().cloned().collect();
+        options.pinned = self.history.pinned(partitions);
         options.traffic = self.meter.traffic(WINDOW, *now);
         let mut balances = policy.occasion != Occasion::None;
         if policy.occasion == Occasion::Drift && self.has_caught_up {
@@ -182,21 +188,24 @@ impl Balancer {
             }
         }
         settled.clone_from(&volumes);
-        self.spent.retain(|(time, _)| *time + BUDGET_PERIOD > *now);
-        let traffic_bytes_max =
-            policy.traffic_bytes_per_day.saturating_sub(self.spent.iter().map(|it| it.1).sum());
+        let traffic_bytes_max = policy.traffic_bytes_per_day.saturating_sub(self.history.spent_bytes());
         Options { strategy: policy.strategy, volumes, traffic_bytes_max, ..Options::default() }
     }
 
-    /// Freezes the last result of [`Self::moves`], whose first moves begin now.
-    pub fn begin(&mut self, now: Instant) {
-        if let Some(current) = self.current.as_mut().filter(|it| !it.has_begun) {
-            current.has_begun = true;
-            self.spent.push((now, current.moves.traffic_bytes));
-            if current.moves.bytes > 0 {
-                self.settled_volumes.1 = now + DELETION_DELAY;
-            }
+    /// Freezes the last result of [`Self::moves`], and returns whether its moves may begin now. A plan that has just been
+    /// charged to the daily budget waits for the next call, so that the status stores the charge first.
+    pub fn begin(&mut self, now: Instant) -> bool {
+        let Some(current) = self.current.as_mut().filter(|it| !it.has_begun) else { return true };
+        current.has_begun = true;
+        if current.moves.bytes > 0 {
+            self.settled_volumes.1 = now + DELETION_DELAY;
         }
+
+        let is_charged = current.moves.traffic_bytes > 0;
+        if is_charged {
+            self.history.spend(current.moves.traffic_bytes, now);
+        }
+        !is_charged
     }
 
     /// Why the current plan must not begin, if it does not fit on the volumes.
@@ -221,6 +230,16 @@ impl Balancer {
 }
 
 impl Current {
+    /// The partitions that have reached their targets or are on their way, and need a cooldown.
+    fn moved(&self, partitions: &Partitions) -> Vec<TopicPartition> {
+        let moved = self.moves.targets.iter().filter(|&(partition, target)| {
+            let cause = self.moves.causes[partition];
+            (cause.copies() || cause == Cause::LeaderTraffic)
+                && partitions.get(partition).is_some_and(|it| it.replicas == *target)
+        });
+        moved.map(|(partition, _)| partition.clone()).collect()
+    }
+
     /// The reassignments that have not begun. `None` if the plan would leave a partition with the wrong replication factor,
     /// or copy to a broker that has become `full`.
     fn remainder(&self, partitions: &Partitions, full: &BTreeSet<NodeId>) -> Option<Moves> {

@@ -1,6 +1,7 @@
 //! The third step of a plan: what may change now.
 
 pub(super) mod features;
+pub(super) mod replacements;
 pub(super) mod restarts;
 
 use k8s_openapi::api::apps::v1::StatefulSet;

@@ -16,6 +16,10 @@ pub struct Facts {
     pub leaving: BTreeSet<i32>,
     /// Nodes of [`super::nodes_with_new_volumes`] whose data exists on other nodes, so that they may start with an empty volume.
     pub starting_empty: BTreeSet<i32>,
+    /// The size of the replicas of each node with new volumes that [needs it](super::needs_replica_bytes).
+    pub replica_bytes: BTreeMap<i32, u64>,
+    /// Those of the [`super::unschedulable_volumes`] that are local to a deleted Kubernetes Node, each with its name.
+    pub deleted_machines: BTreeMap<String, String>,
     /// The resource's UID.
     pub uid: String,
     /// The resource's `metadata.generation`.
@@ -99,6 +103,8 @@ impl Facts {
             objects,
             leaving: BTreeSet::new(),
             starting_empty: BTreeSet::new(),
+            replica_bytes: BTreeMap::new(),
+            deleted_machines: BTreeMap::new(),
             node_labels: BTreeMap::new(),
             exposure: Exposure::default(),
             namespace_policy: NamespacePolicy::default(),

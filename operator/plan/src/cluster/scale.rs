@@ -8,6 +8,7 @@
 
 pub(super) mod balancing;
 pub(super) mod batches;
+pub(super) mod expansion;
 pub(super) mod reassignment;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -8,11 +8,12 @@ pub(super) mod served;
 use api::{ClusterState, KafkaClusterStatus, MovesStatus, PoolStatus, RestoreStatus};
 
 use super::build::listeners;
+use super::change::ObjectChange;
 use super::compare::Plan;
 use super::live::pods::{PodFailure, PodState, find, state, stuck_terminating};
 use super::live::{
-    bucket_wait, corrections, diagnosis, failed_volumes, health, image, inherited_config, point_requests,
-    remote, restore, rollout,
+    bucket_wait, corrections, diagnosis, failed_volumes, health, image, inherited_config, lost_volumes,
+    point_requests, remote, restore, rollout,
 };
 use super::names::{Names, node_ids};
 use super::validate::configuration;
@@ -28,6 +29,8 @@ pub struct Progress {
     pub unavailable: Vec<String>,
     /// The partition reassignments that are not complete.
     pub moves: Option<MovesStatus>,
+    /// The expansions of volumes that they need first.
+    pub expansions: Vec<ObjectChange>,
     /// The brokers' response, if a recovery point was requested.
     pub point_response: Option<PointResponse>,
 }
@@ -95,6 +98,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         certificate_authorities: listeners::ca_statuses(facts),
         schema_registry: registry::status(facts),
         failed_volumes: failed_volumes::statuses(facts),
+        lost_volumes: lost_volumes::statuses(facts),
         nodes: Some(format!("{ready}/{all}")),
         pools,
         image: image::last_ready_image(facts),
@@ -115,6 +119,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         balanced_brokers: balanced_brokers(facts, false),
         // The reconciler adds what its balancer knows.
         balancing: super::balancing_status(facts, None, Default::default()),
+        balancing_history: facts.status.balancing_history.clone(),
     }
 }
 

@@ -7,12 +7,14 @@ mod configs;
 mod conflicts;
 mod diagnosis;
 mod durability;
+mod expansions;
 mod gitops;
 mod health;
 mod interleavings;
 mod json;
 mod kerberos;
 mod listeners;
+mod lost_volumes;
 mod pod_templates;
 mod point_requests;
 mod rebuilds;
@@ -79,6 +81,8 @@ impl World {
             cluster,
             leaving: BTreeSet::new(),
             starting_empty: BTreeSet::new(),
+            replica_bytes: BTreeMap::new(),
+            deleted_machines: BTreeMap::new(),
             uid: "uid-1".to_owned(),
             generation: 1,
             status: KafkaClusterStatus::default(),

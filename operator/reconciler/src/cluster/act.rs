@@ -17,7 +17,7 @@ use super::observe::{Observed, Resource};
 use super::reconcile::Next;
 use super::scale::{self, Scaled};
 use super::write::{merge, problem, remove, write, write_problem};
-use super::{Worker, backup, brokers, features, listeners, roll, volumes};
+use super::{Worker, backup, brokers, features, listeners, lost_volumes, roll, volumes};
 use crate::catalog::Key;
 use crate::resources::kafka_clusters;
 
@@ -70,6 +70,7 @@ pub(super) async fn act<E: Env>(
     }
     volumes::report_expansions(&worker.context, resource, &facts, &expansions).await;
     problems.extend(observed_problems.with_listeners(listener_problems));
+    problems.extend(lost_volumes::replace(&worker.context, key, resource, &facts, brokers).await);
 
     // Before restarts: an older image may need a lower level.
     if let Some(client) = brokers.filter(|_| !plan.features.is_empty()) {
@@ -107,7 +108,13 @@ pub(super) async fn act<E: Env>(
     Outcome {
         facts,
         plan,
-        progress: Progress { problems, unavailable, moves: scaled.moves, point_response },
+        progress: Progress {
+            problems,
+            unavailable,
+            moves: scaled.moves,
+            expansions: scaled.expansions,
+            point_response,
+        },
         client,
         has_upgrade_turn: rolled.upgrades,
         has_restarted: rolled.has_restarted,

@@ -134,10 +134,11 @@ pub(super) async fn observe<E: Env>(
     };
 
     // A node that was scaled away rejoins the facts if it still has partitions, and its volumes are then checked too.
-    let (facts, removable) = scale::retired(client.as_ref(), facts).await;
-    let (starting_empty, lost_volume) = volumes::renewed(client.as_ref(), &facts).await;
+    let (mut facts, removable) = scale::retired(client.as_ref(), facts).await;
+    let unread_volume = super::lost_volumes::observe(context, &mut facts).await;
+    let lost_volume = volumes::renewed(client.as_ref(), &mut facts).await.or(unread_volume);
     Ok(Some(Observed {
-        facts: Facts { starting_empty, ..facts },
+        facts,
         env,
         client,
         removable,

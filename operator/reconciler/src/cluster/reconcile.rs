@@ -37,6 +37,8 @@ pub(super) async fn reconcile<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Re
         }
     };
     let Some(observed) = observe::observe(worker, key, &resource, spec).await? else { return Ok(Next::Soon) };
+    let resume = || plan::cluster::resumed_balancer(&observed.facts, worker.context.env.now());
+    worker.balancers.lock().entry(key.clone()).or_insert_with(resume);
 
     // 2. Plan.
     let listener_plan = plan::cluster::certificate_step(&observed.facts);

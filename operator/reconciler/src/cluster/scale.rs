@@ -14,7 +14,7 @@ use kube::api::{DeleteParams, Preconditions};
 use model::{NodeId, TopicPartition};
 use plan::Reason;
 use plan::balance::PlacedPartition;
-use plan::cluster::{Facts, Plan, Problem, Retired, Shrink};
+use plan::cluster::{Facts, ObjectChange, Plan, Problem, Retired, Shrink};
 use plan::{Object, ObjectExt, ObjectId};
 use render::{Address, CONTROLLER_LISTENER};
 
@@ -33,6 +33,8 @@ pub(super) struct Scaled {
     pub(super) problems: Vec<Problem>,
     /// The reassignments that remain.
     pub(super) moves: Option<MovesStatus>,
+    /// The expansions that they need first.
+    pub(super) expansions: Vec<ObjectChange>,
     /// Whether all partitions were seen on the brokers that should have them.
     pub(super) is_balanced: bool,
 }
@@ -42,7 +44,7 @@ impl Scaled {
     /// them.
     pub(super) fn untouched(facts: &Facts, next: Next) -> Self {
         let moves = facts.status.plan.as_ref().and_then(|plan| plan.moves.clone());
-        Scaled { next, problems: Vec::new(), moves, is_balanced: false }
+        Scaled { next, problems: Vec::new(), moves, expansions: Vec::new(), is_balanced: false }
     }
 }
 
@@ -368,7 +370,7 @@ async fn remove<E: Env>(
     }
 }
 
-/// Deletes a PVC of an unregistered node. No other function does.
+/// Deletes a PVC of an unregistered node.
 async fn delete_pvc<E: Env>(
     worker: &Worker<E>,
     key: &Key,

@@ -39,10 +39,16 @@ pub(super) async fn report<E: Env>(
         && facts.follows_operator()
         && spec.state == ClusterState::Running
         && (outcome.has_restarted || has_old_image || !were_all_nodes_ready(&status));
-    let balancing =
-        plan::cluster::balancing_status(facts, worker.balancers.lock().get(key), worker.context.env.now());
+    let now = worker.context.env.now();
+    let balancing = plan::cluster::balancing_status(facts, worker.balancers.lock().get(key), now);
+    let balancing_history = worker
+        .balancers
+        .lock()
+        .get(key)
+        .and_then(|balancer| plan::cluster::balancing_history(facts, balancer, now));
     let status = KafkaClusterStatus {
         balancing,
+        balancing_history,
         preview: preview::preview(worker, key, facts, client.as_ref()).await,
         balanced_brokers: plan::cluster::balanced_brokers(facts, outcome.is_balanced),
         upgrading_to: is_upgrading.then(|| facts.image()),

@@ -35,6 +35,7 @@ pub(super) struct ClusterSeries {
     balancing_warnings: Gauges,
     listener_certificates: Gauges,
     failed_volumes: Gauges,
+    lost_volumes: Gauges,
     exported: Mutex<HashMap<Key, Vec<(Gauges, SharedLabels)>>>,
 }
 
@@ -65,6 +66,10 @@ impl ClusterSeries {
             failed_volumes: gauges(
                 "cluster_failed_volume",
                 "1 for each volume whose I/O error has stopped a node",
+            ),
+            lost_volumes: gauges(
+                "cluster_lost_volume",
+                "1 for each local volume that waits for its replacement",
             ),
             exported: Mutex::default(),
         }
@@ -98,6 +103,13 @@ impl ClusterSeries {
         for volume in &status.failed_volumes {
             export(
                 &self.failed_volumes,
+                &[("cluster_pod", &volume.pod), ("persistentvolumeclaim", &volume.pvc)],
+                1,
+            );
+        }
+        for volume in &status.lost_volumes {
+            export(
+                &self.lost_volumes,
                 &[("cluster_pod", &volume.pod), ("persistentvolumeclaim", &volume.pvc)],
                 1,
             );

@@ -50,6 +50,13 @@ impl Cluster {
         self.balancer.moves(&self.observed, self.policy.clone(), false, false).unwrap()
     }
 
+    fn restart_operator(&mut self) {
+        let wall_clock = jiff::Timestamp::from_second((self.step * STEP_SECONDS) as i64).unwrap();
+        let stored = self.balancer.history(self.observed.now);
+        self.observed.now = model::Instant::default();
+        self.balancer = Balancer::resume(&stored, self.observed.now, wall_clock);
+    }
+
     fn carry_out(&mut self, moves: &Moves) {
         self.balancer.begin(self.observed.now);
         execute(&mut self.observed.partitions, moves);
@@ -145,6 +152,39 @@ fn copies_for_traffic_keep_to_the_daily_budget() {
     cluster.policy.traffic_bytes_per_day = 3000;
     assert_eq!(cluster.run(25 * HOUR, |_, index| skewed(index)), [0, 24 * HOUR]);
     assert!((4000..=6000).contains(&cluster.copied_bytes));
+}
+
+#[test]
+fn the_daily_budget_survives_restarts_of_the_operator() {
+    let mut cluster = Cluster::new(1);
+    cluster.policy.traffic_bytes_per_day = 3000;
+    let hours_with_plan = (0..26).filter(|_| {
+        cluster.restart_operator();
+        !cluster.run(HOUR, |_, index| skewed(index)).is_empty()
+    });
+    assert_eq!(Vec::from_iter(hours_with_plan), [0, 24]);
+}
+
+#[test]
+fn a_plan_is_charged_before_it_begins_and_its_first_move_has_a_cooldown_before_it_ends() {
+    let mut cluster = Cluster::new(1);
+    cluster.run(HOUR, |_, index| skewed(index));
+    cluster.policy.traffic_bytes_per_day = 4000;
+    let mut moves = cluster.moves();
+    let now = cluster.observed.now;
+
+    assert!(!cluster.balancer.begin(now));
+    assert_eq!(cluster.moves().targets, moves.targets);
+    assert!(cluster.balancer.begin(now));
+
+    let (first, target) = moves.targets.pop_first().unwrap();
+    cluster.carry_out(&Moves { targets: [(first.clone(), target)].into(), ..Moves::default() });
+    assert!(!cluster.moves().targets.is_empty());
+
+    cluster.restart_operator();
+    let history = cluster.balancer.history(cluster.observed.now);
+    assert_eq!(Vec::from_iter(history.traffic_copies.iter().map(|copy| copy.bytes)), [moves.traffic_bytes]);
+    assert_eq!(history.cooldowns[0].partitions, [first.partition.0]);
 }
 
 #[test]

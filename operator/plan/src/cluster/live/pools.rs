@@ -96,6 +96,7 @@ pub(in crate::cluster) fn removed_pool(set: &StatefulSet) -> Option<Pool> {
         storage: Storage {
             metadata: None,
             auto_expand: None,
+            auto_replace: None,
             volume_attributes_class_name: None,
             size: requested_storage(pvc)?.parse().ok()?,
             class: pvc.spec.as_ref()?.storage_class_name.clone(),

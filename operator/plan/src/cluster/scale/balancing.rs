@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::{BalancingStatus, RebalanceMode, RebalanceStrategy};
+use api::{BalancingHistory, BalancingStatus, RebalanceMode, RebalanceStrategy};
 use model::{Instant, NodeId, VolumeSpace};
 
 use super::{desired_brokers, gains_brokers, loses_brokers, running_brokers};
@@ -40,6 +40,22 @@ pub fn balancing_status(facts: &Facts, balancer: Option<&Balancer>, now: Instant
         .then(|| balancer.filter(|_| is_continuous).map(|it| it.status(now)).unwrap_or_default())
 }
 
+/// The balancer of a cluster that this process sees for the first time.
+pub fn resumed_balancer(facts: &Facts, now: Instant) -> Balancer {
+    let stored = facts.status.balancing_history.clone().unwrap_or_default();
+    Balancer::resume(&stored, now, facts.now.parse().unwrap_or_default())
+}
+
+/// For `status.balancingHistory`. Cooldowns are stored only for continuous balancing, because scaling ignores them.
+pub fn balancing_history(facts: &Facts, balancer: &Balancer, now: Instant) -> Option<BalancingHistory> {
+    let mut history = balancer.history(now);
+    if facts.cluster.spec.rebalance.mode != RebalanceMode::Always {
+        history.cooldowns.clear();
+        history.cooldown_until = None;
+    }
+    (history != BalancingHistory::default()).then_some(history)
+}
+
 /// Gives volumes that expand by themselves their largest size, or each expansion would shift all shares. Estimates the
 /// volumes of brokers that do not run yet, for a preview.
 pub fn adjust_volumes(facts: &Facts, observed: &mut Observed) {
@@ -63,7 +79,9 @@ pub fn adjust_volumes(facts: &Facts, observed: &mut Observed) {
             .insert(id, (0..pool.storage.volumes).map(|index| (index.to_string(), space)).collect());
     }
     for (id, expansion) in brokers().filter_map(|(id, pool)| Some((id, pool.storage.auto_expand.as_ref()?))) {
-        for space in observed.volumes.get_mut(&id).into_iter().flat_map(BTreeMap::values_mut) {
+        let Some(volumes) = observed.volumes.get_mut(&id) else { continue };
+        observed.expandable_volumes.insert(id, volumes.clone());
+        for space in volumes.values_mut() {
             space.total_bytes = space.total_bytes.max(expansion.max_size.bytes());
         }
     }

@@ -66,6 +66,15 @@ pub fn reassignment_batch(
     batch
 }
 
+/// Those of `moves` that need no disk space, such as the cancellation of a running copy.
+pub fn without_copies(moves: Moves, partitions: &BTreeMap<&TopicPartition, PartitionState<'_>>) -> Moves {
+    let mut targets = moves.targets;
+    targets.retain(|partition, target| {
+        partitions.get(partition).is_some_and(|state| target.iter().all(|id| state.origin.contains(id)))
+    });
+    Moves { targets, ..Moves::default() }
+}
+
 /// The moves between log directories to begin now: for each broker that is not `busy` with earlier ones, replicas of at
 /// most `bytes_max` together, but at least one. `fits` says whether a broker's log directory has space for a replica.
 pub fn relocation_batch(
@@ -145,6 +154,15 @@ mod tests {
         assert_eq!(reassigned(&[PartitionState { origin: &[NodeId(1)], ..MOVING }, IDLE], &[], 1), [0]);
         let wider = PartitionState { replicas: &[NodeId(2), NodeId(3)], ..MOVING };
         assert_eq!(reassigned(&[wider, IDLE], &[], 1), [0]);
+    }
+
+    #[test]
+    fn a_copy_is_cancelled_while_others_wait_for_space() {
+        let ids = ids(2);
+        let partitions = ids.iter().zip([MOVING, IDLE]).collect();
+        let targets = ids.iter().cloned().zip([vec![NodeId(0)], vec![NodeId(1)]]).collect();
+        let moves = without_copies(Moves { targets, ..Moves::default() }, &partitions);
+        assert_eq!(moves.partitions(), [&ids[0]].into());
     }
 
     #[test]

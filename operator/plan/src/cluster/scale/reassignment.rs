@@ -14,7 +14,7 @@ pub struct Backlog {
     pub is_waiting: bool,
     /// Whether the spec asks for a placement that is impossible or unsafe. Nothing waits then.
     pub is_refused: bool,
-    /// Whether all that wait lack disk space.
+    /// Whether those that wait lack disk space.
     pub lacks_space: bool,
     /// Whether this process has written the reassignments to the status.
     pub is_announced: bool,
@@ -31,7 +31,7 @@ pub enum Reassignment {
     Complete,
     /// Nothing runs, and nothing can start until the spec changes; the throttles are removed.
     Refused,
-    /// All other reassignments have finished, so neither the removal of the throttles nor a scale-down waits for space.
+    /// Nothing runs, and the rest waits for disk space. The throttles are removed, and so are nodes without replicas.
     OutOfSpace,
     /// Nothing runs, and nothing may start now.
     Held,

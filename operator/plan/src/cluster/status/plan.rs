@@ -20,8 +20,15 @@ pub(in crate::cluster) fn plan_status(facts: &Facts, plan: &Plan, progress: &Pro
     });
     let restarts: Vec<RestartStatus> = restarts.collect();
     let features = features::changes(facts).into_iter().map(|change| change.to_string());
-    let without_restart: Vec<String> =
-        plan.held.iter().flat_map(|held| without_restart(facts, held)).chain(features).collect();
+    let expansions =
+        progress.expansions.iter().filter_map(volume).map(|text| text + " before replicas are copied to it");
+    let without_restart: Vec<String> = plan
+        .held
+        .iter()
+        .flat_map(|held| without_restart(facts, held))
+        .chain(features)
+        .chain(expansions)
+        .collect();
     let moves = progress.moves.clone();
     if restarts.is_empty() && without_restart.is_empty() && moves.is_none() {
         return None;

@@ -11,7 +11,7 @@ use crate::balance::{Balancer, Observed};
 use crate::cluster::build::exposure::services;
 use crate::cluster::compare::Plan;
 use crate::cluster::names::PREVIEW;
-use crate::cluster::{Facts, lost_rack, moves, owned, rebalances, scale, summarize_partitions};
+use crate::cluster::{Facts, lost_rack, moves, owned, rebalances, scale, shortage, summarize_partitions};
 
 /// The value of the [`PREVIEW`] annotation that requests a preview of a spec, and the checksum that identifies the
 /// response.
@@ -75,6 +75,13 @@ pub fn preview(
         }) {
             Ok(moves) if moves.partitions().is_empty() => {}
             Ok(moves) => {
+                if let Some(shortage) = shortage(proposed, &observed, &moves) {
+                    progress.expansions = shortage.expansions;
+                    if shortage.problem.is_stalled {
+                        plan.problems.push(shortage.problem);
+                    }
+                }
+
                 let partitions = moves.partitions().len() as u64;
                 let (reasons, brokers) = balancer.explanation();
                 progress.moves = Some(MovesStatus {

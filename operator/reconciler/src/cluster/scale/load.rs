@@ -47,6 +47,7 @@ pub(in crate::cluster) fn observed(facts: &Facts, layout: &Layout, now: Instant)
         partitions: placed(facts, layout),
         log_dirs: layout.log_dirs.clone(),
         volumes: layout.volumes.clone(),
+        expandable_volumes: Default::default(),
         is_moving: !layout.relocations.is_empty() || partitions().any(|it| it.remaining_bytes.is_some()),
         lagging: partitions()
             .flat_map(|it| it.origin.iter().filter(|id| !it.in_sync.contains(id)))

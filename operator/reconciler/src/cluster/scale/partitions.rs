@@ -9,10 +9,10 @@ use gate::Layout;
 use model::{NodeId, TopicPartition};
 use plan::Reason;
 use plan::balance::Moves;
-use plan::cluster::{Backlog, Facts, PartitionState, Plan, Problem, Reassignment};
+use plan::cluster::{Backlog, Facts, ObjectChange, PartitionState, Plan, Problem, Reassignment};
 use plan::throttle::{Throttle, Transfer, Transfers};
 
-use super::{Next, Scaled, Worker, lost_rack, observed, unreachable};
+use super::{Next, Scaled, Worker, lost_rack, merge, observed, problem, unreachable};
 use crate::catalog::Key;
 
 pub(super) async fn move_partitions<E: Env>(
@@ -44,8 +44,11 @@ pub(super) async fn move_partitions<E: Env>(
         // Running reassignments still finish, and their throttles are removed.
         Err(refusal) => (Moves::default(), Some(refusal)),
     };
-    let no_space =
-        plan::cluster::no_disk_space(&moves, |at, broker, path| layout.has_space(at, broker, path));
+    let shortage = plan::cluster::shortage(facts, &observed, &moves);
+    let no_space = match &shortage {
+        Some(shortage) => Some(shortage.problem.clone()),
+        None => plan::cluster::no_disk_space(&moves, |at, broker, path| layout.has_space(at, broker, path)),
+    };
     let mut backlog = Backlog {
         is_running: observed.is_moving,
         is_waiting: !moves.partitions().is_empty(),
@@ -67,11 +70,20 @@ pub(super) async fn move_partitions<E: Env>(
         scaled.moves = Some(with_stable_names(status, scaled.moves.as_ref()));
     }
 
-    let step = Reassignment::next(
-        backlog,
-        plan::cluster::may_start_reassignments(facts, plan),
-        facts.cluster.spec.paused,
-    );
+    let may_start = plan::cluster::may_start_reassignments(facts, plan);
+    let moves = match shortage {
+        Some(shortage) => {
+            scaled.expansions = shortage.expansions;
+            // An expansion cannot be undone, so it is announced and held like the copies that need it.
+            if may_start && backlog.is_announced {
+                scaled.problems.extend(expand(worker, key, facts, &scaled.expansions).await.err());
+            }
+            plan::cluster::without_copies(moves, &partition_states(&layout))
+        }
+        None => moves,
+    };
+
+    let step = Reassignment::next(backlog, may_start, facts.cluster.spec.paused);
     match step {
         Reassignment::Complete | Reassignment::Refused => {
             if plan::cluster::is_reassigning(facts) || has_seen_moves(worker, key) {
@@ -89,9 +101,9 @@ pub(super) async fn move_partitions<E: Env>(
             if step != Reassignment::Held {
                 scaled.next = Next::AtOnce;
             }
-            if let Reassignment::Advancing { starts } = step {
+            if let Reassignment::Advancing { mut starts } = step {
                 if starts && !backlog.is_refused {
-                    worker.balancers.lock().entry(key.clone()).or_default().begin(observed.now);
+                    starts = worker.balancers.lock().entry(key.clone()).or_default().begin(observed.now);
                 }
                 advance(facts, &layout, moves, starts, bytes_per_second, client)
                     .await
@@ -100,6 +112,22 @@ pub(super) async fn move_partitions<E: Env>(
         }
     }
     Ok(step)
+}
+
+/// Requests the expansions. It stops at the first failure, because the copies need all of them.
+async fn expand<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    facts: &Facts,
+    expansions: &[ObjectChange],
+) -> Result<(), Problem> {
+    for change @ ObjectChange { id, patch } in expansions {
+        if let Err(error) = merge(worker, key, facts, change).await {
+            return Err(problem(&format!("failed to expand {id}"), &error));
+        }
+        tracing::info!(cluster = key.name, object = %id, patch = %patch.to_json(), "expanding a PVC before replicas are copied to it");
+    }
+    Ok(())
 }
 
 /// Whether this process knows of reassignments that it has not finished. If the status has no `since`, the previous

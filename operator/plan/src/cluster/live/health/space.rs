@@ -5,22 +5,19 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 
 use super::{DiskSpace, Finding, Probe, STORAGE_HEALTHY, Topology, listed};
 use crate::cluster::change::ObjectChange;
+use crate::cluster::live::growth::{NEARLY_FULL_PERCENT, is_current, next_size};
+use crate::cluster::live::new_volumes;
 use crate::cluster::live::pvcs::{capacity, requested};
 use crate::cluster::names::Names;
 use crate::cluster::{Concern, Facts, Problem};
 use crate::object::Patch;
 use crate::{Kind, ObjectId, Reason};
 
-/// A volume is nearly full from this usage on, and until it falls below the second. The gap keeps retention, which frees
-/// a segment at a time, from toggling the condition.
-const NEARLY_FULL_PERCENT: u128 = 80;
+/// A volume stays nearly full until its usage falls below this. The gap keeps retention, which frees a segment at a time,
+/// from toggling the condition.
 const RECOVERED_PERCENT: u128 = 75;
 /// With less usable space, a volume is full: a batch of the default maximum size does not fit.
 const USABLE_BYTES_MIN: u64 = 1 << 20;
-/// A file system is at least this share of its volume. One that is smaller was measured before the last expansion.
-const FILE_SYSTEM_PERCENT_MIN: u128 = 70;
-const MIB: u64 = 1 << 20;
-const GIB: u64 = 1 << 30;
 
 /// A node's PVC.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,15 +72,7 @@ fn growth(facts: &Facts, pool: &Pool, pvc: &PersistentVolumeClaim) -> Growth {
     if capacity_bytes >= maximum.bytes() {
         return Growth::AtMaximum;
     }
-    // Large steps, because some providers allow only a few expansions a day.
-    let wanted = capacity_bytes.saturating_add(capacity_bytes / 2);
-    let (unit, suffix) = if wanted >= GIB { (GIB, "Gi") } else { (MIB, "Mi") };
-    let count = wanted.div_ceil(unit);
-    let size = match count.saturating_mul(unit) < maximum.bytes() {
-        true => format!("{count}{suffix}"),
-        false => maximum.to_string(),
-    };
-    Growth::Possible { capacity_bytes, size }
+    Growth::Possible { capacity_bytes, size: next_size(capacity_bytes, 0, maximum) }
 }
 
 pub(super) fn is_full(space: &DiskSpace) -> bool {
@@ -118,8 +107,7 @@ pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
                 Growth::InProgress | Growth::Possible { .. } => "it is being expanded".to_owned(),
             };
             if let Growth::Possible { capacity_bytes, size } = &volume.growth
-                && u128::from(space.total_bytes) * 100
-                    >= u128::from(*capacity_bytes) * FILE_SYSTEM_PERCENT_MIN
+                && is_current(space.total_bytes, *capacity_bytes)
             {
                 report.expansions.push((volume.pvc.clone(), *capacity_bytes, size.clone()));
             }
@@ -158,10 +146,12 @@ pub fn expansions(facts: &Facts, planned: &[ObjectChange]) -> Vec<ObjectChange> 
     let wanted = facts.health.iter().flat_map(|assessment| &assessment.space.expansions);
     let changes = wanted.filter_map(|(name, capacity_bytes, size)| {
         let id = ObjectId::new(Kind::PersistentVolumeClaim, name);
-        let is_planned = |change: &ObjectChange| change.id == id && matches!(change.patch, Patch::Storage(_));
-        let is_due =
-            requested(facts.own_as(&id)?)?.bytes() <= *capacity_bytes && !planned.iter().any(is_planned);
+        let is_due = requested(facts.own_as(&id)?)?.bytes() <= *capacity_bytes;
         is_due.then(|| ObjectChange { id, patch: Patch::Storage(size.clone()) })
     });
-    changes.collect()
+
+    let is_planned = |id: &ObjectId| {
+        planned.iter().any(|change| change.id == *id && matches!(change.patch, Patch::Storage(_)))
+    };
+    changes.chain(new_volumes::expansions(facts)).filter(|change| !is_planned(&change.id)).collect()
 }
