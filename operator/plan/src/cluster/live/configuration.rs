@@ -49,7 +49,7 @@ pub(in crate::cluster) const LIVE_SINCE_0_3: [&str; 9] = [
     "num.recovery.threads.per.data.dir",
 ];
 /// A key that no older release documents, by which a broker shows that it applies [`LIVE_SINCE_0_3`].
-const EFFECTIVE_SINCE_0_3: &str = "log.local.retention.ms";
+const EFFECTIVE_SINCE_0_3: &str = "group.share.assignment.interval.ms";
 /// Once it is a default of the whole cluster, a cluster with eligible leader replicas refuses to remove it (KIP-966).
 pub(in crate::cluster) const MIN_ISR: &str = "min.insync.replicas";
 /// Prefixes of per-broker keys, which cannot be cluster-wide defaults.

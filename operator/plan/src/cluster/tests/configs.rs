@@ -203,7 +203,7 @@ fn with_dynamic_key(key: &str, is_since_0_3: bool) -> World {
     configs.dynamic_keys.insert(key.to_owned());
     configs.known_keys.insert(key.to_owned(), None);
     if is_since_0_3 {
-        configs.effective_keys.insert("log.local.retention.ms".to_owned());
+        configs.effective_keys.insert("group.share.assignment.interval.ms".to_owned());
     }
     world.reconcile();
     world
