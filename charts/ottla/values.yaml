@@ -83,7 +83,7 @@ affinity: {}
 priorityClassName: ""
 
 metrics:
-  # PodMonitors for the operator, brokers, agents, schema registries and mirror workers. Requires the Prometheus Operator CRDs.
+  # PodMonitors for the operator, brokers, agents, schema registries, and Connect and mirror workers. Requires the Prometheus Operator CRDs.
   podMonitor:
     enabled: false
     labels: {}

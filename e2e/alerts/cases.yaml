@@ -548,6 +548,50 @@ KafkaConnectorNotRunning:
   series:
     'ottla_operator_connector_ready{$operator, connector_namespace="shop", connect="cdc", connector="orders"}': 1 1 1 0 0 0 1 1 1 1 0 0 0 stale
 
+KafkaConnectorKeepsRestarting:
+- name: a task fails every few minutes
+  at: 20m
+  fires: 'namespace="shop", connect="cdc", connector="orders"'
+  series:
+    'ottla_operator_connector_restarts{$operator, connector_namespace="shop", connect="cdc", connector="orders"}': 5+1x20
+- name: the connector recovers after an outage
+  at: 20m
+  series:
+    'ottla_operator_connector_restarts{$operator, connector_namespace="shop", connect="cdc", connector="orders"}': 0 3 5x11 0x6
+
+KafkaConnectorSkipsRecords:
+- name: records are skipped
+  at: 20m
+  fires: 'namespace="shop", connect="cdc", connector="orders"'
+  series:
+    'kafka_connect_task_error_records_skipped_total{namespace="shop", connect="cdc", ottla_component="connect", connector="orders", task="0"}': 0x15 3x5
+- name: a task that once skipped records restarts
+  at: 20m
+  series:
+    'kafka_connect_task_error_records_skipped_total{namespace="shop", connect="cdc", ottla_component="connect", connector="orders", task="0"}': 3x10 0x10
+
+KafkaConnectorOffsetCommitsFail:
+- name: every commit fails
+  at: 20m
+  fires: 'namespace="shop", connect="cdc", connector="orders"'
+  series:
+    'kafka_connect_connector_task_offset_commit_failure_percentage{namespace="shop", connect="cdc", ottla_component="connect", connector="orders", task="0"}': 1x20
+- name: commits fail while the brokers restart
+  at: 20m
+  series:
+    'kafka_connect_connector_task_offset_commit_failure_percentage{namespace="shop", connect="cdc", ottla_component="connect", connector="orders", task="0"}': 0 1x4 0x15
+
+KafkaConnectRebalanceStuck:
+- name: a rebalance does not end
+  at: 20m
+  fires: 'namespace="shop", connect="cdc", pod="cdc-connect-0"'
+  series:
+    'kafka_connect_worker_rebalance_rebalancing{namespace="shop", connect="cdc", ottla_component="connect", pod="cdc-connect-0"}': 1x20
+- name: the workers restart
+  at: 20m
+  series:
+    'kafka_connect_worker_rebalance_rebalancing{namespace="shop", connect="cdc", ottla_component="connect", pod="cdc-connect-0"}': 0 1 0 1 1 0x15
+
 KafkaResourcesNotReady:
 - name: Connect workers are stalled
   at: 16m

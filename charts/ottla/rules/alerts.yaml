@@ -409,6 +409,40 @@ groups:
       summary: A connector or one of its tasks does not run.
       description: 'KafkaConnector {{ $labels.namespace }}/{{ $labels.connector }} of {{ $labels.connect }} is not ready.'
       runbook_url: docs/runbooks/alerts.md#kafkaconnectornotrunning
+  - alert: KafkaConnectorKeepsRestarting
+    expr: |-
+      max by (namespace, connect, connector) (label_replace(
+        ottla_operator_connector_restarts, "namespace", "$1", "connector_namespace", "(.+)"
+      )) >= 5
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: A connector fails again and again.
+      description: 'Connector {{ $labels.namespace }}/{{ $labels.connector }} of {{ $labels.connect }} was restarted {{ $value }} times in a row.'
+      runbook_url: docs/runbooks/alerts.md#kafkaconnectorkeepsrestarting
+  - alert: KafkaConnectorSkipsRecords
+    expr: sum by (namespace, connect, connector) (increase(kafka_connect_task_error_records_skipped_total{ottla_component="connect"}[15m])) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: A connector skips records that it cannot process.
+      description: 'Connector {{ $labels.namespace }}/{{ $labels.connector }} of {{ $labels.connect }} has skipped records in the last 15 minutes.'
+      runbook_url: docs/runbooks/alerts.md#kafkaconnectorskipsrecords
+  - alert: KafkaConnectorOffsetCommitsFail
+    expr: max by (namespace, connect, connector) (max_over_time(kafka_connect_connector_task_offset_commit_failure_percentage{ottla_component="connect"}[3m])) > 0.5
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: A connector cannot commit its offsets.
+      description: 'Connector {{ $labels.namespace }}/{{ $labels.connector }} of {{ $labels.connect }} fails most of its offset commits.'
+      runbook_url: docs/runbooks/alerts.md#kafkaconnectoroffsetcommitsfail
+  - alert: KafkaConnectRebalanceStuck
+    expr: max by (namespace, connect, pod) (kafka_connect_worker_rebalance_rebalancing{ottla_component="connect"}) == 1
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: A Connect worker does not finish its rebalance.
+      description: 'Worker {{ $labels.namespace }}/{{ $labels.pod }} of {{ $labels.connect }} has been rebalancing for 10 minutes.'
+      runbook_url: docs/runbooks/alerts.md#kafkaconnectrebalancestuck
   - alert: OttlaOperatorDown
     # First the operators whose pods are known; if there are none, the absence of any leader.
     expr: |-

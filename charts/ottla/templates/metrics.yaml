@@ -34,9 +34,11 @@ spec:
 {{- $node := dict "kafka_cluster" "ottla_dev_cluster" "pool" "ottla_dev_pool" }}
 {{- $mirror := dict "mirror_link" "ottla_dev_mirror_link" }}
 {{- $registry := dict "kafka_cluster" "ottla_dev_schema_registry" }}
+{{- $connect := dict "connect" "ottla_dev_connect" }}
 {{- range list
   (dict "name" "kafka" "app" "ottla" "labels" $node "ports" (dict "broker" "ottla-metrics" "agent" "ottla-agent"))
   (dict "name" "registry" "app" "ottla-registry" "labels" $registry "ports" (dict "registry" "ottla-metrics"))
+  (dict "name" "connect" "app" "ottla-connect" "labels" $connect "ports" (dict "connect" "ottla-metrics"))
   (dict "name" "mirror" "app" "ottla-mirror" "labels" $mirror "ports" (dict "mirror" "ottla-metrics")) }}
 {{- $labels := .labels }}
 ---
