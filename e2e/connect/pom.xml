@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A Kafka Connect worker with Log4j as in Kafka's distribution, and two plugins. -->
+<!-- A Kafka Connect worker with Log4j as in Kafka's distribution, two plugins, and the metrics exporter. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.ottla.e2e</groupId>
@@ -40,6 +40,17 @@
       <version>3.7.1.Final</version>
       <classifier>plugin</classifier>
       <type>tar.gz</type>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.prometheus.jmx</groupId>
+      <artifactId>jmx_prometheus_javaagent</artifactId>
+      <version>1.0.1</version>
       <exclusions>
         <exclusion>
           <groupId>*</groupId>

@@ -66,6 +66,7 @@ mod operator_kills;
 mod pipeline;
 mod pipeline_kubernetes;
 mod pipeline_lint;
+mod platforms;
 mod pods;
 mod quickstart;
 mod reconciler;

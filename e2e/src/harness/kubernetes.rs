@@ -6,7 +6,7 @@
 //! killed, the next `up` or `down` removes its instance, using the record on disk. Several instances can run at once,
 //! with distinct names and addresses. Namespaces, mounts and cgroups require root.
 //!
-//! The pod network is plain routing: no NetworkPolicy is enforced.
+//! The pod network is plain IPv4 routing, unless [`NetworkOptions`] add IPv6 or NetworkPolicies.
 
 mod balancers;
 mod cgroup;
@@ -16,6 +16,7 @@ pub mod instance;
 mod network;
 mod node;
 mod pki;
+mod policies;
 pub mod removal;
 mod supervisor;
 mod tools;
@@ -104,8 +105,10 @@ pub fn command(command: Command, context: impl FnOnce() -> Result<Context>) -> R
         Command::Up { nodes, control_plane_only, name } => {
             let nodes = if control_plane_only { 0 } else { nodes };
             let started = Instant::now();
-            let kubernetes =
-                Kubernetes::up(&context()?, Options { name: Some(name), nodes, keep: true, is_bare: false })?;
+            let kubernetes = Kubernetes::up(
+                &context()?,
+                Options { name: Some(name), nodes, keep: true, ..Options::default() },
+            )?;
             println!("up after {:.1} s with {nodes} nodes", started.elapsed().as_secs_f64());
             println!("kubectl is {}", kubernetes.kubectl_path().display());
             println!("export KUBECONFIG={}", kubernetes.kubeconfig().display());
@@ -150,6 +153,16 @@ pub struct Options {
     pub keep: bool,
     /// Runs an API server without controllers or nodes, so that objects change only through requests.
     pub is_bare: bool,
+    pub network: NetworkOptions,
+}
+
+/// What the pod network does beyond routing IPv4.
+#[derive(Clone, Copy, Debug, Default, serde::Serialize, serde::Deserialize)]
+pub struct NetworkOptions {
+    /// Nodes, pods and Services have IPv6 as their second family.
+    pub is_dual_stack: bool,
+    /// The nodes enforce the ingress rules of NetworkPolicies.
+    pub enforces_policies: bool,
 }
 
 /// A running Kubernetes cluster. Without [`Options::keep`] it is removed on drop, or when this process dies.

@@ -1,8 +1,11 @@
 //! The stage `connect-kubernetes`: `examples/debezium.yaml` with a real PostgreSQL, through faults and changes.
+//!
+//! `OTTLA_STEPS=a,b` runs only the steps whose names contain `a` or `b`.
 
 mod faults;
 pub(super) mod images;
-mod servers;
+mod operations;
+pub(super) mod servers;
 mod shop;
 
 use std::time::Instant;
@@ -27,6 +30,9 @@ const STEPS: &[Step] = &[
     ("ottla connectors and ottla status show the connector", command_line),
     ("the manual's commands run as written, and lose no change", manual),
     ("the status, the health check and the metric follow an invalid config and a pause", states),
+    ("an annotation restarts the connector or one task", operations::restarts),
+    ("a log level changes without a restart", operations::log_levels),
+    ("the connector and its workers can both have an autoscaler", operations::autoscalers),
     ("no change is lost when the task's worker is killed", faults::killed_worker),
     ("a new database password restarts one worker at a time", faults::database_password),
     (
@@ -34,23 +40,21 @@ const STEPS: &[Step] = &[
         faults::kafka_password_and_killed_operator,
     ),
     ("a rolling restart of the brokers restarts no worker", faults::restarted_brokers),
-    (
-        "a wrong checksum, URL or path is named, and stops only one worker until it is corrected",
-        faults::broken_plugins,
-    ),
     ("an operator upgrade and kubectl scale restart no worker and no task", upgraded_and_scaled),
+    ("a wrong plugin is named, and does not stop the only worker", faults::broken_plugins),
     ("at the end the topic equals the table", |shop| shop.topic_equals_table()),
     ("no status, event or log has a password", |shop| shop.no_password_is_published()),
     ("deleting the resources removes their objects, but no foreign connector", deleted),
 ];
 
 pub fn run(context: &Context) -> Result<Tally> {
+    let steps = selected_steps()?;
     runner::in_lab(context, Version::selected()?, |lab, checks| {
         scenarios::installs(lab)?;
         let shop = Shop::prepare(lab)?;
         check(&shop, checks, ("a missing right is named, and no worker starts", missing_right));
         let is_running = check(&shop, checks, ("the example becomes ready and copies the table", example));
-        for step in STEPS {
+        for step in steps {
             match is_running {
                 true => _ = check(&shop, checks, *step),
                 false => _ = checks.that(step.0, false, "did not run, because the example failed"),
@@ -58,6 +62,17 @@ pub fn run(context: &Context) -> Result<Tally> {
         }
         Ok(())
     })
+}
+
+fn selected_steps() -> Result<Vec<&'static Step>> {
+    let selection = std::env::var("OTTLA_STEPS").unwrap_or_default();
+    for part in selection.split(',') {
+        ensure!(
+            STEPS.iter().any(|(name, _)| name.contains(part)),
+            "OTTLA_STEPS: no step has '{part}' in its name"
+        );
+    }
+    Ok(STEPS.iter().filter(|(name, _)| selection.split(',').any(|part| name.contains(part))).collect())
 }
 
 fn check(shop: &Shop, checks: &mut Checks, (name, step): Step) -> bool {

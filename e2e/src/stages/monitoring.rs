@@ -15,6 +15,8 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use super::alerts;
+use super::connect_kubernetes::images;
+use super::connect_kubernetes::servers::WebServer;
 use super::scenarios::lab::{LIMIT, Lab, text};
 use super::scenarios::runner::{self, INSTALL, Scenario, scenario};
 use crate::harness::context::Context;
@@ -28,7 +30,7 @@ const SHOP: &str = "shop";
 const SCENARIOS: &[Scenario] = &[
     INSTALL,
     scenario("the chart's monitoring objects are off by default, and match the real CRDs", chart::installs),
-    scenario("two clusters, a topic, a user and a link become ready", create),
+    scenario("two clusters, a topic, a user, a link and connectors become ready", create),
     scenario("no standard Kubernetes alert has a cause", standard_alerts::are_quiet).isolated("standard"),
     scenario("every dashboard query returns data, and no alert is pending", healthy).isolated("healthy"),
     scenario("ottla status shows health, a held plan and a stalled topic", status::shows).isolated("status"),
@@ -74,8 +76,27 @@ spec: {cluster: standby, topicName: _schemas, partitions: 1, config: {cleanup.po
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaConnect
-metadata: {name: idle}
-spec: {cluster: standby, replicas: 0}
+metadata: {name: files}
+spec:
+  cluster: standby
+  metrics: {enabled: true, url: 'EXPORTER_URL'}
+  config: {plugin.discovery: service_load, value.converter: org.apache.kafka.connect.storage.StringConverter}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaConnector
+metadata: {name: source}
+spec:
+  connect: files
+  class: FileStreamSource
+  config: {file: /etc/hosts, topic: hosts, topic.creation.default.partitions: 1, topic.creation.default.replication.factor: 1}
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaConnector
+metadata: {name: sink}
+spec:
+  connect: files
+  class: FileStreamSink
+  config: {file: /dev/null, topics: orders, consumer.override.allow.auto.create.topics: false}
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaSchema
@@ -100,14 +121,22 @@ pub fn run(context: &Context) -> Result<Tally> {
 fn create(lab: &Lab) -> Result<()> {
     lab.kubectl(&["create", "namespace", SHOP])?;
     let lab = lab.in_namespace(SHOP);
-    lab.apply(MANIFEST)?;
+
+    let jars = images::jars(&lab)?;
+    images::load(&lab, &jars)?;
+    let host = lab.kubernetes.instance.record.slot.host();
+    let web = WebServer::start(host, &jars, &lab.context.scratch("web")?.join("log"))?;
+
+    lab.apply(&MANIFEST.replace("EXPORTER_URL", &format!("http://{}/{}", web.address, images::EXPORTER)))?;
     [
         "kafkacluster/main",
         "kafkacluster/standby",
         "kafkatopic/orders",
         "kafkauser/billing",
         "kafkaschema/any",
-        "kafkaconnect/idle",
+        "kafkaconnect/files",
+        "kafkaconnectors.ottla.dev/source",
+        "kafkaconnectors.ottla.dev/sink",
         "kafkamirrorlink/dr",
     ]
     .iter()
@@ -179,8 +208,6 @@ fn missing_inputs(lab: &Lab, prometheus: &Prometheus) -> Result<Vec<String>> {
     let mut cases = alerts::cases(lab.context)?;
     // Its series exists only after a failure, which another scenario causes.
     cases.remove(failed_volume::ALERT);
-    // Its series needs a worker, so the stage `connect-kubernetes` checks it.
-    cases.remove("KafkaConnectorNotRunning");
     // Theirs need a bucket, so the stages `tiered-kubernetes` and `backup` check them.
     cases.retain(|alert, _| {
         !["KafkaRemote", "KafkaBackup", "KafkaRestore"].iter().any(|it| alert.starts_with(it))

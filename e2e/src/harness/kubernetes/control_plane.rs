@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 
 use super::cgroup::Cgroup;
-use super::instance::Instance;
+use super::instance::{Instance, ipv6};
 use crate::harness::process::{self, Process};
 
 const API_LIMIT: Duration = Duration::from_secs(180);
@@ -57,7 +57,10 @@ impl ControlPlane<'_> {
                 ("unsafe-no-fsync", "true"),
             ],
         )?;
-        let services = format!("{}/17", slot.services());
+        let mut services = format!("{}/17", slot.services());
+        if self.instance.record.network.is_dual_stack {
+            services += &format!(",{}/112", ipv6(slot.services()));
+        }
         let host = host.to_string();
         let toleration = TOLERATION_SECONDS.to_string();
         let policy = self.instance.dir().join("audit-policy.yaml");

@@ -2,7 +2,7 @@
 //! records. It allows cleanup after all processes of an instance were killed.
 
 use std::fs::{self, File};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal};
 use serde::{Deserialize, Serialize};
 
 use super::tools::Tools;
-use super::{Options, network, removal};
+use super::{NetworkOptions, Options, network, removal};
 use crate::harness::cache;
 use crate::harness::process::{self, Output};
 
@@ -87,6 +87,12 @@ impl Slot {
     }
 }
 
+/// The IPv6 counterpart of an address of a slot. The slot's /16 becomes a /48, a /18 a /58, and a /24 a /64.
+pub fn ipv6(address: Ipv4Addr) -> Ipv6Addr {
+    let [_, slot, subnet, host] = address.octets().map(u16::from);
+    Ipv6Addr::new(0xfd6f, 0x7474, slot, subnet, 0, 0, 0, host)
+}
+
 /// A process that cannot be mistaken for a later one with the same id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProcessId {
@@ -134,6 +140,8 @@ pub struct Record {
     /// It has no controllers.
     #[serde(default)]
     pub is_bare: bool,
+    #[serde(default)]
+    pub network: NetworkOptions,
     /// The process that created it.
     pub owner: ProcessId,
     pub supervisor: Option<ProcessId>,
@@ -302,7 +310,7 @@ impl Registry {
 
     /// A new instance in a free slot.
     pub fn add(&self, options: Options, tools: Tools, pause: PathBuf) -> Result<Instance> {
-        let Options { name, nodes, keep, is_bare } = options;
+        let Options { name, nodes, keep, is_bare, network } = options;
         let name = name.unwrap_or_else(unique_name);
         let dir = self.root.join(checked(&name)?);
         if dir.exists() {
@@ -316,7 +324,7 @@ impl Registry {
         let slot = (0..Slot::COUNT).map(Slot).find(is_free).context("no range of addresses is free")?;
         fs::create_dir(&dir).with_context(|| dir.display().to_string())?;
         let owner = ProcessId::of(std::process::id())?;
-        let record = Record { slot, nodes, keep, is_bare, owner, supervisor: None, tools, pause };
+        let record = Record { slot, nodes, keep, is_bare, network, owner, supervisor: None, tools, pause };
         let instance = Instance { dir, record };
         instance.save()?;
         Ok(instance)
@@ -388,6 +396,7 @@ mod tests {
         let (tools, pause) = (Tools::default(), PathBuf::new());
         let record = Record {
             is_bare: false,
+            network: NetworkOptions::default(),
             slot: Slot(0),
             nodes: 2,
             keep: false,

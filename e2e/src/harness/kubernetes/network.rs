@@ -4,14 +4,14 @@
 //! otherwise take the default route and leave the machine.
 
 use std::io::ErrorKind;
-use std::net::{Ipv4Addr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, UdpSocket};
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::instance::Slot;
+use super::instance::{Slot, ipv6};
 use crate::harness::process;
 
 const LIMIT: Duration = Duration::from_secs(60);
@@ -35,7 +35,22 @@ pub fn create(slot: Slot, nodes: u8) -> Result<()> {
     }
     ip(Command::new("ip"), &lines)?;
 
-    check_services_unreachable(slot)
+    check_unreachable(slot.api_service().into())
+}
+
+/// Makes all IPv6 addresses of a dual-stack instance unreachable from the host. Only nodes and pods use them.
+pub fn isolate_ipv6(slot: Slot) -> Result<()> {
+    ip(Command::new("ip"), &format!("route replace unreachable {}/48\n", ipv6(slot.network())))?;
+    check_unreachable(ipv6(slot.api_service()).into())
+}
+
+/// Gives a connected node its IPv6 address and routes. None of them leads to the host.
+pub fn connect_ipv6(slot: Slot, number: u8, nodes: u8, holder: u32) -> Result<()> {
+    let mut lines = format!("address add {}/64 dev eth0 nodad\n", ipv6(slot.node(number)));
+    for other in (1..=nodes).filter(|other| *other != number) {
+        lines += &format!("route add {}/64 via {}\n", ipv6(slot.pods(other)), ipv6(slot.node(other)));
+    }
+    ip(ip_in_node(holder), &lines)
 }
 
 /// Connects the node whose namespaces `holder` holds to the bridge, with `eth0` and routes to the other nodes' pods.
@@ -54,9 +69,13 @@ pub fn connect(slot: Slot, number: u8, nodes: u8, holder: u32) -> Result<()> {
     for other in (1..=nodes).filter(|other| *other != number) {
         lines += &format!("route add {}/24 via {}\n", slot.pods(other), slot.node(other));
     }
-    let mut inside = Command::new("nsenter");
-    inside.args(["--net", "--target", &holder.to_string(), "ip"]);
-    ip(inside, &lines)
+    ip(ip_in_node(holder), &lines)
+}
+
+fn ip_in_node(holder: u32) -> Command {
+    let mut command = Command::new("nsenter");
+    command.args(["--net", "--target", &holder.to_string(), "ip"]);
+    command
 }
 
 /// Sets a node's link up or down.
@@ -83,16 +102,22 @@ pub fn remove_veth(slot: Slot, number: u8) -> Result<()> {
 pub fn remove(slot: Slot) -> Result<()> {
     links(slot)?.iter().try_for_each(|link| remove_link(link))?;
 
-    // This is the only route that belongs to no link.
+    // Only these routes belong to no link.
+    if Path::new("/proc/net/ipv6_route").exists() {
+        let mut command = Command::new("ip");
+        command.arg("-6");
+        ip(command, &format!("route flush type unreachable exact {}/48\n", ipv6(slot.network())))?;
+    }
     ip(Command::new("ip"), &format!("route flush type unreachable exact {}/16\n", slot.network()))
 }
 
-/// Checks, without sending anything, that the host has no route to the Service range.
-fn check_services_unreachable(slot: Slot) -> Result<()> {
-    let address = slot.api_service();
+/// Checks, without sending anything, that the host has no route to a Service IP.
+fn check_unreachable(address: IpAddr) -> Result<()> {
+    let any: IpAddr =
+        if address.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
 
     // Connecting a UDP socket only looks up the route.
-    let lookup = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?.connect((address, 443));
+    let lookup = UdpSocket::bind((any, 0))?.connect((address, 443));
     let is_unreachable = lookup.as_ref().is_err_and(|error| error.kind() == ErrorKind::HostUnreachable);
     ensure!(is_unreachable, "a connection to the Service IP {address} could leave this machine: {lookup:?}");
     Ok(())

@@ -14,7 +14,7 @@ use serde_json::json;
 
 use super::cgroup::Cgroup;
 use super::control_plane::NODE_GRACE_SECONDS;
-use super::instance::{Instance, node_name};
+use super::instance::{Instance, ipv6, node_name};
 use super::{image, network, removal};
 use crate::harness::process::{self, Process};
 
@@ -121,6 +121,9 @@ impl Node {
         self.running = Some(Running { holder: holder_id, processes: vec![holder] });
         let record = &self.instance.record;
         network::connect(record.slot, self.number, record.nodes, holder_id)?;
+        if record.network.is_dual_stack {
+            network::connect_ipv6(record.slot, self.number, record.nodes, holder_id)?;
+        }
         self.connected = true;
         self.mount_disks()?;
 
@@ -145,6 +148,10 @@ impl Node {
         let path = |name: &str| self.dir.join(name).display().to_string();
         let (config, root, pki) = (path("kubelet.yaml"), path("kubelet"), path("kubelet/pki"));
         let proxy = path("kube-proxy.yaml");
+        let mut addresses = slot.node(self.number).to_string();
+        if self.instance.record.network.is_dual_stack {
+            addresses += &format!(",{}", ipv6(slot.node(self.number)));
+        }
         self.spawn(
             "kubelet",
             &tools.kube("kubelet"),
@@ -152,7 +159,7 @@ impl Node {
                 &format!("--config={config}"),
                 &format!("--kubeconfig={}", kubeconfig.display()),
                 &format!("--hostname-override={}", self.name),
-                &format!("--node-ip={}", slot.node(self.number)),
+                &format!("--node-ip={addresses}"),
                 &format!("--root-dir={root}"),
                 &format!("--cert-dir={pki}"),
                 &format!("--node-labels=topology.kubernetes.io/zone=zone-{}", self.number),
@@ -259,6 +266,14 @@ impl Node {
         let slot = self.instance.record.slot;
         let resolv = self.instance.dir().join("resolv.conf");
         fs::write(&resolv, format!("nameserver {}\n", slot.host()))?;
+
+        let pods = slot.pods(self.number);
+        let mut ranges = vec![json!([{"subnet": format!("{pods}/24")}])];
+        let mut routes = vec![json!({"dst": "0.0.0.0/0"})];
+        if self.instance.record.network.is_dual_stack {
+            ranges.push(json!([{"subnet": format!("{}/64", ipv6(pods))}]));
+            routes.push(json!({"dst": "::/0"}));
+        }
         let network = json!({
             "cniVersion": "1.0.0",
             "name": "pods",
@@ -268,8 +283,8 @@ impl Node {
                 "ipam": {
                     "type": "host-local",
                     "dataDir": self.dir.join("ipam"),
-                    "ranges": [[{"subnet": format!("{}/24", slot.pods(self.number))}]],
-                    "routes": [{"dst": "0.0.0.0/0"}],
+                    "ranges": ranges,
+                    "routes": routes,
                 },
             }],
         });
@@ -352,11 +367,16 @@ impl Node {
     }
 
     fn proxy_config(&self) -> serde_json::Value {
+        let pods = self.instance.record.slot.all_pods();
+        let mut ranges = format!("{pods}/18");
+        if self.instance.record.network.is_dual_stack {
+            ranges += &format!(",{}/58", ipv6(pods));
+        }
         json!({
             "apiVersion": "kubeproxy.config.k8s.io/v1alpha1",
             "kind": "KubeProxyConfiguration",
             "mode": "nftables",
-            "clusterCIDR": format!("{}/18", self.instance.record.slot.all_pods()),
+            "clusterCIDR": ranges,
             "hostnameOverride": self.name,
             // A node must not change the host's limits.
             "conntrack": {"maxPerCore": 0, "min": 0},

@@ -24,7 +24,7 @@ use super::cgroup::Cgroup;
 use super::control_plane::{ControlPlane, check_running};
 use super::instance::{Instance, ProcessId};
 use super::node::Node;
-use super::{NodeAction, network, pki, removal, volumes};
+use super::{NodeAction, network, pki, policies, removal, volumes};
 use crate::harness::process::{self, Process};
 
 const READY_LIMIT: Duration = Duration::from_secs(240);
@@ -59,7 +59,7 @@ struct Response {
 enum Event {
     /// A request, and the stream for its response.
     Request(Request, UnixStream),
-    /// A PVC or a Service changed.
+    /// A watched object changed.
     Changed,
 }
 
@@ -141,6 +141,9 @@ impl Supervisor {
         std::fs::create_dir_all(self.instance.dir().join("log"))?;
         pki::create(&self.instance)?;
         network::create(slot, self.instance.record.nodes)?;
+        if self.instance.record.network.is_dual_stack {
+            network::isolate_ipv6(slot)?;
+        }
         let cgroup = self.cgroup.child("control");
         cgroup.create()?;
         let instance = self.instance.clone();
@@ -158,7 +161,7 @@ impl Supervisor {
         })?;
         self.log("API server ready");
         if self.instance.record.is_bare {
-            return Ok(std::fs::write(self.instance.ready(), "")?);
+            return Ok(());
         }
         self.processes.push(plane.controllers()?);
         if !self.nodes.is_empty() {
@@ -168,10 +171,7 @@ impl Supervisor {
             self.processes.extend(plane.for_nodes()?);
             self.instance.apply(&volumes::storage_class())?;
         }
-        self.wait_ready()?;
-        std::fs::write(self.instance.ready(), "")?;
-        self.log("ready");
-        Ok(())
+        self.wait_ready()
     }
 
     /// Waits for Ready nodes, and for what every pod needs: a service account and DNS.
@@ -199,8 +199,16 @@ impl Supervisor {
     fn serve(&mut self) -> Result<()> {
         let (events, inbox) = sync_channel(EVENTS_MAX);
         listen(&self.instance, events.clone())?;
+        // The owner may send a request as soon as this file exists.
+        std::fs::write(self.instance.ready(), "")?;
+        self.log("ready");
+
         if !self.nodes.is_empty() {
-            for kind in ["persistentvolumeclaims", "services"] {
+            let mut kinds = vec!["persistentvolumeclaims", "services"];
+            if self.instance.record.network.enforces_policies {
+                kinds.extend(["pods", "networkpolicies"]);
+            }
+            for kind in kinds {
                 let command = self.watch_command(kind)?;
                 watch(command, events.clone(), Arc::clone(&self.terminated));
             }
@@ -259,6 +267,15 @@ impl Supervisor {
     }
 
     fn reconcile(&mut self) {
+        if self.instance.record.network.enforces_policies {
+            let objects = list(&self.instance, "namespaces,pods,networkpolicies");
+            if let Err(error) =
+                objects.and_then(|objects| policies::enforce(&self.instance, &self.nodes, &objects))
+            {
+                self.log(format_args!("failed to enforce the NetworkPolicies: {error:#}"));
+            }
+        }
+
         let kinds = "persistentvolumeclaims,persistentvolumes,storageclasses,services";
         match list(&self.instance, kinds) {
             Ok(objects) => {

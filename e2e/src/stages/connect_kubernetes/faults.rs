@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
-use super::shop::{CLUSTER, CONNECT, CONNECTOR, PASSWORD, Shop, WORKERS};
+use super::shop::{CLUSTER, CONNECT, CONNECTOR, DEBEZIUM, PASSWORD, Shop, WORKERS};
 use crate::harness::mirror::eventually;
 use crate::harness::process;
 use crate::stages::scenarios::lab::{LIMIT, text};
@@ -83,33 +83,55 @@ pub fn restarted_brokers(shop: &Shop) -> Result<()> {
     })
 }
 
+/// Ends with one worker, which has Debezium from a Maven repository.
 pub fn broken_plugins(shop: &Shop) -> Result<()> {
-    let plugins = shop.lab.get(CONNECT)?["spec"]["plugins"].take();
-    let set = |plugins| {
-        shop.lab.kubectl(&[
-            "patch",
-            CONNECT,
-            "--type=merge",
-            "--patch",
-            &json!({"spec": {"plugins": plugins}}).to_string(),
-        ])
-    };
-    let dead = format!("http://user:{PASSWORD}@{}/gone.zip?token={PASSWORD}", shop.web.address);
+    shop.change_workers(&json!({"replicas": 1}))?;
+    shop.wait_ready()?;
+    let worker = shop.running(WORKERS)?;
+
+    let by_url = shop.lab.get(CONNECT)?["spec"]["plugins"].take();
+    let checksum = text(&by_url, "/0/sha256");
+    let server = format!("http://user:{PASSWORD}@{}", shop.web.address);
+    let mut by_maven = by_url.clone();
+    by_maven[0] =
+        json!({"name": "debezium-postgres", "maven": DEBEZIUM, "repositories": [server], "sha256": checksum});
+
     let mistakes = [
-        (0, "sha256", "0".repeat(64), ["plugin debezium-postgres: ", text(&plugins, "/0/sha256")]),
-        (0, "url", dead, ["plugin debezium-postgres: ", "gone.zip: the server responded with 404"]),
-        (1, "path", "/absent".to_owned(), ["plugin mocks: ", "'/absent'"]),
+        (&by_url, 0, "sha256", "0".repeat(64), checksum),
+        (
+            &by_url,
+            0,
+            "url",
+            format!("{server}/gone.zip?token={PASSWORD}"),
+            "gone.zip: the server responded with 404",
+        ),
+        (&by_url, 1, "path", "/absent".to_owned(), "'/absent'"),
+        (&by_url, 1, "image", format!("{}/absent:1", shop.web.address), "its image does not start"),
+        (&by_maven, 0, "maven", "io.debezium:absent:1".to_owned(), "has no absent-1.pom"),
     ];
-    survives(shop, |workers| {
-        let reported = mistakes.iter().try_for_each(|(index, field, value, message)| {
+    shop.postgres.while_changing(|| {
+        for (plugins, index, field, value, cause) in mistakes {
             let mut broken = plugins.clone();
-            broken[*index][*field] = json!(value);
-            set(broken)?;
-            shop.wait(CONNECT, "Stalled", message).map(|()| shop.record())
-        });
-        set(plugins.clone())?;
-        reported.and(replaced_in_turn(shop, WORKERS, workers, 1))?;
-        ensure!(!shop.running(WORKERS)?.is_disjoint(workers), "the other worker has restarted too");
+            broken[index][field] = json!(value);
+            shop.change_workers(&json!({"plugins": broken}))?;
+
+            let plugin = format!("plugin {}: ", text(&broken[index], "/name"));
+            shop.wait(CONNECT, "Stalled", &[&plugin, cause])?;
+            shop.record();
+            ensure!(shop.running(WORKERS)? == worker, "a wrong {field} has stopped the worker");
+        }
         Ok(())
-    })
+    })?;
+    shop.topic_equals_table()?;
+
+    // A worker that is evicted meanwhile returns with the previous plugins.
+    shop.lab.kubectl(&["delete", "pods", "--selector", WORKERS])?;
+    replaced_in_turn(shop, WORKERS, &worker, 1)?;
+
+    let worker = shop.running(WORKERS)?;
+    shop.change_workers(&json!({"plugins": by_maven}))?;
+    shop.postgres.while_changing(|| replaced_in_turn(shop, WORKERS, &worker, 1))?;
+    shop.wait_ready()?;
+    ensure!(shop.lab.find("deployment/cdc-connect-check")?.is_none(), "the check's Deployment is left");
+    Ok(())
 }

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use anyhow::Result;
 
-use crate::harness::kafka::VERSION;
+use crate::harness::kafka::{Kafka, VERSION};
 use crate::harness::oci::{Image, loaded_by};
 use crate::harness::{cache, process};
 use crate::stages::scenarios::lab::{LIMIT, Lab};
@@ -14,7 +14,9 @@ use crate::stages::scenarios::lab::{LIMIT, Lab};
 /// Has Kafka's mock connectors, and no shell.
 pub const PLUGIN: &str = "docker.io/ottla.local/mock-connectors:1";
 const PLUGIN_JAR: &str = "connect-test-plugins";
-const MODULES: &str = "java.se,jdk.crypto.ec,jdk.management,jdk.unsupported";
+/// Among the [`jars`], but in no image: the workers download it.
+pub const EXPORTER: &str = "jmx_prometheus_javaagent-1.0.1.jar";
+const MODULES: &str = "java.se,jdk.crypto.ec,jdk.httpserver,jdk.management,jdk.unsupported";
 /// Uses the same variables as Kafka's script, and also leaves out the file connectors.
 const SCRIPT: &str = r#"#!/usr/bin/sh
 jars=$CLASSPATH
@@ -25,7 +27,13 @@ exec /opt/java/bin/java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 $KAFKA_HEAP_OPT
   -cp "$jars" org.apache.kafka.connect.cli.ConnectDistributed "$@"
 "#;
 
-/// Loads both into every node. They have the shared libraries of the tests' agent, which is not static.
+/// The directory with the files of `e2e/connect/pom.xml`.
+pub fn jars(lab: &Lab) -> Result<PathBuf> {
+    let pom = lab.context.root().join("e2e/connect/pom.xml");
+    Ok(Kafka::fetch("connect-jars", &pom)?.directory().to_owned())
+}
+
+/// Loads both images into every node. They have the shared libraries of the tests' agent, which is not static.
 pub fn load(lab: &Lab, jars: &Path) -> Result<()> {
     let of_agent = loaded_by(&lab.context.agent()?)?;
     let versions: Vec<_> = of_agent.iter().map(|library| library.metadata()?.modified()).collect();
@@ -43,7 +51,9 @@ fn build(lab: &Lab, jars: &Path, of_agent: &[PathBuf], dir: &Path) -> Result<()>
     process::run("jlink", &mut jlink, LIMIT)?.success("jlink")?;
     process::run("java", Command::new(java.join("bin/java")).arg("-Xshare:dump"), LIMIT)?.success("java")?;
 
-    let jars = files(jars, "opt/kafka/libs")?.into_iter().filter(|(name, _)| name.ends_with(".jar"));
+    let jars = files(jars, "opt/kafka/libs")?
+        .into_iter()
+        .filter(|(name, _)| name.ends_with(".jar") && !name.ends_with(EXPORTER));
     let (plugin, mut kafka): (Vec<_>, Vec<_>) = jars.partition(|(name, _)| name.contains(PLUGIN_JAR));
     let image = Image {
         reference: PLUGIN,

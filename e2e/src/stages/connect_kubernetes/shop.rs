@@ -11,7 +11,6 @@ use serde_json::Value;
 use super::images;
 use super::servers::{Postgres, WebServer};
 use crate::harness::http;
-use crate::harness::kafka::Kafka;
 use crate::harness::mirror::eventually;
 use crate::harness::process::{self, Output};
 use crate::stages::health_checks;
@@ -26,6 +25,9 @@ pub const WORKERS: &str = "ottla.dev/connect=cdc";
 pub const PASSWORD: &str = "change-me";
 /// Without `--full`, workers start and take over tasks sooner than by default.
 const SHORTCUTS: &str = "    plugin.discovery: service_load\n    scheduled.rebalance.max.delay.ms: 3000\n";
+/// The example's plugin, and where the web server has it as a Maven repository.
+pub const DEBEZIUM: &str = "io.debezium:debezium-connector-postgres:3.7.1.Final:tar.gz:plugin";
+const DEBEZIUM_DIRECTORY: &str = "io/debezium/debezium-connector-postgres/3.7.1.Final";
 const REST_SECRET: &str = "cdc-connect-api";
 
 pub struct Shop<'a> {
@@ -52,9 +54,14 @@ impl<'a> Shop<'a> {
     /// Starts the servers and loads the images, but applies nothing.
     pub fn prepare(lab: &'a Lab<'a>) -> Result<Shop<'a>> {
         let (root, host) = (lab.context.root(), lab.kubernetes.instance.record.slot.host());
-        let kafka = Kafka::fetch("connect-jars", &root.join("e2e/connect/pom.xml"))?;
-        images::load(lab, kafka.directory())?;
-        let web = WebServer::start(host, kafka.directory(), &lab.context.scratch("web")?.join("log"))?;
+        let jars = images::jars(lab)?;
+        images::load(lab, &jars)?;
+        let site = lab.context.scratch("web")?;
+        let directory = site.join(DEBEZIUM_DIRECTORY);
+        fs::create_dir_all(directory.with_file_name(""))?;
+        std::os::unix::fs::symlink(&jars, &directory)?;
+        let web = WebServer::start(host, &site, &site.join("log"))?;
+
         let (postgres, example) =
             (Postgres::start(host)?, fs::read_to_string(root.join("examples/debezium.yaml"))?);
         let statements =
@@ -66,7 +73,10 @@ impl<'a> Shop<'a> {
         let shortcuts = if lab.context.full() { "" } else { SHORTCUTS };
         let changes = [
             ("    key.converter.", format!("{shortcuts}    key.converter.")),
-            (url.context("the example has no URL")?.0, format!("http://{}", web.address)),
+            (
+                url.context("the example has no URL")?.0,
+                format!("http://{}/{DEBEZIUM_DIRECTORY}", web.address),
+            ),
             ("hostname: postgres", format!("hostname: {host}")),
             ("port: 5432", format!("port: {}", postgres.port.number())),
             ("size: 10Gi", "size: 1Gi".to_owned()),
@@ -113,6 +123,12 @@ impl<'a> Shop<'a> {
             ensure!(value == expected, "it is {value:?}");
             Ok(())
         })
+    }
+
+    /// Merges `spec` into that of the `KafkaConnect`.
+    pub fn change_workers(&self, spec: &Value) -> Result<()> {
+        let patch = serde_json::json!({"spec": spec}).to_string();
+        self.lab.kubectl(&["patch", CONNECT, "--type=merge", "--patch", &patch]).map(drop)
     }
 
     pub fn wait_ready(&self) -> Result<()> {

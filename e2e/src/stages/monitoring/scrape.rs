@@ -12,8 +12,8 @@ use super::items;
 use crate::harness::prometheus::Prometheus;
 use crate::stages::scenarios::lab::{Lab, NAMESPACE, text};
 
-/// The operator, a mirror worker, a schema registry, and the broker and the agent of four nodes.
-const TARGET_COUNT: usize = 11;
+/// The operator, a mirror worker, a Connect worker, a schema registry, and the broker and the agent of four nodes.
+const TARGET_COUNT: usize = 12;
 
 /// Starts Prometheus, and waits until it has scraped every target.
 pub fn start(lab: &Lab) -> Result<Prometheus> {

@@ -11,7 +11,7 @@ use super::lab::Lab;
 use super::neighbours::beside_quickstart;
 use super::{replicated, upgrades};
 use crate::harness::context::Context;
-use crate::harness::kubernetes::{Kubernetes, Options, Version};
+use crate::harness::kubernetes::{Kubernetes, NetworkOptions, Options, Version};
 use crate::harness::tally::{Checks, Tally};
 use crate::packaging::image;
 use crate::stages::kubernetes::down;
@@ -76,17 +76,30 @@ pub fn run_on(context: &Context, version: Version, scenarios: &[Scenario]) -> Re
     in_lab(context, version, |lab, checks| run_all(lab, checks, scenarios))
 }
 
+pub fn run_with_network(context: &Context, network: NetworkOptions, scenarios: &[Scenario]) -> Result<Tally> {
+    in_lab_with_network(context, Version::selected()?, network, |lab, checks| run_all(lab, checks, scenarios))
+}
+
 /// Boots a cluster with Ottla's image for `work`, and checks its removal.
 pub fn in_lab(
     context: &Context,
     version: Version,
     work: impl FnOnce(&Lab, &mut Checks) -> Result<()>,
 ) -> Result<Tally> {
+    in_lab_with_network(context, version, NetworkOptions::default(), work)
+}
+
+fn in_lab_with_network(
+    context: &Context,
+    version: Version,
+    network: NetworkOptions,
+    work: impl FnOnce(&Lab, &mut Checks) -> Result<()>,
+) -> Result<Tally> {
     let tar = context.scratch("operator")?.join("ottla.tar");
     let image = image::write(context, &image::reference(), &tar)?;
     println!("  the image has {:.1} MB compressed", image.compressed_bytes as f64 / 1e6);
     let kubernetes =
-        Kubernetes::up_with_version(context, Options { nodes: 3, ..Options::default() }, version)?;
+        Kubernetes::up_with_version(context, Options { nodes: 3, network, ..Options::default() }, version)?;
     kubernetes.load_image(&tar)?;
     let lab = Lab::new(context, &kubernetes)?;
 
