@@ -538,6 +538,22 @@ pub fn properties() {
     write(&dir, "utf-16be", &utf16(u16::to_be_bytes));
 }
 
+/// A POM, its parent, a list of versions and a relocated dependency, separated by NUL.
+pub fn maven_poms() {
+    let Some(dir) = folder() else { return };
+    let documents = [
+        "<project><parent><artifactId>p</artifactId></parent><dependencies><dependency><artifactId>a</artifactId>\
+         <exclusions><exclusion><groupId>*</groupId></exclusion></exclusions></dependency></dependencies></project>",
+        "<project><dependencyManagement><dependencies><dependency><artifactId>a</artifactId><version>${v}</version>\
+         <scope>runtime</scope></dependency></dependencies></dependencyManagement><profiles><profile><activation>\
+         <jdk>[9,)</jdk></activation><properties><v>[1,&#50;)</v></properties></profile></profiles></project>",
+        "<metadata><versioning><versions><version>1.1-rc1</version></versions></versioning></metadata>",
+        "<project><distributionManagement><relocation><groupId>n</groupId></relocation></distributionManagement></project>",
+        "<project/>",
+    ];
+    write(&dir, "graph", documents.join("\0").as_bytes());
+}
+
 /// A zip file, and a tar file whose long names can change without a new checksum.
 pub fn plugin_archives() {
     let Some(dir) = folder() else { return };

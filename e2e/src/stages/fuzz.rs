@@ -11,7 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{process, programs};
 
-const TARGETS: [&str; 20] = [
+const TARGETS: [&str; 21] = [
     "requests",
     "responses",
     "record_batches",
@@ -30,6 +30,7 @@ const TARGETS: [&str; 20] = [
     "kerberos",
     "mirror",
     "plugin_archives",
+    "maven_poms",
     "connector_errors",
     "schemas",
 ];

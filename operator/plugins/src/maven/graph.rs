@@ -1,7 +1,7 @@
 //! Selects the jars that an artifact needs at run time.
 //!
 //! As in Maven, the version nearest to the root wins, and among equally near ones the first. The root's
-//! `dependencyManagement` overrides the versions of indirect dependencies.
+//! `dependencyManagement` overrides the versions of indirect dependencies, and adds exclusions to all.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -21,7 +21,11 @@ pub fn resolve(root: &Artifact, documents: &mut dyn Documents) -> Result<Vec<Art
     let root = locate(root, &mut models)?;
     let root_model = models.get(&root)?;
 
-    let mut selected = BTreeSet::from([root.unversioned()]);
+    // What the root expects from the worker is not installed for its dependencies either.
+    let provided = root_model.dependencies.iter().filter(|dependency| dependency.scope == "provided");
+    let mut selected: BTreeSet<_> = provided.map(|dependency| dependency.artifact.unversioned()).collect();
+    selected.insert(root.unversioned());
+
     let mut queue = VecDeque::from([(root.clone(), BTreeSet::new())]);
     let mut jars = Vec::new();
     while let Some((artifact, exclusions)) = queue.pop_front() {
@@ -36,7 +40,10 @@ pub fn resolve(root: &Artifact, documents: &mut dyn Documents) -> Result<Vec<Art
                 continue;
             }
 
-            let dependency = if is_root { declared.clone() } else { managed_by(&root_model, declared) };
+            let mut dependency = managed_by(&root_model, declared);
+            if is_root {
+                dependency.artifact.version.clone_from(&declared.artifact.version);
+            }
             let located = locate(&dependency.artifact, &mut models)
                 .map_err(|cause| format!("a dependency of {artifact}: {cause}"))?;
             if !is_excluded(&located, &exclusions) && selected.insert(located.unversioned()) {

@@ -106,7 +106,7 @@ fn the_nearest_version_of_each_runtime_dependency_is_installed() {
         ("app:1", &needs(&direct)),
         ("a:1", &needs(&["b:2", "c:1", "extra:1<optional>true</optional>"])),
         ("b:1", &needs(&["c:2"])),
-        ("c:1", &needs(&["excluded:1", "app:1"])),
+        ("c:1", &needs(&["excluded:1", "app:1", "api:1"])),
     ]);
     assert_eq!(repository.install().unwrap(), "a-1 app-1 b-1 c-1");
 }
