@@ -156,6 +156,9 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
     }
     for connect in &ready.connects {
         text += &format!("connect {}   {}   log {}\n", connect.name, connect.url, connect.log.display());
+        if let Some(url) = &connect.metrics {
+            text += &format!("  metrics   {url}\n");
+        }
         for connector in &connect.connectors {
             text +=
                 &format!("  connector {}   {}: {}\n", connector.name, connector.reason, connector.message);

@@ -1,6 +1,7 @@
 //! Strimzi's `KafkaConnect`. It keeps its group and topics, which hold its connectors and their offsets.
 
 pub(crate) mod connector;
+mod logging;
 mod plugins;
 mod providers;
 
@@ -37,8 +38,6 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> V
     spec.get("tls").omit();
     spec.get("jvmOptions")
         .dropped("the heap follows the memory limit: put other options into KAFKA_OPTS in spec.template");
-    spec.get("metricsConfig")
-        .dropped("the operator exports the connectors' states, but no JMX metrics of the workers");
     spec.get("template")
         .get("serviceAccount")
         .dropped("create a ServiceAccount, and name it in spec.serviceAccountName");
@@ -67,12 +66,23 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> V
         ("replicas", spec.get("replicas").integer().unwrap_or(WORKERS).into()),
         ("image", spec.get("image").take()),
         ("plugins", plugins::convert(&spec)),
+        ("logging", logging::convert(&spec.get("logging"))),
+        ("metrics", metrics(&spec.get("metricsConfig"))),
         ("secrets", json!(secrets)),
         ("config", worker_config(&spec.get("config"), &providers, &template)),
         ("resources", pod::resources(&spec.get("resources"))),
         ("template", template),
     ]);
     metadata::resource(source, "KafkaConnect", source.name(), merged([cluster(source), names, rest]))
+}
+
+fn metrics(config: &Field<'_>) -> Value {
+    if !config.exists() {
+        return Value::Null;
+    }
+    config.mark();
+    config.changed("the workers download the JMX exporter from Maven Central, and use Ottla's rules: see docs/reference/metrics.md");
+    json!({"enabled": true})
 }
 
 /// `cluster` and `clusterNamespace`, from the name of a Service of Strimzi.

@@ -32,14 +32,25 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     };
     let mut connectors: Vec<_> = connectors?.iter().filter(is_shown).collect();
     connectors.sort_by_key(|it| (matches!(health(it), "Ready" | "Paused"), text(&it["metadata"]["name"])));
-    let connects: Vec<_> =
-        connects.iter().map(|it| row(it, &["replicas"], &["readyReplicas", "image", "groupId"])).collect();
+    let connects: Vec<_> = connects.iter().map(|it| workers_row(it)).collect();
     let of_connector = |it: &&Value| {
-        row(it, &["connect", "class"], &["type", "taskCount", "runningTasks", "tasks", "warnings"])
+        row(
+            it,
+            &["connect", "class"],
+            &["type", "taskCount", "runningTasks", "tasks", "warnings", "restarts"],
+        )
     };
     Ok(
         json!({"hasResources": true, "connects": connects, "connectors": call.page(&connectors, of_connector)}),
     )
+}
+
+/// A plugin is shown by its coordinates or its name, because a URL may hold a password.
+fn workers_row(connect: &Value) -> Value {
+    let mut row = row(connect, &["replicas", "logging"], &["readyReplicas", "image", "groupId"]);
+    let plugins = connect["spec"]["plugins"].as_array().into_iter().flatten();
+    row["plugins"] = plugins.map(|plugin| plugin["maven"].as_str().or(plugin["name"].as_str())).collect();
+    row
 }
 
 fn health(resource: &Value) -> &'static str {

@@ -12,10 +12,11 @@ import { badge, card, code, empty, heading, muted, notice } from "../lib/widgets
 /** @import { View } from "../lib/view.js" */
 /** @import { Tone } from "../lib/widgets.js" */
 /** @typedef {{namespace: string, name: string, health: string, reason: string | null, message: string | null}} Resource */
-/** @typedef {Resource & {replicas: Figure, readyReplicas: Figure, image: string | null, groupId: string | null}} Workers */
+/** @typedef {{plugins: string[], logging: {level?: string, loggers?: Record<string, string>} | null}} Setup */
+/** @typedef {Resource & Setup & {replicas: Figure, readyReplicas: Figure, image: string | null, groupId: string | null}} Workers */
 /** @typedef {{id: number, state: string, worker?: string, error?: string}} Task */
 /** @typedef {{taskCount: Figure, runningTasks: Figure, tasks: Task[] | null, warnings: string[] | null}} Tasks */
-/** @typedef {Resource & Tasks & {connect: string, class: string, type: string | null}} Connector */
+/** @typedef {Resource & Tasks & {connect: string, class: string, type: string | null, restarts: number | null}} Connector */
 
 /** @type {Record<string, Tone | undefined>} */
 const TONES = { Ready: "good", RUNNING: "good", Stalled: "bad", FAILED: "bad", Paused: "plain", PAUSED: "plain" };
@@ -33,6 +34,12 @@ const healthBadge = ({ health, reason }) => badge(tone(health), reason ?? health
 /** @type {(resource: Resource, prefix?: string) => Content} */
 const problem = ({ health, message }, prefix) => health !== "Ready" && notice(tone(health), prefix, message ?? NOT_OBSERVED);
 
+/** @type {(workers: Workers) => string} */
+function logLevels({ logging }) {
+  const loggers = Object.entries(logging?.loggers ?? {}).map(([name, level]) => `${name}: ${level}`);
+  return [logging?.level ?? "INFO", ...loggers].join(", ");
+}
+
 /** @type {Column<Workers>[]} */
 const WORKER_COLUMNS = [
   { title: "KafkaConnect", style: "name", cell: fullName },
@@ -40,6 +47,8 @@ const WORKER_COLUMNS = [
   { title: "Ready workers", style: "number", cell: (it) => `${number(it.readyReplicas)} of ${number(it.replicas)}` },
   { title: "Group", style: "name", cell: (it) => it.groupId ?? UNKNOWN },
   { title: "Image", style: "name minor", cell: (it) => it.image ?? UNKNOWN },
+  { title: "Plugins", style: "name minor", cell: (it) => it.plugins.join(", ") },
+  { title: "Log levels", style: "name minor", cell: logLevels },
 ];
 
 /** @type {Column<Task>[]} */
@@ -55,9 +64,10 @@ function connectorCard(view, connector) {
   const { name, type, tasks, taskCount, runningTasks } = connector;
   const count = typeof taskCount === "number" ? `Running tasks: ${number(runningTasks)} of ${taskCount}` : "No tasks are reported";
   const lag = type === "sink" && view.link("Consumer lag", ["groups", `connect-${name}`]);
+  const restarts = connector.restarts !== null && muted(`Automatic restarts: ${connector.restarts}`);
   return card(
     [fullName(connector), healthBadge(connector), type && badge("plain", type)],
-    h("div", { class: "row" }, code(connector.class), muted(`on ${connector.connect}`), h("span", {}, count), lag),
+    h("div", { class: "row" }, code(connector.class), muted(`on ${connector.connect}`), h("span", {}, count), restarts, lag),
     problem(connector),
     connector.warnings?.map((warning) => notice("warning", warning)),
     tasks && tasks.length > 0 && table(TASK_COLUMNS, tasks),

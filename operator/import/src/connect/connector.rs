@@ -33,6 +33,10 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
     for request in ["listOffsets", "alterOffsets"] {
         spec.get(request).dropped("use 'ottla connectors offsets'");
     }
+    for request in ["strimzi.io/restart", "strimzi.io/restart-task"] {
+        metadata::annotation(source, request)
+            .dropped("request restarts with the annotation ottla.dev/restart");
+    }
     config.get("name").omit();
     let class = spec.get("class").text().or(config.get("connector.class").text());
     let tasks = spec.get("tasksMax").integer().or(config.get("tasks.max").integer());

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use crate::config;
 use crate::field::{Field, merged, object};
 
 pub(super) fn convert(spec: &Field<'_>) -> Value {
@@ -31,19 +32,43 @@ fn source(artifact: &Field<'_>, built: &str) -> Option<Value> {
             if !checksum.exists() {
                 refuse("a download needs a checksum: add sha256, which 'curl -L URL | sha256sum' prints");
             }
-            if artifact.get("insecure").flag() == Some(true) {
-                artifact
-                    .get("insecure")
-                    .needs_edit("certificates are always verified: use a trusted server, or http://");
-            }
+            refuse_insecure(artifact);
             return Some(object([("url", artifact.get("url").take()), ("sha512", checksum.take())]));
         }
-        Some("maven") => refuse(
-            "Ottla resolves no Maven dependencies: add the URL and sha256 of the plugin's archive, or of each jar",
-        ),
+        Some("maven") => match maven(artifact) {
+            Some(source) => return Some(source),
+            None => {
+                refuse("add a plugin with maven: GROUP:ARTIFACT:VERSION, in a version that is no snapshot")
+            }
+        },
         _ => {
             refuse("a plugin is a jar or an archive: put this file into one, or mount it with spec.template")
         }
     }
     None
+}
+
+fn maven(artifact: &Field<'_>) -> Option<Value> {
+    let [group, name, version] =
+        ["group", "artifact", "version"].map(|key| config::text(&artifact.get(key).take()));
+    let coordinates = format!("{}:{}:{}", group?, name?, version?);
+    if coordinates.ends_with("-SNAPSHOT") {
+        return None;
+    }
+    refuse_insecure(artifact);
+
+    let scope = artifact.get("includeScope");
+    if scope.text() != Some("runtime") {
+        artifact.get("type").changed("Ottla installs the runtime dependencies: add any other that the plugin needs under the same name");
+    }
+    // Strimzi's build falls back on Maven Central.
+    let repositories = artifact.get("repository").text().map(|url| [url, api::MAVEN_CENTRAL]);
+    Some(object([("maven", coordinates.into()), ("repositories", json!(repositories))]))
+}
+
+fn refuse_insecure(artifact: &Field<'_>) {
+    let insecure = artifact.get("insecure");
+    if insecure.flag() == Some(true) {
+        insecure.needs_edit("certificates are always verified: use a trusted server, or http://");
+    }
 }

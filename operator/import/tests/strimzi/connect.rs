@@ -103,3 +103,22 @@ fn strimzis_addresses_and_files_in_a_connector_need_an_edit() {
     let input = connect("") + &document("KafkaConnector", "c", &format!("class: C, config: {{{config}}}"));
     assert_eq!(fields(&import(&input), Outcome::NeedsEdit), ["spec.config.a", "spec.config.b"]);
 }
+
+#[test]
+fn maven_artifacts_log_levels_and_metrics_are_kept() {
+    let spec = &specs(&connect(
+        "build: {plugins: [{name: p, artifacts: [{type: maven, group: g, artifact: a, version: 1.2.3}, \
+           {type: maven, group: g, artifact: b, version: '1.10', repository: 'https://example.com/m'}]}]}, \
+         logging: {type: inline, loggers: {rootLogger.level: warn, logger.d.name: io.debezium, logger.d.level: DEBUG, \
+           log4j.logger.org.example: 'TRACE, CONSOLE', logger.unnamed.level: INFO}}, \
+         metricsConfig: {type: jmxPrometheusExporter, valueFrom: {configMapKeyRef: {name: m, key: k}}}",
+    ))[0];
+
+    assert_eq!(spec["plugins"][0], json!({"name": "p", "maven": "g:a:1.2.3"}));
+    assert_eq!(spec["plugins"][1]["repositories"], json!(["https://example.com/m", api::MAVEN_CENTRAL]));
+    assert_eq!(
+        spec["logging"],
+        json!({"level": "WARN", "loggers": {"io.debezium": "DEBUG", "org.example": "TRACE"}})
+    );
+    assert_eq!(spec["metrics"], json!({"enabled": true}));
+}

@@ -182,6 +182,9 @@ impl Declared {
             ("checkPlugins", spec.check_plugins.is_some()),
             ("serviceAccountName", spec.service_account_name.is_some()),
             ("template", spec.template.is_some()),
+            ("inheritedMetadata", spec.inherited_metadata.is_some()),
+            ("podDisruptionBudget", spec.pod_disruption_budget.is_some()),
+            ("networkPolicy", spec.network_policy.is_some()),
         ];
         fields
             .into_iter()

@@ -127,7 +127,14 @@ impl<'a> Statuses<'a> {
             let spec = json!({"connect": spec.connect, "class": spec.class, "tasksMax": spec.tasks_max, "state": spec.state});
             object(name, spec, json!(status))
         });
-        let spec = json!({"cluster": resource.spec.cluster, "user": resource.spec.user, "replicas": status.replicas});
+        let plugins = resource.spec.plugins.iter().map(|it| json!({"name": it.name, "maven": it.maven}));
+        let spec = json!({
+            "cluster": resource.spec.cluster,
+            "user": resource.spec.user,
+            "replicas": status.replicas,
+            "plugins": plugins.collect::<Vec<_>>(),
+            "logging": resource.spec.logging,
+        });
         let text = json!({"kafkaconnects": [object(&resource.name, spec, json!(status))], "kafkaconnectors": connectors.collect::<Vec<_>>()}).to_string();
         if text != self.written {
             match write_private(&self.connect.status_file(), &text) {
