@@ -92,6 +92,10 @@ pub struct KafkaClusterSpec {
     /// Settings of the PodDisruptionBudgets of the nodes and the schema registry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_disruption_budget: Option<BudgetSettings>,
+    /// Labels and annotations of every object that the operator writes for this cluster, and for its users, links and
+    /// Connect workers in this namespace. More specific fields take precedence. A change restarts the pods.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inherited_metadata: Option<ExtraMetadata>,
     /// Labels and annotations of all Services of the cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub services: Option<ExtraMetadata>,

@@ -101,6 +101,16 @@ pub struct KafkaConnectSpec {
     /// Additions to the workers' pods, such as tolerations, variables or volumes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub template: Option<PodTemplate>,
+    /// Labels and annotations of every object of the workers, in addition to those of a `KafkaCluster` in this
+    /// namespace. A change restarts the workers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inherited_metadata: Option<crate::ExtraMetadata>,
+    /// The workers' PodDisruptionBudget.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pod_disruption_budget: Option<crate::WorkerSwitch>,
+    /// The NetworkPolicy that opens the workers' ports.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub network_policy: Option<crate::WorkerSwitch>,
 }
 
 const fn one() -> u16 {

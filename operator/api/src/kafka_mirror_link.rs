@@ -33,6 +33,13 @@ pub struct KafkaMirrorLinkSpec {
     /// The worker pods, which copy the data.
     #[serde(default)]
     pub workers: Workers,
+    /// Labels and annotations of every object of the workers, in addition to those of a `KafkaCluster` in this
+    /// namespace. A change restarts the workers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inherited_metadata: Option<crate::ExtraMetadata>,
+    /// The NetworkPolicy that opens the workers' ports.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub network_policy: Option<crate::WorkerSwitch>,
 }
 
 /// One side of a link: a `KafkaCluster`, or any Kafka given by its bootstrap servers.

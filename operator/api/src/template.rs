@@ -23,6 +23,28 @@ pub struct ExtraMetadata {
     pub annotations: BTreeMap<String, String>,
 }
 
+impl ExtraMetadata {
+    /// These entries and those of `specific`, which take precedence.
+    #[must_use]
+    pub fn overridden_by(&self, specific: Option<&Self>) -> Self {
+        let mut merged = self.clone();
+        if let Some(specific) = specific {
+            merged.labels.extend(specific.labels.clone());
+            merged.annotations.extend(specific.annotations.clone());
+        }
+        merged
+    }
+}
+
+/// Whether workers get an object that their cluster can switch off too.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WorkerSwitch {
+    /// Whether the operator creates it. If false, it deletes the one that it has created. Defaults to the same field
+    /// of the `KafkaCluster`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub enabled: Option<bool>,
+}
+
 /// Additions to the pods that the operator creates.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(transform = misplaced::strimzi_pod)]

@@ -20,6 +20,7 @@ use Hint::{Dropped, NeedsEdit, NoEffect};
 const METRICS: Hint =
     Dropped("Ottla always exports its own metrics and the lag: see docs/start/monitoring.md");
 const SERVICES: Hint = Dropped("spec.services sets labels and annotations of all Services");
+const METADATA: Hint = Dropped("spec.inheritedMetadata sets labels and annotations of all objects");
 const LIMITS: Hint = Dropped("a listener has no limit of its own: spec.config has the limits of each broker");
 const PLACEMENT: Hint = NeedsEdit("Strimzi has moved this field to template.pod: move it, and import again");
 const PRINCIPAL: Hint = NeedsEdit(
@@ -63,6 +64,11 @@ const FIELDS: &[(&str, Hint)] = &[
     ("sync.topic.configs.interval.seconds", NoEffect),
     ("bootstrapService", SERVICES),
     ("brokersService", SERVICES),
+    ("template.apiService", METADATA),
+    ("template.clusterCaCert", METADATA),
+    ("template.headlessService", METADATA),
+    ("template.podSet", METADATA),
+    ("template.statefulset", METADATA),
     (
         "image",
         Dropped("Ottla runs its own image; a KafkaCluster's spec.image selects another registry or tag"),

@@ -89,8 +89,13 @@ pub(crate) async fn start(
     let (mut ready, mut all) = (Vec::new(), Vec::new());
     for link in links {
         let (name, spec) = (&link.resource.name, &link.resource.spec);
-        if spec.workers.resources.is_some() {
-            note(format!("link {name}: ignored outside Kubernetes: spec.workers.resources"));
+        let kubernetes_fields = [
+            ("workers.resources", spec.workers.resources.is_some()),
+            ("inheritedMetadata", spec.inherited_metadata.is_some()),
+            ("networkPolicy", spec.network_policy.is_some()),
+        ];
+        for (field, _) in kubernetes_fields.into_iter().filter(|(_, is_set)| *is_set) {
+            note(format!("link {name}: ignored outside Kubernetes: spec.{field}"));
         }
         if let Some(target) = link.cluster(Side::Target, clusters)
             && spec.settings.wants(LinkState::FailedOver)

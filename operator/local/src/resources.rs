@@ -98,6 +98,12 @@ impl Declared {
 
     fn of_file(file: &ManifestFile) -> Result<Self, Vec<FileError>> {
         let manifest = file.parse()?;
+        for Document { resource, place, .. } in &manifest.documents {
+            let all = manifest.documents.iter().map(|document| &document.resource);
+            plan::secret_access::check_declared(resource, all)
+                .map_err(|verdict| vec![crate::error::at_field(place, &verdict)])?;
+        }
+
         let mut clusters: Vec<(KafkaCluster, Place)> = Vec::new();
         let (mut topics, mut users, mut links) = (Vec::new(), Vec::new(), Vec::new());
         let (mut schemas, mut connects, mut connectors) = (Vec::new(), Vec::new(), Vec::new());
@@ -341,6 +347,7 @@ impl Resources {
             ("schemaRegistry.template", registry.is_some_and(|registry| registry.template.is_some())),
             ("image", spec.image.is_some()),
             ("networkPolicy", spec.network_policy.is_some()),
+            ("inheritedMetadata", spec.inherited_metadata.is_some()),
             ("podDisruptionBudget", spec.pod_disruption_budget.is_some()),
             ("fencedBroker", spec.fenced_broker.is_some()),
             ("topicNamespaces", !spec.topic_namespaces.is_empty()),

@@ -26,6 +26,7 @@ pub mod takeover;
 pub mod throttle;
 pub mod topics;
 pub mod users;
+pub mod workload;
 
 pub use conditions::{Health, condition, conditions};
 pub use object::{Certificate, Kind, Object, ObjectExt, ObjectId, Objects, Patch, TypedObject};

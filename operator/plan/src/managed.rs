@@ -86,6 +86,8 @@ pub struct Grants {
     pub is_stopped: bool,
     /// The number of brokers in the spec, which limits the replicas of a topic.
     pub broker_count: usize,
+    /// What the objects of its users and workers inherit.
+    pub workloads: crate::workload::Settings,
     /// Whether the schema registry is enabled.
     pub has_registry: bool,
     /// Whether topics can be tiered.
@@ -112,6 +114,7 @@ impl From<&KafkaClusterSpec> for Grants {
         Self {
             is_stopped: spec.state == ClusterState::Stopped,
             broker_count: broker_pools.map(|pool| pool.replicas as usize).sum(),
+            workloads: crate::workload::Settings::for_cluster(spec),
             has_registry: spec.enabled_registry().is_some(),
             tiering: crate::topics::Tiering::of(spec, None),
             recovery: crate::recovery::Recovery::default(),

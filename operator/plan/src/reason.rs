@@ -89,6 +89,9 @@ reasons! {
         TopicExists,
         /// Kubernetes is still deleting objects of a previous resource with this name.
         WaitingForDeletion,
+        /// The Kubernetes node of a pod [is not ready, or does not confirm its termination](../concepts/workloads.md#lost-nodes).
+        /// The message has the command to use if that node never returns.
+        NodeLost,
         /// A named Secret lacks [the label](../reference/security.md#which-secrets-a-resource-may-read) that admits it.
         SecretNotLabelled,
     }
@@ -245,9 +248,6 @@ reasons! {
         NameTaken,
         /// Reconciliation does not converge. This is a bug in the operator; please report it.
         NoEnd,
-        /// A pod is stuck terminating because its Kubernetes node does not respond. The message has the command
-        /// to use if that node never returns.
-        NodeLost,
         /// The pod's image does not support `spec.fencedBroker`.
         NotFenced,
         /// A container was [killed for lack of memory](../runbooks/out-of-memory.md).

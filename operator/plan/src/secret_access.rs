@@ -3,6 +3,7 @@
 //! The operator can read every Secret of a namespace, and whoever edits a resource often cannot. So each Secret that a
 //! `KafkaUser`, a `KafkaConnect` or a link names passes [`SecretRules::check`] before its values go anywhere.
 
+mod manifest;
 mod references;
 #[cfg(test)]
 mod tests;
@@ -16,11 +17,15 @@ use crate::managed::Verdict;
 use crate::security_names::{CA_KEY, is_public};
 use crate::users::secret::{MANAGED_BY, USERNAME};
 use crate::users::{CLIENT_PROPERTIES, Secret};
+pub use manifest::check_declared;
 pub(crate) use references::cluster_credentials;
 pub use references::template_secrets;
 
 /// The label, with the value `true`, that admits a Secret if the operator requires labels.
 pub const READABLE_LABEL: &str = "ottla.dev/readable";
+
+/// The field of [`Reader::Password`].
+pub(crate) const PASSWORD_FIELD: &str = "spec.authentication.password.valueFrom.secretKeyRef";
 
 /// What a Secret is read for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -100,6 +100,11 @@ impl<E: Env> ClusterCatalog<E> {
         self.snapshot.borrow().clusters.get(key).cloned()
     }
 
+    /// The settings of a cluster's objects, or the defaults if it is not known.
+    pub(crate) fn workload_settings(&self, key: &Key) -> plan::workload::Settings {
+        self.get(key).map(|cluster| cluster.grants.workloads.clone()).unwrap_or_default()
+    }
+
     /// See [`CatalogSnapshot::knows`].
     pub(crate) fn knows(&self, namespace: &str) -> bool {
         self.snapshot.borrow().knows(namespace)

@@ -264,9 +264,11 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
             check_resources(&path, resources, violations);
         }
     }
-    for (path, metadata) in
-        [("spec.services", &spec.services), ("spec.serviceAccount", &spec.service_account)]
-    {
+    for (path, metadata) in [
+        ("spec.inheritedMetadata", &spec.inherited_metadata),
+        ("spec.services", &spec.services),
+        ("spec.serviceAccount", &spec.service_account),
+    ] {
         violations.extend(metadata.iter().flat_map(|metadata| metadata.violations(path)));
     }
     let metrics_peers = spec.network_policy.iter().flat_map(|policy| policy.metrics_peers.iter().flatten());

@@ -182,6 +182,9 @@ impl KafkaConnectSpec {
         }
         violations
             .extend(self.template.iter().flat_map(|template| template.metadata_violations("spec.template")));
+        if let Some(metadata) = &self.inherited_metadata {
+            violations.extend(metadata.violations("spec.inheritedMetadata"));
+        }
         violations
     }
 }

@@ -311,6 +311,9 @@ pub(crate) fn violations(link: &KafkaMirrorLink) -> Vec<Violation> {
     if let Some(template) = &spec.workers.template {
         violations.extend(template.metadata_violations("spec.workers.template"));
     }
+    if let Some(metadata) = &spec.inherited_metadata {
+        violations.extend(metadata.violations("spec.inheritedMetadata"));
+    }
     if let Some(resources) = &spec.workers.resources {
         kafka_cluster::check_resources("spec.workers.resources", resources, &mut violations);
     }

@@ -64,6 +64,28 @@ impl ExtraMetadata {
         violations
     }
 
+    /// The entries that have no violation.
+    #[must_use]
+    pub fn valid_entries(&self) -> Self {
+        let violations = self.violations("");
+        let is_valid = |path: &str| violations.iter().all(|violation| violation.path != path);
+
+        let mut valid = self.clone();
+        valid.labels.retain(|key, _| is_valid(&format!(".labels.{key}")));
+        valid
+            .annotations
+            .retain(|key, _| is_valid(".annotations") && is_valid(&format!(".annotations.{key}")));
+        valid
+    }
+
+    /// The entries without the annotations that bind a PVC or protect it from pruning.
+    #[must_use]
+    pub fn for_pvcs(&self) -> Self {
+        let mut allowed = self.clone();
+        allowed.annotations.retain(|key, _| !OWN_CLAIM_ANNOTATIONS.iter().any(|own| key.starts_with(own)));
+        allowed
+    }
+
     /// Like [`Self::violations`], for the metadata of PVCs.
     pub(crate) fn claim_violations(&self, path: &str) -> Vec<Violation> {
         let is_own = |key: &&String| OWN_CLAIM_ANNOTATIONS.iter().any(|own| key.starts_with(own));

@@ -50,6 +50,11 @@ impl Checks for Ottla {
         let mut topics = Owners::new();
         let mut refusals = Vec::new();
         for (index, resource) in resources.iter().enumerate() {
+            if let Err(verdict) = plan::secret_access::check_declared(resource, resources) {
+                refusals.push((index, at_field(&verdict.message)));
+                continue;
+            }
+
             let violations = match resource {
                 AnyResource::KafkaCluster(cluster) => of_cluster(cluster),
                 AnyResource::KafkaTopic(topic) => {

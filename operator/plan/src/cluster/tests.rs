@@ -30,6 +30,7 @@ mod served;
 mod texts;
 mod upgrades;
 mod volume_attributes;
+mod workloads;
 
 use std::collections::{BTreeMap, BTreeSet};
 

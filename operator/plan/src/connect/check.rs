@@ -83,7 +83,7 @@ impl KafkaConnect {
             );
             Verdict::reconciling(Reason::WorkersRestarting, message)
         });
-        Some((verdict, Some(self.check_deployment(&live.uid, desired))))
+        Some((verdict, Some(self.check_deployment(live, desired))))
     }
 
     /// Unchanged plugins are checked too, because their URLs may have died since the last restart.
@@ -117,7 +117,7 @@ impl KafkaConnect {
         Some(cannot_check(&format!("pod {} is not running ({}): {details}", pod.name(), reason.as_str())))
     }
 
-    fn check_deployment(&self, uid: &str, template: PodTemplateSpec) -> Object {
+    fn check_deployment(&self, live: &Live, template: PodTemplateSpec) -> Object {
         let spec = DeploymentSpec {
             replicas: Some(1),
             selector: match_labels(string_map([(CHECK, self.name.as_str())])),
@@ -126,7 +126,7 @@ impl KafkaConnect {
             template,
             ..Default::default()
         };
-        Deployment { metadata: self.metadata(self.check_id().name, uid), spec: Some(spec), status: None }
+        Deployment { metadata: self.metadata(self.check_id().name, live), spec: Some(spec), status: None }
             .into()
     }
 

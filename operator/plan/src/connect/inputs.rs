@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::{KafkaConnect, Settings};
-use crate::Reason;
 use crate::managed::{Approach, ClusterAvailability, Grants, Verdict};
 use crate::secret_access::{Reader, template_secrets};
-use crate::users::{KafkaUser, Secret};
+use crate::users::{ClusterFacts, KafkaUser, Secret};
+use crate::workload::peers::{Guard, anonymous_listener};
+use crate::{Kind, Reason};
 
 /// What the workers get from other objects.
 #[derive(Clone, Default)]
@@ -21,6 +22,8 @@ pub struct Inputs {
     pub broker_count: usize,
     /// The result of [`KafkaConnect::missing_rights`].
     pub missing_rights: Option<Verdict>,
+    /// The result of [`KafkaConnect::closed_listener`].
+    pub closed_listener: Option<String>,
 }
 
 impl KafkaConnect {
@@ -66,6 +69,21 @@ impl KafkaConnect {
             named.push((Reader::ConnectPod { user }, "spec.template", name));
         }
         named
+    }
+
+    /// The name of the workers' listener, if it has `networkPolicyPeers` to which the operator does not add them.
+    pub fn closed_listener(&self, cluster: &ClusterFacts, grants: &Grants) -> Option<String> {
+        if self.spec.user.is_some() || grants.workloads.is_switched_off(Kind::NetworkPolicy) {
+            return None;
+        }
+
+        let listeners: Vec<_> = cluster.listeners.iter().map(|listener| listener.spec.clone()).collect();
+        let listener = anonymous_listener(&listeners)?;
+        let admitted =
+            Guard::for_connect(listener, &listeners)?.connect_namespaces(self.cluster_namespace(), grants)?;
+
+        let is_closed = listener.network_policy_peers.is_some() && !admitted.contains(&self.namespace);
+        is_closed.then(|| listener.name.clone())
     }
 
     /// The verdict while the cluster is not `Reachable`.

@@ -6,9 +6,11 @@ use k8s_openapi::api::core::v1::Pod;
 
 use super::{CONNECT, KafkaConnect};
 use crate::cluster::{ObjectEvent, PodState, pod_state};
+use crate::managed::Verdict;
 use crate::object::{Object, ObjectExt, PodExt, StatefulSetExt, TypedObject};
 use crate::users::secret::MANAGED_BY;
-use crate::{Kind, NamespacePolicy, ObjectId, Objects};
+use crate::workload::{self, lost_node};
+use crate::{Kind, NamespacePolicy, ObjectId, Objects, Reason};
 
 /// What Kubernetes has of one `KafkaConnect`.
 #[derive(Clone, Default)]
@@ -25,6 +27,8 @@ pub struct Live {
     pub events: Vec<ObjectEvent>,
     /// What the namespace requires of new pods.
     pub policy: NamespacePolicy,
+    /// The result of [`KafkaConnect::workload_settings`].
+    pub settings: workload::Settings,
     /// When they were read.
     pub now: Timestamp,
 }
@@ -48,6 +52,30 @@ impl Live {
     pub(super) fn workers(&self) -> impl Iterator<Item = &Pod> {
         let set = self.stateful_set();
         self.pods.iter().filter(move |pod| set.is_some_and(|set| pod.is_owned_by(set.uid())))
+    }
+
+    /// The objects to delete, because their kind is switched off.
+    pub fn switched_off(&self) -> impl Iterator<Item = &Object> {
+        self.objects
+            .values()
+            .filter(|object| self.owns(object) && self.settings.is_switched_off(object.kind()))
+    }
+
+    /// The workers to delete without their kubelet, because their Kubernetes node is lost. If one still runs, Connect's
+    /// group protocol keeps it and its replacement from being assigned the same task.
+    pub fn lost_workers(&self) -> impl Iterator<Item = &Pod> {
+        self.workers().filter(|pod| lost_node::is_replaceable(pod, self.now))
+    }
+
+    /// The verdict while a worker's Kubernetes node is lost.
+    pub(super) fn lost_node(&self) -> Option<Verdict> {
+        let mut kept = self.workers().filter(|pod| !lost_node::is_replaceable(pod, self.now));
+        if let Some(message) = kept.find_map(|pod| lost_node::stuck_terminating(pod, self.now)) {
+            return Some(Verdict::stalled(Reason::NodeLost, message));
+        }
+
+        let message = lost_node::awaited_replacement(self.workers())?;
+        Some(Verdict::reconciling(Reason::NodeLost, message))
     }
 
     fn desired_count(&self) -> usize {

@@ -2,12 +2,10 @@
 
 use api::{ConnectLogging, ConnectMetrics};
 use aws_lc_rs::hmac;
-use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec, StatefulSetUpdateStrategy};
+use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{PodTemplateSpec, Secret, Service, ServicePort, ServiceSpec};
-use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicySpec};
-use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
+use k8s_openapi::api::networking::v1::NetworkPolicyIngressRule;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
-use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use serde_json::json;
 
 use super::pod::PLUGINS;
@@ -18,10 +16,12 @@ use crate::links::{Files, Runtime};
 use crate::managed::Verdict;
 use crate::object::{
     Object, ObjectExt, StatefulSetExt, StringMap, TypedObject, controller_reference, match_labels, metadata,
-    secret_data, string_map, strings,
+    secret_data, string_map,
 };
 use crate::pod_spec::policy_port;
 use crate::users::secret::MANAGED_BY;
+use crate::workload::peers::CONNECT_WORKERS;
+use crate::workload::{self, UnreadyEviction, Workload};
 use crate::{Kind, ObjectId, Reason};
 
 /// The image of new workers without `spec.image`.
@@ -42,6 +42,15 @@ impl KafkaConnect {
         ids.extend(of_workers.map(|kind| ObjectId::new(kind, self.workers_name())));
         ids.extend(self.possible_secret_names().into_iter().map(|name| ObjectId::new(Kind::Secret, name)));
         ids
+    }
+
+    /// The settings of the workers' objects, given those of the cluster.
+    pub fn workload_settings(&self, of_cluster: &workload::Settings) -> workload::Settings {
+        of_cluster
+            .inherited_in(&self.namespace, self.cluster_namespace())
+            .with_metadata(self.spec.inherited_metadata.as_ref())
+            .with_budget_switch(self.spec.pod_disruption_budget)
+            .with_policy_switch(self.spec.network_policy)
     }
 
     /// The objects to write, in order, and what keeps the spec from being applied. Only the number of existing workers
@@ -68,7 +77,7 @@ impl KafkaConnect {
             };
 
         let kept = live.stateful_set().and_then(StatefulSet::template);
-        let scaled = kept.map(|pod| self.stateful_set(&live.uid, pod.clone()));
+        let scaled = kept.map(|pod| self.stateful_set(live, pod.clone()));
         (scaled.into_iter().chain(check).collect(), Some(verdict))
     }
 
@@ -76,6 +85,7 @@ impl KafkaConnect {
         let secrets = [self.rest_secret(live), self.workers_secret(live)];
         let mut needed = live.objects.iter().filter(|(id, _)| match id.kind {
             Kind::Secret => secrets.contains(&id.name),
+            kind if live.settings.is_switched_off(kind) => false,
             _ => **id != self.check_id(),
         });
         let (id, object) = needed.find(|(_, object)| !live.owns(object) || object.is_terminating())?;
@@ -116,7 +126,7 @@ impl KafkaConnect {
         files.insert(ConnectLogging::LOG4J_1_FILE.to_owned(), logging.log4j_1().into_bytes());
         files.insert(ConnectLogging::LOG4J_2_FILE.to_owned(), logging.log4j_2().into_bytes());
 
-        let of = |name| self.metadata(name, &live.uid);
+        let of = |name| self.metadata(name, live);
         let secret = |name, files: &Files| Secret {
             metadata: of(name),
             data: Some(secret_data(files)),
@@ -129,27 +139,36 @@ impl KafkaConnect {
             publish_not_ready_addresses: Some(true),
             ..self.service()
         };
-        Ok(vec![
+        let mut objects = vec![
             secret(self.rest_secret(live), &rest.0).into(),
             secret(self.workers_secret(live), &files).into(),
             service(self.workers_name(), headless).into(),
             service(self.rest_name(), self.service()).into(),
-            PodDisruptionBudget {
-                metadata: of(self.workers_name()),
-                spec: Some(self.budget()),
-                status: None,
-            }
-            .into(),
-            NetworkPolicy { metadata: of(self.workers_name()), spec: Some(self.network_policy()) }.into(),
-            self.stateful_set(&live.uid, self.current_template(live, self.revision(inputs, &rest), runtime)),
-        ])
+        ];
+
+        let workload = self.workload(live);
+        objects.extend(workload.budget(UnreadyEviction::Always).map(Object::from));
+        objects.extend(workload.network_policy(vec![self.open_ports()]).map(Object::from));
+
+        let mut labelled = self.clone();
+        labelled.spec.template = live.settings.pod_template(self.spec.template.as_ref());
+        let template = labelled.current_template(live, labelled.revision(inputs, &rest), runtime);
+        objects.push(self.stateful_set(live, template));
+        Ok(objects)
     }
 
     /// The key keeps a revision from revealing a password, and changes with the certificates.
     pub(super) fn revision(&self, inputs: &Inputs, rest: &RestFiles) -> String {
         let secrets: Vec<_> = inputs.secrets.values().map(|secret| secret_data(&secret.data)).collect();
-        let spec =
-            api::KafkaConnectSpec { replicas: 0, check_plugins: None, logging: None, ..self.spec.clone() };
+        let spec = api::KafkaConnectSpec {
+            replicas: 0,
+            check_plugins: None,
+            logging: None,
+            inherited_metadata: None,
+            pod_disruption_budget: None,
+            network_policy: None,
+            ..self.spec.clone()
+        };
         let message = json!([spec, self.derived_settings(&inputs.connection), secrets]).to_string();
         let tag =
             hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, rest.password().as_bytes()), message.as_bytes());
@@ -195,23 +214,19 @@ impl KafkaConnect {
         pod
     }
 
-    /// The operator replaces the pods itself: Kubernetes' rolling update ignores the PDB.
-    fn stateful_set(&self, uid: &str, template: PodTemplateSpec) -> Object {
+    fn workload(&self, live: &Live) -> Workload {
+        Workload::new(&live.settings, self.metadata(self.workers_name(), live), self.label_selector())
+    }
+
+    fn stateful_set(&self, live: &Live, template: PodTemplateSpec) -> Object {
         let spec = StatefulSetSpec {
             replicas: Some(self.spec.replicas.into()),
-            selector: self.label_selector(),
             service_name: Some(self.workers_name()),
-            pod_management_policy: Some("Parallel".into()),
-            update_strategy: Some(StatefulSetUpdateStrategy {
-                type_: Some("OnDelete".into()),
-                rolling_update: None,
-            }),
             revision_history_limit: Some(1),
             template,
             ..Default::default()
         };
-        StatefulSet { metadata: self.metadata(self.workers_name(), uid), spec: Some(spec), status: None }
-            .into()
+        self.workload(live).stateful_set(spec).into()
     }
 
     fn service(&self) -> ServiceSpec {
@@ -228,27 +243,13 @@ impl KafkaConnect {
         }
     }
 
-    fn budget(&self) -> PodDisruptionBudgetSpec {
-        PodDisruptionBudgetSpec {
-            max_unavailable: Some(IntOrString::Int(1)),
-            min_available: None,
-            unhealthy_pod_eviction_policy: Some("AlwaysAllow".into()),
-            selector: Some(self.label_selector()),
-        }
-    }
-
     /// Opens the workers' ports where a namespace denies all traffic. The client certificate guards the REST API.
-    fn network_policy(&self) -> NetworkPolicySpec {
+    fn open_ports(&self) -> NetworkPolicyIngressRule {
         let mut ports = vec![policy_port(REST_PORT)];
         if self.spec.exporter().is_some() {
             ports.push(policy_port(ConnectMetrics::PORT));
         }
-        NetworkPolicySpec {
-            pod_selector: Some(self.label_selector()),
-            policy_types: Some(strings(["Ingress"])),
-            ingress: Some(vec![NetworkPolicyIngressRule { from: None, ports: Some(ports) }]),
-            egress: None,
-        }
+        NetworkPolicyIngressRule { from: None, ports: Some(ports) }
     }
 
     /// What follows a pod's name in its host name.
@@ -258,7 +259,7 @@ impl KafkaConnect {
 
     pub(super) fn labels(&self) -> StringMap {
         string_map([
-            ("app.kubernetes.io/name", "ottla-connect"),
+            ("app.kubernetes.io/name", CONNECT_WORKERS),
             ("app.kubernetes.io/instance", &self.name),
             MANAGED_BY,
             (CONNECT, &self.name),
@@ -269,12 +270,14 @@ impl KafkaConnect {
         match_labels(string_map([(CONNECT, self.name.as_str())]))
     }
 
-    pub(super) fn metadata(&self, name: String, uid: &str) -> ObjectMeta {
-        ObjectMeta {
+    pub(super) fn metadata(&self, name: String, live: &Live) -> ObjectMeta {
+        let mut metadata = ObjectMeta {
             namespace: Some(self.namespace.clone()),
-            owner_references: Some(vec![controller_reference("KafkaConnect", &self.name, uid)]),
+            owner_references: Some(vec![controller_reference("KafkaConnect", &self.name, &live.uid)]),
             ..metadata(name, self.labels())
-        }
+        };
+        live.settings.add_metadata(&mut metadata);
+        metadata
     }
 }
 

@@ -40,6 +40,22 @@ impl KafkaConnect {
 
     /// The state of workers whose objects match the spec.
     pub fn verdict(&self, live: &Live, inputs: &Inputs) -> Verdict {
+        if let Some(verdict) = live.lost_node() {
+            return verdict;
+        }
+
+        let mut verdict = self.verdict_on_pods(live, inputs);
+        if let Some(listener) = &inputs.closed_listener {
+            verdict.message += &format!(
+                "; the workers are shut out of listener '{listener}' unless its networkPolicyPeers admit the label {} \
+                 in this namespace",
+                self.selector()
+            );
+        }
+        verdict
+    }
+
+    fn verdict_on_pods(&self, live: &Live, inputs: &Inputs) -> Verdict {
         let Some((current, outdated)) = live.current_and_outdated() else {
             let message = format!("waiting for Kubernetes to update StatefulSet {}", self.workers_name());
             return Verdict::reconciling(Reason::WorkersStarting, message);

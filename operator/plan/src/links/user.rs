@@ -77,6 +77,11 @@ impl LinkUser {
         }
     }
 
+    /// Adds the labels and annotations of its cluster's objects.
+    pub fn inherit(&mut self, settings: &crate::workload::Settings) {
+        settings.add_metadata(&mut self.metadata);
+    }
+
     /// The object as it is applied, without a status.
     pub fn to_json(&self) -> Value {
         json!({"apiVersion": api::API_VERSION, "kind": "KafkaUser", "metadata": self.metadata, "spec": self.spec})

@@ -3,11 +3,11 @@
 use k8s_openapi::api::core::v1::PodTemplateSpec;
 
 use super::{KafkaMirrorLink, WorkerObjects};
+use crate::Reason;
 use crate::managed::Verdict;
 use crate::object::ObjectExt;
 use crate::pod_spec::deployment::{FITTED, customized, pod_template};
 use crate::pod_spec::template::{self, Target};
-use crate::{NamespacePolicy, Reason};
 
 /// The name of the worker's container.
 pub(super) const CONTAINER: &str = "mirror";
@@ -22,9 +22,10 @@ impl WorkerObjects {
 }
 
 impl KafkaMirrorLink {
-    /// The verdict on an invalid `spec.workers.template`. Running workers keep their pod template meanwhile.
+    /// The verdict on an invalid `spec.workers.template` or `spec.inheritedMetadata`. Running workers keep their pod
+    /// template meanwhile.
     pub fn template_problem(&self) -> Option<Verdict> {
-        let template = self.spec.workers.template.as_ref()?;
+        let template = &self.spec.workers.template.clone().unwrap_or_default();
         let target = Target {
             path: "spec.workers",
             resources: self.spec.workers.resources.as_ref(),
@@ -35,13 +36,18 @@ impl KafkaMirrorLink {
         };
         let mut violations = template.metadata_violations("spec.workers.template");
         violations.extend(template::violations(template, &target));
+        if let Some(metadata) = &self.spec.inherited_metadata {
+            violations.extend(metadata.violations("spec.inheritedMetadata"));
+        }
+
         let violations: Vec<String> = violations.iter().map(ToString::to_string).collect();
         (!violations.is_empty()).then(|| Verdict::stalled(Reason::InvalidSpec, violations.join("; ")))
     }
 
-    /// The operator's pod template with the link's, which is valid, and fitted to `policy`.
-    pub(super) fn customized(&self, own: &PodTemplateSpec, policy: &NamespacePolicy) -> PodTemplateSpec {
+    /// The operator's pod template with the link's, which is valid, and fitted to the namespace's policy.
+    pub(super) fn customized(&self, own: &PodTemplateSpec, live: &WorkerObjects) -> PodTemplateSpec {
         let workers = &self.spec.workers;
-        customized(own, workers.template.as_ref(), (CONTAINER, workers.resources.as_ref()), policy)
+        let template = live.settings.pod_template(workers.template.as_ref());
+        customized(own, template.as_ref(), (CONTAINER, workers.resources.as_ref()), &live.policy)
     }
 }

@@ -2,13 +2,14 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use api::kafka_mirror_link::Side;
 use api::mirror_worker::WorkerConfig;
 use aws_lc_rs::hmac;
-use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment};
+use k8s_openapi::api::apps::v1::{Deployment, RollingUpdateDeployment};
 use k8s_openapi::api::core::v1::{
     Container, Pod, PodSpec, PodTemplateSpec, Probe, Secret, Volume, VolumeMount,
 };
-use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicySpec};
+use k8s_openapi::api::networking::v1::NetworkPolicyIngressRule;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta, OwnerReference};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use serde_json::json;
@@ -28,6 +29,8 @@ use crate::pod_spec::{
     secret_source, spread, volume,
 };
 use crate::users::secret::MANAGED_BY;
+use crate::workload::peers::MIRROR_WORKERS;
+use crate::workload::{Settings, Workload, lost_node};
 use crate::{Kind, NamespacePolicy, Reason, pki};
 
 /// The label with the link's name.
@@ -65,6 +68,8 @@ pub struct WorkerObjects {
     pub pods: Vec<Pod>,
     /// What their namespace requires of new pods. It is read only if they [follow it](Self::follow_policy).
     pub policy: NamespacePolicy,
+    /// The result of [`KafkaMirrorLink::workload_settings`].
+    pub settings: Settings,
 }
 
 impl WorkerObjects {
@@ -125,6 +130,17 @@ impl WorkerObjects {
         failing.or_else(refused).map(|message| Verdict::stalled(Reason::WorkersFailing, message))
     }
 
+    /// The verdict while a worker's Kubernetes node is lost.
+    pub fn lost_node(&self, uid: &str) -> Option<Verdict> {
+        let message = lost_node::awaited_replacement(self.current_pods(uid))?;
+        Some(Verdict::reconciling(Reason::NodeLost, message))
+    }
+
+    /// The NetworkPolicy, if it is to be deleted.
+    pub fn switched_off(&self, uid: &str) -> Option<&Object> {
+        self.own(Kind::NetworkPolicy, uid).filter(|policy| self.settings.is_switched_off(policy.kind()))
+    }
+
     /// An operator upgrade restarts no worker. Workers get the new image when they restart anyway, or are failing.
     fn image<'a>(&'a self, uid: &str, wanted_revision: &str, runtime: &Runtime<'a>) -> &'a str {
         let kept = self.own_deployment(uid).filter(|deployment| {
@@ -143,6 +159,22 @@ impl KafkaMirrorLink {
     /// The name of the workers' Deployment, Secret and NetworkPolicy.
     pub fn workers_name(&self) -> String {
         format!("{}-mirror", self.name)
+    }
+
+    /// The settings of the workers' objects. They follow a cluster in the link's namespace before another one, and the
+    /// target before the source. `of_cluster` returns the settings of a side's `KafkaCluster`.
+    pub fn workload_settings(&self, of_cluster: impl Fn(Side) -> Option<Settings>) -> Settings {
+        let clusters = [Side::Target, Side::Source].into_iter().filter_map(|side| {
+            let (namespace, _) = self.cluster_of(side)?;
+            Some((namespace, of_cluster(side)?))
+        });
+        let nearest = clusters.min_by_key(|(namespace, _)| *namespace != self.namespace);
+
+        nearest
+            .map(|(namespace, settings)| settings.inherited_in(&self.namespace, namespace))
+            .unwrap_or_default()
+            .with_metadata(self.spec.inherited_metadata.as_ref())
+            .with_policy_switch(self.spec.network_policy)
     }
 
     pub(super) fn owner_reference(&self, uid: &str) -> OwnerReference {
@@ -166,8 +198,11 @@ impl KafkaMirrorLink {
         [source, target]: [Connection; 2],
         live: &WorkerObjects,
         runtime: &Runtime<'_>,
-    ) -> Result<[Object; 3], Verdict> {
+    ) -> Result<Vec<Object>, Verdict> {
         for kind in [Kind::Secret, Kind::NetworkPolicy, Kind::Deployment] {
+            if live.settings.is_switched_off(kind) {
+                continue;
+            }
             let Some(other) = live.get(kind).filter(|_| live.own(kind, uid).is_none()) else { continue };
             let object = format!("{} {}", kind.name(), self.workers_name());
             return Err(match other.owners().iter().any(|owner| owner.kind == "KafkaMirrorLink") {
@@ -200,57 +235,36 @@ impl KafkaMirrorLink {
             None => {
                 let spec = self.pod(live.image(uid, &config.revision, runtime), runtime.image_pull_secrets);
                 let metadata = ObjectMeta { labels: Some(self.labels()), ..Default::default() };
-                self.customized(&PodTemplateSpec { metadata: Some(metadata), spec: Some(spec) }, &live.policy)
+                self.customized(&PodTemplateSpec { metadata: Some(metadata), spec: Some(spec) }, live)
             }
         };
         let annotations = pod.metadata.get_or_insert_default().annotations.get_or_insert_default();
         annotations.insert(REVISION.into(), config.revision);
-        Ok([
-            self.workers_secret(uid, &files),
-            self.network_policy(uid).into(),
-            self.deployment(uid, pod).into(),
-        ])
-    }
 
-    /// The workers' Secret with these files. The operator may not delete Secrets, so it empties this one instead.
-    pub fn workers_secret(&self, uid: &str, files: &Files) -> Object {
-        Secret { metadata: self.metadata(uid), data: Some(secret_data(files)), ..Default::default() }.into()
-    }
-
-    fn network_policy(&self, uid: &str) -> NetworkPolicy {
-        let rule = NetworkPolicyIngressRule { from: None, ports: Some(vec![policy_port(HTTP_PORT)]) };
-        let spec = NetworkPolicySpec {
-            pod_selector: Some(self.selector()),
-            policy_types: Some(strings(["Ingress"])),
-            ingress: Some(vec![rule]),
-            egress: None,
-        };
-        NetworkPolicy { metadata: self.metadata(uid), spec: Some(spec) }
-    }
-
-    fn deployment(&self, uid: &str, template: PodTemplateSpec) -> Deployment {
+        let workload = Workload::new(&live.settings, self.metadata(uid), self.selector());
+        let open_port = NetworkPolicyIngressRule { from: None, ports: Some(vec![policy_port(HTTP_PORT)]) };
         // Workers with an old file or old credentials stop whether or not the new ones become ready.
         let rolling_update = RollingUpdateDeployment {
             max_unavailable: Some(IntOrString::String("100%".into())),
             max_surge: Some(IntOrString::Int(0)),
         };
-        let spec = DeploymentSpec {
-            replicas: Some(self.spec.workers.replicas.into()),
-            selector: self.selector(),
-            revision_history_limit: Some(1),
-            strategy: Some(DeploymentStrategy {
-                type_: Some("RollingUpdate".into()),
-                rolling_update: Some(rolling_update),
-            }),
-            template,
-            ..Default::default()
-        };
-        Deployment { metadata: self.metadata(uid), spec: Some(spec), status: None }
+
+        let mut objects = vec![self.workers_secret(uid, &files, &live.settings)];
+        objects.extend(workload.network_policy(vec![open_port]).map(Object::from));
+        objects.push(workload.deployment(self.spec.workers.replicas, rolling_update, pod).into());
+        Ok(objects)
+    }
+
+    /// The workers' Secret with these files. The operator may not delete Secrets, so it empties this one instead.
+    pub fn workers_secret(&self, uid: &str, files: &Files, settings: &Settings) -> Object {
+        let mut metadata = self.metadata(uid);
+        settings.add_metadata(&mut metadata);
+        Secret { metadata, data: Some(secret_data(files)), ..Default::default() }.into()
     }
 
     fn labels(&self) -> StringMap {
         string_map([
-            ("app.kubernetes.io/name", "ottla-mirror"),
+            ("app.kubernetes.io/name", MIRROR_WORKERS),
             ("app.kubernetes.io/instance", &self.name),
             MANAGED_BY,
             (LINK, &self.name),

@@ -167,12 +167,17 @@ impl KafkaTopic {
             return Approach::Report(denial);
         }
         let first = rivals
-            .filter(|rival| rival.has_finalizer || !rival.is_deleting)
+            .filter(|rival| rival.has_finalizer || !rival.is_deleting && !rival.is_refused_as_harmful())
             .min_by_key(|rival| rival.precedence());
         match first.filter(|rival| rival.precedence() < self.precedence()) {
             Some(rival) => Approach::Report(self.taken_by(rival)),
             None => self.approach_cluster(cluster),
         }
+    }
+
+    /// Whether its topic holds state, and was protected from it. It must not keep the topic from the owner's resource.
+    fn is_refused_as_harmful(&self) -> bool {
+        self.status.conditions.iter().any(|condition| condition.reason == Reason::TopicProtected.as_str())
     }
 
     fn approach_deletion(

@@ -8,7 +8,7 @@ use super::{Facts, KafkaUser, RENEW_CREDENTIALS, UserListener, account};
 use crate::Reason;
 use crate::managed::{ResourceEvent, Verdict};
 use crate::pki::{self, CertificateInfo, CertifiedKey, PkiError, Usage};
-use crate::secret_access::Reader;
+use crate::secret_access::{PASSWORD_FIELD, Reader};
 
 const VALIDITY_DAYS: u16 = 365;
 const RENEWAL_DAYS: u16 = 30;
@@ -46,7 +46,8 @@ impl KafkaUser {
     ) -> Result<Credentials, Verdict> {
         let live = facts.secret.filter(|secret| secret.owners.iter().any(|uid| uid == facts.uid));
         let live = live.or_else(|| self.restored_secret(facts));
-        let mut wanted = Secret::blank(self, live);
+        let inherited = facts.grants.workloads.inherited_in(&self.namespace, self.cluster_namespace());
+        let mut wanted = Secret::blank(self, live, inherited.metadata());
         if live.is_some_and(|live| live.owners.is_empty()) {
             wanted.owners.push(facts.uid.to_owned());
         }
@@ -305,7 +306,7 @@ fn is_usable(password: &str) -> bool {
 /// The operator copies a password into a Secret that the user's applications read, so it must not be a key.
 fn given_password<'a>(source: &SecretKeyRef, facts: &Facts<'a>) -> Result<&'a str, Verdict> {
     let SecretKeyRef { name, key } = source;
-    let field = "spec.authentication.password.valueFrom.secretKeyRef";
+    let field = PASSWORD_FIELD;
     facts.secret_rules.check(Reader::Password { key }, field, name, facts.password_secret)?;
 
     let Some(secret) = facts.password_secret.filter(|secret| secret.data.contains_key(key)) else {

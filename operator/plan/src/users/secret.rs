@@ -131,7 +131,7 @@ impl Secret {
     }
 
     /// What the Secret of `user` starts from: the user's metadata, and of `live` what other clients have added.
-    pub(super) fn blank(user: &KafkaUser, live: Option<&Secret>) -> Self {
+    pub(super) fn blank(user: &KafkaUser, live: Option<&Secret>, inherited: &api::ExtraMetadata) -> Self {
         let mut secret = live.cloned().unwrap_or_default();
         // Another client may have added the URL of a registry that the operator does not run.
         let mut lines = secret.text(CLIENT_PROPERTIES).unwrap_or_default().lines();
@@ -145,19 +145,20 @@ impl Secret {
         secret
             .annotations
             .retain(|key, _| key != FORCE_RENEW && annotations.split(',').all(|old| old != key));
+
+        let mut extra = inherited.clone();
         if let Some(template) = user.spec.secret_metadata() {
-            secret.labels.extend(template.labels.clone());
-            secret.annotations.extend(template.annotations.clone());
-            for (name, entries) in
-                [(TEMPLATE_LABELS, &template.labels), (TEMPLATE_ANNOTATIONS, &template.annotations)]
-            {
-                if !entries.is_empty() {
-                    secret
-                        .annotations
-                        .insert(name.to_owned(), entries.keys().cloned().collect::<Vec<_>>().join(","));
-                }
+            extra.labels.extend(template.labels.clone());
+            extra.annotations.extend(template.annotations.clone());
+        }
+        secret.labels.extend(extra.labels.clone());
+        secret.annotations.extend(extra.annotations.clone());
+        for (name, entries) in [(TEMPLATE_LABELS, extra.labels), (TEMPLATE_ANNOTATIONS, extra.annotations)] {
+            if !entries.is_empty() {
+                secret.annotations.insert(name.to_owned(), Vec::from_iter(entries.into_keys()).join(","));
             }
         }
+
         secret.labels.insert(MANAGED_BY.0.to_owned(), MANAGED_BY.1.to_owned());
         secret.annotations.extend(user.request.clone().map(|value| (RENEW_CREDENTIALS.to_owned(), value)));
         secret

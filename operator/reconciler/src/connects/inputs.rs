@@ -43,6 +43,7 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
             (principal, connect.user_connection(&secret)?)
         }
     };
+    inputs.closed_listener = connect.closed_listener(&cluster.users, &cluster.grants);
     inputs.secrets = listed_secrets(context, connect).await?;
     if cluster.users.enforces_acls && !cluster.grants.super_users.contains(&principal) {
         let checked = env::timeout(

@@ -31,6 +31,14 @@ pub(super) async fn update<E: Env>(
         image_pull_secrets: &options.image_pull_secrets,
     };
     let api = |kind| objects(context, &resource.key.namespace, &of_kind(kind));
+
+    for pod in live.lost_workers() {
+        replace(context, resource, pod).await?;
+    }
+    for object in live.switched_off() {
+        delete(&api(object.kind()), object.meta()).await?;
+    }
+
     let (desired, problem) = resource.object.desired(&live, inputs, &runtime);
     for object in &desired {
         let written = enforce(&api(object.kind()), object, live.objects.get(&object.id())).await?;
@@ -73,10 +81,33 @@ async fn observe<E: Env>(context: &Context<E>, resource: &Resource) -> kube::Res
     let (uid, objects) = (resource.uid.clone(), found.into_iter().flatten().collect());
     let mut live =
         Live { uid, objects, pods: workers.items, policy, now: context.timestamp(), ..Live::default() };
+    live.settings = connect.workload_settings(&context.clusters.workload_settings(&resource.cluster()));
     if live.objects.contains_key(&connect.check_id()) {
         live.check_pods = pods.list(&ListParams::default().labels(&connect.check_selector())).await?.items;
     }
     Ok(Live { events: events_about(context, &resource.key, live.event_subjects()).await, ..live })
+}
+
+/// Deletes a pod without waiting for its kubelet, so that the StatefulSet creates it again.
+async fn replace<E: Env>(context: &Context<E>, resource: &Resource, pod: &Pod) -> kube::Result<()> {
+    let preconditions = Preconditions { uid: pod.metadata.uid.clone(), resource_version: None };
+    let params = DeleteParams::default().grace_period(0).preconditions(preconditions);
+    let pods: Api<Pod> = Api::namespaced(context.kube.clone(), &resource.key.namespace);
+    match pods.delete(pod.name(), &params).await {
+        Ok(_) => {}
+        Err(kube::Error::Api(status)) if status.code == 404 => return Ok(()),
+        Err(error) => return Err(error),
+    }
+
+    let node = pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()).unwrap_or_default();
+    let note = format!(
+        "replaced worker pod {}, because Kubernetes node {node} has not confirmed its termination",
+        pod.name()
+    );
+    tracing::info!(%resource, "{note}");
+    publish_event(context, resource, &ResourceEvent { is_warning: true, reason: Reason::NodeLost, note })
+        .await;
+    Ok(())
 }
 
 /// Returns why the restart waits, if it does.

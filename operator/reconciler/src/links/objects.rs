@@ -62,6 +62,9 @@ pub(super) async fn observe<E: Env>(
     )?;
     let mut live =
         WorkerObjects { secret, network_policy, deployment, pods: pods.items, ..WorkerObjects::default() };
+    live.settings = resource.object.workload_settings(|side| {
+        super::sides::cluster(context, resource, side).map(|cluster| cluster.grants.workloads.clone())
+    });
     if live.follow_policy(&resource.uid) {
         live.policy = crate::namespace_policy::read(context, namespace).await?;
     }
@@ -84,6 +87,10 @@ pub(super) async fn run_workers<E: Env>(
             deployment = Some(written);
         }
     }
+
+    if let Some(object) = live.switched_off(&resource.uid) {
+        delete(&objects(context, &resource.key.namespace, &of_kind(object.kind())), object.meta()).await?;
+    }
     Ok(deployment)
 }
 
@@ -99,7 +106,7 @@ pub(super) async fn stop_workers<E: Env>(
         tracing::info!(%resource, "stopped the workers of a link");
     }
     if let Some(secret) = live.own(Kind::Secret, &resource.uid) {
-        let emptied = resource.object.workers_secret(&resource.uid, &Files::new());
+        let emptied = resource.object.workers_secret(&resource.uid, &Files::new(), &live.settings);
         enforce(&api(Kind::Secret), &emptied, Some(secret)).await?;
     }
     Ok(())

@@ -90,7 +90,10 @@ pub(super) async fn set_user<E: Env>(
     let json = visible(get(&users, &link.user_name(&resource.uid, side)).await)?;
     let live = json.as_ref().map(LinkUser::from_json);
     Ok(match (link.user_step(&resource.uid, side, wanted, live.as_ref()), live) {
-        (UserStep::Apply(user), _) => {
+        (UserStep::Apply(mut user), _) => {
+            if let Some(cluster) = cluster(context, resource, side) {
+                user.inherit(&cluster.grants.workloads);
+            }
             Ok(Some(LinkUser::from_json(&enforce(&users, &user.to_json(), json.as_ref()).await?)))
         }
         (UserStep::Delete, Some(live)) => {

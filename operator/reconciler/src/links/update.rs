@@ -214,7 +214,11 @@ async fn run<E: Env>(
     match planned {
         Ok((wanted, pending)) => {
             live.deployment = objects::run_workers(context, resource, &wanted, live).await?;
-            Ok(link.template_problem().or_else(|| live.problem(uid)).or(pending))
+            Ok(link
+                .template_problem()
+                .or_else(|| live.problem(uid))
+                .or_else(|| live.lost_node(uid))
+                .or(pending))
         }
         Err(verdict) => {
             objects::stop_workers(context, resource, live).await?;

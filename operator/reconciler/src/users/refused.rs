@@ -84,6 +84,7 @@ async fn write<E: Env>(
         added.push(revoked(report).all(|certificate| refused.add(&principal, tenant, certificate)));
     }
     let field_manager = Some(FIELD_MANAGER.to_owned());
+    let settings = context.clusters.workload_settings(cluster);
     match live {
         Some(live) if list(Some(&live)) == refused.text() => {}
         Some(live) => {
@@ -91,14 +92,15 @@ async fn write<E: Env>(
             let patch =
                 json!({"metadata": {"resourceVersion": version}, "data": {REFUSED_SERIALS: refused.text()}});
             let params = PatchParams { field_manager, ..PatchParams::default() };
-            api.patch(&name, &params, &Patch::Merge(patch)).await?;
+            api.patch(&name, &params, &Patch::Merge(settings.patch_with_metadata(patch))).await?;
         }
         None => {
-            let created = ConfigMap {
+            let mut created = ConfigMap {
                 metadata: ObjectMeta { name: Some(name), ..ObjectMeta::default() },
                 data: Some([(REFUSED_SERIALS.to_owned(), refused.text().to_owned())].into()),
                 ..ConfigMap::default()
             };
+            settings.add_metadata(&mut created.metadata);
             api.create(&PostParams { field_manager, ..PostParams::default() }, &created).await?;
         }
     }

@@ -85,7 +85,9 @@ impl Sealer {
         let (Some(key), Some(first)) = (&self.0, revoked.first()) else { return };
         let cluster = first.resource.cluster();
         let uids: Vec<&str> = revoked.iter().map(|report| report.resource.uid.as_str()).collect();
-        let (name, patch) = (SealKey::secret_name(&cluster.name), Patch::Merge(key.invalidation(&uids)));
+        let name = SealKey::secret_name(&cluster.name);
+        let settings = context.clusters.workload_settings(&cluster);
+        let patch = Patch::Merge(settings.patch_with_metadata(key.invalidation(&uids)));
         let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
         let secrets = secrets::api(context, &cluster.namespace);
         let Err(error) = secrets.patch(&name, &params, &patch).await else { return };
@@ -111,7 +113,8 @@ async fn read_or_create<E: Env>(context: &Context<E>, cluster: &Key) -> anyhow::
     if let Some(key) = read(context, cluster).await? {
         return Ok(key);
     }
-    let secret = SealKey::new_secret(&cluster.name)?;
+    let mut secret = SealKey::new_secret(&cluster.name)?;
+    context.clusters.workload_settings(cluster).add_metadata(&mut secret.metadata);
     let key = SealKey::from_secret(&secret.clone().into()).context("the new Secret has no key")?;
     let params = PostParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PostParams::default() };
     let secrets = secrets::api(context, &cluster.namespace);

@@ -6,26 +6,23 @@
 //! has a single PDB.
 
 use api::{KafkaCluster, Role};
-use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
-use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use crate::cluster::Facts;
 use crate::cluster::live::registry;
 use crate::cluster::names::{Names, SERVES_CLIENTS, broker_selector, cluster_selector, labels};
 use crate::object::{ObjectExt, match_labels, metadata};
+use crate::workload::{Settings, UnreadyEviction, Workload};
 use crate::{Kind, ObjectId};
 
 /// The PDBs that the cluster should have.
 pub(in crate::cluster) fn budgets(facts: &Facts) -> Vec<PodDisruptionBudget> {
     let cluster = &facts.cluster;
-    if !cluster.spec.has_budgets() {
-        return Vec::new();
-    }
     let (main, controllers) = ids(cluster);
     let shared = budget(cluster, &main, cluster.node_count(), all_pods(cluster));
     if !has_separate_roles(cluster) {
-        return vec![shared];
+        return Vec::from_iter(shared);
     }
     let no_broker = LabelSelectorRequirement {
         key: SERVES_CLIENTS.into(),
@@ -39,7 +36,8 @@ pub(in crate::cluster) fn budgets(facts: &Facts) -> Vec<PodDisruptionBudget> {
         true => budget(cluster, &main, cluster.broker_count(), match_labels(broker_selector(cluster))),
         false => shared,
     };
-    vec![first, budget(cluster, &controllers, cluster.node_count() - cluster.broker_count(), no_brokers)]
+    let second = budget(cluster, &controllers, cluster.node_count() - cluster.broker_count(), no_brokers);
+    first.into_iter().chain(second).collect()
 }
 
 /// The PDBs to delete. A disabled registry deletes its own.
@@ -87,13 +85,8 @@ fn budget(
     id: &ObjectId,
     pod_count: u32,
     selector: LabelSelector,
-) -> PodDisruptionBudget {
-    let unhealthy = if pod_count > 1 { "IfHealthyBudget" } else { "AlwaysAllow" };
-    let spec = PodDisruptionBudgetSpec {
-        max_unavailable: Some(IntOrString::Int(1)),
-        min_available: None,
-        unhealthy_pod_eviction_policy: Some(unhealthy.into()),
-        selector: Some(selector),
-    };
-    PodDisruptionBudget { metadata: metadata(&id.name, labels(cluster)), spec: Some(spec), status: None }
+) -> Option<PodDisruptionBudget> {
+    let unready = if pod_count > 1 { UnreadyEviction::IfOthersAreReady } else { UnreadyEviction::Always };
+    let settings = Settings::for_cluster(&cluster.spec);
+    Workload::new(&settings, metadata(&id.name, labels(cluster)), selector).budget(unready)
 }

@@ -16,6 +16,7 @@ use crate::cluster::Facts;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::names::{CLUSTER, Names, node_ids};
 use crate::object::{Object, ObjectExt, Patch, StringMap};
+use crate::workload::{Settings, add_missing};
 
 /// On a PVC: the [`Keys`] that came from `storage.metadata`.
 const KEYS: &str = "ottla.dev/extra-metadata";
@@ -34,13 +35,13 @@ pub(in crate::cluster) fn apply(cluster: &KafkaCluster, objects: &mut [Object]) 
             Kind::ServiceAccount => cluster.spec.service_account.clone(),
             _ => None,
         };
-        add(object.meta_mut(), extra.unwrap_or_default());
+        add_missing(object.meta_mut(), &extra.unwrap_or_default());
     }
 }
 
 /// Adds `storage.metadata` to the PVC template of a new StatefulSet, for provisioners that read it only at creation.
-pub(in crate::cluster) fn apply_to_pvc(pool: &Pool, metadata: &mut ObjectMeta) {
-    add(metadata, of_pvcs(pool));
+pub(in crate::cluster) fn apply_to_pvc(cluster: &KafkaCluster, pool: &Pool, metadata: &mut ObjectMeta) {
+    add_missing(metadata, &of_pvcs(cluster, pool));
 }
 
 /// The patches that give the existing PVCs their pool's `storage.metadata`.
@@ -49,7 +50,7 @@ pub(in crate::cluster) fn pvc_changes(facts: &Facts) -> Vec<ObjectChange> {
     // A pool that is being removed has no metadata in the spec any more, and its PVCs keep theirs.
     for pool in cluster.spec.pools.iter().filter(|pool| !cluster.spec.paused && facts.running(pool).is_some())
     {
-        let wanted = of_pvcs(pool);
+        let wanted = of_pvcs(cluster, pool);
         let staying = node_ids(pool).filter(|id| !facts.leaving.contains(id));
         for id in staying.flat_map(|node_id| Names(cluster).pvcs(pool, node_id)) {
             let pvc = facts.own_as::<PersistentVolumeClaim>(&id);
@@ -70,9 +71,10 @@ pub(in crate::cluster) fn pvc_changes(facts: &Facts) -> Vec<ObjectChange> {
     changes
 }
 
-/// The pool's `storage.metadata`, with the record of its keys.
-fn of_pvcs(pool: &Pool) -> ExtraMetadata {
-    let mut extra = pool.storage.metadata.clone().unwrap_or_default();
+/// The inherited metadata and the pool's `storage.metadata`, with the record of their keys.
+fn of_pvcs(cluster: &KafkaCluster, pool: &Pool) -> ExtraMetadata {
+    let inherited = Settings::for_cluster(&cluster.spec).metadata().for_pvcs();
+    let mut extra = inherited.overridden_by(pool.storage.metadata.as_ref());
     if extra != ExtraMetadata::default() {
         let [labels, annotations] =
             [&extra.labels, &extra.annotations].map(|map| map.keys().cloned().collect());
@@ -90,14 +92,4 @@ fn difference(
     let keys = before.into_iter().chain(wanted.keys().cloned());
     let differing = keys.filter(|key| live.and_then(|live| live.get(key)) != wanted.get(key));
     differing.map(|key| (key.clone(), wanted.get(&key).cloned())).collect()
-}
-
-fn add(metadata: &mut ObjectMeta, extra: ExtraMetadata) {
-    for (map, entries) in
-        [(&mut metadata.labels, extra.labels), (&mut metadata.annotations, extra.annotations)]
-    {
-        for (key, value) in entries {
-            map.get_or_insert_default().entry(key).or_insert(value);
-        }
-    }
 }

@@ -15,6 +15,7 @@ use crate::cluster::own_pods::node::{START_SECONDS_MAX, pod_spec};
 use crate::object::string_map;
 use crate::pod_spec::resources;
 use crate::pod_spec::template::checksums;
+use crate::workload::Settings;
 
 /// The same if it may have to wait for its rack. A shorter limit would put the container into an ever longer backoff.
 const RACK_SECONDS_MAX: i32 = 3600;
@@ -24,6 +25,9 @@ const FENCE_SECONDS_MAX: i32 = i32::MAX;
 /// The template of the pool's StatefulSet.
 pub(in crate::cluster) fn pod_template(facts: &Facts, pool: &Pool, placement: &Placement) -> PodTemplateSpec {
     let (cluster, image) = (&facts.cluster, facts.image());
+    let template = Settings::for_cluster(&cluster.spec).pod_template(pool.template.as_ref());
+    let pool = &Pool { template, ..pool.clone() };
+
     let mut effective = cluster.clone();
     effective.spec.restore = restore::for_pods(facts);
     let mut node_spec = NodeSpec::of_pool(&effective, pool);

@@ -2,31 +2,19 @@
 
 pub(in crate::cluster) mod pod;
 
-use api::{ClusterState, KafkaCluster, SchemaRegistry};
-use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment};
-use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use api::{ClusterState, SchemaRegistry};
+use k8s_openapi::api::apps::v1::{Deployment, RollingUpdateDeployment};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
-use super::exposure::registry::{meta, network_policy, service};
+use super::exposure::registry::{network_policy, service, workload};
 use crate::cluster::Facts;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::live::listeners::Files;
-use crate::cluster::live::registry::{Security, active_pods, awaited, id, selector};
+use crate::cluster::live::registry::{Security, active_pods, awaited, id};
 use crate::cluster::names::{Names, RESTART};
-use crate::object::{Object, ObjectExt, Patch, match_labels};
+use crate::object::{Object, ObjectExt, Patch};
+use crate::workload::UnreadyEviction;
 use crate::{Kind, ObjectId};
-
-/// Lets one pod be evicted at a time. The pods have no state, so an unready one never blocks a drain.
-pub(super) fn budget(cluster: &KafkaCluster) -> PodDisruptionBudget {
-    let spec = PodDisruptionBudgetSpec {
-        max_unavailable: Some(IntOrString::Int(1)),
-        min_available: None,
-        unhealthy_pod_eviction_policy: Some("AlwaysAllow".into()),
-        selector: Some(match_labels(selector(cluster))),
-    };
-    PodDisruptionBudget { metadata: meta(cluster), spec: Some(spec), status: None }
-}
 
 pub(super) fn deployment(facts: &Facts, registry: &SchemaRegistry) -> Deployment {
     let cluster = &facts.cluster;
@@ -43,23 +31,14 @@ pub(super) fn deployment(facts: &Facts, registry: &SchemaRegistry) -> Deployment
         max_unavailable: Some(max_unavailable),
         max_surge: Some(IntOrString::Int(1)),
     };
-    let spec = DeploymentSpec {
-        replicas: Some(if cluster.spec.state == ClusterState::Stopped {
-            0
-        } else {
-            registry.replicas.into()
-        }),
-        selector: match_labels(selector(cluster)),
-        revision_history_limit: Some(1),
-        strategy: Some(DeploymentStrategy {
-            type_: Some("RollingUpdate".into()),
-            rolling_update: Some(rolling_update),
-        }),
-        template: pod::template(facts, registry),
-        ..Default::default()
-    };
-    let annotations = pod::restart(facts).map(|value| [(RESTART.to_owned(), value)].into());
-    Deployment { metadata: ObjectMeta { annotations, ..meta(cluster) }, spec: Some(spec), status: None }
+
+    let replicas = if cluster.spec.state == ClusterState::Stopped { 0 } else { registry.replicas };
+    let mut deployment =
+        workload(cluster).deployment(replicas, rolling_update, pod::template(facts, registry));
+    if let Some(request) = pod::restart(facts) {
+        deployment.metadata.annotations.get_or_insert_default().insert(RESTART.to_owned(), request);
+    }
+    deployment
 }
 
 /// The registry's objects, as far as they can be built.
@@ -68,7 +47,7 @@ pub(super) fn desired(facts: &Facts) -> Vec<Object> {
     let Some(registry) = cluster.spec.enabled_registry() else { return Vec::new() };
     let mut all = vec![service(facts, registry)];
     all.extend(network_policy(facts, registry).map(Object::from));
-    all.extend(cluster.spec.has_budgets().then(|| budget(cluster).into()));
+    all.extend(workload(cluster).budget(UnreadyEviction::Always).map(Object::from));
     // Another owner's Service would get the passwords of the registry's users.
     if facts.own(&id(cluster, Kind::Service)).is_some() && awaited(facts).is_none() {
         all.push(deployment(facts, registry).into());

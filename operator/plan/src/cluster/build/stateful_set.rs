@@ -1,9 +1,7 @@
 //! A pool's StatefulSet. See [`super::pod_template`] for its pods.
 
 use api::{ClusterState, KafkaCluster, Pool, Role};
-use k8s_openapi::api::apps::v1::{
-    StatefulSet, StatefulSetOrdinals, StatefulSetSpec, StatefulSetUpdateStrategy,
-};
+use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetOrdinals, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{
     PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements,
 };
@@ -27,6 +25,7 @@ use crate::object::{
     Object, ObjectExt, StatefulSetExt, TypedObject, match_labels, metadata, string_map, strings,
 };
 use crate::pod_spec::quantities;
+use crate::workload::{Settings, Workload};
 use crate::{Kind, ObjectId};
 
 /// The StatefulSet of a pool; `None` until all node ports are allocated, and while a conflict prevents its creation.
@@ -55,19 +54,16 @@ pub(in crate::cluster) fn stateful_set(
     let spec = StatefulSetSpec {
         service_name: Some(names.pods()),
         replicas,
-        pod_management_policy: Some("Parallel".into()),
-        update_strategy: Some(StatefulSetUpdateStrategy {
-            type_: Some("OnDelete".into()),
-            rolling_update: None,
-        }),
         ordinals: Some(StatefulSetOrdinals { start: Some(pool.first_node_id) }),
         persistent_volume_claim_retention_policy: Some(retention()),
-        selector: match_labels(pool_selector(cluster, pool)),
         template: pod_template(facts, pool, &placement(facts, pool, identity)?),
         volume_claim_templates: Some(pvcs.collect()),
         ..Default::default()
     };
-    Some(StatefulSet { metadata: metadata(name, pool_labels(cluster, pool)), spec: Some(spec), status: None })
+
+    let settings = Settings::for_cluster(&cluster.spec);
+    let selector = match_labels(pool_selector(cluster, pool));
+    Some(Workload::new(&settings, metadata(name, pool_labels(cluster, pool)), selector).stateful_set(spec))
 }
 
 /// A live StatefulSet that would delete its PVCs, changed only in that it retains them; `None` if it already does.
@@ -196,7 +192,7 @@ fn claim_template(
         annotations: Some(annotations),
         ..metadata(volume_name(volume), pool_labels(cluster, pool))
     };
-    extra_metadata::apply_to_pvc(pool, &mut metadata);
+    extra_metadata::apply_to_pvc(cluster, pool, &mut metadata);
     PersistentVolumeClaim { metadata, spec: Some(spec), status: None }
 }
 

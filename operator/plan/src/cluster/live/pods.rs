@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use api::{KafkaClusterStatus, Role};
-use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, ResourceRequirements};
 use render::Address;
 use serde::{Deserialize, Serialize};
@@ -14,6 +13,7 @@ use super::ownership::is_of_set;
 use crate::cluster::Facts;
 use crate::cluster::names::{BROKER, CONTROLLER_PORT, Names, REPLICATION_PORT, broker_pools, node_ids};
 use crate::object::{ObjectExt, PodExt, TypedObject, termination_messages};
+use crate::workload::lost_node;
 use crate::{Kind, ObjectId};
 
 /// A broker that the operator can connect to.
@@ -130,19 +130,8 @@ const FAILURES: [&str; 7] = [
 
 /// The status message for a pod that is stuck terminating, if it is.
 pub(in crate::cluster) fn stuck_terminating(facts: &Facts, name: &str) -> Option<String> {
-    /// How long after the grace period the kubelet may take to confirm the termination.
-    const TERMINATION_TIMEOUT: SignedDuration = SignedDuration::from_secs(60);
-    let pod = find(facts, name)?;
-    let due = pod.metadata.deletion_timestamp.as_ref()?.0;
-    let now: Timestamp = facts.now.parse().ok()?;
-    (now.duration_since(due) > TERMINATION_TIMEOUT).then(|| {
-        format!(
-            "pod {name} should have terminated at {due}, but Kubernetes node {} has not confirmed it: if that node is \
-            permanently lost, run kubectl delete pod {name} --force --grace-period=0; if its volume is lost too, \
-            see docs/operations/replace-a-volume.md",
-            pod.node_name().unwrap_or_default()
-        )
-    })
+    let message = lost_node::stuck_terminating(find(facts, name)?, facts.now.parse().ok()?)?;
+    Some(format!("{message}; if its volume is lost too, see docs/operations/replace-a-volume.md"))
 }
 
 pub(in crate::cluster) fn is_ready(pod: &Pod) -> bool {
@@ -185,6 +174,10 @@ pub(crate) fn state(pod: &Pod) -> PodState {
     }
     if pod.condition("Ready", "True").is_some() {
         return PodState::Ready;
+    }
+    if lost_node::has_unready_node(pod) {
+        let node = pod.node_name().unwrap_or_default();
+        return PodState::Starting(format!("its Kubernetes node {node} is not ready"));
     }
     if let Some(scheduled) = pod.condition("PodScheduled", "False") {
         let reason = match scheduled.reason.as_deref().unwrap_or_default() {

@@ -14,6 +14,7 @@ use crate::cluster::{Facts, Problem};
 use crate::object::ObjectExt;
 use crate::pod_spec::deployment::pod_template;
 use crate::users::UserRegistry;
+use crate::workload::lost_node;
 use crate::{Kind, Reason, pki};
 
 /// The type of the registry's condition.
@@ -73,6 +74,10 @@ pub(in crate::cluster) fn problem(facts: &Facts) -> Option<Problem> {
              paused, held or blocked"
         ));
     }
+    if let Some(message) = lost_node::awaited_replacement(active_pods(facts).map(|(_, pod)| pod)) {
+        return Some(Problem::transient(Reason::NodeLost, message));
+    }
+
     failure(facts)
         .or_else(|| {
             let ready = current_pods(facts).filter(|pod| pods::is_ready(pod)).count();

@@ -39,7 +39,7 @@ fn objects(
     let target = access(&link, Side::Target, OPEN, "")?.connection(None).unwrap();
     let wanted =
         link.worker_objects(UID, [external(&link, Some(login(password)))?, target], live, runtime)?;
-    let [secret, network_policy, deployment] = wanted.map(Some);
+    let [secret, network_policy, deployment] = <[Object; 3]>::try_from(wanted).unwrap().map(Some);
     Ok(WorkerObjects { secret, network_policy, deployment, ..WorkerObjects::default() })
 }
 

@@ -193,7 +193,7 @@ fn the_template_changes_only_its_own_labels_and_annotations() {
 
 #[test]
 fn a_new_secret_has_exactly_these_fields() {
-    let mut wanted = Secret::blank(&user("shop", "app", ""), None);
+    let mut wanted = Secret::blank(&user("shop", "app", ""), None, &Default::default());
     wanted.set("password", "pencil");
     let owner = json!({"apiVersion": api::API_VERSION, "kind": "KafkaUser", "name": "app", "uid": UID, "controller": true});
     let expected = json!({

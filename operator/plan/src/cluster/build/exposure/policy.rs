@@ -1,9 +1,7 @@
 //! A cluster's NetworkPolicy.
 
-use api::{KafkaCluster, Listener, MirrorNamespace};
-use k8s_openapi::api::networking::v1::{
-    IPBlock, NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicySpec,
-};
+use api::{KafkaCluster, Listener};
+use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 
 use crate::cluster::build::exposure;
@@ -12,8 +10,11 @@ use crate::cluster::names::{
     AGENT_PORT, CONTROLLER_PORT, HTTP_PORT, Names, REPLICATION_PORT, cluster_selector, labels,
 };
 use crate::links::link_preference;
-use crate::object::{match_labels, metadata, string_map, strings};
+use crate::managed::Grants;
+use crate::object::{match_labels, metadata, string_map};
 use crate::pod_spec::policy_port;
+use crate::workload::Workload;
+use crate::workload::peers::{Guard, connect_workers, mirror_workers};
 
 /// The ports of the broker's and the agent's metrics. The kubelet's probes use them too, but no policy applies to those.
 const METRICS_PORTS: [u16; 2] = [HTTP_PORT, AGENT_PORT];
@@ -22,9 +23,10 @@ const METRICS_PORTS: [u16; 2] = [HTTP_PORT, AGENT_PORT];
 /// the metrics ports with `metricsPeers` to those, and all other ports to all. `None` if the policy is switched off.
 pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<NetworkPolicy> {
     let spec = &cluster.spec;
-    if spec.network_policy.as_ref().is_some_and(|settings| settings.enabled == Some(false)) {
-        return None;
-    }
+    let names = Names(cluster);
+    let namespace = names.namespace();
+    let grants = Grants::from(spec);
+
     let own = match_labels(cluster_selector(cluster));
     let nodes = NetworkPolicyPeer { pod_selector: Some(own.clone()), ..Default::default() };
     let operators = NetworkPolicyPeer {
@@ -69,42 +71,22 @@ pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<Netwo
         // The agents watch the other brokers on a client port.
         from.push(nodes.clone());
         if of_links.is_some_and(|of_links| of_links.name == listener.name) {
-            from.push(mirror_workers(cluster));
+            from.push(mirror_workers(namespace, &grants));
         }
         if spec.registry_login_listener() == Some(listener) {
             from.push(registry.clone());
+        }
+        if let Some(guard) = Guard::for_connect(listener, &spec.listeners) {
+            from.push(connect_workers(guard, namespace, &grants));
         }
         ingress.push(NetworkPolicyIngressRule {
             from: Some(from),
             ports: Some(vec![policy_port(listener.port)]),
         });
     }
-    let spec = NetworkPolicySpec {
-        pod_selector: Some(own),
-        policy_types: Some(strings(["Ingress"])),
-        ingress: Some(ingress),
-        egress: None,
-    };
-    Some(NetworkPolicy { metadata: metadata(&cluster.metadata.name, labels(cluster)), spec: Some(spec) })
-}
 
-/// The workers of links in the namespaces whose links may use the cluster.
-fn mirror_workers(cluster: &KafkaCluster) -> NetworkPolicyPeer {
-    let granted =
-        cluster.spec.mirror_namespaces.iter().map(|MirrorNamespace { namespace, .. }| namespace.clone());
-    let namespaces = LabelSelectorRequirement {
-        key: "kubernetes.io/metadata.name".into(),
-        operator: "In".into(),
-        values: Some([Names(cluster).namespace().to_owned()].into_iter().chain(granted).collect()),
-    };
-    NetworkPolicyPeer {
-        namespace_selector: Some(LabelSelector {
-            match_expressions: Some(vec![namespaces]),
-            match_labels: None,
-        }),
-        pod_selector: Some(named("ottla-mirror")),
-        ip_block: None,
-    }
+    let metadata = metadata(&cluster.metadata.name, labels(cluster));
+    Workload::new(&grants.workloads, metadata, own).network_policy(ingress)
 }
 
 pub(super) fn named(name: &str) -> LabelSelector {

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use api::{KafkaCluster, SchemaRegistry, ServiceType};
 use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 use k8s_openapi::api::networking::v1::{
-    Ingress, IngressTLS, NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicySpec,
+    Ingress, IngressTLS, NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use render::Address;
@@ -18,9 +18,12 @@ use crate::cluster::live::pods;
 use crate::cluster::live::registry::{Security, active_pods, deployment, id, selector};
 use crate::cluster::names::{Names, labels};
 use crate::cluster::own_pods::registry::{API_PORT_NAME, HTTP_PORT, PROGRAM};
-use crate::object::{Object, PodExt, StringMap, match_labels, metadata, string_map, strings};
+use crate::managed::Grants;
+use crate::object::{Object, PodExt, StringMap, match_labels, metadata, string_map};
 use crate::pod_spec::deployment::pod_template;
 use crate::pod_spec::policy_port;
+use crate::workload::peers::{Guard, connect_workers};
+use crate::workload::{Settings, Workload};
 
 /// These make ingress-nginx and the two HAProxy controllers use HTTPS towards the pods.
 const REENCRYPT: [(&str, &str); 3] = [
@@ -29,9 +32,10 @@ const REENCRYPT: [(&str, &str); 3] = [
     ("haproxy-ingress.github.io/backend-protocol", "h1-ssl"),
 ];
 
-/// The metadata of the registry's objects. With the cluster's label they are watched, and taken over after a restore.
-pub(in crate::cluster) fn meta(cluster: &KafkaCluster) -> ObjectMeta {
-    meta_with(cluster, StringMap::new(), StringMap::new())
+/// The registry's pods. With the cluster's label their objects are watched, and taken over after a restore.
+pub(in crate::cluster) fn workload(cluster: &KafkaCluster) -> Workload {
+    let metadata = meta_with(cluster, StringMap::new(), StringMap::new());
+    Workload::new(&Settings::for_cluster(&cluster.spec), metadata, match_labels(selector(cluster)))
 }
 
 fn meta_with(cluster: &KafkaCluster, mut all_labels: StringMap, annotations: StringMap) -> ObjectMeta {
@@ -107,14 +111,11 @@ pub(super) fn ingress(facts: &Facts) -> Option<Object> {
     Some(routes::ingress_object(meta_with(cluster, settings.labels, annotations), spec).into())
 }
 
-/// Opens the API to the registry's clients and to the operator, and the metrics port as the nodes' are opened. `None` if
-/// the cluster's policy is switched off.
+/// Opens the API to the registry's clients, the operator and Connect's workers, and the metrics port as the nodes' are
+/// opened. `None` if the cluster's policy is switched off.
 pub(in crate::cluster) fn network_policy(facts: &Facts, registry: &SchemaRegistry) -> Option<NetworkPolicy> {
     let cluster = &facts.cluster;
     let settings = cluster.spec.network_policy.as_ref();
-    if settings.is_some_and(|settings| settings.enabled == Some(false)) {
-        return None;
-    }
     let of_listeners: Option<Vec<_>> =
         cluster.spec.listeners.iter().map(|listener| listener.network_policy_peers.clone()).collect();
     let of_listeners =
@@ -128,9 +129,11 @@ pub(in crate::cluster) fn network_policy(facts: &Facts, registry: &SchemaRegistr
         pod_selector: Some(policy::named("ottla-operator")),
         ip_block: None,
     };
+    let guard = if cluster.spec.requires_logins() { Guard::Login } else { Guard::Open };
+    let connect = connect_workers(guard, Names(cluster).namespace(), &Grants::from(&cluster.spec));
     let clients = registry.network_policy_peers.as_ref().or(of_listeners.as_ref());
     let clients: Option<Vec<_>> =
-        clients.map(|peers| peers.iter().map(policy::peer).chain([operator]).collect());
+        clients.map(|peers| peers.iter().map(policy::peer).chain([operator, connect]).collect());
     let metrics = settings
         .and_then(|settings| Some(settings.metrics_peers.as_ref()?.iter().map(policy::peer).collect()));
     let rules = [(SchemaRegistry::PORT, clients), (HTTP_PORT, metrics)];
@@ -138,13 +141,7 @@ pub(in crate::cluster) fn network_policy(facts: &Facts, registry: &SchemaRegistr
     let rules = rules.into_iter().filter(|(_, peers)| peers.as_ref().is_none_or(|peers| !peers.is_empty()));
     let rules =
         rules.map(|(port, from)| NetworkPolicyIngressRule { from, ports: Some(vec![policy_port(port)]) });
-    let spec = NetworkPolicySpec {
-        pod_selector: Some(match_labels(selector(cluster))),
-        policy_types: Some(strings(["Ingress"])),
-        ingress: Some(rules.collect()),
-        egress: None,
-    };
-    Some(NetworkPolicy { metadata: meta(cluster), spec: Some(spec) })
+    workload(cluster).network_policy(rules.collect())
 }
 
 /// The addresses that Kubernetes gives the Service outside: its load balancer's, or those of the Kubernetes nodes that

@@ -18,6 +18,7 @@ use crate::cluster::own_pods::registry::{CERTIFICATES_DIR, CONFIG, PROGRAM, logi
 use crate::object::{ObjectExt, string_map};
 use crate::pod_spec::deployment::{FITTED, customized, image, pod_template};
 use crate::users::secret::MANAGED_BY;
+use crate::workload::Settings;
 
 /// The pod template. An operator upgrade restarts no pod: they get its image when they restart anyway, as they do with
 /// the nodes' image or restart annotation, or when they are failing. The same goes for the namespace's policy, and for
@@ -41,7 +42,8 @@ pub(in crate::cluster) fn template_as(
     let cluster = &facts.cluster;
     let config = render::registry_properties(&cluster.spec, &registry_facts(facts, identity));
     let restart = restart(facts);
-    let revision = json!([config, registry.resources, registry.template, facts.image(), restart]).to_string();
+    let template = Settings::for_cluster(&cluster.spec).pod_template(registry.template.as_ref());
+    let revision = json!([config, registry.resources, template, facts.image(), restart]).to_string();
     let revision = format!("{:08x}", crc32c::crc32c(revision.as_bytes()));
     let unchanged = deployment(facts).filter(|live| {
         pod_template(live).is_some_and(|pod| pod.annotation(REVISION) == Some(revision.as_str()))
@@ -67,7 +69,7 @@ pub(in crate::cluster) fn template_as(
         }),
         spec: Some(pod_spec(facts, registry, image, identity)),
     };
-    customized(&own, registry.template.as_ref(), (CONTAINER, registry.resources.as_ref()), policy)
+    customized(&own, template.as_ref(), (CONTAINER, registry.resources.as_ref()), policy)
 }
 
 /// The last restart request. The Deployment records it, so that its removal restarts no pod.

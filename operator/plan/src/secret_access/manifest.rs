@@ -1,0 +1,56 @@
+//! The part of the rule that a manifest alone decides, for `ottla up`, `ottla plan` and `ottla import`.
+
+use api::AnyResource;
+
+use super::{PASSWORD_FIELD, Reader, SecretRules};
+use crate::connect::KafkaConnect;
+use crate::links::KafkaMirrorLink;
+use crate::managed::Verdict;
+use crate::security_names::is_public;
+use crate::users::ClusterFacts;
+
+/// Checks the Secrets that a `KafkaUser` or `KafkaConnect` names against the clusters and links among `all`.
+///
+/// # Errors
+/// It names one that the operator would refuse.
+pub fn check_declared<'a>(
+    resource: &AnyResource,
+    all: impl IntoIterator<Item = &'a AnyResource>,
+) -> Result<(), Verdict> {
+    match resource {
+        AnyResource::KafkaUser(user) => {
+            let Some(source) = user.spec.password_ref() else { return Ok(()) };
+            let reader = Reader::Password { key: &source.key };
+            rules_beside(&user.metadata, all).check(reader, PASSWORD_FIELD, &source.name, None)
+        }
+        AnyResource::KafkaConnect(connect) => {
+            let rules = rules_beside(&connect.metadata, all);
+            for (reader, field, name) in KafkaConnect::declared(connect).named_secrets() {
+                // The operator writes these, so a manifest does not have them.
+                let is_known_to_workers = is_public(&name) || connect.spec.user.as_ref() == Some(&name);
+                if !is_known_to_workers {
+                    rules.check(reader, field, &name, None)?;
+                }
+            }
+            Ok(())
+        }
+        _ => Ok(()),
+    }
+}
+
+fn rules_beside<'a>(reader: &api::ObjectMeta, all: impl IntoIterator<Item = &'a AnyResource>) -> SecretRules {
+    let mut rules = SecretRules::default();
+    for resource in all {
+        match resource {
+            AnyResource::KafkaCluster(cluster) if cluster.metadata.namespace == reader.namespace => {
+                let facts = ClusterFacts::new(&cluster.metadata.name, &cluster.spec, &[], None);
+                rules.cluster_secrets.extend(facts.secret_names);
+            }
+            AnyResource::KafkaMirrorLink(link) if link.metadata.namespace == reader.namespace => {
+                rules.add_link(&KafkaMirrorLink::declared(link));
+            }
+            _ => {}
+        }
+    }
+    rules
+}
