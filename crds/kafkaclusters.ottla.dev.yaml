@@ -239,6 +239,24 @@ spec:
                 maxLength: 512
                 minLength: 1
                 type: string
+              inheritedMetadata:
+                description: |-
+                  Labels and annotations of every object that the operator writes for this cluster, and for its users, links and
+                  Connect workers in this namespace. More specific fields take precedence. A change restarts the pods.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Additional annotations.
+                    maxProperties: 64
+                    type: object
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Additional labels.
+                    maxProperties: 64
+                    type: object
+                type: object
               listeners:
                 description: |-
                   Listeners that clients connect to. At least one must be of type `internal`; under `ottla up`, the
@@ -286,8 +304,8 @@ spec:
                           type: string
                         port:
                           description: |-
-                            Port of every broker. Defaults to the node port for `nodeport`, to 443 for TLSRoutes and `ingress`, and
-                            otherwise to the listener's port.
+                            Port of every broker. Defaults to the node port for `nodeport`, to 443 for TLSRoutes, `ingress` and
+                            `route`, and otherwise to the listener's port.
                           maximum: 65535
                           minimum: 1
                           type: integer
@@ -613,6 +631,12 @@ spec:
                           maxItems: 32
                           type: array
                           x-kubernetes-list-type: set
+                        commonName:
+                          description: |-
+                            With `issuerRef`: the common name to request, or `""` for none. Defaults to one of the certificate's
+                            DNS names that has at most 64 bytes, preferably the bootstrap host.
+                          maxLength: 64
+                          type: string
                         issuerRef:
                           description: The cert-manager issuer from which the operator requests the certificate.
                           properties:
@@ -641,6 +665,55 @@ spec:
                           maxLength: 253
                           minLength: 1
                           type: string
+                        subject:
+                          description: 'With `issuerRef`: the other attributes of the subject to request.'
+                          properties:
+                            countries:
+                              description: Two-letter country codes (C).
+                              items:
+                                maxLength: 2
+                                minLength: 2
+                                type: string
+                              maxItems: 8
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            localities:
+                              description: Cities (L).
+                              items:
+                                maxLength: 128
+                                minLength: 1
+                                type: string
+                              maxItems: 8
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            organizationalUnits:
+                              description: Organizational units (OU).
+                              items:
+                                maxLength: 64
+                                minLength: 1
+                                type: string
+                              maxItems: 8
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            organizations:
+                              description: Organizations (O).
+                              items:
+                                maxLength: 64
+                                minLength: 1
+                                type: string
+                              maxItems: 8
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            provinces:
+                              description: States or provinces (ST).
+                              items:
+                                maxLength: 128
+                                minLength: 1
+                                type: string
+                              maxItems: 8
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          type: object
                       type: object
                       x-kubernetes-validations:
                       - message: set either secretName or issuerRef, or neither to use the cluster's listener CA
@@ -658,6 +731,13 @@ spec:
                         message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
                         reason: FieldValueForbidden
                         rule: '!has(self.secretName) || self.secretName.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                      - message: 'commonName and subject are requested from cert-manager: set issuerRef, or remove them'
+                        reason: FieldValueForbidden
+                        rule: has(self.issuerRef) || !(has(self.commonName) || has(self.subject))
+                      - fieldPath: .commonName
+                        message: 'a common name has at most 64 bytes in UTF-8: shorten it'
+                        reason: FieldValueForbidden
+                        rule: '!has(self.commonName) || size(bytes(self.commonName)) <= 64'
                     gateway:
                       description: 'For `gateway`: the routes.'
                       properties:
@@ -906,6 +986,22 @@ spec:
                       maximum: 65535
                       minimum: 1
                       type: integer
+                    route:
+                      description: 'For `route`: the OpenShift Routes.'
+                      properties:
+                        annotations:
+                          additionalProperties:
+                            type: string
+                          description: Annotations of the Routes.
+                          maxProperties: 64
+                          type: object
+                        labels:
+                          additionalProperties:
+                            type: string
+                          description: Labels of the Routes, for example those that a router shard selects.
+                          maxProperties: 64
+                          type: object
+                      type: object
                     service:
                       description: Settings of the listener's Services. Not for the type `internal`, whose listeners share theirs.
                       properties:
@@ -1017,6 +1113,7 @@ spec:
                         loadbalancer: Outside the Kubernetes cluster, through LoadBalancer Services.
                         gateway: Outside the Kubernetes cluster, through TLSRoutes or TCPRoutes of the Gateway API.
                         ingress: Outside the Kubernetes cluster, through Ingresses with TLS passthrough.
+                        route: Outside an OpenShift cluster, through Routes with TLS passthrough.
                       enum:
                       - internal
                       - cluster-ip
@@ -1024,6 +1121,7 @@ spec:
                       - loadbalancer
                       - gateway
                       - ingress
+                      - route
                       type: string
                   required:
                   - name
@@ -1063,6 +1161,14 @@ spec:
                     message: 'this field applies only to type ingress: remove it'
                     reason: FieldValueForbidden
                     rule: self.type == 'ingress' || !has(self.ingress)
+                  - fieldPath: .route
+                    message: 'this field applies only to type route: remove it'
+                    reason: FieldValueForbidden
+                    rule: self.type == 'route' || !has(self.route)
+                  - fieldPath: .tls
+                    message: 'OpenShift''s router finds a broker by the TLS server name: set tls: true'
+                    reason: FieldValueForbidden
+                    rule: self.tls || self.type != 'route'
                   - fieldPath: .tls
                     message: 'Ingresses and TLSRoutes route by the TLS server name: set tls: true, or use a gateway with routeKind: TCPRoute'
                     reason: FieldValueForbidden
@@ -1477,7 +1583,9 @@ spec:
                       description: Persistent storage of each node.
                       properties:
                         autoExpand:
-                          description: Expands a broker's PVC by half when it is 80% full. The StorageClass must allow volume expansion.
+                          description: |-
+                            Expands a broker's PVC by half when it is 80% full, and before replicas are copied to it that would
+                            fill it that far. The StorageClass must allow volume expansion.
                           properties:
                             maxSize:
                               description: The size beyond which a PVC is not expanded.
@@ -1489,6 +1597,18 @@ spec:
                                 rule: matches(string(self), '^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
                           required:
                           - maxSize
+                          type: object
+                        autoReplace:
+                          description: |-
+                            Replaces a local volume whose Kubernetes Node was deleted, if other nodes have all of its data.
+                            `{}` enables it.
+                          properties:
+                            afterSeconds:
+                              default: 600
+                              description: How long the Node must stay deleted. A machine that registers again in this time keeps its volumes.
+                              maximum: 604800
+                              minimum: 10
+                              type: integer
                           type: object
                         class:
                           description: |-
@@ -2666,6 +2786,58 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                 type: object
+              balancingHistory:
+                description: The recent rebalances that limit the next ones. A restarted operator continues from it.
+                properties:
+                  cooldownUntil:
+                    description: |-
+                      Replaces `cooldowns` if they are too many to list: a restarted operator leaves all partitions in place
+                      until this time, in RFC 3339.
+                    type: string
+                  cooldowns:
+                    description: The partitions that stay where they were moved.
+                    items:
+                      description: Partitions of one topic that were moved recently.
+                      properties:
+                        partitions:
+                          description: Indexes of the partitions.
+                          items:
+                            format: int32
+                            type: integer
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        topic:
+                          description: Name of the topic.
+                          type: string
+                        until:
+                          description: Until when they stay, in RFC 3339.
+                          type: string
+                      required:
+                      - topic
+                      - partitions
+                      - until
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  trafficCopies:
+                    description: The copies that count against `rebalance.trafficBytesPerDay`.
+                    items:
+                      description: What one rebalance has copied to even out traffic.
+                      properties:
+                        bytes:
+                          description: Number of bytes.
+                          minimum: 0
+                          type: integer
+                        until:
+                          description: Until when they count, in RFC 3339.
+                          type: string
+                      required:
+                      - bytes
+                      - until
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
               bucketWait:
                 description: |-
                   Present while a new cluster with a backup has not owned its bucket yet. It is not ready until then.
@@ -2848,6 +3020,33 @@ spec:
                 type: array
                 x-kubernetes-list-map-keys:
                 - name
+                x-kubernetes-list-type: map
+              lostVolumes:
+                description: 'With `storage.autoReplace`: the local volumes whose Kubernetes Nodes were deleted.'
+                items:
+                  description: A local volume whose Kubernetes Node was deleted.
+                  properties:
+                    machine:
+                      description: The Kubernetes node, as the PersistentVolume's node affinity names it.
+                      type: string
+                    pod:
+                      description: Name of the pod that needs it.
+                      type: string
+                    pvc:
+                      description: Name of the PersistentVolumeClaim.
+                      type: string
+                    since:
+                      description: When the operator first found the Node missing, in RFC 3339.
+                      type: string
+                  required:
+                  - pvc
+                  - pod
+                  - machine
+                  - since
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - pvc
                 x-kubernetes-list-type: map
               nodes:
                 description: Number of ready nodes and total number of nodes, for example `1/1`.

@@ -130,6 +130,24 @@ spec:
                     minimum: 1
                     type: integer
                 type: object
+              inheritedMetadata:
+                description: |-
+                  Labels and annotations of every object of the workers, in addition to those of a `KafkaCluster` in this
+                  namespace. A change restarts the workers.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Additional annotations.
+                    maxProperties: 64
+                    type: object
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Additional labels.
+                    maxProperties: 64
+                    type: object
+                type: object
               mirrorMaker2:
                 description: Settings of mode `MirrorMaker2`.
                 properties:
@@ -215,6 +233,15 @@ spec:
                 - MirrorMaker2
                 - OffsetPreserving
                 type: string
+              networkPolicy:
+                description: The NetworkPolicy that opens the workers' ports.
+                properties:
+                  enabled:
+                    description: |-
+                      Whether the operator creates it. If false, it deletes the one that it has created. Defaults to the same field
+                      of the `KafkaCluster`.
+                    type: boolean
+                type: object
               onGap:
                 default: Stop
                 description: |-

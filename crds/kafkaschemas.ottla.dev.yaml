@@ -56,6 +56,10 @@ spec:
           spec:
             description: Desired state of a subject in the schema registry.
             properties:
+              acceptLostId:
+                description: The value of `status.lostId`, to accept that the registry no longer has the schema under that id.
+                format: int32
+                type: integer
               cluster:
                 description: |-
                   Name of the `KafkaCluster` whose schema registry has the subject. Immutable once the schema is
@@ -182,6 +186,9 @@ spec:
             default: {}
             description: Observed state of a `KafkaSchema`.
             properties:
+              checksum:
+                description: A checksum of the text that has `id`, and of its cluster's id.
+                type: string
               conditions:
                 description: |-
                   Status conditions. `Ready` is always present, `Reconciling` while a change is in progress, and
@@ -231,6 +238,12 @@ spec:
                 description: |-
                   The latest version of the subject. It is above `version` after a revert, or if a client has registered
                   another schema.
+                format: int32
+                type: integer
+              lostId:
+                description: |-
+                  An id that the text had before the registry lost it. The resource is stalled until the text has this id again,
+                  or `spec.acceptLostId` names it.
                 format: int32
                 type: integer
               observedGeneration:

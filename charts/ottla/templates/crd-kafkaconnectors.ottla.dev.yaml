@@ -169,6 +169,9 @@ spec:
               lastChangeTime:
                 description: When the operator last changed the connector, or found it again. `Ready` waits some seconds after that.
                 type: string
+              lastRestartRequest:
+                description: The last value of the annotation `ottla.dev/restart` that has been handled.
+                type: string
               lastRestartTime:
                 description: When the last of them was.
                 type: string
@@ -192,7 +195,7 @@ spec:
                 format: int32
                 type: integer
               selector:
-                description: The label selector of the workers' pods, for autoscalers.
+                description: A label selector, which autoscalers require. Tasks are not pods, so that of a new connector matches none.
                 type: string
               state:
                 description: |-

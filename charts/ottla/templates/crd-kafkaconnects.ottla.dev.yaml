@@ -65,6 +65,11 @@ spec:
                 - message: 'this field belongs in the pod template: move it to template.spec.affinity'
                   reason: FieldValueForbidden
                   rule: 'false'
+              checkPlugins:
+                description: |-
+                  Unless this is false, a small pod first tries to install the plugins and to pull the images, and
+                  running workers restart only if it succeeds.
+                type: boolean
               cluster:
                 description: Name of the `KafkaCluster` that the workers use. Immutable once they have been created.
                 maxLength: 253
@@ -104,6 +109,89 @@ spec:
                 maxLength: 512
                 minLength: 1
                 type: string
+              inheritedMetadata:
+                description: |-
+                  Labels and annotations of every object of the workers, in addition to those of a `KafkaCluster` in this
+                  namespace. A change restarts the workers.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Additional annotations.
+                    maxProperties: 64
+                    type: object
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Additional labels.
+                    maxProperties: 64
+                    type: object
+                type: object
+              logging:
+                description: The workers' log levels. A change needs no restart.
+                properties:
+                  level:
+                    description: |-
+                      The level of the root logger. Defaults to `INFO`.
+                      ERROR: Failures that need attention.
+                      WARN: Failures that the node recovers from.
+                      INFO: State changes.
+                      DEBUG: Connections, retries and decisions.
+                      TRACE: Everything.
+                    enum:
+                    - ERROR
+                    - WARN
+                    - INFO
+                    - DEBUG
+                    - TRACE
+                    type: string
+                  loggers:
+                    additionalProperties:
+                      description: |-
+                        The least severe level that is logged.
+                        ERROR: Failures that need attention.
+                        WARN: Failures that the node recovers from.
+                        INFO: State changes.
+                        DEBUG: Connections, retries and decisions.
+                        TRACE: Everything.
+                      enum:
+                      - ERROR
+                      - WARN
+                      - INFO
+                      - DEBUG
+                      - TRACE
+                      type: string
+                    description: 'The levels of Java packages or classes, for example `io.debezium: DEBUG`.'
+                    maxProperties: 100
+                    type: object
+                type: object
+              metrics:
+                description: The metrics of the workers and their tasks, such as throughput, errors and lag.
+                properties:
+                  enabled:
+                    description: Whether each worker downloads the exporter, and serves metrics on port 9404.
+                    type: boolean
+                  sha256:
+                    description: The SHA-256 of that jar. Defaults to that of version 1.0.1.
+                    maxLength: 256
+                    type: string
+                  url:
+                    description: The URL of the exporter's jar. Defaults to `jmx_prometheus_javaagent` 1.0.1 on Maven Central.
+                    maxLength: 2048
+                    minLength: 1
+                    type: string
+                required:
+                - enabled
+                type: object
+              networkPolicy:
+                description: The NetworkPolicy that opens the workers' ports.
+                properties:
+                  enabled:
+                    description: |-
+                      Whether the operator creates it. If false, it deletes the one that it has created. Defaults to the same field
+                      of the `KafkaCluster`.
+                    type: boolean
+                type: object
               nodeSelector:
                 description: 'Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector.'
                 type: object
@@ -122,10 +210,17 @@ spec:
                   Plugins that each worker installs when its pod starts. Entries with the same name share a directory
                   and a class loader, as a connector and its JDBC driver must.
                 items:
-                  description: A plugin, from a URL or from an image.
+                  description: A plugin, from a URL, a Maven repository or an image.
                   properties:
                     image:
                       description: An image that contains the plugin. It needs no shell.
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    maven:
+                      description: |-
+                        Maven coordinates, as `GROUP:ARTIFACT:VERSION[:TYPE[:CLASSIFIER]]`. A jar is installed with its
+                        runtime dependencies. With a classifier or another type, only that file is installed.
                       maxLength: 512
                       minLength: 1
                       type: string
@@ -139,8 +234,19 @@ spec:
                       maxLength: 1024
                       minLength: 1
                       type: string
+                    repositories:
+                      description: |-
+                        The URLs of the Maven repositories to search, in order. Defaults to Maven Central, which is otherwise
+                        searched only if it is listed.
+                      items:
+                        maxLength: 2048
+                        type: string
+                      maxItems: 8
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
                     sha256:
-                      description: The SHA-256 of that file, in hexadecimal.
+                      description: The SHA-256 of the file that `url` or `maven` names, in hexadecimal. It is optional with `maven`.
                       maxLength: 256
                       type: string
                     sha512:
@@ -160,9 +266,17 @@ spec:
                     message: a plugin's name has only letters, digits, '-', '_' and '.', and starts with a letter or digit
                     reason: FieldValueForbidden
                     rule: self.name.matches('^[a-zA-Z0-9][-_.a-zA-Z0-9]*$')
-                  - message: 'a plugin has one source: set either url and sha256, or image and path'
+                  - message: 'a plugin has one source: set url and sha256, or maven, or image and path'
                     reason: FieldValueForbidden
-                    rule: has(self.url) != has(self.image) && has(self.image) == has(self.path) && has(self.url) == (has(self.sha256) || has(self.sha512))
+                    rule: '(has(self.url) ? 1 : 0) + (has(self.maven) ? 1 : 0) + (has(self.image) ? 1 : 0) == 1 && has(self.image) == has(self.path) && (has(self.maven) || has(self.url) == (has(self.sha256) || has(self.sha512)))'
+                  - fieldPath: .maven
+                    message: write GROUP:ARTIFACT:VERSION[:TYPE[:CLASSIFIER]], such as org.apache.kafka:connect-file:4.3.1
+                    reason: FieldValueForbidden
+                    rule: '!has(self.maven) || self.maven.matches(''^[-+_.a-zA-Z0-9]+(:[-+_.a-zA-Z0-9]+){2,4}$'')'
+                  - fieldPath: .repositories
+                    message: use URLs that start with https:// or http://, and only together with maven
+                    reason: FieldValueForbidden
+                    rule: '!has(self.repositories) || has(self.maven) && self.repositories.all(url, url.startsWith(''https://'') || url.startsWith(''http://''))'
                   - fieldPath: .url
                     message: use a URL that starts with https:// or http://
                     reason: FieldValueForbidden
@@ -182,6 +296,15 @@ spec:
                 maxItems: 64
                 type: array
                 x-kubernetes-list-type: atomic
+              podDisruptionBudget:
+                description: The workers' PodDisruptionBudget.
+                properties:
+                  enabled:
+                    description: |-
+                      Whether the operator creates it. If false, it deletes the one that it has created. Defaults to the same field
+                      of the `KafkaCluster`.
+                    type: boolean
+                type: object
               priorityClassName:
                 description: 'Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName.'
                 maxLength: 253
