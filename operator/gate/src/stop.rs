@@ -77,6 +77,11 @@ pub enum Obstacle {
         /// The replicas that are not in sync.
         missing: BTreeSet<NodeId>,
     },
+    /// No other broker leads a partition, so none is known to have all of its records.
+    NoOtherLeader {
+        /// The partition.
+        at: TopicPartition,
+    },
     /// The metadata quorum would have no majority.
     Quorum {
         /// The number of caught-up voters after the stop.
@@ -112,6 +117,10 @@ impl fmt::Display for Obstacle {
                 write!(f, "not all replicas of partition {at} are in sync")?;
                 wait_for(f, "broker", missing)
             }
+            Obstacle::NoOtherLeader { at } => write!(
+                f,
+                "no other broker leads partition {at}: bring back a broker that has a replica of it"
+            ),
             Obstacle::Quorum { left, voters, missing } => {
                 write!(
                     f,
@@ -202,7 +211,7 @@ pub async fn may_start_empty<E: Env>(client: &Client<E>, node: NodeId) -> Result
             hosted.into_iter().find(|partition| [node, NodeId::NONE].contains(&partition.leader))
         {
             let at = TopicPartition::new(name.clone(), lost.index);
-            return Err(Refusal::Obstacle(Obstacle::OutOfSync { at, missing: BTreeSet::new() }));
+            return Err(Refusal::Obstacle(Obstacle::NoOtherLeader { at }));
         }
     }
     let stop = Stop {
